@@ -24,6 +24,7 @@ import { drain } from './scenarios/drain.ts'
 import { gateway } from './scenarios/gateway.ts'
 import { history, historyLoad, historyPins } from './scenarios/history.ts'
 import { idle } from './scenarios/idle.ts'
+import { follower } from './scenarios/follower.ts'
 import { joining } from './scenarios/join.ts'
 import { neighbours } from './scenarios/neighbours.ts'
 import { nightly, oneFile } from './scenarios/nightly.ts'
@@ -48,6 +49,7 @@ const SCENARIOS: readonly Scenario[] = [
   pinRates,
   cluster,
   joining,
+  follower,
   history,
   historyPins,
   historyLoad,

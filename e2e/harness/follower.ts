@@ -26,6 +26,8 @@ export class Follower {
   bins: string
   readonly env: Record<string, string>
   readonly #namespace: Namespace | undefined
+  /** The local port for each port of the namespace. */
+  readonly #reached = new Map<number, number>()
   #program: Program | undefined
 
   constructor({ directory, bins = OUR_BINS, ipfsPort, namespace, env }: FollowerOptions) {
@@ -65,6 +67,26 @@ export class Follower {
   async ctl(...words: string[]): Promise<Outcome> {
     const args = ['--host', `/unix${this.home}/api-socket`, ...words]
     return await runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), args)
+  }
+
+  /** Runs a command line as its user would, without the environment of the follower. */
+  async shell(line: string): Promise<Outcome> {
+    const env = { HOME: this.env.HOME ?? '', PATH: `${this.bins}:${process.env.PATH}` }
+    return await runProgram('sh', ['-c', line], { ...this.#runOptions(), env })
+  }
+
+  /** Calls its embedded IPFS node. */
+  async callNode(command: string, body?: FormData): Promise<Response> {
+    const port = Number(/\/tcp\/(\d+)/.exec(readFileSync(join(this.home, 'ipfs', 'api'), 'utf8'))?.[1])
+    const reached = this.#reached.get(port) ?? (await this.#namespace?.reach(port)) ?? port
+    this.#reached.set(port, reached)
+    const secret = /"auth_secret": *"bearer:(\w+)"/.exec(readFileSync(join(this.home, 'service.json'), 'utf8'))?.[1]
+    const headers = { authorization: `Bearer ${secret}` }
+    return await fetch(`http://127.0.0.1:${reached}/api/v0/${command}`, {
+      method: 'POST',
+      headers,
+      ...(body && { body })
+    })
   }
 
   /** Pinned CIDs in the output of `list`. */

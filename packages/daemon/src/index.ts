@@ -13,6 +13,14 @@
  * process.exitCode = await runDaemon({ ...loaded, logger, stop, io })
  */
 export { checkRepo } from '@ipfs-cluster/ipfs-node/refusal'
+export {
+  CLUSTER_RECORD,
+  readRecord,
+  recordOf,
+  saveRecord,
+  warnIfReplaced,
+  whyReplaced
+} from './datastore/cluster-record.ts'
 export { findDatastore, GO_ENGINES } from './datastore/find.ts'
 export { prepareDatastore } from './datastore/prepare.ts'
 export { lockRaftDirectory } from './datastore/raft-lock.ts'

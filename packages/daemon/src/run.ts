@@ -7,11 +7,13 @@ import type { Io } from '@ipfs-cluster/cli-kit'
 import { consensusOf, displayServiceConfig, settingsOf } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
 import { createPeer, loadPlugins, peerInitFromConfig } from '@ipfs-cluster/core/internal/peer'
-import type { Peer } from '@ipfs-cluster/core'
+import type { Peer, PeerOverrides } from '@ipfs-cluster/core'
+import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
+import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import type { VolunteerInit } from '@ipfs-cluster/core/internal/tracker/volunteer'
 import { ipfsProxy, pinsvcApi, restApi } from '@ipfs-cluster/http'
 import type { HttpApi, RestApiInit } from '@ipfs-cluster/http'
-import { messageOf, RepeatingTask, startAll, stopAll, WorkerRegistry } from '@ipfs-cluster/runtime'
+import { IdleCollector, messageOf, RepeatingTask, startAll, stopAll, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { Logger, Metrics, Startable } from '@ipfs-cluster/runtime'
 import { logContainerApiHint } from './container-api.ts'
 import { prepareDatastore } from './datastore/prepare.ts'
@@ -22,7 +24,6 @@ import { consoleDirectory } from './console-directory.ts'
 import { during, failure } from './failure.ts'
 import { ipfsNodeProcess } from './ipfs-node.ts'
 import type { IpfsNodeProcess } from './ipfs-node.ts'
-import { IdleCollector } from './idle-collector.ts'
 import { AuditWriter } from './log/audit-writer.ts'
 import { AUDIT } from './log/levels.ts'
 import type { LineLog } from './log/line-log.ts'
@@ -49,6 +50,8 @@ export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'di
   readonly volunteer?: VolunteerInit | undefined
   /** An embedded node that the caller starts and stops. @default the node in the configuration, if it is enabled */
   readonly node?: IpfsNodeProcess | undefined
+  /** Changes the calls to the IPFS node. @default no change */
+  readonly wrapConnector?: (ipfs: IpfsConnector) => IpfsConnector
   /** Called when the peer is ready. Tasks that it creates are listed among the workers of the peer. */
   onReady?(): void
 }
@@ -141,7 +144,7 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
       tracer: logger.tracer,
       audit: audit?.write,
       volunteer: init.volunteer,
-      overrides: plugins
+      overrides: { ...plugins, ...connectorOverride(init) }
     })
   )
   const removed = new Promise<void>((resolve) => peer.cluster.events.on('removed', () => resolve()))
@@ -163,6 +166,11 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
     readinessService(peer, datastore, init)
   )
   return { services, removed, halted }
+}
+
+function connectorOverride({ config, wrapConnector }: DaemonInit): PeerOverrides {
+  if (wrapConnector === undefined) return {}
+  return { ipfs: (components) => wrapConnector(ipfsHttp(config.ipfsConnector.ipfshttp)(components)) }
 }
 
 function createApis(

@@ -21,6 +21,13 @@ export abstract class FollowCommand extends GoCommand<Globals> {
     return followerDirectory(followersDirectory(globals.config, env), this.cluster)
   }
 
+  /** The start of a command line for this follower, which works without the environment of this process. */
+  protected get commandLine(): string {
+    const { globals, env } = this.context
+    const config = globals.config === '' ? [] : ['--config', followersDirectory(globals.config, env)]
+    return [PROGRAM, ...config, this.cluster].map(shellWord).join(' ')
+  }
+
   protected print(text: string): void {
     this.context.stdout.write(`${text}\n`)
   }
@@ -46,6 +53,10 @@ export abstract class FollowCommand extends GoCommand<Globals> {
     const since = stale.since.toISOString()
     this.context.stderr.write(`${messageOf(stale.reason)}\nusing the cached configuration from ${since}\n`)
   }
+}
+
+function shellWord(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
 }
 
 /** True if the error concerns a remote configuration, or fetching it. */

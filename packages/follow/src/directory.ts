@@ -2,15 +2,24 @@ import { join, resolve } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { defaultDirectory, peerDirectory } from '@ipfs-cluster/config'
 import type { Environment, PeerDirectory } from '@ipfs-cluster/config'
+import { CLUSTER_RECORD } from '@ipfs-cluster/daemon'
 
 const DIRECTORY_NAME = '.ipfs-cluster-follow'
 
-/** The files of a follower. */
+/** The files of a follower. A published configuration cannot use any of them as one of its paths. */
 export interface FollowerDirectory extends PeerDirectory {
   /** Copy of the last fetched configuration. */
   readonly template: string
   /** Socket of the REST API while the peer is running. */
   readonly socket: string
+  /** The last `SyncStatus`. */
+  readonly status: string
+  /** Directory for the state of clusters that were replaced. */
+  readonly former: string
+  /** Default repository of the embedded node. */
+  readonly node: string
+  /** The record of the cluster that the datastore belongs to. */
+  readonly record: string
 }
 
 /** Absolute path of the directory that contains a directory for each cluster. */
@@ -28,5 +37,14 @@ export function followerDirectory(followers: string, cluster: string): FollowerD
     throw new ExitError(`error : "${cluster}" is not a valid cluster name: it must be a valid directory name`)
   }
   const directory = peerDirectory(join(followers, cluster))
-  return { ...directory, template: join(directory.path, 'template.json'), socket: join(directory.path, 'api-socket') }
+  const at = (name: string): string => join(directory.path, name)
+  return {
+    ...directory,
+    template: at('template.json'),
+    socket: at('api-socket'),
+    status: at('status.json'),
+    former: at('former'),
+    node: at('ipfs'),
+    record: at(CLUSTER_RECORD)
+  }
 }

@@ -2,7 +2,7 @@ import { formatServiceConfig, withIpv6, writeFileAtomic } from '@ipfs-cluster/co
 import { openInvitation } from '@ipfs-cluster/daemon'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { doing } from './command.ts'
-import { onFreePorts } from './ipfs/node.ts'
+import { isPrivate, onFreePorts } from './ipfs/node.ts'
 import type { FollowerDirectory } from './directory.ts'
 
 /**
@@ -21,7 +21,7 @@ export async function join(
 ): Promise<void> {
   const invitation = await openInvitation(token, { isFollower: true, env: io.env, peers })
   const { config, addresses } = await invitation.redeem(directory)
-  const isPublic = !invitation.isPrivate && (config.ipfsNode?.profile ?? 'online') === 'online'
+  const isPublic = !invitation.isPrivate && !isPrivate(config)
   // A Kubo on this machine would publish private content, so it must not be chosen by default.
   const ipfsNode = isPublic ? undefined : { ...(await onFreePorts()), profile: 'private' as const }
   config.cluster.peerAddresses = [...addresses]

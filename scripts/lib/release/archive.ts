@@ -13,6 +13,8 @@ import type { ProgramName } from './program-files.ts'
 import { sbom } from './sbom.ts'
 import type { BundledPackage } from './sbom.ts'
 
+const FOLLOWER_UNIT = 'ipfs-cluster-follow@.service'
+
 /** Properties common to all archives of a release. */
 export interface Release {
   readonly version: string
@@ -41,8 +43,11 @@ export async function makeArchive(program: ProgramName, platform: Platform, rele
       writeFileSync(join(directory, path), text)
     }
     if (program === 'ipfs-cluster-service') {
-      cpSync(join(root, 'deploy/systemd'), join(directory, 'systemd'), { recursive: true })
+      const filter = (path: string): boolean => !path.endsWith(FOLLOWER_UNIT)
+      cpSync(join(root, 'deploy/systemd'), join(directory, 'systemd'), { recursive: true, filter })
     }
+    if (program === 'ipfs-cluster-follow')
+      cpSync(join(root, 'deploy/systemd', FOLLOWER_UNIT), join(directory, 'systemd', FOLLOWER_UNIT))
     await packDirectory(directory, join(destination, `${name}.tar.gz`), time)
     writeFileSync(join(destination, `${name}.cdx.json`), sbom({ name: program, version, time }, contents))
   } finally {

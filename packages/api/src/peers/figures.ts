@@ -5,9 +5,14 @@ import type { Overview, PeerOverview } from './overview.ts'
 /** Kubo reports a larger storage limit if it has none. */
 const UNLIMITED = 2n ** 60n
 
-/** Number of pins and shards of a peer, with its share of the pins for every peer. A peer that is down has no share. */
-export function pinsOfPeer({ allocated, state, share = 1 }: PeerOverview, { pins }: Pick<Overview, 'pins'>): number {
-  return allocated + (state === 'down' ? 0 : Math.round(pins.allocatedEverywhere * share))
+/**
+ * Number of pins and shards of a peer. For a follower, it is the number that it reports to store, and undefined without a
+ * report. For other peers, it is the number that is allocated to them, with the pins for every peer unless they are down.
+ */
+export function pinsOfPeer(peer: PeerOverview, { pins }: Pick<Overview, 'pins'>): number | undefined {
+  const { allocated, state, trust, share, stored } = peer
+  if (state === 'down') return allocated
+  return trust === 'follower' || share !== undefined ? stored : allocated + pins.allocatedEverywhere
 }
 
 /** Storage limit of the IPFS node of a peer in bytes. Undefined if it has none, or has not reported it. */

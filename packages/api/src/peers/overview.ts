@@ -107,6 +107,8 @@ export const PeerOverview = struct('PeerOverview', {
   allocated: field('allocated', integer),
   /** Fraction of the pins for every peer that a volunteer reports to store, from 0 to 1. Omitted for other peers. */
   share: optional('share', absentable(float)),
+  /** Number of pins that the peer reports to store. Omitted until it has compared the pinset with its IPFS node. */
+  stored: optional('stored', absentable(integer)),
   /** Number of pins and unpins in progress or queued. */
   inProgress: optional('in_progress', absentable(integer)),
   /** Number of pins and unpins that failed and will be retried. */

@@ -11,10 +11,10 @@ export type IpfsNodeConfig = ConfigOf<typeof ipfsNodeSection>
 export const IPFS_NODE_PROFILES = ['online', 'private', 'loopback', 'offline'] as const
 
 /** Bytes per second. At a lower rate, ten concurrent pins with blocks of 1 MiB would approach the default `pin_timeout`. */
-const MIN_RATE = 100_000
+export const MIN_NODE_RATE = 100_000
 
 function checkRate(name: string): (value: number) => string | undefined {
-  return (value) => (value > 0 && value < MIN_RATE ? `ipfs_node.${name} is too low` : undefined)
+  return (value) => (value > 0 && value < MIN_NODE_RATE ? `ipfs_node.${name} is too low` : undefined)
 }
 
 export const ipfsNodeSection = section({

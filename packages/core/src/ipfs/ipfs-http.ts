@@ -238,11 +238,15 @@ export class IpfsHttp implements IpfsConnector {
   }
 
   async pinName(cid: CID, options: AbortOptions = {}): Promise<string> {
-    const path = `pin/ls?stream=true&arg=${cidToText(cid)}&type=recursive&names=true` as const
-    const { status, body } = await this.#rpc.response(path, options)
-    if (status !== 200 && !isNotPinnedResponse(body)) throw responseError(path, status, body)
-    const [pin] = parseObjects<{ Name?: unknown }>(path, new JsonObjects(), body)
-    return typeof pin?.Name === 'string' ? pin.Name : ''
+    for (const type of ['recursive', 'direct']) {
+      const path = `pin/ls?stream=true&arg=${cidToText(cid)}&type=${type}&names=true` as const
+      const { status, body } = await this.#rpc.response(path, options)
+      if (status !== 200 && isNotPinnedResponse(body)) continue
+      if (status !== 200) throw responseError(path, status, body)
+      const [pin] = parseObjects<{ Name?: unknown }>(path, new JsonObjects(), body)
+      return typeof pin?.Name === 'string' ? pin.Name : ''
+    }
+    return ''
   }
 
   async #pinStatus(cid: string, maxDepth: number, options: AbortOptions): Promise<IpfsPinStatus> {

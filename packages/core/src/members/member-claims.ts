@@ -69,6 +69,7 @@ export function claimedReport(
   { stalled: _others, apiUrl: _url, removalObstacle: _text, deadlines: _texts, ipfsAgent, ...own }: PeerReport,
   maxPins: number
 ): PeerReport {
-  for (const key of ['inProgress', 'failed', 'retained'] as const) own[key] &&= Math.max(0, Math.min(own[key], maxPins))
+  for (const key of ['inProgress', 'failed', 'retained', 'stored'] as const)
+    own[key] &&= Math.max(0, Math.min(own[key], maxPins))
   return { ...own, ipfsAgent: ipfsAgent && clip(ipfsAgent) }
 }

@@ -8,6 +8,8 @@ export interface PeerReport extends Partial<OperationTotals> {
   ipfsAgent?: string | undefined
   /** Absent if the IPFS node does not respond. */
   repoStat?: IpfsRepoStat | undefined
+  /** See `PeerOverview.stored`. */
+  stored?: number | undefined
   /** Height of the highest change that it has merged. */
   height?: number | undefined
   /** Raft members that do not replicate the log, as far as this peer can detect it. */
@@ -52,6 +54,7 @@ export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerRe
   inProgress: optional('u', absentable(int)),
   failed: optional('f', absentable(int)),
   retained: optional('rt', absentable(int)),
+  stored: optional('st', absentable(int)),
   height: optional('h', absentable(int)),
   stalled: optional('s', absentable(list(text))),
   failedRepairs: optional('fr', absentable(int)),

@@ -13,6 +13,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import { loadFacts, writeFileAtomic } from '@ipfs-cluster/config'
 import type { PeerConfig, PeerDirectory, ServiceConfigInit } from '@ipfs-cluster/config'
 import { hasDatabase } from '@ipfs-cluster/datastore'
+import { CLUSTER_RECORD } from './cluster-record.ts'
 import { findDatastore } from './find.ts'
 
 const STAMP_FILE = 'STAMP'
@@ -140,6 +141,7 @@ export class StoreGuard {
     if (Object.keys(this.#stamps).length > 0) await this.#save({ ...this.#stamps, ...forgotten })
     for (const [name, location] of this.#stores())
       if (name !== 'records') await rm(join(location, STAMP_FILE), { force: true })
+    await rm(join(this.#directory, CLUSTER_RECORD), { force: true })
     // Go's scripts expect no Raft directory after a cleanup, and only the stamp has kept it.
     if (this.#locations.raft !== undefined) await rmdir(this.#locations.raft).catch(() => {})
   }

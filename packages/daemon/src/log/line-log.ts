@@ -12,6 +12,8 @@ const MAX_BUFFERED = 64 * 1024
 export interface LineLogInit {
   /** Writes JSON in place of text. @default false */
   isJson?: boolean
+  /** Replaces a message, or drops it by returning undefined. @default no change */
+  rewrite?: ((message: string) => string | undefined) | undefined
 }
 
 /**
@@ -26,6 +28,7 @@ export class LineLog implements ComponentLogger, PeerLog {
   readonly #levels: LogLevels
   readonly #sink: TextSink
   readonly #format: (line: LogLine) => string
+  readonly #rewrite: NonNullable<LineLogInit['rewrite']>
   readonly #components = new Set<string>()
   readonly #recent = new RecentLines()
   #buffer = ''
@@ -33,7 +36,8 @@ export class LineLog implements ComponentLogger, PeerLog {
   #millisecond = 0
   #clockText = ''
 
-  constructor(levels: LogLevels, sink: TextSink, { isJson = false }: LineLogInit = {}) {
+  constructor(levels: LogLevels, sink: TextSink, { isJson = false, rewrite = String }: LineLogInit = {}) {
+    this.#rewrite = rewrite
     this.#levels = levels
     this.#sink = sink
     this.#format = isJson ? LogLine.toLine : textLine
@@ -78,8 +82,9 @@ export class LineLog implements ComponentLogger, PeerLog {
     return level
   }
 
-  #write(component: string, level: Level, message: string): void {
-    if (!this.#levels.passes(component, level)) return
+  #write(component: string, level: Level, original: string): void {
+    const message = this.#levels.passes(component, level) ? this.#rewrite(original) : undefined
+    if (message === undefined) return
     const span = this.tracer?.active
     const [, traceId = '', spanId = ''] = span?.isRecorded === true ? span.traceparent.split('-') : []
     const line = { time: this.#clock(), level, component, message, traceId, spanId }

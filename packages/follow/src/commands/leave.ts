@@ -1,23 +1,34 @@
-import { rm } from 'node:fs/promises'
-import type { Pin } from '@ipfs-cluster/api'
+import { rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { bool, ExitError } from '@ipfs-cluster/cli-kit'
-import { loadIdentity, lockDirectory } from '@ipfs-cluster/config'
+import { loadIdentity, lockDirectory, overrideIdentity } from '@ipfs-cluster/config'
+import type { IpfsNodeConfig } from '@ipfs-cluster/config'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
+import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { isRemotePin } from '@ipfs-cluster/core/pintracker'
 import { during, StopSignals } from '@ipfs-cluster/daemon'
+import { nullLogger, withTimeout } from '@ipfs-cluster/runtime'
+import { API_TIMEOUT, followerClient } from '../api.ts'
 import { FollowCommand } from '../command.ts'
+import { cleanUp } from '../former/cleanup.ts'
+import { readFormerPins, removeFormerPins } from '../former/pins.ts'
+import { readReplacement } from '../former/replacement.ts'
 import { PROGRAM } from '../globals.ts'
+import { connectorInitOf, embeddedNodeOf } from '../ipfs/connector.ts'
+import { EmbeddedNode } from '../ipfs/embedded-node.ts'
+import { liveStatus, savedStatus } from '../pinset/status.ts'
 import { findStore, storedPinset } from '../pinset/stored.ts'
-import { baseConfig, readSettings } from '../settings.ts'
-import { followerConfig } from '../template/follower-config.ts'
-import { readCopy } from '../template/load.ts'
 import { unpinAll, unpinShare } from '../pinset/unpin.ts'
+import { baseConfig, readSettings } from '../settings.ts'
+import { readCopy } from '../template/load.ts'
 
 export class Leave extends FollowCommand {
   static override summary = 'stops following the cluster'
   static override usage = ''
   static override flags = {
     unpin: bool({ summary: "also unpin the cluster's content from the IPFS node" }),
+    former: bool({ summary: 'keep following, and only remove the content of a cluster that was replaced' }),
     force: bool({ summary: 'confirm the deletion' })
   }
   static override description = `
@@ -31,63 +42,117 @@ you pass --unpin.
 The --unpin flag unpins all of the cluster's CIDs, including any that you also
 pinned yourself. If you follow a second cluster that needs some of these CIDs,
 the follower for that cluster pins them again automatically. A follower with a
-storage budget removes only the pins that it has created under that budget.
+storage budget removes only the pins that it has created.
+
+If the operators have replaced their cluster, --former unpins the content of
+the former one. It keeps the CIDs of the new cluster and your own pins, and
+refuses until the new pinset is synced. The peer can keep running.
 `
 
   async run(): Promise<number> {
     const { flags } = this.input(Leave)
     await this.requireInitialized()
-    const { path } = this.directory
     if (!flags.force) {
+      const subject = flags.former ? 'the content of the former cluster' : this.directory.path
+      const words = ['leave', flags.former && '--former', flags.unpin && '--unpin', '--force'].filter(Boolean)
       throw new ExitError(
-        `error : this command deletes ${path}. To confirm, run "${PROGRAM} ${this.cluster} ` + 'leave --force"'
+        `error : this command deletes ${subject}. To confirm, run "${this.commandLine} ${words.join(' ')}"`
       )
     }
     using stop = new StopSignals(this.context.stderr)
-    const lock = await during(`the peer must be stopped before it can leave "${this.cluster}"`, () =>
+    await (flags.former ? this.#leaveFormer(stop.signal) : this.#leave(flags.unpin, stop.signal))
+    return 0
+  }
+
+  async #leave(unpins: boolean, signal: AbortSignal): Promise<void> {
+    const { path } = this.directory
+    await using _lock = await during(`the peer must be stopped before it can leave "${this.cluster}"`, () =>
       lockDirectory(this.directory, PROGRAM)
     )
-    try {
-      if (flags.unpin) await this.#unpin(stop.signal)
-      await during(`deleting ${path}`, () => rm(path, { recursive: true, maxRetries: 3 }))
-      this.print(`Stopped following cluster "${this.cluster}" and deleted ${path}.`)
-      return 0
-    } finally {
-      await lock.release()
-    }
+    if (unpins) await this.#unpin(signal)
+    await during(`deleting ${path}`, () => rm(path, { recursive: true, maxRetries: 3 }))
+    this.print(`Stopped following cluster "${this.cluster}" and deleted ${path}.`)
   }
 
   async #unpin(signal: AbortSignal): Promise<void> {
     const { directory } = this
-    const { env } = this.context
-    const { ipfsNode, budget } = await this.reading(() => readSettings(directory))
+    const settings = await this.reading(() => readSettings(directory))
     // The embedded node is deleted with the directory.
-    if (ipfsNode?.enabled === true) return
+    if (embeddedNodeOf(settings, this.context.env) !== undefined) return
     const { location, goDatastore } = await findStore(directory)
-    if (location === undefined) {
-      if (goDatastore !== undefined) throw notCopied(goDatastore)
-      return
+    if (location === undefined && goDatastore !== undefined) throw notCopied(goDatastore)
+    const peerId = await this.#peerId()
+    await using stack = new AsyncDisposableStack()
+    const ipfs = await this.#connect(stack)
+    const unpinCurrent = async (): Promise<number> => {
+      if (location === undefined) return 0
+      if (settings.budget !== undefined) return unpinShare(location, peerId, ipfs, { signal })
+      return unpinAll(pinsOf(peerId, storedPinset(location, peerId)), ipfs, { signal })
     }
+    const unpinned = await during('unpinning failed, so nothing was deleted', async () => {
+      const former = await removeFormerPins((await readFormerPins(directory)).values(), ipfs, { peerId, signal })
+      return former.removed.length + (await unpinCurrent())
+    })
+    if (location !== undefined) this.print(`Removed ${unpinned} pins from the IPFS node.`)
+  }
+
+  async #leaveFormer(signal: AbortSignal): Promise<void> {
+    const { directory } = this
+    const { env } = this.context
+    if ((await readReplacement(directory)) === undefined) return this.print('This follower has no former cluster.')
+    const [peerId, client] = [await this.#peerId(), followerClient(directory, env)]
+    const live = await liveStatus({ directory, client, peerId }, { signal: withTimeout(API_TIMEOUT, signal) }).catch(
+      () => undefined
+    )
+    await using stack = new AsyncDisposableStack()
+    if (live === undefined)
+      stack.use(await during('the peer is running, but does not respond', () => lockDirectory(directory, PROGRAM)))
+    if (!(live ?? (await savedStatus(directory))).isSynced) throw notSynced(this.commandLine)
+    const node = embeddedNodeOf(await this.reading(() => readSettings(directory)), env)
+    if (live === undefined && node !== undefined)
+      await stack.use(this.#offlineNode(node, peerId, signal)).start(undefined)
+    const ipfs = await this.#connect(stack)
+    const cleanup = { directory, peerId, ipfs, signal, isEmbedded: node !== undefined, client: live && client }
+    const { removed, foreign } = await during('removing the former content', () => cleanUp(cleanup))
+    this.print(`Removed ${removed.length} pins of the former cluster from the IPFS node.`)
+    if (foreign.length === 0) return
+    const list = join(directory.path, 'kept-pins.txt')
+    await writeFile(list, `${foreign.join('\n')}\n`)
+    this.print(
+      `Kept ${foreign.length} pins that you or a follower of the Go release have created. They are listed in ${list}.`
+    )
+  }
+
+  #offlineNode(node: IpfsNodeConfig, owner: PeerId, signal: AbortSignal): EmbeddedNode {
+    const components = { directory: this.directory, owner, env: this.context.env, logger: nullLogger, signal }
+    return new EmbeddedNode(components, { kind: 'embedded', node: { ...node, profile: 'offline' }, isNew: false })
+  }
+
+  async #connect(stack: AsyncDisposableStack): Promise<IpfsConnector> {
+    const { directory } = this
     const template = (await readCopy(directory, undefined))?.config ?? baseConfig()
-    const { ipfshttp } = (await this.reading(() => followerConfig(template, { directory, env }))).ipfsConnector
-    const peerId = (await this.reading(() => loadIdentity(directory.identity)))?.id ?? ''
-    const ipfs = ipfsHttp(ipfshttp)({})
-    try {
-      const unpinned = await during('unpinning failed, so nothing was deleted', () =>
-        budget === undefined
-          ? unpinAll(pinsOf(peerId, storedPinset(location, peerId)), ipfs, { signal })
-          : unpinShare(location, peerId, ipfs, { signal })
-      )
-      this.print(`Removed ${unpinned} pins from the IPFS node.`)
-    } finally {
-      await ipfs.stop?.()
-    }
+    const init = await this.reading(async () =>
+      connectorInitOf(template, await readSettings(directory), { directory, env: this.context.env })
+    )
+    return stack.adopt(ipfsHttp(init)({}), async (ipfs) => ipfs.stop?.())
+  }
+
+  async #peerId(): Promise<PeerId> {
+    const identity = await this.reading(() => loadIdentity(this.directory.identity))
+    return identity === undefined ? '' : overrideIdentity(identity, this.context.env).id
   }
 }
 
 /** Pins that are allocated to a peer. */
 async function* pinsOf(peerId: string, pins: AsyncIterable<Pin>): AsyncGenerator<Pin, void, undefined> {
   for await (const pin of pins) if (!isRemotePin(pin, peerId)) yield pin
+}
+
+function notSynced(command: string): ExitError {
+  return new ExitError(
+    'error : nothing was removed, because the follower has not synced the pinset of the new cluster, which may need the ' +
+      `same content. Keep the follower running, and try again when "${command} info" reports that the pinset is synced`
+  )
 }
 
 function notCopied(location: string): ExitError {

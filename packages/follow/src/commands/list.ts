@@ -3,6 +3,7 @@ import { ExitError, writeOut } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import { loadIdentity } from '@ipfs-cluster/config'
 import { encodingFlag, isJson } from '../encoding.ts'
+import { withoutOperatorAdvice } from '../advice.ts'
 import { API_TIMEOUT, followerClient } from '../api.ts'
 import { doing, FollowCommand } from '../command.ts'
 import { PROGRAM } from '../globals.ts'
@@ -27,7 +28,8 @@ command reads the pinset from disk and shows every status as "offline".
     const asJson = isJson(this.input(List).flags.enc)
     await this.requireInitialized()
     const print = asJson ? printJson : formatListedPin
-    const show = (pin: ListedPin): Promise<void> => writeOut(this.context.stdout, `${print(pin)}\n`)
+    const show = (pin: ListedPin): Promise<void> =>
+      writeOut(this.context.stdout, `${print({ ...pin, error: withoutOperatorAdvice(pin.error) })}\n`)
     const failure = await this.#listRunning(show)
     if (failure !== undefined) await doing('error obtaining the pinset', () => this.#listStored(show, failure))
   }

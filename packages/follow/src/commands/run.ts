@@ -1,30 +1,40 @@
 import { formatByteSize, redactUrl } from '@ipfs-cluster/api'
 import { resolve } from 'node:path'
-import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
+import { bool, ExitError, isAnsiTerminal, LiveLine, string } from '@ipfs-cluster/cli-kit'
 import { ConfigError, loadIdentity, lockDirectory, overrideIdentity } from '@ipfs-cluster/config'
-import type { Identity } from '@ipfs-cluster/config'
-import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
+import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
+import { ipfsHttp, overrideConnector } from '@ipfs-cluster/core/ipfs'
+import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
+import { pinNameOf } from '@ipfs-cluster/core/internal/tracker/volunteer'
 import type { VolunteerInit } from '@ipfs-cluster/core/internal/tracker/volunteer'
 import { checkSandbox, findInvitation, loadDaemon, openLog, readLogLevels, StopSignals } from '@ipfs-cluster/daemon'
 import type { LineLog } from '@ipfs-cluster/daemon'
-import { withTimeout } from '@ipfs-cluster/runtime'
+import { startAll, stopAll, withTimeout } from '@ipfs-cluster/runtime'
+import type { Startable } from '@ipfs-cluster/runtime'
+import { forVolunteer } from '../advice.ts'
 import { clearSocket } from '../api-socket.ts'
 import { followerClient } from '../api.ts'
 import { ALLOWED_BUDGET, parseBudget, volunteerInit } from '../budget.ts'
 import { doing, FollowCommand } from '../command.ts'
 import { correctSource } from '../correct-source.ts'
+import { protectFormerPins } from '../former/pins.ts'
+import { followCurrentCluster, readReplacement, replacementWarning } from '../former/replacement.ts'
 import { PROGRAM } from '../globals.ts'
 import { initialize, isInitialized, nextStep } from '../initialize.ts'
 import { waitForIpfs } from '../ipfs/wait.ts'
 import { EmbeddedNode } from '../ipfs/embedded-node.ts'
-import { chooseNode } from '../ipfs/node.ts'
+import { chooseNode, exposureWarning, isPrivate } from '../ipfs/node.ts'
 import type { NodeChoice } from '../ipfs/node.ts'
+import { formatRates, parseRates } from '../ipfs/rates.ts'
+import type { Rates } from '../ipfs/rates.ts'
 import { canChooseOtherPort, listenOnFreePorts } from '../listen.ts'
 import { ProgressLog } from '../pinset/progress.ts'
+import { statusRecorder } from '../pinset/status.ts'
+import { hasStore } from '../pinset/stored.ts'
 import { readSettings, writeSettings } from '../settings.ts'
 import type { FollowerSettings } from '../settings.ts'
 import { followerConfig, variableWarnings, warningsOf } from '../template/follower-config.ts'
-import { saveCopy, loadTemplate } from '../template/load.ts'
+import { loadTemplate, readCopy, saveCopy } from '../template/load.ts'
 import { withScheme } from '../template/source.ts'
 import { gateway } from './init.ts'
 
@@ -34,6 +44,10 @@ const IPFS_TIMEOUT = 120_000
 const TIMED_OUT = `timed out waiting for IPFS to be available
   Start Kubo, or set its address in CLUSTER_IPFSHTTP_NODEMULTIADDRESS. To run without Kubo, pass --embedded-ipfs.`
 
+const NO_RATES =
+  'error : --upload-rate and --download-rate need the embedded IPFS node, because Kubo cannot limit its bandwidth. ' +
+  'Add --embedded-ipfs, which downloads the content again, or omit the limits'
+
 const MAX_STARTS = 5
 
 /** Without the access log of the REST API. */
@@ -41,6 +55,8 @@ const LOG_LEVELS = 'info,restapilog:error'
 
 interface RunSettings extends FollowerSettings {
   readonly volunteer: VolunteerInit | undefined
+  /** The limits on the command line. */
+  readonly rates: Rates
 }
 
 export class Run extends FollowCommand {
@@ -51,6 +67,8 @@ export class Run extends FollowCommand {
     gateway,
     'embedded-ipfs': bool({ summary: 'use the embedded IPFS node even if Kubo is installed' }),
     storage: string({ summary: 'store only a share of the content, up to a size such as 200GB' }),
+    'upload-rate': string({ summary: 'send at most this much content per second, such as 1MB (0 for no limit)' }),
+    'download-rate': string({ summary: 'fetch at most this much content per second, such as 5MB (0 for no limit)' }),
     gc: bool({ summary: "with a storage budget, run Kubo's garbage collection to free disk space" }),
     'stop-with-stdin': bool({
       hidden: true,
@@ -69,9 +87,12 @@ the URL.
 
 If Kubo is set up on this machine, the follower waits up to two minutes for
 Kubo to respond. Otherwise, the follower starts an embedded IPFS node and
-continues to use that node in later runs. Its RPC API requires the password
-in ipfs_connector.ipfshttp.auth_secret, which the follower generates and
-saves in its service.json.
+continues to use that node in later runs. A new follower of a private cluster
+also uses the embedded node. Its RPC API requires the password in
+ipfs_connector.ipfshttp.auth_secret, which the follower generates and saves
+in its service.json.
+
+The bandwidth limits need the embedded node, and are saved for later runs.
 
 If a configured port is in use, the follower selects a free port and saves it
 for later runs.
@@ -91,6 +112,7 @@ your own.
     const newBudget = parseBudget(flags.storage)
     if (flags.storage !== '' && newBudget === undefined)
       throw new ExitError(`error : --storage ${JSON.stringify(flags.storage)} is not ${ALLOWED_BUDGET}`)
+    const rates = parseRates(flags)
     using stop = new StopSignals(this.context.stderr)
     if (flags['stop-with-stdin']) stop.stopAtEndOf(this.context.stdin)
     const isNew = flags.init !== '' && (await this.#initialize(flags.init, flags.gateway))
@@ -98,23 +120,46 @@ your own.
     const settings = await this.reading(() => readSettings(this.directory))
     const budget = newBudget ?? settings.budget
     if (flags.gc && budget === undefined) throw new ExitError('error : --gc requires a storage budget. Add --storage')
-    const choosing = { mustBeEmbedded: flags['embedded-ipfs'] }
-    const choice = await this.reading(() =>
-      chooseNode(settings, this.context.env, { ...choosing, signal: stop.signal })
-    )
+    let choice = await this.#chooseNode(settings, flags['embedded-ipfs'], stop)
+    if (choice.kind === 'kubo' && (rates.uploadRate || rates.downloadRate)) throw new ExitError(NO_RATES)
     if (isNew && choice.kind === 'kubo') this.print(nextStep(this.cluster))
     this.print(`Starting the IPFS Cluster follower peer for "${this.cluster}".\nCTRL-C to stop it.`)
-    if (choice.kind === 'kubo') await this.#waitFor(choice.address, stop)
+    if (choice.kind === 'kubo') {
+      await this.#waitFor(choice.address, stop)
+      // The configuration may be available only now, as through the gateway of Kubo.
+      choice = await this.#chooseNode(settings, false, stop)
+    }
     await using _lock = await doing('creating datastore', () => lockDirectory(this.directory, PROGRAM))
     if (budget !== settings.budget) await writeSettings(this.directory, { budget })
     if (budget !== undefined) this.print(`Storage budget: ${formatByteSize(budget)}.`)
+    await this.#saveRates(settings, choice, rates)
     const volunteer = budget === undefined ? undefined : volunteerInit(budget, choice, flags.gc)
     try {
-      return await this.#runOnFreePorts({ ...settings, volunteer }, choice, stop)
+      return await this.#runOnFreePorts({ ...settings, volunteer, rates }, choice, stop)
     } catch (err) {
       if (stop.signal.aborted) return 0
       throw err
     }
+  }
+
+  /** Kubo would publish the content of a private cluster, so a new follower does not use it unless it is told to. */
+  async #chooseNode(settings: FollowerSettings, mustBeEmbedded: boolean, { signal }: StopSignals): Promise<NodeChoice> {
+    const { directory } = this
+    const choice = await this.reading(() => chooseNode(settings, this.context.env, { mustBeEmbedded, signal }))
+    if (choice.kind === 'embedded' || !choice.isDetected || (await hasStore(directory))) return choice
+    // The start reports an error, in the order of the Go release.
+    const template = await loadTemplate(directory, urlOf(settings), { signal }).catch(() => undefined)
+    return isPrivate(template?.config) ? chooseNode(settings, this.context.env, { mustBeEmbedded: true }) : choice
+  }
+
+  /** A new node saves its settings only once it has started. */
+  async #saveRates({ ipfsNode }: FollowerSettings, choice: NodeChoice, rates: Rates): Promise<void> {
+    if (ipfsNode !== undefined && Object.keys(rates).length > 0)
+      await writeSettings(this.directory, { ipfsNode: { ...ipfsNode, ...rates } })
+    const limits = formatRates({ ...(choice.kind === 'embedded' ? choice.node : ipfsNode), ...rates })
+    if (limits === undefined) return
+    if (choice.kind === 'embedded') this.print(`Bandwidth limits: ${limits}.`)
+    else this.context.stderr.write('warning: the saved bandwidth limits do not apply, because the follower uses Kubo\n')
   }
 
   /** A port that was found free can be taken before the peer listens, as by a follower that starts at the same time. */
@@ -155,59 +200,80 @@ your own.
     throw new ExitError(stop.signal.aborted ? '' : TIMED_OUT)
   }
 
-  async #runPeer(
-    { source, listenMultiaddress, volunteer }: RunSettings,
-    choice: NodeChoice,
-    stop: StopSignals
-  ): Promise<number> {
+  async #runPeer(settings: RunSettings, chosen: NodeChoice, stop: StopSignals): Promise<number> {
     const { directory } = this
     const { env } = this.context
+    const { source, listenMultiaddress, volunteer, rates } = settings
+    const choice = chosen.kind === 'embedded' ? { ...chosen, node: { ...chosen.node, ...rates } } : chosen
     const ipfsNode = choice.kind === 'embedded' ? choice.node : undefined
-    const logger = openLog(readLogLevels({ debug: false, loglevel: LOG_LEVELS }).levels, this.context)
+    const { logger, line } = this.#openLog()
     checkSandbox(env, logger.forComponent('service'))
     const identity = await this.reading(() => this.#identity())
     await using embedded = this.#embeddedNode(choice, identity, logger, stop)
-    const given = source === '' ? '' : withScheme(source)
-    const url = (await embedded?.prepareSource(given)) ?? given
-    const { published, ...loaded } = await this.reading(async () => {
-      if (url !== '') logger.forComponent('config').info(`loading configuration from ${url}`)
-      const template = await loadTemplate(directory, url, stop)
+    const url = (await embedded?.prepareSource(urlOf(settings))) ?? urlOf(settings)
+    if (url !== '') logger.forComponent('config').info(`loading configuration from ${url}`)
+    const template = await this.reading(() => loadTemplate(directory, url, stop))
+    this.printStale(template)
+    const configOf = (published: ServiceConfig): ServiceConfig =>
+      followerConfig(published, { directory, env, ipfsNode, listenMultiaddress })
+    const config = await this.reading(() => configOf(template.config))
+    await doing(`saving the configuration in ${directory.path}`, async () => {
+      const previous = (await readCopy(directory, undefined))?.config
+      await followCurrentCluster({
+        directory,
+        peerId: identity.id,
+        config,
+        previous: previous && configOf(previous),
+        wasPrivate: isPrivate(previous)
+      })
       await saveCopy(directory, template)
-      this.printStale(template)
-      const config = followerConfig(template.config, { directory, env, ipfsNode, listenMultiaddress })
-      return { config, identity, published: template.config }
     })
-    const node = await embedded?.start(published)
-    if (embedded !== undefined) loaded.config.ipfsConnector.ipfshttp.authSecret = await embedded.authSecret()
+    const node = await embedded?.start(template.config)
+    if (embedded !== undefined) config.ipfsConnector.ipfshttp.authSecret = await embedded.authSecret()
     const log = logger.forComponent('cluster')
-    for (const warning of warningsOf(loaded.config)) log.warn(warning)
-    for (const warning of variableWarnings({ ...loaded.config, ipfsNode }, env)) log.warn(warning)
+    const replacement = await readReplacement(directory)
+    const warnings = [
+      ...warningsOf(config),
+      ...variableWarnings({ ...config, ipfsNode }, env),
+      replacement && replacementWarning(replacement, this.commandLine),
+      isPrivate(template.config) ? exposureWarning(ipfsNode, env, this.commandLine) : undefined
+    ]
+    for (const warning of warnings) if (warning !== undefined) log.warn(warning)
     await clearSocket(directory, env)
     const runDaemon = await loadDaemon()
-    await listenOnFreePorts(loaded.config, { directory, env, log })
-    const ipfs = ipfsHttp(loaded.config.ipfsConnector.ipfshttp)({})
+    await listenOnFreePorts(config, { directory, env, log })
+    const ipfs = ipfsHttp(config.ipfsConnector.ipfshttp)({})
     const client = followerClient(directory, env)
-    let progress: ProgressLog | undefined
+    const tasks: Startable[] = []
     const onReady = (): void => {
-      progress = new ProgressLog({ log, client, ipfs })
-      progress.start()
+      tasks.push(
+        new ProgressLog({ log, client, ipfs, line }),
+        statusRecorder({ directory, client, peerId: identity.id }, log)
+      )
+      void startAll(tasks)
     }
+    const wrapConnector = (connector: IpfsConnector): IpfsConnector =>
+      protectFormerPins(node === undefined ? withPinName(connector, pinNameOf(identity.id)) : connector, directory)
     try {
-      return await runDaemon({
-        ...loaded,
-        directory,
-        source: redactUrl(source),
-        logger,
-        stop,
-        io: this.context,
-        volunteer,
-        node,
-        onReady
-      })
+      const peer = { config, identity, directory, source: redactUrl(source) }
+      return await runDaemon({ ...peer, logger, stop, io: this.context, volunteer, node, wrapConnector, onReady })
     } finally {
-      await progress?.stop()
-      await ipfs.stop?.()
+      await stopAll([ipfs, ...tasks])
     }
+  }
+
+  /** On a terminal, the log shares standard error with a progress line. */
+  #openLog(): { logger: LineLog; line: LiveLine | undefined } {
+    const { commandLine } = this
+    const { env, stderr } = this.context
+    const line = isAnsiTerminal(stderr) ? new LiveLine(stderr) : undefined
+    const write = (text: string): unknown => {
+      line?.clear()
+      return stderr.write(text)
+    }
+    const { levels } = readLogLevels({ debug: false, loglevel: LOG_LEVELS })
+    const rewrite = (message: string): string | undefined => forVolunteer(message, commandLine)
+    return { logger: openLog(levels, { env, stderr: { write } }, { rewrite }), line }
   }
 
   #embeddedNode(
@@ -231,4 +297,14 @@ your own.
       'init" again'
     throw new ConfigError(`error loading identity: ${path} is missing`, { path: [], allowed })
   }
+}
+
+/** Empty if service.json is the configuration itself. */
+function urlOf({ source }: FollowerSettings): string {
+  return source === '' ? '' : withScheme(source)
+}
+
+/** The name tells the pins of the follower from those that the owner of the node has created. */
+function withPinName(ipfs: IpfsConnector, name: string): IpfsConnector {
+  return overrideConnector(ipfs, { pin: (pin, options) => ipfs.pin(pin, { ...options, name }) })
 }

@@ -8,10 +8,11 @@ import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
 import type { IpfsNodeProcess } from '@ipfs-cluster/daemon'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { FollowerDirectory } from '../directory.ts'
+import { readReplacement } from '../former/replacement.ts'
 import { baseConfig, readSettings, writeSettings } from '../settings.ts'
 import { readCopy } from '../template/load.ts'
 import { isOnDefaultGateway, throughGateway } from '../template/source.ts'
-import { gatewayOf, withProfileOf } from './node.ts'
+import { gatewayOf, isPrivate, withPrivacy } from './node.ts'
 import type { NodeChoice } from './node.ts'
 
 interface EmbeddedNodeComponents extends AbortOptions {
@@ -53,20 +54,25 @@ export class EmbeddedNode implements AsyncDisposable {
   /** Starts the node if the template is on IPFS. @returns the URL to fetch the template from */
   async prepareSource(url: string): Promise<string> {
     if (!isOnDefaultGateway(url)) return url
-    const { directory, env } = this.#components
-    const previous = await readCopy(directory, undefined)
-    const config = await withLocalGateway(withProfileOf(previous?.config, this.#choice.node, env))
+    const previous = await readCopy(this.#components.directory, undefined)
+    const config = await withLocalGateway(await this.#configFor(previous?.config))
     await this.#run(config)
     return throughGateway(url, gatewayOf(config))
   }
 
   /** Starts the node, or restarts it if it fetched the template with other settings. */
-  async start(template: ServiceConfig): Promise<IpfsNodeProcess> {
-    return this.#run(withProfileOf(template, this.#choice.node, this.#components.env))
+  async start(template: ServiceConfig | undefined): Promise<IpfsNodeProcess> {
+    return this.#run(await this.#configFor(template))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#running?.child.stop()
+  }
+
+  async #configFor(template: ServiceConfig | undefined): Promise<IpfsNodeConfig> {
+    const { directory, env } = this.#components
+    const hasPrivateContent = isPrivate(template) || (await readReplacement(directory))?.wasPrivate === true
+    return withPrivacy(this.#choice.node, hasPrivateContent, env)
   }
 
   async #run(config: IpfsNodeConfig): Promise<IpfsNodeProcess> {

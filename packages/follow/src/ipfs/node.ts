@@ -14,7 +14,8 @@ const PROBE_TIMEOUT = 2000
 
 /** The IPFS node that a follower uses. */
 export type NodeChoice =
-  | { readonly kind: 'kubo'; readonly address: Multiaddr }
+  /** Kubo. `isDetected` unless the environment or the settings name it. */
+  | { readonly kind: 'kubo'; readonly address: Multiaddr; readonly isDetected: boolean }
   /** The embedded node. `isNew` if it was chosen now, and has to be saved in the settings. */
   | { readonly kind: 'embedded'; readonly node: IpfsNodeConfig; readonly isNew: boolean }
 
@@ -39,11 +40,11 @@ export async function chooseNode(
   const isChosen = ipfsNode?.enabled === true
   if (mustBeEmbedded) return embedded(isChosen ? ipfsNode : await onFreePorts(), env, !isChosen)
   const address = kuboAddress(env)
-  if (env['CLUSTER_IPFSHTTP_NODEMULTIADDRESS'] !== undefined) return { kind: 'kubo', address }
+  if (env['CLUSTER_IPFSHTTP_NODEMULTIADDRESS'] !== undefined) return { kind: 'kubo', address, isDetected: false }
   if (isChosen) return embedded(ipfsNode, env, false)
-  if (ipfsNode !== undefined) return { kind: 'kubo', address }
+  if (ipfsNode !== undefined) return { kind: 'kubo', address, isDetected: false }
   const hasKubo = (await isKuboInstalled(env)) || (await probe(address, PROBE_TIMEOUT, options))
-  return hasKubo ? { kind: 'kubo', address } : embedded(await onFreePorts(), env, true)
+  return hasKubo ? { kind: 'kubo', address, isDetected: true } : embedded(await onFreePorts(), env, true)
 }
 
 /**
@@ -78,18 +79,42 @@ export async function onFreePorts(): Promise<IpfsNodeConfig> {
   }
 }
 
+/** True if the IPFS nodes of the publisher stay off the public network. A configuration of the Go release never says so. */
+export function isPrivate(template: ServiceConfig | undefined): boolean {
+  return (template?.ipfsNode?.profile ?? 'online') !== 'online'
+}
+
 /**
- * Keeps a node off the public network if the nodes of the publisher stay off it. A template can never expose a node
- * further, and `CLUSTER_IPFSNODE_PROFILE` takes precedence. With `loopback` or `offline`, a follower could not replicate.
+ * Keeps a node off the public network if its content is private. A template can never expose a node further, and
+ * `CLUSTER_IPFSNODE_PROFILE` takes precedence. With `loopback` or `offline`, a follower could not replicate.
  */
-export function withProfileOf(
-  template: ServiceConfig | undefined,
-  node: IpfsNodeConfig,
-  env: Environment
-): IpfsNodeConfig {
-  const isPublic = (template?.ipfsNode?.profile ?? 'online') === 'online'
+export function withPrivacy(node: IpfsNodeConfig, hasPrivateContent: boolean, env: Environment): IpfsNodeConfig {
   const isChosen = node.profile !== 'online' || env['CLUSTER_IPFSNODE_PROFILE'] === 'online'
-  return isPublic || isChosen ? node : { ...node, profile: 'private' }
+  return hasPrivateContent && !isChosen ? { ...node, profile: 'private' } : node
+}
+
+/**
+ * The warning for a follower of a private cluster; undefined if its node is private too.
+ *
+ * @param node - undefined for Kubo
+ * @param command - the start of a command line for this follower
+ */
+export function exposureWarning(
+  node: IpfsNodeConfig | undefined,
+  env: Environment,
+  command: string
+): string | undefined {
+  const problem = 'this cluster is private, but'
+  if (node !== undefined) {
+    if (withPrivacy(node, true, env).profile !== 'online') return undefined
+    return `${problem} CLUSTER_IPFSNODE_PROFILE puts its content on the public IPFS network. Unset it, and restart the follower`
+  }
+  const unset =
+    env['CLUSTER_IPFSHTTP_NODEMULTIADDRESS'] === undefined ? '' : ', without CLUSTER_IPFSHTTP_NODEMULTIADDRESS'
+  return (
+    `${problem} this follower stores its content in Kubo, which publishes it unless it has a swarm key. To remove the ` +
+    `content, stop the follower and run "${command} leave --unpin --force". Then follow the cluster again${unset}`
+  )
 }
 
 /** The URL of the gateway of an embedded node. */

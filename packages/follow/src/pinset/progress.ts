@@ -1,4 +1,5 @@
 import type { PinCountsInfo } from '@ipfs-cluster/api'
+import type { LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
@@ -32,6 +33,7 @@ export function formatProgress({ pinned, failed, total }: Progress): string {
 
 /** Milliseconds between two requests for the counts. */
 const INTERVAL = 5_000
+const LIVE_INTERVAL = 500
 
 /** Largest share of the time that may be spent counting a large pinset. */
 const MAX_SHARE = 0.02
@@ -45,6 +47,8 @@ const SIZE_INTERVAL = 60_000
 export interface ProgressLogComponents {
   readonly log: Logger
   readonly client: Pick<ClusterClient, 'pinCounts'>
+  /** Shows the first sync in place of log lines. Absent unless the log goes to a terminal. */
+  readonly line?: Pick<LiveLine, 'show' | 'clear'> | undefined
   readonly ipfs: Pick<IpfsConnector, 'repoStat'>
   /** Monotonic time in milliseconds. */
   readonly now?: () => number
@@ -60,9 +64,12 @@ export class ProgressLog implements Startable {
   readonly #task: RepeatingTask
   #logged = { text: '', size: -1n, at: 0 }
   #duration = 0
+  /** Set until each pin has been stored or has failed. */
+  #line: ProgressLogComponents['line']
 
   constructor(components: ProgressLogComponents) {
     this.#components = components
+    this.#line = components.line
     this.#now = components.now ?? ((): number => performance.now())
     const interval = (): number => this.interval
     this.#task = new RepeatingTask({
@@ -77,7 +84,7 @@ export class ProgressLog implements Startable {
 
   /** Milliseconds until the next count. */
   get interval(): number {
-    return Math.max(INTERVAL, this.#duration / MAX_SHARE)
+    return Math.max(this.#line === undefined ? INTERVAL : LIVE_INTERVAL, this.#duration / MAX_SHARE)
   }
 
   start(): void {
@@ -86,6 +93,7 @@ export class ProgressLog implements Startable {
 
   async stop(): Promise<void> {
     await this.#task.stop()
+    this.#line?.clear()
   }
 
   /** Logs the progress if it has changed. */
@@ -96,6 +104,7 @@ export class ProgressLog implements Startable {
     const pins = Object.values(counts.statuses).reduce((sum, count) => sum + count, 0)
     this.#duration = Math.min(this.#now() - started, pins * MAX_TIME_PER_PIN)
     const progress = progressOf(counts)
+    if (await this.#showFirstSync(progress, options)) return
     const text = formatProgress(progress)
     const hasChanged = text !== this.#logged.text
     if (progress.total === 0 || (!hasChanged && started - this.#logged.at < SIZE_INTERVAL)) return
@@ -104,9 +113,24 @@ export class ProgressLog implements Startable {
     log.info(`${text}; the IPFS node holds ${formatSize(size)}`)
     this.#logged = { text, size, at: started }
   }
+
+  /** @returns true while the line is in use */
+  async #showFirstSync(progress: Progress, options: AbortOptions): Promise<boolean> {
+    const { pinned, failed, total } = progress
+    if (this.#line === undefined) return false
+    if (total > 0 && pinned + failed === total) {
+      this.#line.clear()
+      this.#line = undefined
+      return false
+    }
+    const { repoSize } = await this.#components.ipfs.repoStat(options)
+    const text = `Syncing: ${Math.floor((100 * pinned) / total)}%, ${formatProgress(progress)}, ${formatSize(repoSize)}`
+    this.#line.show(() => (total === 0 ? 'Syncing: waiting for the pins of the cluster' : text))
+    return true
+  }
 }
 
-function formatSize(bytes: bigint): string {
+export function formatSize(bytes: bigint | number): string {
   const megabytes = Number(bytes) / 1e6
   return megabytes < 1000 ? `${megabytes.toFixed(1)} MB` : `${(megabytes / 1000).toFixed(1)} GB`
 }

@@ -25,6 +25,12 @@ export async function findStore(directory: FollowerDirectory): Promise<Store> {
   return goDatastore === undefined ? {} : { goDatastore }
 }
 
+/** True if the follower has run before, with this release or that of Go. */
+export async function hasStore(directory: FollowerDirectory): Promise<boolean> {
+  const { location, goDatastore } = await findStore(directory)
+  return (location ?? goDatastore) !== undefined
+}
+
 /**
  * Reads the pinset of a LevelDB datastore.
  *

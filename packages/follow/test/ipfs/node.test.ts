@@ -1,13 +1,13 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
-import { chooseNode, gatewayOf, withProfileOf } from '../../src/ipfs/node.ts'
+import { chooseNode, gatewayOf, isPrivate, withPrivacy } from '../../src/ipfs/node.ts'
 import { baseConfig } from '../../src/settings.ts'
 import { temporaryFollower } from '../temporary.ts'
 
 const nobody = { probe: async () => false }
 const source = 'http://a/b'
-const usual = { kind: 'kubo', address: '/ip4/127.0.0.1/tcp/5001' }
+const usual = { kind: 'kubo', address: '/ip4/127.0.0.1/tcp/5001', isDetected: true }
 
 describe('the IPFS node of a follower', () => {
   it.each([
@@ -20,7 +20,7 @@ describe('the IPFS node of a follower', () => {
   ] as const)('combines the published profile %s, its own profile %s and %j to %s', (published, own, env, expected) => {
     const node = baseConfig().ipfsNode!
     const template = { ...baseConfig(), ipfsNode: published && { ...node, profile: published } }
-    expect(withProfileOf(template, { ...node, profile: own }, env).profile).toBe(expected)
+    expect(withPrivacy({ ...node, profile: own }, isPrivate(template), env).profile).toBe(expected)
   })
 
   it('is the embedded node on free ports if there is no sign of a Kubo', async () => {
@@ -55,7 +55,7 @@ describe('the IPFS node of a follower', () => {
       node: { ...ipfsNode, profile: 'loopback' }
     })
     const disabled = ipfsNode && { ...ipfsNode, enabled: false }
-    expect(await chooseNode({ source, ipfsNode: disabled }, {}, nobody)).toEqual(usual)
+    expect(await chooseNode({ source, ipfsNode: disabled }, {}, nobody)).toEqual({ ...usual, isDetected: false })
   })
 
   it('is the embedded node on request, even if there is a Kubo', async () => {
@@ -70,6 +70,10 @@ describe('the IPFS node of a follower', () => {
   it('is the one in the environment before all others', async () => {
     const env = { CLUSTER_IPFSHTTP_NODEMULTIADDRESS: '/ip4/127.0.0.1/tcp/1' }
     const { ipfsNode } = baseConfig()
-    expect(await chooseNode({ source, ipfsNode }, env)).toEqual({ kind: 'kubo', address: '/ip4/127.0.0.1/tcp/1' })
+    expect(await chooseNode({ source, ipfsNode }, env)).toEqual({
+      kind: 'kubo',
+      address: '/ip4/127.0.0.1/tcp/1',
+      isDetected: false
+    })
   })
 })

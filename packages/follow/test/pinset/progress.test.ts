@@ -34,6 +34,25 @@ describe('the progress of a follower', () => {
     expect(log.interval).toBe(interval)
   })
 
+  it('is a line on a terminal until the first sync has ended, and is logged afterward', async () => {
+    const output: string[] = []
+    const rounds: Record<string, number>[] = [
+      {},
+      { pinned: 1, pinning: 3 },
+      { pinned: 3, pin_error: 1 },
+      { pinned: 3, pinning: 2 }
+    ]
+    const log = new ProgressLog({
+      log: { ...nullLogger.forComponent('x'), info: (text) => void output.push(`log ${text}`) },
+      line: { show: (text) => void output.push(text()), clear: () => {} },
+      client: { pinCounts: async () => ({ peer: 'a', statuses: rounds.shift() ?? {}, comparedAt: Time.ZERO }) },
+      ipfs: { repoStat: async () => ({ repoSize: 0n, storageMax: 0n }) }
+    })
+    while (rounds.length > 0) await log.logProgress()
+    const starts = ['Syncing: waiting', 'Syncing: 25%', 'log 3 of 4', 'log 3 of 5']
+    expect(output).toEqual(starts.map((start) => expect.stringMatching(`^${start}`)))
+  })
+
   it('is logged when it has changed, and from time to time for large pins', async () => {
     const lines: string[] = []
     const state = { pinned: 0, total: 0, repoSize: 0n, now: 0 }

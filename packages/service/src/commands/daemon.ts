@@ -3,7 +3,7 @@ import { bool, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import { loadPeerConfig } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
-import { checkSandbox, during, failure, loadDaemon, StopSignals } from '@ipfs-cluster/daemon'
+import { checkSandbox, during, failure, loadDaemon, StopSignals, warnIfReplaced } from '@ipfs-cluster/daemon'
 import type { ComponentLogger, Logger } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../command.ts'
 import { notifySystemd } from '../daemon/systemd.ts'
@@ -47,6 +47,7 @@ export class Daemon extends ServiceCommand {
         loadPeerConfig(this.directory, this.context.env, stop)
       )
       this.#logNotices(loaded, logger)
+      if (loaded.source !== undefined) await warnIfReplaced(loaded, log)
       applyFlags(loaded, flags, bootstraps)
       const bootstrap = await withoutOwnAddress(bootstraps, loaded, log)
       const runDaemon = await loadDaemon()

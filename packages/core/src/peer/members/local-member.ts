@@ -303,6 +303,7 @@ export class LocalMember implements Member, LocalPeer {
     ])
     options.signal?.throwIfAborted()
     const totals = tracker.operationTotals()
+    const { statuses, comparedAt } = await tracker.lastCounts()
     const { progress, stalled } = consensus
     const stat = repoStat && ipfs.bucketStat?.()
     const bucket = stat && { bucketBacklog: stat.bucketBacklog, bucketFault: stat.bucketFault }
@@ -331,6 +332,7 @@ export class LocalMember implements Member, LocalPeer {
       ...bucket,
       ipfsAgent,
       repoStat: repoStat && withinBudget(repoStat, this.#components.share?.allocatable),
+      stored: comparedAt.isZero ? undefined : (statuses.pinned ?? 0),
       height: progress?.highestHeight,
       problems,
       failedRepairs: this.#components.failedRepairs(),

@@ -6,5 +6,6 @@
  */
 export { coverageOf, reportedShares, shareInformer } from './coverage.ts'
 export type { ShareComponents, VolunteerInit } from './interface.ts'
-export { ShareLedger, undoPin } from './ledger.ts'
+export { pinNameOf, ShareLedger, undoPin } from './ledger.ts'
+export type { LedgerEntry } from './ledger.ts'
 export { Share } from './share.ts'

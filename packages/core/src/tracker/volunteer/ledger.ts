@@ -18,8 +18,12 @@ const RANK_DIGITS = 12
 /** Entries that are read at once in the order of ranks. Most readers need only the first. */
 const PAGE_SIZE = 16
 
-/** Name of the pins of a volunteer in Kubo. If the owner of the node pins the same CID, Kubo replaces it. */
-export const PIN_NAME = 'ipfs-cluster-follow'
+const PIN_NAME_PREFIX = 'ipfs-cluster-follow'
+
+/** Name of the pins of a follower in Kubo. If the owner of the node pins the same CID, Kubo replaces it. */
+export function pinNameOf(follower: PeerId): string {
+  return `${PIN_NAME_PREFIX} ${follower}`
+}
 
 /** `shared`: the pin is for every peer, and can be evicted. `allocated`: the cluster relies on this replica. */
 export type ReplicaKind = 'shared' | 'allocated'
@@ -34,7 +38,7 @@ export interface LedgerEntry {
   readonly needsSafeRelease: boolean
   /** True if the owner of the node had pinned the CID directly. A recursive pin replaces that pin. */
   readonly replacesDirect?: boolean | undefined
-  /** True if the node has stored {@link PIN_NAME}. */
+  /** True if the node has stored the name of {@link pinNameOf}. */
   readonly isNamed?: boolean | undefined
 }
 
@@ -164,11 +168,11 @@ export class ShareLedger {
 /** Removes the pin of an entry from the IPFS node, and restores the direct pin that it replaced. */
 export async function undoPin(
   ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinName'>,
-  entry: LedgerEntry,
+  entry: Pick<LedgerEntry, 'cid' | 'isNamed' | 'replacesDirect'>,
   options: AbortOptions
 ): Promise<void> {
   const cid = parseCid(entry.cid)
-  if (entry.isNamed === true && (await ipfs.pinName?.(cid, options)) !== PIN_NAME) return
+  if (entry.isNamed === true && (await ipfs.pinName?.(cid, options))?.startsWith(PIN_NAME_PREFIX) !== true) return
   await ipfs.unpin(cid, options)
   if (entry.replacesDirect === true) await ipfs.pin({ ...emptyPin(cid), mode: 'direct', maxDepth: 0 }, options)
 }

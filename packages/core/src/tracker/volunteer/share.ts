@@ -13,7 +13,7 @@ import { isPinnedEverywhere } from '../../state/index.ts'
 import { Fetches } from './fetches.ts'
 import type { Fetch } from './fetches.ts'
 import type { ShareComponents, VolunteerInit } from './interface.ts'
-import { PIN_NAME, ShareLedger, undoPin } from './ledger.ts'
+import { pinNameOf, ShareLedger, undoPin } from './ledger.ts'
 import type { LedgerEntry, ReplicaKind } from './ledger.ts'
 
 /** Fraction of the budget below which the share grows. */
@@ -35,6 +35,12 @@ const MAX_SKIPPED = 10_000
 const SYNC_STALL_TIMEOUT = 60_000
 
 /**
+ * Milliseconds without any new block after which the remaining pins no longer delay the share. The time grows with their
+ * number for each stored pin, so that a volunteer without a network does not queue the whole pinset at once.
+ */
+const STALL_TIMEOUT = { min: 2000, max: 120_000, presumedPins: 8 }
+
+/**
  * Keeps the pins of a volunteer within its budget, by moving a threshold on their ranks. The tracker pins and unpins
  * through it.
  */
@@ -53,6 +59,8 @@ export class Share implements PinShare, Startable {
   #garbage = Infinity
   #isRecovered = false
   #isGrowing = false
+  /** Time of the last first attempt of a pin, new block, or growth of the share. */
+  #activeAt = 0
   #pinset = { count: 0, since: 0 }
 
   constructor(components: ShareComponents, init: VolunteerInit) {
@@ -158,7 +166,12 @@ export class Share implements PinShare, Startable {
     if (entry === undefined) return this.#components.ipfs.pin(pin, options)
     if (entry.bytes !== undefined) return
     const fetch: Fetch = { bytes: 0, isExact: false }
-    const named = this.#init.ownsNode === true ? options : { ...options, name: PIN_NAME }
+    const isShared = this.#init.ownsNode !== true
+    const onProgress = (blocks: number): void => {
+      this.#activeAt = performance.now()
+      options.onProgress?.(blocks)
+    }
+    const named = { ...options, onProgress, ...(isShared && { name: pinNameOf(this.#components.peerId) }) }
     let isComplete = true
     try {
       if (entry.kind === 'shared') isComplete = await this.#fetches.run(pin, fetch, named)
@@ -168,7 +181,7 @@ export class Share implements PinShare, Startable {
       throw err
     }
     const bytes = fetch.isExact || !isComplete ? fetch.bytes : await this.#measure(pin, options)
-    const isNamed = named !== options && (await this.#components.ipfs.pinName?.(pin.cid, options)) === PIN_NAME
+    const isNamed = isShared && (await this.#hasOwnName(pin.cid, options))
     await this.#exclusive(async () => {
       const fits = entry.kind === 'allocated' || (isComplete && bytes <= this.#space)
       if (fits) return this.#ledger.replace(entry, { ...entry, bytes, ...(isNamed && { isNamed }) })
@@ -186,9 +199,12 @@ export class Share implements PinShare, Startable {
   async #register(pin: Pin, options: AbortOptions): Promise<LedgerEntry | undefined> {
     const cid = cidToText(pin.cid)
     const before = await this.#ledger.get(cid)
+    if (before === undefined) this.#activeAt = performance.now()
     const mayBeForeign = before === undefined && this.#init.ownsNode !== true
     const isForeign = async (maxDepth: number): Promise<boolean> =>
-      mayBeForeign && this.#isPinned({ cid: pin.cid, maxDepth }, options)
+      mayBeForeign &&
+      (await this.#isPinned({ cid: pin.cid, maxDepth }, options)) &&
+      !(await this.#hasOwnName(pin.cid, options))
     if (await isForeign(-1)) return undefined
     const replacesDirect = before?.replacesDirect ?? (await isForeign(0))
     const bytes = before?.bytes !== undefined && (await this.#isPinned(pin, options)) ? before.bytes : undefined
@@ -214,8 +230,10 @@ export class Share implements PinShare, Startable {
   async #importPins(options: AbortOptions): Promise<void> {
     const { state, peerId } = this.#components
     let threshold = 0
-    for await (const pin of this.#init.ownsNode === true ? state.list(options) : []) {
-      if (operationFor(pin, peerId) !== 'pin' || !(await this.#isPinned(pin, options))) continue
+    const isOwn = async (pin: Pin): Promise<boolean> =>
+      this.#init.ownsNode === true ? this.#isPinned(pin, options) : this.#hasOwnName(pin.cid, options)
+    for await (const pin of state.list(options)) {
+      if (operationFor(pin, peerId) !== 'pin' || !(await isOwn(pin))) continue
       await this.#exclusive(async () => this.#pinning.has(cidToText(pin.cid)) || this.#register(pin, options))
       if (isPinnedEverywhere(pin)) threshold = 1
     }
@@ -262,12 +280,16 @@ export class Share implements PinShare, Startable {
     if (this.#ledger.bytes.allocated > budget) await this.#ledger.update({ threshold: 0 })
   }
 
-  /** The size of the share is known only when all of its pins have been tried. */
+  /** The size of the share is known only when each of its pins is stored, or seems unavailable. */
   async #canGrow(): Promise<boolean> {
     if (this.#used >= LOW_WATERMARK * this.#init.budget || (await this.#isSyncing())) return false
     const { statuses, comparedAt } = await this.#components.tracker().lastCounts()
+    if (comparedAt.isZero) return false
     const { inProgress } = this.#components.tracker().operationTotals()
-    return !comparedAt.isZero && inProgress === 0 && statuses.pin_queued === undefined
+    const waiting = Math.max(inProgress, statuses.pin_queued ?? 0)
+    const { min, max, presumedPins } = STALL_TIMEOUT
+    const timeout = Math.min(max, min * (1 + waiting / (this.#ledger.pinned + presumedPins)))
+    return waiting === 0 || performance.now() - this.#activeAt >= timeout
   }
 
   /** A threshold for a partial pinset would be too high, and the excess would be downloaded in vain. */
@@ -285,6 +307,7 @@ export class Share implements PinShare, Startable {
     const [retried] = skipped.find(([, size]) => this.#used + size <= budget) ?? []
     this.#isGrowing =
       retried !== undefined || (header.threshold < 1 && count > 0 && skipped.length < MAX_SKIPPED_TO_GROW)
+    this.#activeAt = performance.now()
     if (retried !== undefined) return this.#ledger.unskip(retried)
     if (!this.#isGrowing) return
     // The pins so far are a random sample of the sizes. A small sample is unreliable, so a step at most doubles the
@@ -353,6 +376,12 @@ export class Share implements PinShare, Startable {
 
   async #isPinned(pin: Pick<Pin, 'cid' | 'maxDepth'>, { signal }: AbortOptions): Promise<boolean> {
     return isPinnedAs(await this.#components.ipfs.pinStatus(pin, { signal }), pin.maxDepth)
+  }
+
+  /** True also for a pin that this follower has created without a budget, or for a former cluster. */
+  async #hasOwnName(cid: CID, { signal }: AbortOptions): Promise<boolean> {
+    const { ipfs, peerId } = this.#components
+    return (await ipfs.pinName?.(cid, { signal })) === pinNameOf(peerId)
   }
 
   #isBelowThreshold(cid: string): boolean {

@@ -1,6 +1,6 @@
 import { describe, expect, it, jest } from '@jest/globals'
 import type { Pin } from '@ipfs-cluster/api'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
+import { poll, until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { diskInformer } from '../../../src/allocation/informer/disk.ts'
 import { OTHER_PEER, PEER, testCid, testPin } from '../fakes.ts'
 import { MB, Volunteer } from './volunteer.ts'
@@ -104,6 +104,16 @@ describe('a volunteer', () => {
     expect(volunteer.held).toEqual(held)
     expect(ipfs.fetched).toBeLessThanOrEqual(5 * MB)
   })
+
+  it('grows past unavailable pins, and keeps its budget when they become available', async () => {
+    await using volunteer = new Volunteer(12)
+    const { ipfs, pins } = volunteer
+    for (const { cid } of pins.slice(0, 5)) ipfs.unavailable.add(cid.toString())
+    await volunteer.start(8)
+    await poll(() => volunteer.held.length === 7, { timeout: 25_000, describe: () => `${volunteer.held.length} pins` })
+    ipfs.unavailable.clear()
+    await volunteer.settle(7, 8)
+  }, 30_000)
 
   it('retries a skipped pin with a higher budget', async () => {
     await using volunteer = await filled()

@@ -1,4 +1,4 @@
-import { setImmediate } from 'node:timers/promises'
+import { setImmediate, setTimeout } from 'node:timers/promises'
 import type { IpfsRepoGc, Pin } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
@@ -18,6 +18,8 @@ export const MB = 1_000_000
 class SizedIpfs extends FakeIpfs {
   readonly sizes = new Map<string, number>()
   readonly names = new Map<string, string>()
+  /** A pin of these CIDs waits until they are deleted from the set. */
+  readonly unavailable = new Set<string>()
   /** False for Kubo before 0.40. */
   reportsBytes = true
   /** Leaves each pin unanswered after it has taken effect. */
@@ -31,6 +33,7 @@ class SizedIpfs extends FakeIpfs {
 
   override async pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
     if (this.held.get(pin.cid.toString()) === 'recursive') return
+    while (this.unavailable.has(pin.cid.toString())) await setTimeout(10, undefined, { signal: options.signal })
     for (let bytes = MB; bytes <= (await this.dagSize(pin.cid)); bytes += MB) {
       await setImmediate(undefined, { signal: options.signal })
       this.fetched += MB

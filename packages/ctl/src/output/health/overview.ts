@@ -57,7 +57,7 @@ function peerTables(overview: Overview, now: number): Block[] {
   const rows: Cell[][] = []
   for (const { value, up, peers: ids } of groups) {
     const members = peers.filter(({ id }) => ids.includes(id))
-    const pins = members.reduce((sum, peer) => sum + pinsOfPeer(peer, overview), 0)
+    const pins = members.reduce((sum, peer) => sum + (pinsOfPeer(peer, overview) ?? 0), 0)
     totals.push([value, { text: `${up} of ${ids.length}`, tone: up < ids.length ? 'bad' : 'good' }, pins])
     rows.push(...members.map((peer) => [value, ...rowOf(peer, overview, now)]))
   }
@@ -89,7 +89,7 @@ function rowOf(peer: PeerOverview, overview: Overview, now: number): Cell[] {
     peer.peername || peer.id.slice(0, SHORT_ID),
     { text: peer.state + (isDown ? ageOf(peer.lastSeen, now) : ''), tone: toneOf(peer) },
     ipfsOf(peer),
-    pinsOfPeer(peer, overview),
+    pinsOfPeer(peer, overview) ?? '-',
     freeOf(peer),
     peer.version,
     peer.id,
@@ -133,6 +133,7 @@ function notesOf(peer: PeerOverview, peers: readonly PeerOverview[]): string[] {
     peer.invitedBy !== undefined && (peer.state !== 'up' || trust === 'follower') ? `invited by ${peer.invitedBy}` : '',
     schedulingLabelOf(peer),
     share === undefined ? '' : `volunteer, stores about ${percent(share)}`,
+    Object.hasOwn(peer.problems, 'capacity') ? 'full' : '',
     retained === 0 ? '' : `retains ${countOf(retained)}`,
     distrusts.length === 0 ? '' : `does not trust ${distrusts.map(nameOf).join(', ')}`,
     error.replaceAll(id, nameOf(id)),

@@ -854,6 +854,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "PeerOverview.ipfs_error": "Reason why the IPFS node did not respond, if the request failed.",
   "PeerOverview.allocated": "Number of pins and shards allocated to the peer, excluding pins that are allocated to every peer.",
   "PeerOverview.share": "Fraction of the pins for every peer that a volunteer reports to store, from 0 to 1. Omitted for other peers.",
+  "PeerOverview.stored": "Number of pins that the peer reports to store. Omitted until it has compared the pinset with its IPFS node.",
   "PeerOverview.in_progress": "Number of pins and unpins in progress or queued.",
   "PeerOverview.failed": "Number of pins and unpins that failed and will be retried.",
   "PeerOverview.retained": "Number of pins that have moved to other peers but are still stored on this peer. The peer keeps them until the new replicas are confirmed. At the end of a drain, it includes pins for every peer that no other peer has confirmed.",

@@ -1,0 +1,81 @@
+/**
+ * Detects that a published configuration now describes another cluster. Its peer would otherwise merge both pinsets. The
+ * peer directory therefore has a record of the cluster that its datastore belongs to.
+ */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { quote } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import { loadFacts, writeFileAtomic } from '@ipfs-cluster/config'
+import type { PeerConfig, PeerDirectory, ServiceConfig } from '@ipfs-cluster/config'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
+
+export const CLUSTER_RECORD = 'cluster.json'
+
+/** The marks of a cluster. Its secret is none, because it can be rotated. */
+export interface ClusterRecord {
+  /** `consensus.crdt.cluster_name`. */
+  readonly name: string
+  /** Empty if the configuration trusts all peers, or none. */
+  readonly trusted: readonly PeerId[]
+}
+
+export function recordOf({ consensus: { crdt } }: ServiceConfig): ClusterRecord {
+  const { clusterName: name = '', trustedPeers = '*' } = crdt ?? {}
+  return { name, trusted: trustedPeers === '*' ? [] : trustedPeers }
+}
+
+/** @returns how the clusters differ; undefined if they are the same */
+export function whyReplaced(former: ClusterRecord, current: ClusterRecord): string | undefined {
+  if (former.name !== current.name)
+    return `cluster_name has changed from ${quote(former.name)} to ${quote(current.name)}`
+  const areListed = former.trusted.length > 0 && current.trusted.length > 0
+  const hasCommonPeer = current.trusted.some((peer) => former.trusted.includes(peer))
+  return areListed && !hasCommonPeer ? 'all trusted peers have changed' : undefined
+}
+
+/**
+ * Reads the record, and adds the peers that the cluster has trusted since.
+ *
+ * @param fallback - stands in for a file that is absent or damaged
+ */
+export async function readRecord(directory: PeerDirectory, fallback: ClusterRecord): Promise<ClusterRecord> {
+  const stored: unknown = await readFile(join(directory.path, CLUSTER_RECORD), 'utf8')
+    .then(JSON.parse)
+    .catch(() => undefined)
+  const { name, trusted } = isRecord(stored) ? stored : fallback
+  const facts = await loadFacts(directory.facts)
+  return { name, trusted: [...new Set([...trusted, ...facts.trusted])] }
+}
+
+/** @param former - the record of the same cluster. Its list stays while the configuration has none */
+export function saveRecord(directory: PeerDirectory, current: ClusterRecord, former?: ClusterRecord): Promise<void> {
+  const trusted = current.trusted.length > 0 ? current.trusted : (former?.trusted ?? [])
+  return writeFileAtomic(join(directory.path, CLUSTER_RECORD), `${JSON.stringify({ ...current, trusted })}\n`, 0o600)
+}
+
+/** Warns at each start of a peer whose remote configuration describes another cluster than its datastore. */
+export async function warnIfReplaced(
+  { config, directory }: Pick<PeerConfig, 'config' | 'directory'>,
+  log: Logger
+): Promise<void> {
+  const current = recordOf(config)
+  try {
+    const former = await readRecord(directory, current)
+    const reason = whyReplaced(former, current)
+    if (reason === undefined) return await saveRecord(directory, current, former)
+    log.warn(
+      `the remote configuration describes a different cluster: ${reason}. This peer still has the pinset of the former one. ` +
+        `To drop it, stop the peer and run "ipfs-cluster-service -c ${directory.path} state cleanup". ` +
+        `To keep it, delete ${join(directory.path, CLUSTER_RECORD)}`
+    )
+  } catch (err) {
+    log.warn(`could not check whether the remote configuration describes the same cluster: ${messageOf(err)}`)
+  }
+}
+
+function isRecord(value: unknown): value is ClusterRecord {
+  const { name, trusted } = (value ?? {}) as Record<string, unknown>
+  return typeof name === 'string' && Array.isArray(trusted)
+}

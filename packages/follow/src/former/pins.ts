@@ -1,0 +1,112 @@
+/**
+ * The pins of former clusters. They are listed in a file with one JSON object in each line, which the running follower and
+ * `leave` can read at the same time.
+ */
+import { open, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { cidToText, parseCid } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
+import { pinKeyToCid } from '@ipfs-cluster/core/internal/state/codec'
+import { ledgerPrefix } from '@ipfs-cluster/core/internal/state'
+import { pinNameOf, ShareLedger, undoPin } from '@ipfs-cluster/core/internal/tracker/volunteer'
+import type { LedgerEntry } from '@ipfs-cluster/core/internal/tracker/volunteer'
+import { isPinnedAs, overrideConnector } from '@ipfs-cluster/core/ipfs'
+import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
+import { isRemotePin } from '@ipfs-cluster/core/pintracker'
+import { levelDatastore } from '@ipfs-cluster/datastore'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { FollowerDirectory } from '../directory.ts'
+import { exists } from '../files.ts'
+import { storedPinset } from '../pinset/stored.ts'
+
+export type FormerPin = Pick<LedgerEntry, 'cid' | 'replacesDirect'>
+
+interface FormerStore {
+  /** Directory of the LevelDB datastore. */
+  readonly location: string
+  readonly peerId: PeerId
+}
+
+function listOf({ former }: FollowerDirectory): string {
+  return join(former, 'pins.jsonl')
+}
+
+/** Adds the pins that the IPFS node may have for a datastore to the list. */
+export async function listFormerPins(directory: FollowerDirectory, store: FormerStore): Promise<void> {
+  async function* lines(): AsyncGenerator<string> {
+    // A crash can have left an incomplete line.
+    yield '\n'
+    for await (const { cid, replacesDirect } of pinsOf(store)) yield `${JSON.stringify({ cid, replacesDirect })}\n`
+  }
+  await using file = await open(listOf(directory), 'a', 0o600)
+  await writeFile(file, lines())
+  await file.sync()
+}
+
+async function* pinsOf({ location, peerId }: FormerStore): AsyncGenerator<FormerPin> {
+  const datastore = levelDatastore({ location })
+  const share = new ShareLedger(datastore, peerId)
+  await datastore.open()
+  try {
+    await share.load()
+    yield* share.entries()
+    const prefix = ledgerPrefix('trash')
+    for await (const entries of datastore.entries({ prefix }))
+      for (const { key } of entries) yield { cid: cidToText(pinKeyToCid(key.slice(prefix.length).replace(/\/.*/, ''))) }
+  } finally {
+    await datastore.close()
+  }
+  // A volunteer has stored only its share.
+  for await (const pin of share.header.isImported ? [] : storedPinset(location, peerId))
+    if (!isRemotePin(pin, peerId)) yield { cid: cidToText(pin.cid) }
+}
+
+/** Reads the list, by CID. */
+export async function readFormerPins(directory: FollowerDirectory): Promise<Map<string, FormerPin>> {
+  const pins = new Map<string, FormerPin>()
+  if (!(await exists(listOf(directory)))) return pins
+  await using file = await open(listOf(directory))
+  for await (const line of file.readLines()) {
+    if (!line.endsWith('}')) continue
+    const pin = JSON.parse(line) as FormerPin
+    pins.set(pin.cid, pin)
+  }
+  return pins
+}
+
+/** Keeps the new cluster from removing a former pin, which it could do by pinning and unpinning its CID. */
+export function protectFormerPins(ipfs: IpfsConnector, directory: FollowerDirectory): IpfsConnector {
+  let former: ReadonlyMap<string, unknown> | undefined
+  return overrideConnector(ipfs, {
+    async unpin(cid, options) {
+      former = (await exists(directory.former)) ? (former ?? (await readFormerPins(directory))) : undefined
+      if (former?.has(cidToText(cid)) !== true) await ipfs.unpin(cid, options)
+    }
+  })
+}
+
+/** The outcome of {@link removeFormerPins}, as CIDs. */
+export interface Removal {
+  readonly removed: string[]
+  /** Pins that this follower has not created, as far as their names show. */
+  readonly foreign: string[]
+}
+
+/** @param options - `peerId` is that of the follower if it shares the node, and absent for its embedded node */
+export async function removeFormerPins(
+  pins: Iterable<FormerPin>,
+  ipfs: IpfsConnector,
+  { peerId, ...options }: AbortOptions & { peerId: PeerId | undefined }
+): Promise<Removal> {
+  const removal: Removal = { removed: [], foreign: [] }
+  for (const pin of pins) {
+    const cid = parseCid(pin.cid)
+    const has = async (maxDepth: number): Promise<boolean> =>
+      isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, options), maxDepth)
+    if (!(await has(-1)) && !(await has(0))) continue
+    const isOwn = peerId === undefined || (await ipfs.pinName?.(cid, options)) === pinNameOf(peerId)
+    if (isOwn) await undoPin(ipfs, pin, options)
+    removal[isOwn ? 'removed' : 'foreign'].push(pin.cid)
+  }
+  return removal
+}

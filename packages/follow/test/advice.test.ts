@@ -1,0 +1,24 @@
+import { expect, it } from '@jest/globals'
+import { clusterChecks } from '../../core/src/health/cluster-checks.ts'
+import { testHealth } from '../../core/test/health/support.ts'
+import { forVolunteer } from '../src/advice.ts'
+
+const COMMAND = 'ipfs-cluster-follow friends'
+const CHECKS = [...clusterChecks, ...testHealth().checks].map(({ name }) => name)
+
+it.each(CHECKS)('drops the check %s, or replaces its advice', (name) => {
+  const line = forVolunteer(`health check ${name} is warning: a problem. Next: add a peer`, COMMAND)
+  expect(line ?? '').not.toMatch(/add a peer|ipfs-cluster-(ctl|service)/)
+  expect(forVolunteer(`health check ${name} is ok again: all is well`, COMMAND) === undefined).toBe(line === undefined)
+})
+
+it.each([
+  [
+    'health check capacity is warning: it is full. Next: add a peer',
+    /^health check capacity is warning: it is full\. Next: .*--storage$/
+  ],
+  ['a pin has failed. Run "ipfs-cluster-ctl recover". It is retried', /^a pin has failed\. It is retried$/],
+  ['the limit is reached (limits.storage)', /CLUSTER_LIMITS_STORAGE/]
+])('adapts %j', (message, expected) => {
+  expect(forVolunteer(message, COMMAND)).toMatch(expected)
+})
