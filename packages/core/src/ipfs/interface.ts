@@ -152,6 +152,8 @@ export interface FindPinsOptions extends AbortOptions {
 
 /** Options of {@link IpfsConnector.checkPinning}. */
 export interface CheckPinningOptions extends AbortOptions {
+  /** The inline block that a thorough check pins and unpins. */
+  cid: CID
   /** True if changes have failed or stalled. The check may then add and remove a pin of its own. */
   isSuspect: boolean
   /** Milliseconds after which a check without side effects makes the node suspect. */

@@ -4,8 +4,12 @@
  * The routine check changes nothing, and never requests the pinner's write lock: Kubo would queue that request behind a long
  * listing, and then block all later listings. Only a suspect node gets a real pin, whose result is conclusive.
  */
+import { hash, randomBytes } from 'node:crypto'
 import { withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
+import { identity } from 'multiformats/hashes/identity'
 import type { BlockWriter } from './block-writer.ts'
 import type { CallPath } from './rpc/calls.ts'
 import type { CheckPinningOptions } from './interface.ts'
@@ -13,8 +17,21 @@ import { isMissingBlock, KuboError } from './kubo-error.ts'
 import type { KuboRpc } from './rpc/kubo-rpc.ts'
 import type { Pinner } from './pinner.ts'
 
-/** This CID contains its block, the text `ipfs-cluster probe`. Its pin needs neither the network nor the blockstore. */
-export const PROBE_CID = 'bafkqaetjobthglldnr2xg5dfoiqha4tpmjsq'
+const PROBE_TEXT = 'ipfs-cluster probe '
+
+/**
+ * Returns a CID that contains its block, so that its pin needs neither the network nor the blockstore.
+ *
+ * @param secret - keeps clients from pinning the same CID
+ */
+export function probeCidOf(secret: Uint8Array = randomBytes(16)): CID {
+  const text = PROBE_TEXT + hash('sha256', Buffer.concat([Buffer.from(PROBE_TEXT), secret])).slice(0, 24)
+  return CID.createV1(raw.code, identity.digest(Buffer.from(text)))
+}
+
+export function isProbeCid({ multihash }: CID): boolean {
+  return multihash.code === identity.code && Buffer.from(multihash.digest).toString('latin1').startsWith(PROBE_TEXT)
+}
 
 /** No block has this digest of zeros. */
 const MISSING_CID = 'bafybeiaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa'
@@ -37,11 +54,11 @@ export class PinningProbe {
     this.#canUnpin = !unpinDisable
   }
 
-  async check({ isSuspect, routineTimeout, signal }: CheckPinningOptions): Promise<void> {
+  async check({ cid, isSuspect, routineTimeout, signal }: CheckPinningOptions): Promise<void> {
     if (!isSuspect && !this.#mayHavePin && (await this.#passesRoutineCheck(routineTimeout, { signal }))) return
     this.#mayHavePin = true
-    await this.#components.pinner.add(PROBE_CID, 0, { signal })
-    if (this.#canUnpin) await this.#dropPin(PROBE_CID, { signal })
+    await this.#components.pinner.add(cid.toString(), 0, { signal })
+    if (this.#canUnpin) await this.#dropPin(cid.toString(), { signal })
     this.#mayHavePin = false
   }
 

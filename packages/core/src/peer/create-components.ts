@@ -174,7 +174,7 @@ export function createTracking(
       isFull: () => capacity.fullReason !== undefined,
       onChange: (pinning) => onChange(pinning === 'ok')
     },
-    { isEmbedded: init.limits?.isEmbedded }
+    { isEmbedded: init.limits?.isEmbedded, secret: init.connections?.privateKey.raw }
   )
   const trashBytes = (): number => localTrash.usage.bytes
   const capacity: Capacity = new Capacity(

@@ -26,6 +26,9 @@ interface Collection {
   isWaiting: boolean
 }
 
+/** How often a collection waits for the calls that have started meanwhile. On a busy node, there always are some. */
+const MAX_WAITS = 5
+
 const WAITING = 'waiting for running pins and uploads'
 
 export class Collections {
@@ -35,6 +38,9 @@ export class Collections {
     queued: this.#active.size,
     reason: this.#active.size > 0 && !this.isRunning ? WAITING : ''
   }))
+
+  /** Time at which a client has left a collection that the node had received. */
+  #abandonedAt = -Infinity
 
   constructor(components: CollectionsComponents) {
     this.#components = components
@@ -51,6 +57,16 @@ export class Collections {
   /** True while the node works on a collection. */
   get isRunning(): boolean {
     return this.#active.values().some(({ isWaiting }) => !isWaiting)
+  }
+
+  /** True if Kubo may still block pins for a collection whose client has left. */
+  get mayBeQueued(): boolean {
+    return performance.now() - this.#abandonedAt < LONG_COLLECTION.check
+  }
+
+  /** Called when the node has shown that nothing blocks its pins. */
+  onNodeFree(): void {
+    this.#abandonedAt = -Infinity
   }
 
   /** True if a collection has waited or run for long enough to fail a health check. */
@@ -70,17 +86,18 @@ export class Collections {
     const timer = setInterval(logState, LONG_COLLECTION.log).unref()
     this.#active.add(collection)
     try {
-      await abortable(Promise.all(this.#components.blockers()), options)
+      for (let round = 0; round < MAX_WAITS; round++) await abortable(Promise.all(this.#components.blockers()), options)
       collection.isWaiting = false
       yield* ipfs.repoGc(options)
     } catch (err) {
+      if (!collection.isWaiting && options.signal?.aborted === true) this.#abandonedAt = performance.now()
       result.reject(err)
       throw err
     } finally {
       result.resolve()
       clearInterval(timer)
       this.#active.delete(collection)
-      if (!collection.isWaiting) this.#components.onEnd()
+      if (!collection.isWaiting && !this.mayBeQueued) this.#components.onEnd()
     }
   }
 }

@@ -7,11 +7,11 @@ import { ClusterError, plainReason } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { isTimeout, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
-import { CID } from 'multiformats/cid'
+import type { CID } from 'multiformats/cid'
 import { PROBE_TIMES } from '../defaults.ts'
 import type { IpfsConnector, IpfsPin, IpfsPinOptions } from '../interface.ts'
 import { isNodeUnreachable, isOutOfSpace } from '../kubo-error.ts'
-import { PROBE_CID } from '../probe.ts'
+import { probeCidOf } from '../probe.ts'
 import { Collections } from './collections.ts'
 import { deriveNodeState } from './node-state.ts'
 import type { NodeFailure, NodePinning, NodeState } from './node-state.ts'
@@ -28,6 +28,8 @@ export interface NodeWatchComponents {
 export interface NodeWatchInit {
   /** Set if the peer runs the embedded node, which pins during a garbage collection. @default false */
   isEmbedded?: boolean | undefined
+  /** Determines the CID of the probe, so that a restart removes a pin that a crash has left. @default random bytes */
+  secret?: Uint8Array | undefined
   /** @default {@link PROBE_TIMES} */
   times?: Readonly<Record<keyof typeof PROBE_TIMES, number>>
 }
@@ -41,7 +43,7 @@ interface Change {
   blocksCollection: boolean
   /** Resolves when the call has ended, whatever its result. */
   readonly ended: Promise<void>
-  /** Only a pin is ever aborted. */
+  /** An unpin is never aborted. */
   readonly abort: AbortController
 }
 
@@ -58,6 +60,7 @@ export class NodeWatch implements Startable {
   readonly collections: Collections
   readonly #components: NodeWatchComponents
   readonly #times: NonNullable<NodeWatchInit['times']>
+  readonly #probeCid: CID
   readonly #task: RepeatingTask
   readonly #changes = new Set<Change>()
   /** The running listings of all pins, each with the time of its last batch. */
@@ -74,10 +77,14 @@ export class NodeWatch implements Startable {
   #listedAt = -Infinity
   #reported: NodePinning = 'ok'
 
-  constructor(components: NodeWatchComponents, { isEmbedded = false, times = PROBE_TIMES }: NodeWatchInit = {}) {
+  constructor(
+    components: NodeWatchComponents,
+    { isEmbedded = false, secret, times = PROBE_TIMES }: NodeWatchInit = {}
+  ) {
     const { log, ipfs } = components
     this.#components = components
     this.#times = times
+    this.#probeCid = probeCidOf(secret)
     const interval = (): number => (this.#probeFailure === undefined ? times.interval : times.retry)
     this.#task = new RepeatingTask({
       name: 'ipfs-probe',
@@ -94,7 +101,8 @@ export class NodeWatch implements Startable {
     this.ipfs = overrideConnector(ipfs, {
       pin: (pin, options) => this.#pin(pin, options),
       unpin: (cid, options) => this.#track('unpin', () => ipfs.unpin(cid, options)),
-      putBlocks: (blocks, options) => this.#track('upload', () => ipfs.putBlocks(blocks, options)),
+      putBlocks: (blocks, options) =>
+        this.#track('upload', (change) => ipfs.putBlocks(blocks, { ...options, signal: signalOf(change, options) })),
       pinStatus: (pin, options) => this.#unlessHanging(() => ipfs.pinStatus(pin, options)),
       findPins: (type, cids, options) => this.#unlessHanging(() => ipfs.findPins(type, cids, options)),
       pins: (types, options) => this.#list(types, options),
@@ -118,7 +126,7 @@ export class NodeWatch implements Startable {
       readFailure: this.#describe(this.#readFailure),
       probeFailure: this.#describe(this.#probeFailure),
       isListing: this.#isListing,
-      isCollecting: this.collections.isRunning,
+      isCollecting: this.collections.isRunning || this.collections.mayBeQueued,
       lacksStorage: this.#components.isFull() || bucket?.bucketFault !== undefined,
       isUnreadable: bucket?.isUnreadable === true
     })
@@ -170,10 +178,11 @@ export class NodeWatch implements Startable {
     let hasListed = false
     try {
       await withDeadline(timeout, stopped, async (signal) => {
-        await ipfs.pinStatus({ cid: CID.parse(PROBE_CID), maxDepth: 0 }, { signal })
+        await ipfs.pinStatus({ cid: this.#probeCid, maxDepth: 0 }, { signal })
         hasListed = true
         this.#hangsOnListing = false
-        if (!this.#components.isFull()) await ipfs.checkPinning?.({ signal, isSuspect, routineTimeout: timeout / 3 })
+        if (!this.#components.isFull())
+          await ipfs.checkPinning?.({ cid: this.#probeCid, signal, isSuspect, routineTimeout: timeout / 3 })
       })
       this.#onProbePassed()
     } catch (error) {
@@ -204,11 +213,12 @@ export class NodeWatch implements Startable {
   #onProbePassed(): void {
     const failure = this.#describe(this.#probeFailure)
     this.#probeFailure = undefined
+    this.collections.onNodeFree()
     if (failure === undefined) return
     if (failure.isUnreachable) this.#readFailure = undefined
     if (!failure.isLasting) return
     // The calls that the fault has stalled may never respond. The tracker repeats a pin at once after this error.
-    const error = new ClusterError('ERR_IPFS_UNAVAILABLE', 'the pin was restarted after the IPFS node had recovered')
+    const error = new ClusterError('ERR_IPFS_UNAVAILABLE', 'its stalled calls are being repeated after a fault')
     const since = performance.now() - this.#times.interval
     for (const { kind, progressAt, abort } of this.#changes)
       if (kind === 'pin' && progressAt < since) abort.abort(error)
@@ -229,7 +239,14 @@ export class NodeWatch implements Startable {
     if (pinning === 'ok') log.info('the IPFS node can change pins again')
     else if (pinning === 'collecting') log.warn('a garbage collection delays pins, so new pins prefer other peers')
     else log.warn(`the IPFS node cannot list or change pins, so this peer gets no new pins: ${reason}`)
+    if (pinning === 'failing') this.#abortUploads(reason)
     this.#components.onChange(pinning)
+  }
+
+  /** An upload to several peers continues without this one, instead of waiting for it. */
+  #abortUploads(reason: string): void {
+    const error = new ClusterError('ERR_IPFS', `the IPFS node cannot change pins: ${reason}`)
+    for (const { kind, abort } of this.#changes) if (kind === 'upload') abort.abort(error)
   }
 
   async #pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
@@ -242,7 +259,7 @@ export class NodeWatch implements Startable {
         change.progressAt = performance.now()
         options.onProgress?.(blocks)
       }
-      const signal = options.signal ? AbortSignal.any([options.signal, change.abort.signal]) : change.abort.signal
+      const signal = signalOf(change, options)
       await this.#components.ipfs.pin(pin, { ...options, signal, onProgress }).catch((err: unknown) => {
         throw this.#explainTimeout(err)
       })
@@ -304,4 +321,8 @@ export class NodeWatch implements Startable {
   #checkListing(): void {
     if (this.#hangsOnListing) throw new ClusterError('ERR_IPFS_TIMEOUT', 'the IPFS node hangs when it lists pins')
   }
+}
+
+function signalOf({ abort }: Change, { signal }: AbortOptions = {}): AbortSignal {
+  return signal === undefined ? abort.signal : AbortSignal.any([signal, abort.signal])
 }

@@ -188,10 +188,18 @@ export class LocalMember implements Member, LocalPeer {
 
   async #correct(tracked: PinInfo, options?: AbortOptions): Promise<PinInfo> {
     const { ipfs, damaged } = this.#components
-    const info = damaged.correctStatus(tracked)
+    const info = this.#withNodeFault(damaged.correctStatus(tracked))
     // This status can confirm a release, so the state of the bucket must be current.
     if (info.status === 'pinned' && ipfs.bucketStat?.() !== undefined) await ipfs.repoStat(options)
     return this.#isUnreadable ? outageStatus(info) : info
+  }
+
+  /** The tracker takes a pin without progress for one without a provider. */
+  #withNodeFault(info: PinInfo): PinInfo {
+    const { pinning, reason } = this.#components.nodeWatch.state
+    if (pinning === 'ok' || info.detail === undefined || !['pinning', 'pin_queued'].includes(info.status)) return info
+    const cause = pinning === 'collecting' ? 'a garbage collection delays it' : reason
+    return { ...info, detail: { ...info.detail, reason: `the IPFS node cannot change pins: ${cause}` } }
   }
 
   get #isUnreadable(): boolean {

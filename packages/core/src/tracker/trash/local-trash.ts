@@ -27,6 +27,7 @@ import { measureDag } from '../../ipfs/measure-dag.ts'
 import { isChildPin } from '../../state/child-pin-metadata.ts'
 import { isRequested } from '../../state/control.ts'
 import type { PinChange } from '../../state/index.ts'
+import { isProbeCid } from '../../ipfs/probe.ts'
 import { Ledger, ledgerPrefix } from '../../state/ledger.ts'
 import { isLesser, retentionOf } from '../../state/retention.ts'
 import { isAllocated } from '../placement.ts'
@@ -305,7 +306,8 @@ export class LocalTrash implements Startable {
     for await (const pins of ipfs.pins(['recursive', 'direct'], options)) {
       const cids = new Map(pins.map(({ cid }) => parseCid(cid)).map((cid) => [pinKey(cid), cid]))
       for (const { key } of await state.getStored([...cids.keys()])) cids.delete(key)
-      for (const [key, cid] of cids) if (this.#components.isProvisional(cid) || (await this.get(key))) cids.delete(key)
+      for (const [key, cid] of cids)
+        if (isProbeCid(cid) || this.#components.isProvisional(cid) || (await this.get(key))) cids.delete(key)
       if (cids.size > 0) yield [...cids.values()]
     }
   }

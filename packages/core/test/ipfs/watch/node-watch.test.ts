@@ -7,6 +7,7 @@ import { LONG_COLLECTION, PROBE_TIMES } from '../../../src/ipfs/defaults.ts'
 import { NodeWatch } from '../../../src/ipfs/index.ts'
 import type { CheckPinningOptions, IpfsBucketStat, IpfsConnector, IpfsPin } from '../../../src/ipfs/index.ts'
 import { KuboError } from '../../../src/ipfs/kubo-error.ts'
+import { isProbeCid, probeCidOf } from '../../../src/ipfs/probe.ts'
 import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
 import { testCid, testPin } from '../../tracker/fakes.ts'
 
@@ -33,6 +34,10 @@ class Node {
   readonly suspicions: boolean[] = []
 
   pin(_: unknown, options: AbortOptions): Promise<void> {
+    return this.onPin(options)
+  }
+
+  putBlocks(_: unknown, options: AbortOptions): Promise<void> {
     return this.onPin(options)
   }
 
@@ -150,6 +155,18 @@ it('restarts a pin that a fault has stalled, once the node has recovered', async
   expect(await pin).toMatchObject({ code: 'ERR_IPFS_UNAVAILABLE' })
 })
 
+it('ends an upload to a failing node, so that its other destinations continue', async () => {
+  node.onCheck = node.onPin = hang
+  const upload = watch.ipfs.putBlocks([]).catch(String)
+  await elapse(NOTICE)
+  expect(await upload).toContain('cannot change pins')
+})
+
+it('probes with a CID that only its secret determines', () => {
+  const [first, again, other] = [1, 1, 2].map((byte) => probeCidOf(Uint8Array.of(byte)))
+  expect([first!.equals(again), first!.equals(other), isProbeCid(first!)]).toEqual([true, false, true])
+})
+
 describe('a collection', () => {
   it('reaches the node only after the running pins, and never if its client leaves before', async () => {
     const pinned = Promise.withResolvers<void>()
@@ -167,6 +184,16 @@ describe('a collection', () => {
     pinned.resolve()
     expect([await canceled, (await completed).length]).toEqual(['canceled', 1])
     expect([node.collections, watch.collections.isOverdue]).toEqual([1, false])
+  })
+
+  it('is still named as the cause if the node blocks pins after its client has left', async () => {
+    node.onCollect = node.onCheck = hang
+    const client = new AbortController()
+    void Array.fromAsync(watch.ipfs.repoGc(client)).catch(() => {})
+    await elapse()
+    client.abort()
+    await elapse(2 * NOTICE)
+    expect(changes).toEqual(['collecting'])
   })
 
   it('that blocks pins is no failure of the node', async () => {
