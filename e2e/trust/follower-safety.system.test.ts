@@ -1,7 +1,8 @@
 /** What a published configuration can and cannot do to the machine of a volunteer, and the limits that the volunteer sets. */
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
@@ -78,12 +79,88 @@ needs('kubo', 'namespaces').describe('a follower', () => {
     await unpin(second, attacked)
     await pin(second, last)
     await until(async () => (await follower.pinned()).join() === [shared, last].sort().join())
-    await until(async () => readFileSync(join(follower.home, 'status.json'), 'utf8').includes('true'))
+    await untilSynced(follower)
     await follower.stop()
     expect(await held()).toEqual(cids)
 
     expect(await follower.command('leave', '--former', '--force')).toMatchObject({ code: 0 })
     expect(await held()).toEqual([own, shared, last])
+  })
+
+  const untilSynced = ({ home: directory }: Follower): Promise<unknown> =>
+    until(async () => (await readFile(join(directory, 'status.json'), 'utf8').catch(() => '')).includes('true'))
+
+  async function upload({ rest }: Peer): Promise<string> {
+    const body = new FormData()
+    body.set('file', new Blob([randomBytes(400_000)]))
+    return ((await (await fetch(`${rest}/add`, { method: 'POST', body })).json()) as { cid: string }).cid
+  }
+
+  it('names the pins that uploads create in Kubo', async () => {
+    const [kubo, organizer] = await Promise.all([startNode(), startOrganizer({ ipfsPort: undefined })])
+    const follower = createFollower({ ipfsPort: kubo.port })
+    await follower.run('--init', publish(organizer))
+    await until(async () =>
+      (await (await fetch(`${organizer.rest}/monitor/metrics/freespace`)).text()).includes(follower.id)
+    )
+    const cid = await upload(organizer)
+    await until(async () => (await follower.pinned()).includes(cid))
+    const listing = await fetch(`${kubo.rpc}/pin/ls?arg=${cid}&names=true`, { method: 'POST' })
+    expect(await listing.text()).toContain(`ipfs-cluster-follow ${follower.id}`)
+  })
+
+  it('applies its budget to former pins that the current cluster has too', async () => {
+    const [first, second] = await Promise.all([startOrganizer({ ipfsPort: undefined }), startOrganizer()])
+    const cids = await Promise.all(Array.from({ length: 10 }, () => upload(first)))
+    const follower = createFollower()
+    const held = async (): Promise<number> => {
+      const listing = await (await follower.callNode('pin/ls?type=recursive')).text()
+      return cids.filter((cid) => listing.includes(cid)).length
+    }
+    await follower.run('--init', publish(first), '--storage', '1GB')
+    await until(async () => (await held()) === cids.length)
+    for (const organizer of [second, first]) {
+      await follower.stop()
+      publish(organizer)
+      await follower.run('--storage', '2MB')
+    }
+    await untilSynced(follower)
+    expect(await follower.command('leave', '--former', '--force')).toMatchObject({ code: 0 })
+    await until(async () => (await held()) <= 5)
+  })
+
+  it('keeps its pinset if the folder changes, and detects a replacement without its records', async () => {
+    const [first, second] = await Promise.all([startOrganizer({ ipfsPort: undefined }), startOrganizer()])
+    const cid = await upload(first)
+    const follower = createFollower()
+    await follower.run('--init', publish(first))
+    await until(async () => (await follower.pinned()).includes(cid))
+    await follower.stop()
+    await first.stop()
+    for (const folder of ['other', 'leveldb']) {
+      publisher.publish('service.json', { ...templateOf(first), datastore: { leveldb: { folder } } })
+      await follower.run()
+      await until(async () => (await follower.pinned()).includes(cid))
+      await follower.stop()
+    }
+
+    // A follower of the Go release has neither file.
+    for (const name of ['cluster.json', 'template.json']) rmSync(join(follower.home, name))
+    publish(second)
+    await follower.run()
+    expect(follower.program.stderr).toContain('describes a different cluster')
+    expect(await follower.pinned()).toEqual([])
+  })
+
+  it('starts privately from a configuration that only Kubo has', async () => {
+    const organizer = await startOrganizer({ ipfsPort: undefined })
+    await startNode({ 'Addresses.API': '/ip4/127.0.0.1/tcp/5001', 'Addresses.Gateway': '/ip4/127.0.0.1/tcp/8080' })
+    const rpc = `http://127.0.0.1:${await namespace.reach(5001)}/api/v0`
+    const cid = await addBytes(rpc, Buffer.from(JSON.stringify(templateOf(organizer))))
+    const follower = createFollower()
+    await follower.run('--init', `/ipfs/${cid}`)
+    expect(follower.program.stdout).toContain('Using an embedded IPFS node')
+    expect(follower.program.stderr).not.toContain('"online"')
   })
 
   it('prefers its embedded node for a private cluster, and warns if it has to use Kubo', async () => {

@@ -39,6 +39,8 @@ function adviceByCheck(command: string): Readonly<Record<string, string>> {
  * @returns undefined if nothing in the message concerns a volunteer
  */
 export function forVolunteer(message: string, command: string): string | undefined {
+  // A share requests its pins through a recovery, which is no sign of a fault.
+  if (message.startsWith('recovered pins and unpins')) return undefined
   const { name, state, text } = HEALTH_CHECK.exec(message)?.groups ?? {}
   if (name === undefined) return withoutOperatorAdvice(message) || undefined
   const advice = adviceByCheck(command)[name]

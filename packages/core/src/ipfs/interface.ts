@@ -30,6 +30,8 @@ export interface GetContentOptions extends AbortOptions {
 export interface IpfsPinOptions extends AbortOptions {
   /** Name of the pin in the IPFS node. @default none */
   name?: string
+  /** Gives `name` to an existing pin too. Kubo can lose that pin if the call fails. @default false */
+  renames?: boolean
   /** Receives the number of blocks so far. */
   onProgress?(blocks: number): void
   /**

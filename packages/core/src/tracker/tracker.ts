@@ -198,6 +198,7 @@ export class StatelessTracker implements PinTracker {
     const placement = placementOf(pin, peerId, share)
     const step = TRACKING[placement][tie]
     if (placement !== 'here' || this.#hasReceivedPins) this.#settledCounts.onChange()
+    if (tie === 'new' && exclusionOf(pin, share) !== undefined) this.#settledCounts.onExcluded()
     this.#hasReceivedPins = false
     // Only the retry store reveals whether a pin was allocated to this peer before.
     const isForeign = step === 'release-if-room' && this.#retryStore !== undefined

@@ -179,6 +179,8 @@ failing pins, and the last contact with a trusted peer.
 
 function detailsOf({ budget, node, diskUse, progress, isSynced, lastContact }: Info): string[] {
   const owner = node === undefined ? ', including your own content in Kubo' : ''
+  // The pinset can arrive before the first ping.
+  const noContact = isSynced ? 'unknown' : 'never'
   const counts = progress && `${progress.pinned} stored, ${pendingOf(progress)} pending, ${progress.failed} failing`
   return [
     `Storage budget: ${budget === undefined ? 'none' : formatByteSize(budget)}`,
@@ -186,7 +188,7 @@ function detailsOf({ budget, node, diskUse, progress, isSynced, lastContact }: I
     `Disk use: ${diskUse === undefined ? 'unknown' : formatSize(diskUse) + owner}`,
     `Pinset: ${isSynced ? 'synced' : 'not synced yet'}`,
     `Pins: ${counts ?? 'unknown while the follower is stopped'}`,
-    `Last contact with a trusted peer: ${lastContact === 0 ? 'never' : describeContact(lastContact)}`
+    `Last contact with a trusted peer: ${lastContact === 0 ? noContact : describeContact(lastContact)}`
   ]
 }
 

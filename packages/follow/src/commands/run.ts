@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { bool, ExitError, isAnsiTerminal, LiveLine, string } from '@ipfs-cluster/cli-kit'
 import { ConfigError, loadIdentity, lockDirectory, overrideIdentity } from '@ipfs-cluster/config'
 import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
-import { ipfsHttp, overrideConnector } from '@ipfs-cluster/core/ipfs'
+import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { pinNameOf } from '@ipfs-cluster/core/internal/tracker/volunteer'
 import type { VolunteerInit } from '@ipfs-cluster/core/internal/tracker/volunteer'
@@ -25,6 +25,7 @@ import { waitForIpfs } from '../ipfs/wait.ts'
 import { EmbeddedNode } from '../ipfs/embedded-node.ts'
 import { chooseNode, exposureWarning, isPrivate } from '../ipfs/node.ts'
 import type { NodeChoice } from '../ipfs/node.ts'
+import { withPinName } from '../ipfs/pin-name.ts'
 import { formatRates, parseRates } from '../ipfs/rates.ts'
 import type { Rates } from '../ipfs/rates.ts'
 import { canChooseOtherPort, listenOnFreePorts } from '../listen.ts'
@@ -35,6 +36,7 @@ import { readSettings, writeSettings } from '../settings.ts'
 import type { FollowerSettings } from '../settings.ts'
 import { followerConfig, variableWarnings, warningsOf } from '../template/follower-config.ts'
 import { loadTemplate, readCopy, saveCopy } from '../template/load.ts'
+import type { Template } from '../template/load.ts'
 import { withScheme } from '../template/source.ts'
 import { gateway } from './init.ts'
 
@@ -107,6 +109,9 @@ garbage yourself. Garbage collection deletes all unpinned content, including
 your own.
 `
 
+  /** A private configuration that was fetched before the embedded node was chosen. */
+  #fetched: Template | undefined
+
   async run(): Promise<number> {
     const { flags } = this.input(Run)
     const newBudget = parseBudget(flags.storage)
@@ -133,7 +138,8 @@ your own.
     if (budget !== settings.budget) await writeSettings(this.directory, { budget })
     if (budget !== undefined) this.print(`Storage budget: ${formatByteSize(budget)}.`)
     await this.#saveRates(settings, choice, rates)
-    const volunteer = budget === undefined ? undefined : volunteerInit(budget, choice, flags.gc)
+    const mayImport = async (): Promise<boolean> => (await readReplacement(this.directory)) === undefined
+    const volunteer = budget === undefined ? undefined : { ...volunteerInit(budget, choice, flags.gc), mayImport }
     try {
       return await this.#runOnFreePorts({ ...settings, volunteer, rates }, choice, stop)
     } catch (err) {
@@ -149,7 +155,11 @@ your own.
     if (choice.kind === 'embedded' || !choice.isDetected || (await hasStore(directory))) return choice
     // The start reports an error, in the order of the Go release.
     const template = await loadTemplate(directory, urlOf(settings), { signal }).catch(() => undefined)
-    return isPrivate(template?.config) ? chooseNode(settings, this.context.env, { mustBeEmbedded: true }) : choice
+    if (template === undefined || !isPrivate(template.config)) return choice
+    // A private node cannot fetch a configuration that only Kubo has found.
+    await doing(`saving the configuration in ${directory.path}`, () => saveCopy(directory, template))
+    this.#fetched = template
+    return chooseNode(settings, this.context.env, { mustBeEmbedded: true })
   }
 
   /** A new node saves its settings only once it has started. */
@@ -212,7 +222,7 @@ your own.
     await using embedded = this.#embeddedNode(choice, identity, logger, stop)
     const url = (await embedded?.prepareSource(urlOf(settings))) ?? urlOf(settings)
     if (url !== '') logger.forComponent('config').info(`loading configuration from ${url}`)
-    const template = await this.reading(() => loadTemplate(directory, url, stop))
+    const template = this.#fetched ?? (await this.reading(() => loadTemplate(directory, url, stop)))
     this.printStale(template)
     const configOf = (published: ServiceConfig): ServiceConfig =>
       followerConfig(published, { directory, env, ipfsNode, listenMultiaddress })
@@ -247,7 +257,7 @@ your own.
     const tasks: Startable[] = []
     const onReady = (): void => {
       tasks.push(
-        new ProgressLog({ log, client, ipfs, line }),
+        new ProgressLog({ log, client, ipfs, line, hasShare: volunteer !== undefined }),
         statusRecorder({ directory, client, peerId: identity.id }, log)
       )
       void startAll(tasks)
@@ -302,9 +312,4 @@ your own.
 /** Empty if service.json is the configuration itself. */
 function urlOf({ source }: FollowerSettings): string {
   return source === '' ? '' : withScheme(source)
-}
-
-/** The name tells the pins of the follower from those that the owner of the node has created. */
-function withPinName(ipfs: IpfsConnector, name: string): IpfsConnector {
-  return overrideConnector(ipfs, { pin: (pin, options) => ipfs.pin(pin, { ...options, name }) })
 }

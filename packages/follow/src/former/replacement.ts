@@ -6,15 +6,23 @@
  * directory. The record of the cluster is written last, so a start repeats the steps that a crash has interrupted.
  */
 import { mkdtemp, readFile, rename, rm } from 'node:fs/promises'
-import { basename, join, relative, sep } from 'node:path'
+import { basename, dirname, join, relative, sep } from 'node:path'
 import type { PeerId } from '@ipfs-cluster/api'
 import { makeDirectory, writeFileAtomic } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
-import { GO_ENGINES, readRecord, recordOf, saveRecord, whyReplaced } from '@ipfs-cluster/daemon'
+import {
+  CLUSTER_RECORD,
+  findDatastore,
+  GO_ENGINES,
+  readRecord,
+  recordOf,
+  saveRecord,
+  whyReplaced
+} from '@ipfs-cluster/daemon'
 import { syncDirectory } from '@ipfs-cluster/runtime'
 import type { FollowerDirectory } from '../directory.ts'
 import { exists } from '../files.ts'
-import { findStore } from '../pinset/stored.ts'
+import { findStore, hasStore } from '../pinset/stored.ts'
 import { listFormerPins } from './pins.ts'
 
 const NOTICE = 'notice.json'
@@ -44,10 +52,35 @@ export async function followCurrentCluster(init: ReplacementInit): Promise<void>
   const { directory, config, previous = config } = init
   const current = recordOf(config)
   const former = await readRecord(directory, recordOf(previous))
-  const reason = whyReplaced(former, current)
-  if (reason === undefined) return saveRecord(directory, current, former)
+  const reason = whyReplaced(former, current) ?? (await whyUnrelated(init))
+  if (reason === undefined) {
+    await moveStore(init)
+    return saveRecord(directory, current, former)
+  }
   await setAside(init, reason)
   await saveRecord(directory, current)
+}
+
+/** A follower of the Go release leaves neither a record nor a configuration, so only its peers reveal its cluster. */
+async function whyUnrelated({ directory, config, previous }: ReplacementInit): Promise<string | undefined> {
+  if (previous !== undefined || (await exists(join(directory.path, CLUSTER_RECORD)))) return undefined
+  if (!(await hasStore(directory))) return undefined
+  const { parsePeerstore } = await import('@ipfs-cluster/core/network')
+  const peersIn = (addresses: string): PeerId[] => parsePeerstore(addresses).map(({ peer }) => peer)
+  const known = peersIn(await readFile(directory.peerstore, 'utf8').catch(() => ''))
+  const named = [...recordOf(config).trusted, ...peersIn(config.cluster.peerAddresses.join('\n'))]
+  const isUnrelated = known.length > 0 && named.length > 0 && !named.some((peer) => known.includes(peer))
+  return isUnrelated ? 'it names none of the peers that this follower knows' : undefined
+}
+
+/** An empty datastore in another folder would know none of the pins that the follower has created. */
+async function moveStore({ directory, config }: ReplacementInit): Promise<void> {
+  const { location: from } = await findStore(directory)
+  const { location: to } = await findDatastore({ config, directory })
+  if (from === undefined || (await exists(to))) return
+  await makeDirectory(dirname(to))
+  await rename(from, to)
+  await syncDirectory(dirname(to))
 }
 
 async function setAside({ directory, peerId, wasPrivate }: ReplacementInit, reason: string): Promise<void> {

@@ -44,11 +44,16 @@ const MAX_TIME_PER_PIN = 0.1
 /** Milliseconds without a change of the counts after which the growth of the repository is logged. */
 const SIZE_INTERVAL = 60_000
 
+/** Milliseconds without further pins after which a share counts as complete. */
+const SHARE_SETTLE_TIME = 5000
+
 export interface ProgressLogComponents {
   readonly log: Logger
   readonly client: Pick<ClusterClient, 'pinCounts'>
   /** Shows the first sync in place of log lines. Absent unless the log goes to a terminal. */
   readonly line?: Pick<LiveLine, 'show' | 'clear'> | undefined
+  /** True for a volunteer, whose share grows in steps. @default false */
+  readonly hasShare?: boolean
   readonly ipfs: Pick<IpfsConnector, 'repoStat'>
   /** Monotonic time in milliseconds. */
   readonly now?: () => number
@@ -64,6 +69,8 @@ export class ProgressLog implements Startable {
   readonly #task: RepeatingTask
   #logged = { text: '', size: -1n, at: 0 }
   #duration = 0
+  /** The last count of the first sync, and the time when it has changed or was incomplete. */
+  #active = { total: 0, at: 0 }
   /** Set until each pin has been stored or has failed. */
   #line: ProgressLogComponents['line']
 
@@ -118,7 +125,10 @@ export class ProgressLog implements Startable {
   async #showFirstSync(progress: Progress, options: AbortOptions): Promise<boolean> {
     const { pinned, failed, total } = progress
     if (this.#line === undefined) return false
-    if (total > 0 && pinned + failed === total) {
+    const isComplete = total > 0 && pinned + failed === total
+    if (!isComplete || total !== this.#active.total) this.#active = { total, at: this.#now() }
+    const isSettled = this.#components.hasShare !== true || this.#now() - this.#active.at >= SHARE_SETTLE_TIME
+    if (isComplete && isSettled) {
       this.#line.clear()
       this.#line = undefined
       return false

@@ -53,6 +53,23 @@ describe('the progress of a follower', () => {
     expect(output).toEqual(starts.map((start) => expect.stringMatching(`^${start}`)))
   })
 
+  it('keeps the line of a volunteer between the steps of its share', async () => {
+    const [lines, state] = [[] as string[], { pinned: 0, now: 0 }]
+    const log = new ProgressLog({
+      log: { ...nullLogger.forComponent('x'), info: () => void lines.push('log') },
+      line: { show: () => void lines.push('line'), clear: () => {} },
+      hasShare: true,
+      client: { pinCounts: async () => ({ peer: 'a', statuses: { pinned: state.pinned }, comparedAt: Time.ZERO }) },
+      ipfs: { repoStat: async () => ({ repoSize: 0n, storageMax: 0n }) },
+      now: () => state.now
+    })
+    for (const pinned of [1, 2, 4, 4, 4]) {
+      Object.assign(state, { pinned, now: state.now + 3000 })
+      await log.logProgress()
+    }
+    expect(lines).toEqual(['line', 'line', 'line', 'line', 'log'])
+  })
+
   it('is logged when it has changed, and from time to time for large pins', async () => {
     const lines: string[] = []
     const state = { pinned: 0, total: 0, repoSize: 0n, now: 0 }

@@ -69,20 +69,23 @@ export class SettledCounts {
 
   /** An unexpectedly unpinned pin is being pinned. */
   onRepin(): void {
-    this.#addMissing(-1)
+    this.#add('unexpectedly_unpinned', -1)
   }
 
   /** A new pin has no operation yet, and must not count as pinned. */
   onDeferred(): void {
     this.onChange()
-    this.#addMissing(1)
+    this.#add('unexpectedly_unpinned', 1)
   }
 
-  #addMissing(count: number): void {
-    for (const counted of new Set([this.#unpinned, ...this.#tallies])) {
-      const lost = counted.get('unexpectedly_unpinned') ?? 0
-      counted.set('unexpectedly_unpinned', Math.max(0, lost + count))
-    }
+  /** A new pin is outside the share of a volunteer, and must not count as pinned. */
+  onExcluded(): void {
+    this.#add('remote', 1)
+  }
+
+  #add(status: TrackerStatus, count: number): void {
+    for (const counted of new Set([this.#unpinned, ...this.#tallies]))
+      counted.set(status, Math.max(0, (counted.get(status) ?? 0) + count))
   }
 
   /**

@@ -27,6 +27,12 @@ export interface VolunteerInit {
    * @default 1000
    */
   interval?: number
+  /**
+   * False while the pins that the IPFS node already has must stay outside the budget.
+   *
+   * @default always true
+   */
+  mayImport?: () => Promise<boolean>
 }
 
 export interface ShareComponents {

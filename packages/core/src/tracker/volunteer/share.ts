@@ -214,9 +214,11 @@ export class Share implements PinShare, Startable {
   }
 
   async #adjust(options: AbortOptions): Promise<void> {
-    if (!this.#isRecovered) {
+    const imports = !this.#ledger.header.isImported && (await this.#init.mayImport?.()) !== false
+    if (imports || !this.#isRecovered) {
+      this.#isRecovered = false
       await this.#components.ipfs.ready(options)
-      if (!this.#ledger.header.isImported) await this.#importPins(options)
+      if (imports) await this.#importPins(options)
       for await (const { cid } of this.#ledger.entries(options))
         await this.#exclusive(() => this.#recover(cid, options))
       this.#isRecovered = true
@@ -226,16 +228,16 @@ export class Share implements PinShare, Startable {
     if (this.#isGrowing) await this.#requestMissing(options)
   }
 
-  /** Registers the pins of a follower that has run without a budget. */
+  /** Registers the pins of a follower that has run without a budget, or has stored the same content for a former cluster. */
   async #importPins(options: AbortOptions): Promise<void> {
     const { state, peerId } = this.#components
-    let threshold = 0
+    let { threshold } = this.#ledger.header
     const isOwn = async (pin: Pin): Promise<boolean> =>
       this.#init.ownsNode === true ? this.#isPinned(pin, options) : this.#hasOwnName(pin.cid, options)
     for await (const pin of state.list(options)) {
       if (operationFor(pin, peerId) !== 'pin' || !(await isOwn(pin))) continue
       await this.#exclusive(async () => this.#pinning.has(cidToText(pin.cid)) || this.#register(pin, options))
-      if (isPinnedEverywhere(pin)) threshold = 1
+      if (isPinnedEverywhere(pin) && !this.#isBelowThreshold(cidToText(pin.cid))) threshold = 1
     }
     this.#isGrowing = threshold > 0
     await this.#exclusive(() => this.#ledger.update({ threshold, isImported: true }))
