@@ -65,12 +65,15 @@ export async function followCurrentCluster(init: ReplacementInit): Promise<void>
 async function whyUnrelated({ directory, config, previous }: ReplacementInit): Promise<string | undefined> {
   if (previous !== undefined || (await exists(join(directory.path, CLUSTER_RECORD)))) return undefined
   if (!(await hasStore(directory))) return undefined
-  const { parsePeerstore } = await import('@ipfs-cluster/core/network')
-  const peersIn = (addresses: string): PeerId[] => parsePeerstore(addresses).map(({ peer }) => peer)
   const known = peersIn(await readFile(directory.peerstore, 'utf8').catch(() => ''))
   const named = [...recordOf(config).trusted, ...peersIn(config.cluster.peerAddresses.join('\n'))]
   const isUnrelated = known.length > 0 && named.length > 0 && !named.some((peer) => known.includes(peer))
   return isUnrelated ? 'it names none of the peers that this follower knows' : undefined
+}
+
+/** @param addresses - one multiaddress in each line */
+function peersIn(addresses: string): PeerId[] {
+  return Array.from(addresses.matchAll(/\/(?:p2p|ipfs)\/(\w+)\s*$/gm), ([, peer = '']) => peer)
 }
 
 /** An empty datastore in another folder would know none of the pins that the follower has created. */
