@@ -215,6 +215,8 @@ export const AliasVersion = struct('AliasVersion', {
   addedBytes: optional('added_bytes', absentable(unsigned)),
   /** True if no peer that is up has the content of a version that once had its replicas. Omitted in the list of all aliases. */
   isUnavailable: optional('unavailable', absentable(boolean)),
+  /** True if an unavailable version has a damaged replica, from which its intact files can be restored. */
+  isDamaged: optional('damaged', absentable(boolean)),
   /** Why the version is kept. Empty if it has failed or is about to be removed. Omitted in the list of all aliases. */
   keptBy: optional('kept_by', absentable(list(choice('a reason', KEEP_REASONS)))),
   /** Description of the version, such as a commit hash. */

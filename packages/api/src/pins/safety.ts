@@ -22,6 +22,11 @@ export const Safety = struct('Safety', {
   /** Number of pins that are unavailable even if the peers in `without` stay up. Included in `unavailable`. */
   alreadyUnavailable: field('already_unavailable', integer),
   /**
+   * Number of pins in `already_unavailable` that have a damaged replica on a peer in `without`. Their intact files may be
+   * lost with that peer. Omitted if there are none.
+   */
+  damaged: optional('damaged', absentable(integer)),
+  /**
    * Upper bound on the number of pins whose availability is unknown because some peers have not reported what they
    * store. These pins are not included in `unavailable`. If `without` is set, the count covers only pins that the peers
    * in `without` might store.

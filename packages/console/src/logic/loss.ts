@@ -19,6 +19,8 @@ export function lossOf(now: Safety, without: Safety): Loss {
     blockedWrites: without.blockedWrites ?? []
   })
   if (lost > 0) return effect('bad', `${counted(lost, 'pin')} would be unavailable`)
+  if (without.damaged !== undefined)
+    return effect('bad', `the intact files of ${counted(without.damaged, 'damaged pin')} may be unavailable`)
   if (without.possiblyUnavailable > 0 || without.erasure === undefined || without.outdated !== undefined)
     return effect('unknown', 'unknown')
   if (weakened > 0) {

@@ -1,11 +1,12 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, EventSource } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../allocation/monitor/index.ts'
 import type { Consensus } from '../consensus/index.ts'
 import type { IpfsConnector } from '../ipfs/index.ts'
-import { pinKey } from '../state/codec/index.ts'
+import { pinKey, pinKeyToCid } from '../state/codec/index.ts'
 import type { PinTracker, PinTrackerEvents } from '../tracker/index.ts'
 import { Content } from './content.ts'
 import type { ClusterContent } from './content.ts'
@@ -15,9 +16,8 @@ import { AcceptedPins, findNeverStored, HoldingsWatch } from './replicas/index.t
 import { Erasure, LocalShards, ShardFinder } from './shards/index.ts'
 import type { ErasureComponents } from './shards/index.ts'
 import type { CodedWatchComponents } from './shards/coded-watch.ts'
-import { DamagedPins, LocalReplicas, ReplicaProofs, verifyPins } from './verify/index.ts'
-import type { VerifyComponents } from './verify/index.ts'
-import type { DamagedPinsComponents } from './verify/damaged-pins.ts'
+import { LocalReplicas, ReplicaProofs, verifyPins } from './verify/index.ts'
+import type { DamageRecord, VerifyComponents } from './verify/index.ts'
 import { Sampler } from './verify/sampler.ts'
 
 /** What this directory needs from the members of the cluster. */
@@ -36,7 +36,7 @@ export interface ContentDependencies {
   ipfs: IpfsConnector
   consensus: Pick<Consensus, 'state' | 'heads'>
   tracker: Pick<PinTracker, 'recover' | 'failedFirstFetches'>
-  localTrash: NonNullable<DamagedPinsComponents['localTrash']>
+  damaged: DamageRecord
 }
 
 /** Finds, reads, verifies and rebuilds the bytes in the IPFS nodes. */
@@ -48,7 +48,7 @@ export interface ContentParts {
   readonly finder: ShardFinder
   readonly content: Content
   readonly shards: LocalShards
-  readonly damaged: DamagedPins
+  readonly damaged: DamageRecord
   readonly sampler: Sampler
   readonly replicas: LocalReplicas
   readonly proofs: ReplicaProofs
@@ -57,7 +57,7 @@ export interface ContentParts {
 }
 
 export function createContent(
-  { logger, events, datastore, ipfs, consensus, tracker, localTrash }: ContentDependencies,
+  { logger, events, datastore, ipfs, consensus, tracker, damaged }: ContentDependencies,
   { peers, reallocateLost }: { peers: ContentPeers; reallocateLost: ErasureComponents['reallocateLost'] },
   init: { monitorPingInterval?: number; followerMode?: boolean; pinOnlyOnUntrustedPeers?: boolean | undefined }
 ): ContentParts {
@@ -84,7 +84,10 @@ export function createContent(
   const finder = new ShardFinder(sources)
   const content = new Content(sources, finder)
   const shards = new LocalShards({ ...sources, recover: (cid, options) => tracker.recover(cid, options) }, finder)
-  const damaged = new DamagedPins({ logger, peerId: peers.peerId, state, datastore, localTrash })
+  // The embedded node hides a pin that has lost blocks, until it is pinned again.
+  damaged.events.on('healed', (key) => {
+    tracker.recover(pinKeyToCid(key)).catch((err: unknown) => log.debug(messageOf(err)))
+  })
   const sampler = new Sampler({ log, peerId: peers.peerId, state, ipfs, damaged })
   const replicas = new LocalReplicas({ ...sources, finder, shards, damaged })
   const proofs = new ReplicaProofs({ replicas, ipfs, damage: damaged.events, events })

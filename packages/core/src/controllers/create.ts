@@ -90,7 +90,7 @@ export function createControllers(
     interval
   )
   const scrub = new Scrub(
-    { log, peerId, state, ipfs, replicas, damage: content.damaged.events, datastore },
+    { log, peerId, state, ipfs, replicas, damaged: content.damaged, datastore },
     { interval: scrubInterval }
   )
 

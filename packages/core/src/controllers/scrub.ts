@@ -2,22 +2,26 @@
  * Verifies the pins of this peer slowly in the background, and repairs damage that this or any other check has found.
  *
  * States: the `scrub` task reads one pin after the other, in rounds. A *damaged* pin is verified again by the
- * `block-repair` controller, with backoff, until its blocks are restored.
+ * `block-repair` controller, with backoff, until its blocks are restored. If damage remains, that controller also searches
+ * the other pins for links to it.
  *
  * Invariant: only the first repair of a pin reads at full speed.
  *
  * Restart: the progress of the round and the damaged pins are in ledgers.
  */
 import { cidToText, ClusterError, PinTypeBits } from '@ipfs-cluster/api'
-import type { PeerId } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { BurstLog, messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
-import type { EventSource, AbortOptions, Logger, Startable, WorkResult } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, Startable, WorkResult } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { withPause } from '../content/shards/index.ts'
 import type { ReadOptions } from '../content/shards/index.ts'
+import { DamageFinder } from '../content/verify/damage-finder.ts'
+import type { DamageRecord } from '../content/verify/damage-record.ts'
 import { PAGE_SIZE } from '../content/verify/defaults.ts'
 import type { LocalReplicas } from '../content/verify/local-replicas.ts'
-import { isNodeUnreachable } from '../ipfs/index.ts'
+import type { VerifyOptions } from '../content/verify/interface.ts'
+import { isNodeUnreachable, isPinnedAs } from '../ipfs/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
 import { pinKey, pinKeyToCid } from '../state/codec/index.ts'
 import { isCodedShard, Ledger } from '../state/index.ts'
@@ -62,9 +66,9 @@ export interface ScrubComponents {
   log: Logger
   peerId: PeerId
   state: Pick<PinState, 'list'>
-  ipfs: Pick<IpfsConnector, 'scrubsItself'>
+  ipfs: Pick<IpfsConnector, 'scrubsItself' | 'pinStatus' | 'getBlock'>
   replicas: Pick<LocalReplicas, 'verify' | 'damaged' | 'isDamaged'>
-  damage: EventSource<{ damage: string }>
+  damaged: Pick<DamageRecord, 'events' | 'revision' | 'add' | 'has' | 'hasBlock' | 'heal' | 'expire'>
   datastore: LedgerStore
 }
 
@@ -91,6 +95,8 @@ export class Scrub implements Controller, Startable {
   #progress: ScrubProgress | undefined
   #savedAt = 0
   #isLeftToNode = false
+  /** `DamageRecord.revision` at the start of the last search for links. */
+  #searched = 0
 
   constructor(components: ScrubComponents, { interval = DEFAULT_INTERVAL }: ScrubInit = {}) {
     this.#components = components
@@ -130,11 +136,17 @@ export class Scrub implements Controller, Startable {
   }
 
   watch(queue: Queue): () => void {
-    return this.#components.damage.on('damage', (key) => queue.add(key, Math.min(REPAIR_DELAY, this.resyncInterval)))
+    const { events } = this.#components.damaged
+    const subscriptions = [
+      events.on('damage', (key) => queue.add(key, Math.min(REPAIR_DELAY, this.resyncInterval))),
+      events.on('recheck', (key) => queue.add(key))
+    ]
+    return () => subscriptions.forEach((unsubscribe) => unsubscribe())
   }
 
-  async *keys(): AsyncGenerator<string> {
+  async *keys(options: AbortOptions = {}): AsyncGenerator<string> {
     yield* (await this.#components.replicas.damaged()).map(pinKey)
+    await this.#components.damaged.expire({ signal: options.signal })
   }
 
   async reconcile(key: string, { signal, age }: Attempt): Promise<WorkResult> {
@@ -142,7 +154,39 @@ export class Scrub implements Controller, Startable {
     const cid = pinKeyToCid(key)
     const share = age() < this.resyncInterval / 2 ? 1 : READ_SHARE
     const isPinned = replicas.isDamaged(cid) && (await this.#verify(cid, { signal, share })) !== 'unpinned'
-    return isPinned && replicas.isDamaged(cid) ? 'wait' : undefined
+    if (!isPinned || !replicas.isDamaged(cid)) return undefined
+    await this.#searchLinks({ signal })
+    return 'wait'
+  }
+
+  /** Records the other pins that link a damaged block, unless the last search has covered all known damage. */
+  async #searchLinks(options: AbortOptions): Promise<void> {
+    const { peerId, state, ipfs, damaged } = this.#components
+    const { revision } = damaged
+    if (revision === this.#searched) return
+    const finder = new DamageFinder(this.#components, options)
+    const search = async ({ cid, maxDepth }: Pin): Promise<void> => {
+      const isHeld = async (): Promise<boolean> =>
+        isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, { ...options, incomplete: true }), maxDepth)
+      const block = (await isHeld()) ? await finder.find(cid, maxDepth) : undefined
+      if (block !== undefined && (await isHeld())) await damaged.add(cid, block)
+    }
+    let last: Pin | undefined
+    do {
+      const query = { ...options, ...(last && { after: pinKey(last.cid) }), types: STORED_TYPES, limit: PAGE_SIZE }
+      const page: Pin[] = await Array.fromAsync(state.list(query))
+      for (const pin of page.filter((each) => !isRemotePin(each, peerId) && !damaged.has(each.cid)))
+        await search(pin).catch((err: unknown) => this.#skip(pin.cid, err, options))
+      last = page.at(-1)
+    } while (last !== undefined)
+    this.#searched = revision
+  }
+
+  /** @throws the error if the IPFS node is down, since all remaining pins would be skipped */
+  #skip(cid: CID, err: unknown, { signal }: AbortOptions): void {
+    signal?.throwIfAborted()
+    if (isNodeUnreachable(err)) throw err
+    this.#burst.warn('pins could not be verified', `could not verify ${cidToText(cid)}: ${messageOf(err)}`)
   }
 
   /** Continues the current round, or begins one if it is due. */
@@ -167,7 +211,7 @@ export class Scrub implements Controller, Startable {
   async #verifyPage(progress: ScrubProgress, options: AbortOptions): Promise<void> {
     const { peerId, state } = this.#components
     const { after, isFirst } = progress
-    const paced = { ...options, share: READ_SHARE, isUncached: true }
+    const paced = { ...options, share: READ_SHARE, isUncached: true, run: `scrub ${progress.startedAt}` }
     const types = isFirst ? PinTypeBits['shard-pin'] : STORED_TYPES
     const query = { ...options, ...(after && { after }), types, limit: PAGE_SIZE }
     const page = await withPause(() => Array.fromAsync(state.list(query)), paced)
@@ -186,14 +230,12 @@ export class Scrub implements Controller, Startable {
    * @returns `unpinned` if the IPFS node has not pinned it, which the pin tracker reports and corrects
    * @throws ClusterError if the IPFS node is down, since the round would skip all remaining pins
    */
-  async #verify(cid: CID, options: ReadOptions): Promise<'verified' | 'unpinned' | 'failed'> {
+  async #verify(cid: CID, options: ReadOptions & VerifyOptions): Promise<'verified' | 'unpinned' | 'failed'> {
     try {
       await this.#components.replicas.verify(cid, options)
     } catch (err) {
-      options.signal?.throwIfAborted()
-      if (isNodeUnreachable(err)) throw err
       if (err instanceof ClusterError && err.code === 'ERR_NOT_PINNED') return 'unpinned'
-      this.#burst.warn('pins could not be verified', `could not verify ${cidToText(cid)}: ${messageOf(err)}`)
+      this.#skip(cid, err, options)
       return 'failed'
     }
     return 'verified'

@@ -59,6 +59,7 @@ export async function assessReplicas(
     without: [...new Set(without)],
     unavailable: pins.unavailable + (coded?.codedPins.lost ?? 0),
     alreadyUnavailable: replicas.alreadyUnavailable + unpinned + (coded?.alreadyUnavailable ?? 0),
+    ...(replicas.damaged > 0 && { damaged: replicas.damaged }),
     possiblyUnavailable: replicas.possiblyUnavailable + (coded?.possiblyUnavailable ?? 0),
     underReplicated: pins.underReplicated + (coded?.codedPins.critical ?? 0),
     ...(outdated !== undefined && { outdated }),

@@ -206,8 +206,8 @@ export interface IpfsConnector extends Startable {
   unpin(cid: CID, options?: AbortOptions): Promise<void>
   /** Name of a recursive pin. Empty if it has none, or if the node does not report it. */
   pinName?(cid: CID, options?: AbortOptions): Promise<string>
-  /** Status of the CID as the root of a pin of this depth. */
-  pinStatus(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: AbortOptions): Promise<IpfsPinStatus>
+  /** Status of the CID as the root of a pin of this depth. `DamageGuard` adds the support for `incomplete`. */
+  pinStatus(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: FindPinsOptions): Promise<IpfsPinStatus>
   /**
    * Those of some CIDs that are roots of pins of this type: for some thousand CIDs faster than {@link pinStatus} for
    * each, and than {@link pins} if the node has many more.

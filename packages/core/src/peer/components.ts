@@ -8,6 +8,7 @@ import type { Freshness, PinWriter } from '../consensus/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { Records } from '../consensus/records/index.ts'
 import type { Adder, AdderComponents } from '../content/import/interface.ts'
+import type { DamageRecord } from '../content/verify/index.ts'
 import type { ProvisionalPins } from '../controllers/retention/provisional-pins.ts'
 import type { Capacity, NodeWatch } from '../ipfs/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
@@ -50,6 +51,7 @@ export interface PeerComponents {
   /** The peers that the configuration or the peerstore names. */
   configuredPeers: () => Promise<PeerId[]>
   localTrash: LocalTrash
+  damaged: DamageRecord
   /** Stores added blocks in the IPFS node, protected from garbage collection. */
   blockWriter: ProvisionalPins
   swarm: Pick<IpfsSwarm, 'hasUnconnectedMembers'>

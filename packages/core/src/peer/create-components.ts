@@ -15,6 +15,7 @@ import type { Monitor } from '../allocation/monitor/index.ts'
 import { EVERYBODY } from '../consensus/crdt/index.ts'
 import { Freshness, lacksChanges, PinWriter } from '../consensus/index.ts'
 import type { ConsensusHooks } from '../consensus/index.ts'
+import { DamageGuard, DamageRecord } from '../content/verify/index.ts'
 import { ProvisionalPins } from '../controllers/retention/provisional-pins.ts'
 import { Capacity, IPFS_HTTP_DEFAULTS, ipfsHttp, NodeWatch } from '../ipfs/index.ts'
 import { DEFAULT_PEER_WATCH_INTERVAL, NODE_TIMEOUT } from '../members/defaults.ts'
@@ -64,7 +65,10 @@ interface Stores extends Pick<
   recordsStore: Startable
 }
 
-interface Tracking extends Pick<PeerComponents, 'ipfs' | 'tracker' | 'blockWriter' | 'localTrash' | 'nodeWatch'> {
+interface Tracking extends Pick<
+  PeerComponents,
+  'ipfs' | 'tracker' | 'blockWriter' | 'localTrash' | 'nodeWatch' | 'damaged'
+> {
   connector: Startable
   capacity: Capacity
   identity: IpfsIdentity
@@ -181,7 +185,15 @@ export function createTracking(
     { log: nodeLog, ipfs: nodeWatch.ipfs, onChange: (isFull) => onChange(!isFull), trashBytes },
     init.limits
   )
-  const { ipfs } = capacity
+  const damaged: DamageRecord = new DamageRecord({
+    logger,
+    peerId,
+    state,
+    datastore,
+    ipfs: capacity.ipfs,
+    localTrash: { get: (key) => localTrash.get(key) }
+  })
+  const { ipfs } = new DamageGuard(capacity.ipfs, damaged)
   const track = (pin: Pin): void => tracker.track(pin, true)
   const localTrash: LocalTrash = new LocalTrash(
     {
@@ -244,7 +256,7 @@ export function createTracking(
     localTrash,
     release: track
   })
-  return { connector, nodeWatch, capacity, ipfs, identity, share, tracker, blockWriter, localTrash }
+  return { connector, nodeWatch, capacity, ipfs, identity, share, tracker, blockWriter, localTrash, damaged }
 }
 
 /** The metrics of all peers, and the components that follow them. */

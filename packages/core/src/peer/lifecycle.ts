@@ -17,9 +17,9 @@ export class Lifecycle implements Startable {
   #hasLeft = false
 
   constructor(useCases: UseCases, { leaveOnShutdown = false }: Pick<ClusterInit, 'leaveOnShutdown'>) {
-    const { damaged, proofs, policies, policySurvey, aliasTable, sizes, runtime, trust, removal, members } = useCases
+    const { proofs, policies, policySurvey, aliasTable, sizes, runtime, trust, removal, members } = useCases
     this.#useCases = useCases
-    this.#early = [damaged, proofs, policies, policySurvey, aliasTable, sizes, runtime, trust, removal, members]
+    this.#early = [proofs, policies, policySurvey, aliasTable, sizes, runtime, trust, removal, members]
     this.#whenReady = [useCases.freshness, useCases.removalGate, useCases.erasure, ...useCases.tasks]
     this.#leavesOnShutdown = leaveOnShutdown
     // The other members have removed it already, so it does not ask them to when it stops.

@@ -96,6 +96,7 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
     // Loads its threshold before the consensus passes pins to the tracker.
     tracking.share,
     tracking.localTrash,
+    tracking.damaged,
     useCases.accepted,
     useCases.tokenUse,
     useCases.webhooks.publisher.pins,

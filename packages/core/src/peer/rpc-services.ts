@@ -118,7 +118,7 @@ export function extensionServices({
       Release: ([cid]) => local.release(cid),
       Sample: (cid, { signal }) => local.status(cid, { proof: 'sample', signal }),
       Confirm: (cid, { signal }) => local.status(cid, { proof: 'verification', signal }),
-      Verify: (cid, { signal }) => local.verify(cid, { signal }),
+      Verify: ({ cid, run }, { signal }) => local.verify(cid, { run: run || undefined, signal }),
       async *Select(queries, { signal }) {
         const { filter = ALL_STATUSES, keys = [], withPins = false } = (await first(queries)) ?? {}
         const selected = keys.length === 0 ? {} : { keys }

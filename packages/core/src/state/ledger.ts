@@ -13,7 +13,7 @@ const LEDGERS = {
   added: { sync: true },
   /** The ID by which backups show that the datastore was replaced. */
   backup: { sync: true },
-  /** Pins with damage that is not repaired yet. */
+  /** The damaged blocks of the IPFS node, by the pins that link them. */
   damaged: { sync: true },
   /** How far the pins for every peer are verified during a drain. */
   'drain-verification': { sync: false },

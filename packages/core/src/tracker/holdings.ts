@@ -20,6 +20,8 @@ export interface Holdings {
   unverified: string[]
   /** Pins that the node holds although they are allocated to other peers. */
   retained: string[]
+  /** Missing or retained pins of which the node has a damaged replica. @default none */
+  damaged?: string[] | undefined
   /** Pins that this peer has never completed since they were first allocated to it. Can omit any. @default none */
   unfetched?: string[] | undefined
   /** Upper bound of the allocated pins that are missing or unverified, but not listed. */

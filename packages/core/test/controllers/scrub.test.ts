@@ -2,7 +2,6 @@ import { ClusterError } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { EventBus } from '@ipfs-cluster/runtime'
 import { beforeEach, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import type { LocalReplicas } from '../../src/content/verify/index.ts'
@@ -32,7 +31,7 @@ function scrubOf({ scrubsItself = false, interval }: { scrubsItself?: boolean; i
     log: cluster.components().logger.forComponent('cluster'),
     peerId: 'b',
     state: cluster.state,
-    ipfs: { scrubsItself: async () => scrubsItself },
+    ipfs: { ...cluster.components('b').ipfs, scrubsItself: async () => scrubsItself },
     replicas: {
       verify: async (...args: Parameters<LocalReplicas['verify']>) => {
         read.push(args[0].toString())
@@ -41,7 +40,7 @@ function scrubOf({ scrubsItself = false, interval }: { scrubsItself?: boolean; i
       isDamaged: (cid: CID) => holder.replicas.isDamaged(cid),
       damaged: () => holder.replicas.damaged()
     },
-    damage: new EventBus<{ damage: string }>(),
+    damaged: holder.damaged,
     datastore
   }
   return new Scrub(components, { interval })

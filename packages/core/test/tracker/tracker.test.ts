@@ -5,7 +5,7 @@ import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, EventBus, FifoSet, nullLogger } from '@ipfs-cluster/runtime'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { DamagedPins } from '../../src/content/verify/index.ts'
+import { DamageRecord } from '../../src/content/verify/index.ts'
 import { KuboError } from '../../src/ipfs/index.ts'
 import { encodePin, pinKey } from '../../src/state/codec/index.ts'
 import { AUDIT_SIZE, DEFAULT_CONCURRENT_PINS, MAX_LISTED_HOLDINGS, MAX_OVERCOMMIT } from '../../src/tracker/defaults.ts'
@@ -1177,7 +1177,7 @@ describe('a listing with a damaged replica', () => {
   ])('shows it as failed, with the filter %d and the pins %j', async (filter, numbers, expected) => {
     for (const n of [1, 2]) pin(n)
     await until('both are pinned', async () => Object.keys(await list('pinned')).length === 2)
-    const damaged = new DamagedPins({ datastore: scratchDatastore(), logger: nullLogger, peerId: PEER, state })
+    const damaged = new DamageRecord({ datastore: scratchDatastore(), logger: nullLogger, peerId: PEER, state, ipfs })
     await damaged.add(testCid(2))
     const keys = numbers?.map((n) => pinKey(testCid(n)))
     const infos = (await collect(damaged.correctListing(tracker, filter, { keys }))).flat().map(infoOf)

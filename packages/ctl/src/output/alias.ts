@@ -18,6 +18,7 @@ const VERSION_COLUMNS: Columns = {
 }
 
 const UNAVAILABLE = 'cannot be restored now: no peer that is up has its content'
+const DAMAGED = 'has lost blocks: "get" restores the other files'
 
 /** Prints an alias and its current version as a row. */
 export const aliasPrinter: Printer<Alias> = {
@@ -50,7 +51,8 @@ export const aliasLogPrinter: Printer<Alias> = {
     const rows = alias.versions.map((each, i) => {
       const { version, cid, created, size, addedBytes, name, reason } = each
       const sizes = [size, addedBytes].map((bytes) => (bytes === undefined ? '' : sizeOf(bytes)))
-      const notes = joined(each.isUnavailable ? UNAVAILABLE : '', reason, i === 0 ? followNote(alias) : '')
+      const loss = each.isDamaged ? DAMAGED : UNAVAILABLE
+      const notes = joined(each.isUnavailable ? loss : '', reason, i === 0 ? followNote(alias) : '')
       return [shortTime(created), version, stateCell(each), ...sizes, keptByCell(each), name, cidToText(cid), notes]
     })
     const summary = [

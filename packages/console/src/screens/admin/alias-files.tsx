@@ -42,7 +42,7 @@ export function AliasFiles({ alias }: { alias: Alias }): JSX.Element {
           title={`Files of ${utcTime(version.created)}`}
           cid={cidToText(version.cid)}
           name={`${name.replace(':', '-')}@${version.version}`}
-          isStored={version.state !== 'failed' && version.isUnavailable !== true}
+          isStored={version.state !== 'failed' && (version.isUnavailable !== true || version.isDamaged === true)}
           command={serveCommand({ alias, version })}
           linkOf={(path) => linkTo('aliases', name, { version: chosen, path })}
           edits={canEdit && ((path, isDirectory) => <Edits alias={name} path={path} isDirectory={isDirectory} />)}

@@ -301,7 +301,7 @@ function ChangeRetention({ alias }: { alias: Alias }): JSX.Element {
 }
 
 function VersionState({
-  version: { state, reason, isUnavailable = false },
+  version: { state, reason, isUnavailable = false, isDamaged = false },
   note = ''
 }: {
   version: AliasVersion
@@ -310,7 +310,14 @@ function VersionState({
   return (
     <>
       <State tone={isUnavailable ? 'bad' : (TONES[state] ?? 'unknown')}>{state}</State>
-      <Notes lines={[isUnavailable ? 'No peer that is up has its content.' : '', reason, note]} />
+      <Notes
+        lines={[
+          isUnavailable && !isDamaged ? 'No peer that is up has its content.' : '',
+          isDamaged ? 'It has lost blocks. The other files can be restored.' : '',
+          reason,
+          note
+        ]}
+      />
     </>
   )
 }

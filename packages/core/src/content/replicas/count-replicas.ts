@@ -15,6 +15,8 @@ export interface ReplicaCounts {
   readonly pins: PinsOverview
   /** The unavailable pins that are so without the loss, too. */
   readonly alreadyUnavailable: number
+  /** Those of them of which a lost peer has a damaged replica. */
+  readonly damaged: number
   /** Upper bound of further pins without a replica. With a loss, only of those that it may affect. */
   readonly possiblyUnavailable: number
 }
@@ -54,10 +56,14 @@ export async function countReplicas(
   // A lost peer with unknown holdings may retain any pin.
   const affectsAll = after === holders || without.some((peer) => holders.peers.get(peer)?.node === 'unknown')
   let alreadyUnavailable = 0
+  let damaged = 0
   for (const { placement, key, count } of classes) {
     const now = holders.replicasOf(placement, key)
     const left = after === holders ? now : after.replicasOf(placement, key)
-    if (replicationStateOf(now, true) === 'unavailable') alreadyUnavailable += count
+    if (replicationStateOf(now, true) === 'unavailable') {
+      alreadyUnavailable += count
+      if (key !== undefined && holders.withDamaged(key).some((peer) => without.includes(peer))) damaged += count
+    }
     untrusted.replicas += count * left.claimed.length
     const possible = [...left.held, ...left.presumed, ...left.unknown]
     if (possible.length > 0 && possible.every((peer) => holders.untrusted?.peers.has(peer))) untrusted.only += count
@@ -88,6 +94,7 @@ export async function countReplicas(
   return {
     pins: { ...pins, retained, allocatedEverywhere, untrusted },
     alreadyUnavailable,
+    damaged,
     possiblyUnavailable: possiblyUnavailable + unaccounted
   }
 }

@@ -17,6 +17,7 @@ export type HolderState =
       readonly missing: ReadonlySet<string>
       readonly unverified: ReadonlySet<string>
       readonly retained: ReadonlySet<string>
+      readonly damaged?: ReadonlySet<string> | undefined
       readonly unfetched?: ReadonlySet<string> | undefined
       /** See `PeerHoldings`. */
       readonly provisional?: ReadonlySet<string> | undefined
@@ -130,12 +131,23 @@ export class Holders {
     return [...this.peers].flatMap(([peer, state]) => (isInconclusive(peer, state) ? peer : []))
   }
 
+  /** The peers that report a damaged replica of a pin, as far as their reports count. */
+  withDamaged(key: string): PeerId[] {
+    return [...this.reliable()].flatMap(([peer, state]) => (state.node === 'up' && state.damaged?.has(key) ? peer : []))
+  }
+
   /** Keys of all pins that some peer reports: for any other, {@link replicasOf} does not depend on the key. */
   exceptions(): Set<string> {
     const keys = new Set<string>()
     for (const state of this.peers.values()) {
       if (state.node !== 'up') continue
-      for (const listed of [state.missing, state.unverified, state.retained, state.provisional ?? []])
+      for (const listed of [
+        state.missing,
+        state.unverified,
+        state.retained,
+        state.provisional ?? [],
+        state.damaged ?? []
+      ])
         for (const key of listed) keys.add(key)
     }
     return keys
@@ -180,7 +192,8 @@ export class Holders {
       return state?.node === 'up' && state.unfetched?.has(key) === true
     }
     const holders = [...allocated, ...accepted.flatMap((each) => each ?? [])]
-    return accepted.some((each) => each !== undefined) && holders.every(hasNeverCompleted)
+    const isDamaged = peers.values().some((state) => state.node === 'up' && state.damaged?.has(key))
+    return !isDamaged && accepted.some((each) => each !== undefined) && holders.every(hasNeverCompleted)
   }
 }
 
@@ -188,6 +201,7 @@ type Presence = 'held' | 'presumed' | 'unknown' | 'missing'
 
 function presenceOn(state: HolderState | undefined, key: string, isAllocated: boolean): Presence {
   if (state?.node !== 'up') return state?.node === 'unknown' ? 'unknown' : 'missing'
+  if (state.damaged?.has(key) === true) return 'missing'
   if (state.unverified.has(key)) return 'unknown'
   if (state.retained.has(key)) return 'held'
   if (!isAllocated) return state.provisional?.has(key) === true ? 'held' : 'missing'

@@ -17,6 +17,7 @@ export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHo
   retained: optional('r', list(text)),
   unlisted: optional('um', int),
   unlistedRetained: optional('ur', int),
+  damaged: optional('d', absentable(list(text))),
   unfetched: optional('uf', absentable(list(text))),
   provisional: optional('pv', absentable(list(text))),
   verifiedDrains: optional('vd', absentable(list(text))),

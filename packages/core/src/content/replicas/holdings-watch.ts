@@ -277,7 +277,9 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     if (watched.state.node === 'up') {
       watched.downSince = undefined
       this.#setFull(peer, watched.state.isFull || watched.mergeFailedAt !== undefined)
-      const { missing, retained, unverified, unlistedRetained } = watched.state
+      const { retained, unverified, unlistedRetained, damaged = NONE } = watched.state
+      // A damaged replica does not count, but it must be protected like a whole one.
+      const missing = watched.state.missing.difference(damaged)
       this.#lastMissing.set(peer, missing)
       // A peer that is behind does not know yet which of its pins have moved.
       const isComplete = isCurrent && unlistedRetained === 0
@@ -383,6 +385,7 @@ function stateOf({ holdings, stamp }: Report, maxKeys: number): HolderState {
     missing: listedMissing,
     unverified: listedUnverified,
     retained: listedRetained,
+    damaged: holdings.damaged && new Set(holdings.damaged.slice(0, MAX_LISTED_HOLDINGS).filter(isPinKey)),
     unfetched: holdings.unfetched && new Set(holdings.unfetched.slice(0, limit).filter(isPinKey)),
     provisional: holdings.provisional && new Set(holdings.provisional.slice(0, limit).filter(isPinKey)),
     verifiedDrains: holdings.verifiedDrains?.slice(0, MAX_LAST_REPORTS),

@@ -94,7 +94,7 @@ export interface ClusterHoldings {
   addShardHolders(peers: Iterable<PeerId>): void
   /** Milliseconds for which a peer has reported that its IPFS node is not up; 0 if it is, or if that is unknown. */
   nodeDownFor(peer: PeerId): number
-  /** Keys of the pins that a peer lacked when its IPFS node was last up. Kept while the peer is down, also across restarts. */
+  /** Keys of the pins of which a peer had no replica, not even a damaged one, when its IPFS node was last up. Kept while the peer is down, also across restarts. */
   lastMissing(peer: PeerId): ReadonlySet<string>
   /** Kept for recent peers, also once no pins are allocated to them. Undefined if this peer has seen no report. */
   lastReport(peer: PeerId): LastReport | undefined

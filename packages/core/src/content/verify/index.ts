@@ -5,11 +5,12 @@
  * replicas, or rebuilt from other shards (docs/dev/decisions/0068-verify.md).
  *
  * @example
- * const replicas = new LocalReplicas({ ...components, finder, shards, damaged: new DamagedPins(components) })
+ * const replicas = new LocalReplicas({ ...components, finder, shards, damaged: new DamageRecord(components) })
  * const { found, repaired } = await replicas.verify(cid)
  */
-export { DamagedPins } from './damaged-pins.ts'
-export type { ReplicaHolder, ReplicaReading } from './interface.ts'
+export { DamageGuard } from './damage-guard.ts'
+export { DamageRecord } from './damage-record.ts'
+export type { ReplicaHolder, ReplicaReading, VerifyOptions } from './interface.ts'
 export { LocalReplicas } from './local-replicas.ts'
 export { verifyPins } from './verify-pins.ts'
 export type { VerifyComponents } from './verify-pins.ts'

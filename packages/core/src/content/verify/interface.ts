@@ -5,6 +5,11 @@ import type { CID } from 'multiformats/cid'
 /** Result of verifying and repairing a replica. The replica is now intact if `error` is empty. */
 export type ReplicaReading = Pick<ReplicaCheckInfo, 'blocks' | 'size' | 'found' | 'repaired' | 'damaged' | 'error'>
 
+export interface VerifyOptions extends AbortOptions {
+  /** Calls with the same ID read a block that their pins share only once. @default a run of its own */
+  run?: string | undefined
+}
+
 /** A peer that stores pins. */
 export interface ReplicaHolder {
   /**
@@ -12,5 +17,5 @@ export interface ReplicaHolder {
    *
    * @throws ClusterError `ERR_NOT_PINNED` if the peer has no replica, `ERR_RPC_SERVER` if it is a Go peer
    */
-  verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading>
+  verify(cid: CID, options?: VerifyOptions): Promise<ReplicaReading>
 }

@@ -2,6 +2,7 @@ import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { abortable, isTimeout, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
 import { isPinnedAs } from '../../ipfs/index.ts'
@@ -11,11 +12,15 @@ import type { LocalShards, LocalShardsComponents, ReadOptions } from '../shards/
 import { isCodedShard } from '../../state/index.ts'
 import { BlockSources } from './block-sources.ts'
 import type { BlockSourcesComponents } from './block-sources.ts'
-import type { DamagedPins } from './damaged-pins.ts'
+import type { DamageRecord } from './damage-record.ts'
 import { MAX_LISTED_BLOCKS } from './defaults.ts'
-import type { ReplicaHolder, ReplicaReading } from './interface.ts'
+import type { ReplicaHolder, ReplicaReading, VerifyOptions } from './interface.ts'
 import { ReplicaWalk } from './replica-walk.ts'
 import type { WalkOptions } from './replica-walk.ts'
+import { RunBlocks } from './run-blocks.ts'
+
+/** Runs whose verified blocks are kept, and the milliseconds for which that outlasts their last pin. */
+const RUNS = { max: 4, ttl: 10 * 60_000 }
 
 /** Replicas that this peer verifies at the same time, for all callers together. */
 const REPLICAS_AT_ONCE = 4
@@ -26,7 +31,7 @@ const STATUS_TIMEOUT = 15_000
 export interface LocalReplicasComponents
   extends Omit<LocalShardsComponents, 'recover'>, Pick<BlockSourcesComponents, 'finder' | 'isTrusted'> {
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged' | 'forget'>
-  damaged: Pick<DamagedPins, 'add' | 'has' | 'delete' | 'list'>
+  damaged: Pick<DamageRecord, 'add' | 'complete' | 'heal' | 'has' | 'delete' | 'list' | 'revision'>
 }
 
 /** Verifies and repairs the pins and shards on the IPFS node of this peer. */
@@ -36,6 +41,7 @@ export class LocalReplicas implements ReplicaHolder {
   readonly #components: LocalReplicasComponents
   readonly #log: Logger
   readonly #limit = pLimit(REPLICAS_AT_ONCE)
+  readonly #runs = new LRUCache<string, RunBlocks>({ ...RUNS, ttlAutopurge: true })
 
   constructor(components: LocalReplicasComponents) {
     this.#components = components
@@ -54,11 +60,22 @@ export class LocalReplicas implements ReplicaHolder {
     return damaged.has(cid) || shards.damaged.some(({ shard }) => shard.equals(cid))
   }
 
-  verify(cid: CID, options: WalkOptions = {}): Promise<ReplicaReading> {
+  verify(cid: CID, { run, ...options }: WalkOptions & VerifyOptions = {}): Promise<ReplicaReading> {
     return abortable(
-      this.#limit(() => this.#verify(cid, options)),
+      this.#limit(() => (run === undefined ? this.#verify(cid, options) : this.#verifyInRun(cid, run, options))),
       options
     )
+  }
+
+  async #verifyInRun(cid: CID, run: string, options: WalkOptions): Promise<ReplicaReading> {
+    const { revision } = this.#components.damaged
+    const known = this.#runs.get(run)
+    const verifiedBlocks = known?.revision === revision ? known : new RunBlocks(revision)
+    this.#runs.set(run, verifiedBlocks)
+    const reading = await this.#verify(cid, { ...options, verifiedBlocks })
+    // The walk can have outlasted the entry.
+    this.#runs.set(run, this.#runs.get(run) ?? verifiedBlocks)
+    return reading
   }
 
   async #verify(cid: CID, options: WalkOptions): Promise<ReplicaReading> {
@@ -76,14 +93,14 @@ export class LocalReplicas implements ReplicaHolder {
     this.counts.unrepaired += found - repaired
     const outcome = `repaired ${repaired} of ${found} damaged blocks of ${cidToText(cid)}`
     if (found > 0) this.#log.warn(error === '' ? outcome : `${outcome}: ${error}`)
-    await (error === '' ? damaged.delete(cid) : damaged.add(cid))
+    if (error === '') await damaged.delete(cid)
     return reading
   }
 
   /** The scrub has no deadline, because it would skip pins while the IPFS node is busy. */
   async #isPinned(pin: Pin, options: ReadOptions): Promise<boolean> {
     const read = async (signal: AbortSignal | undefined): Promise<boolean> =>
-      isPinnedAs(await this.#components.ipfs.pinStatus(pin, { signal }), pin.maxDepth)
+      isPinnedAs(await this.#components.ipfs.pinStatus(pin, { signal, incomplete: true }), pin.maxDepth)
     if ((options.share ?? 1) < 1) return withPause(() => read(options.signal), options)
     try {
       return await withDeadline(STATUS_TIMEOUT, options.signal, (signal) => abortable(read(signal), { signal }))
@@ -93,14 +110,20 @@ export class LocalReplicas implements ReplicaHolder {
     }
   }
 
-  #verifyDag(pin: Pin, options: WalkOptions): Promise<ReplicaReading> {
-    const onDamage = async (): Promise<void> => {
+  async #verifyDag(pin: Pin, options: WalkOptions): Promise<ReplicaReading> {
+    const { damaged } = this.#components
+    const onDamage = async (block: CID): Promise<void> => {
       // Blocks of a pin that was removed meanwhile are garbage, and must not be fetched again.
       await this.#allocatedPin(pin.cid, { signal: options.signal })
-      await this.#components.damaged.add(pin.cid)
+      await damaged.add(pin.cid, block)
     }
+    const onIntact = (block: CID): Promise<void> => damaged.heal(block)
     const sources = new BlockSources(this.#components, pin)
-    return new ReplicaWalk({ ...this.#components, sources, onDamage }, options).run(pin)
+    const walk = new ReplicaWalk({ ...this.#components, sources, onDamage, onIntact }, options)
+    const reading = await walk.run(pin)
+    if (reading.error !== '')
+      await damaged.complete(pin.cid, walk.isFinished ? reading.found - reading.repaired : Infinity)
+    return reading
   }
 
   async #verifyShard(shard: CID, options: ReadOptions): Promise<ReplicaReading> {

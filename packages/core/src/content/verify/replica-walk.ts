@@ -7,14 +7,11 @@ import type { Block } from '../../ipfs/interface.ts'
 import { checkBlock, REPAIR_BATCH_BYTES, restoreBlocks } from '../shards/index.ts'
 import type { ReadOptions, StoredBlocksComponents } from '../shards/index.ts'
 import type { BlockSources } from './block-sources.ts'
-import { MAX_LISTED_BLOCKS } from './defaults.ts'
+import { MAX_LISTED_BLOCKS, MAX_SEEN } from './defaults.ts'
 import type { ReplicaReading } from './interface.ts'
 
 /** Blocks that are read at the same time, unless the walk is paced. */
 const CONCURRENCY = 4
-
-/** Visited blocks (12 MiB) after which leaves are no longer remembered, so that a repeated leaf is read again. */
-const MAX_SEEN = 500_000
 
 /** Blocks with links that a walk remembers as verified subtrees. Further ones are read again by the next walk. */
 const MAX_SUBTREES = 10_000
@@ -26,7 +23,9 @@ const BATCH_DELAY = 60_000
 export interface ReplicaWalkComponents extends StoredBlocksComponents {
   sources: Pick<BlockSources, 'get'>
   /** Awaited for each damaged block, before anything is changed. A rejection ends the walk. */
-  onDamage(): Promise<void>
+  onDamage(block: CID): Promise<void>
+  /** Awaited for each block that the node has returned intact, also after its repair. */
+  onIntact(block: CID): Promise<void>
 }
 
 /** Blocks that need not be read again, nor those below them. Several walks share them. */
@@ -46,6 +45,8 @@ export interface WalkOptions extends ReadOptions {
 
 /** One pass over the blocks of a replica. Below a damaged block, it follows the links of the intact copy. */
 export class ReplicaWalk {
+  /** True once the walk has visited all reachable blocks. */
+  isFinished = false
   readonly #components: ReplicaWalkComponents
   readonly #options: WalkOptions
   readonly #seen = new FingerprintSet()
@@ -67,6 +68,7 @@ export class ReplicaWalk {
     try {
       // IPFS nodes pin recursively for every depth but 0.
       await traverse(root, isPaced ? 1 : CONCURRENCY, visit)
+      this.isFinished = true
       if (this.#reading.found === 0) for (const cid of this.#subtrees) verifiedBlocks?.addSubtree(cid)
     } catch (err) {
       if (this.#reading.found === 0) throw err
@@ -82,7 +84,8 @@ export class ReplicaWalk {
     const { verifiedBlocks } = this.#options
     if (this.#seen.has(cid.bytes) || verifiedBlocks?.has(cid) === true) return undefined
     if (this.#seen.size < MAX_SEEN) this.#seen.add(cid.bytes)
-    const data = cid.multihash.code === IDENTITY ? cid.multihash.digest : await this.#read(cid)
+    const { data, isCopy = false } =
+      cid.multihash.code === IDENTITY ? { data: cid.multihash.digest } : await this.#read(cid)
     if (this.#isBatchDue) await this.#flush()
     if (data === undefined || !isRecursive) return undefined
     const links = await decoding(cid, data, () =>
@@ -90,28 +93,28 @@ export class ReplicaWalk {
     )
     // Otherwise a small DAG with shared subtrees could take exponential time.
     if (links.length > 0) this.#seen.add(cid.bytes)
-    // After damage, the bytes can be those of another peer.
-    else if (this.#reading.found === 0) verifiedBlocks?.add(cid)
+    else if (!isCopy) verifiedBlocks?.add(cid)
     if (links.length > 0 && this.#subtrees.length < MAX_SUBTREES) this.#subtrees.push(CID.decode(cid.bytes.slice()))
     return links
   }
 
-  /** @returns undefined if there is no intact copy */
-  async #read(cid: CID): Promise<Uint8Array | undefined> {
+  /** @returns no data if there is no intact copy. `isCopy` marks the bytes of another peer */
+  async #read(cid: CID): Promise<{ data?: Uint8Array; isCopy?: boolean }> {
     const stored = await checkBlock(this.#components, cid, this.#options)
     this.#reading.blocks++
     if (typeof stored !== 'string') {
       this.#reading.size += stored.length
-      return stored
+      await this.#components.onIntact(cid)
+      return { data: stored }
     }
-    await this.#components.onDamage()
+    await this.#components.onDamage(cid)
     if (this.#reading.found++ < MAX_LISTED_BLOCKS) this.#reading.damaged.push({ cid, state: stored })
     const data = await this.#components.sources.get(cid, this.#options).catch((err: unknown) => this.#fail(err))
-    if (data === undefined) return undefined
+    if (data === undefined) return {}
     this.#batch ??= { blocks: [], bytes: 0, dueAt: performance.now() + BATCH_DELAY }
     this.#batch.blocks.push({ cid, data })
     this.#batch.bytes += data.length
-    return data
+    return { data, isCopy: true }
   }
 
   get #isBatchDue(): boolean {
@@ -127,6 +130,7 @@ export class ReplicaWalk {
     try {
       await restoreBlocks(this.#components, blocks, this.#options)
       this.#reading.repaired += blocks.length
+      for (const { cid } of blocks) await this.#components.onIntact(cid)
     } catch (err) {
       this.#fail(err)
     }

@@ -16,7 +16,8 @@ import { isNodeUnreachable, isPinnedAs, KuboError } from '../../ipfs/index.ts'
 import { notPinned } from '../../state/index.ts'
 import { operationFor } from '../../tracker/index.ts'
 import { isIntact } from '../shards/stored-blocks.ts'
-import type { DamagedPins } from './damaged-pins.ts'
+import type { DamageRecord } from './damage-record.ts'
+import { DAMAGE } from './defaults.ts'
 
 /** Samples that must pass in a row after a failure. An audit takes as many after a failure or a restart, and else one. */
 const PROBATION = 8
@@ -32,15 +33,12 @@ const MAX_DEPTH = 32
 
 const IDENTITY = 0x00
 
-/** Errors of IPFS nodes for a block that is missing or corrupt. */
-const DAMAGE = /(?<!command )not found|could not find|different hash|input\/output error|permission denied/
-
 export interface SamplerComponents {
   log: Logger
   peerId: PeerId
   state: Pick<PinState, 'get' | 'list'>
   ipfs: Pick<IpfsConnector, 'getBlock' | 'pinStatus' | 'isCluster'>
-  damaged: Pick<DamagedPins, 'add' | 'has'>
+  damaged: Pick<DamageRecord, 'add' | 'has'>
 }
 
 export class Sampler {
@@ -116,7 +114,7 @@ export class Sampler {
       `the IPFS node has pinned ${cidToText(pin.cid)}, but block ${cidToText(block)} is missing or corrupt. Check its disk`
     )
     this.#doubt = PROBATION
-    await damaged.add(pin.cid)
+    await damaged.add(pin.cid, block)
     return 'failed'
   }
 

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { PinTypeBits } from '@ipfs-cluster/api'
 import type { PeerId, Pin, ReplicaCheckInfo } from '@ipfs-cluster/api'
 import { abortable, isTimeout, messageOf, withDeadline } from '@ipfs-cluster/runtime'
@@ -58,6 +59,7 @@ export async function* verifyPins(
 class VerifyRun {
   readonly #components: VerifyComponents
   readonly #options: { signal: AbortSignal }
+  readonly #id = randomUUID()
   /** Oldest first. */
   readonly #running = new Set<ReplicaCheckInfo>()
 
@@ -137,7 +139,7 @@ class VerifyRun {
     if (peer !== peerId && !isTrusted(peer)) return unchecked(replica, 'the peer is not trusted')
     this.#running.add(replica)
     try {
-      const reading = await holder(peer).verify(shard, this.#options)
+      const reading = await holder(peer).verify(shard, { ...this.#options, run: this.#id })
       const state = reading.error !== '' ? 'damaged' : reading.found > 0 ? 'repaired' : 'intact'
       return { ...replica, ...reading, state }
     } catch (err) {

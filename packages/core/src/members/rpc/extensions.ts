@@ -6,7 +6,7 @@ import { holdingsMsgpack } from '../../content/replicas/index.ts'
 import { editReplyMsgpack, forwardedEditMsgpack } from './edit-messages.ts'
 import { listingMessage, listingQuery } from './listing-messages.ts'
 import { peerReportMsgpack } from '../peer-report.ts'
-import { damagedShardMsgpack, replicaReadingMsgpack } from './shard-messages.ts'
+import { damagedShardMsgpack, replicaReadingMsgpack, verifyRequestMsgpack } from './shard-messages.ts'
 import { syncMsgpack } from './sync-message.ts'
 import { joinReplyMsgpack } from './join-messages.ts'
 import type { Comparison, DagSizes, Transfer, TransferState, Versions } from '../../ipfs/index.ts'
@@ -97,7 +97,7 @@ export const EXTENSIONS = {
     /** Like `Sample`, but `pinned` only if all blocks were verified lately. */
     Confirm: unary(msgpack.cid, msgpack.pinInfoMsgpack, 'trusted'),
     Select: streaming(listingQuery, listingMessage, 'trusted'),
-    Verify: unary(msgpack.cid, replicaReadingMsgpack, 'trusted')
+    Verify: unary(verifyRequestMsgpack, replicaReadingMsgpack, 'trusted')
   }),
   Shards: defineService('Shards', {
     Damaged: unary(msgpack.empty, msgpack.list(damagedShardMsgpack), 'trusted'),

@@ -9,7 +9,7 @@ import type { MemberEntry } from '../../tracker/index.ts'
 import type { Block } from '../../ipfs/interface.ts'
 import type { HoldingsOptions, PeerHoldings } from '../../content/replicas/index.ts'
 import type { DamagedShard } from '../../content/shards/index.ts'
-import type { ReplicaReading } from '../../content/verify/index.ts'
+import type { ReplicaReading, VerifyOptions } from '../../content/verify/index.ts'
 import { SERVICES } from '../../network/rpc/services.ts'
 import { MEMBER_TIMEOUT } from '../defaults.ts'
 import type { EditReply, ForwardedEdit } from './edit-messages.ts'
@@ -148,8 +148,8 @@ export class RemoteMember implements Member {
     return this.#callExtension(EXTENSIONS.IPFSConnector.LocalBlock, cid, options)
   }
 
-  async verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {
-    return this.#callWithoutTimeout(EXTENSIONS.PinTracker.Verify, cid, options)
+  async verify(cid: CID, { run = '', ...options }: VerifyOptions = {}): Promise<ReplicaReading> {
+    return this.#callWithoutTimeout(EXTENSIONS.PinTracker.Verify, { cid, run }, options)
   }
 
   async editAlias(edit: ForwardedEdit, options: AbortOptions): Promise<EditReply | undefined> {

@@ -128,6 +128,8 @@ export class Aliases {
     const unavailable = await this.#findUnavailable(table.history(name), options)
     for (const version of described.versions) {
       if (unavailable.has(version.version)) version.isUnavailable = true
+      if (version.isUnavailable && this.#components.holdings.latest().withDamaged(pinKey(version.cid)).length > 0)
+        version.isDamaged = true
       const obstacle = obstacles.get(version.version)
       // The version may have been confirmed meanwhile.
       if (obstacle === undefined || version.state === 'failed' || (version.state !== 'pending' && !version.reason))

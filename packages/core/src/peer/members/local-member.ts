@@ -25,7 +25,7 @@ import type { Records } from '../../consensus/records/index.ts'
 import { noHoldings } from '../../content/replicas/index.ts'
 import type { AcceptedPins, PeerHoldings } from '../../content/replicas/index.ts'
 import type { DamagedShard, LocalShards } from '../../content/shards/index.ts'
-import type { DamagedPins, LocalReplicas, ReplicaReading } from '../../content/verify/index.ts'
+import type { DamageRecord, LocalReplicas, ReplicaReading, VerifyOptions } from '../../content/verify/index.ts'
 import type { ReplicaProofs } from '../../content/verify/replica-proofs.ts'
 import type { Sampler } from '../../content/verify/sampler.ts'
 import type { ProvisionalPins } from '../../controllers/retention/provisional-pins.ts'
@@ -70,7 +70,7 @@ export interface LocalMemberComponents {
   accepted: Pick<AcceptedPins, 'list'>
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
   replicas: Pick<LocalReplicas, 'verify'>
-  damaged: Pick<DamagedPins, 'correctStatus' | 'correctListing' | 'correctHoldings' | 'correctCounts'>
+  damaged: Pick<DamageRecord, 'correctStatus' | 'correctListing' | 'correctHoldings' | 'correctCounts'>
   sampler: Sampler
   proofs: Pick<ReplicaProofs, 'whyUnverified'>
   /** Set on a volunteer. */
@@ -246,7 +246,7 @@ export class LocalMember implements Member, LocalPeer {
     return withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
       const { repoSize } = await ipfs.repoStat({ signal })
       await sampler.audit(isNodeNew, { signal })
-      const held = await damaged.correctHoldings(await tracker.holdings({ signal, isNodeNew }))
+      const held = await damaged.correctHoldings(await tracker.holdings({ signal, isNodeNew }), { signal })
       const provisional = await blockWriter.listReplicas({ signal })
       const { inProgress, failed } = tracker.operationTotals()
       return {
@@ -403,7 +403,7 @@ export class LocalMember implements Member, LocalPeer {
     yield* this.#components.ipfs.transfers?.receive(transfer, options) ?? []
   }
 
-  verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {
+  verify(cid: CID, options?: VerifyOptions): Promise<ReplicaReading> {
     return this.#components.replicas.verify(cid, options)
   }
 

@@ -298,7 +298,7 @@ export class OperationRunner {
     if (pin === undefined) return undefined
     if (pin === 'damaged') return 'its pin cannot be decoded'
     const isHeld = async (maxDepth: number): Promise<boolean> =>
-      isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, { signal }), maxDepth)
+      isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, { signal, incomplete: operation.mayBeHeld }), maxDepth)
     // The content of a sharded pin was pinned recursively. An earlier pin may have had another depth than this one.
     const depth = pin.type === 'meta-pin' || pin.maxDepth !== 0 ? -1 : 0
     if (!(await isHeld(depth)) && !(operation.mayBeHeld && (await isHeld(depth === 0 ? -1 : 0)))) return undefined

@@ -158,10 +158,13 @@ export class LocalTrash implements Startable {
     return first.dueAt > this.now ? first : lesser
   }
 
-  /** True if the IPFS node has the content of a pin. Sharded content can still have a replica from before its conversion. */
+  /** True if the IPFS node has the content of a pin, even with damage. Sharded content can still have a replica from before its conversion. */
   async holds({ cid, type, maxDepth }: Pin, options: AbortOptions): Promise<boolean> {
     const isPinned = async (root: CID, depth: number): Promise<boolean> =>
-      isPinnedAs(await this.#components.ipfs.pinStatus({ cid: root, maxDepth: depth }, options), depth)
+      isPinnedAs(
+        await this.#components.ipfs.pinStatus({ cid: root, maxDepth: depth }, { ...options, incomplete: true }),
+        depth
+      )
     if (await isPinned(cid, -1)) return true
     if (type !== 'meta-pin' && maxDepth === 0) return isPinned(cid, 0)
     const holder = holderOf(cid).cid

@@ -153,6 +153,7 @@ describe('if all differences are listed', () => {
           return model.pins.filter((pin) => holds(model, pin, i) && !wantedOn(model, pin).includes(peer))
         })
         expect(await countReplicas(pinsetOf(model), reportsOf(model), { without })).toEqual({
+          damaged: 0,
           pins: {
             total: truth.length,
             untrusted: { replicas: 0, only: 0, counted: false },

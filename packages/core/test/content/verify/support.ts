@@ -3,7 +3,7 @@ import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { LocalShards, ShardFinder } from '../../../src/content/shards/index.ts'
-import { DamagedPins, LocalReplicas } from '../../../src/content/verify/index.ts'
+import { DamageRecord, LocalReplicas } from '../../../src/content/verify/index.ts'
 import { scratchDatastore } from '../../helpers/datastore.ts'
 import { testPin } from '../../tracker/fakes.ts'
 import type { CodedCluster } from '../shards/support.ts'
@@ -27,7 +27,7 @@ export function replicate(cluster: CodedCluster, allocations: PeerId[], fields: 
 
 export interface Holder {
   shards: LocalShards
-  damaged: DamagedPins
+  damaged: DamageRecord
   replicas: LocalReplicas
 }
 
@@ -37,7 +37,7 @@ export function holderOf(cluster: CodedCluster, peer: PeerId, datastore: Datasto
   components.ipfs.pinStatus = async (pin) => (pin.maxDepth === 0 ? 'direct' : pinStatus(pin))
   const finder = new ShardFinder(components)
   const shards = new LocalShards(components, finder)
-  const damaged = new DamagedPins({ ...components, datastore })
+  const damaged = new DamageRecord({ ...components, ipfs: { findPins: async (_, cids) => new Set(cids) }, datastore })
   return {
     shards,
     damaged,

@@ -29,10 +29,10 @@ export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
   }
 }
 
-/** True if content is unavailable, or may be. With lost peers, content that is unavailable already does not count. */
+/** True if content is unavailable, or may be. With lost peers, content that is unavailable already counts only if they have part of it. */
 export function isUnsafe(safety: Safety): boolean {
   const { without, unavailable, alreadyUnavailable, possiblyUnavailable, erasure, outdated } = safety
-  if (erasure === undefined || outdated !== undefined) return true
+  if (erasure === undefined || outdated !== undefined || safety.damaged !== undefined) return true
   return unavailable - (without.length === 0 ? 0 : alreadyUnavailable) + possiblyUnavailable > 0
 }
 
@@ -47,6 +47,8 @@ export async function warnOfOutage(client: ClusterClient, peer: PeerId, stderr: 
   if (safety === undefined) return
   const lost = safety.unavailable - safety.alreadyUnavailable
   if (lost > 0) stderr.write(`Warning: ${countOf(lost)} would be unavailable while this peer is down.\n`)
+  if (safety.damaged !== undefined)
+    stderr.write(`Warning: this peer has the intact files of ${countOf(safety.damaged, 'damaged pin')}.\n`)
   for (const line of writeWarnings(safety)) stderr.write(`${escapeControls(line)}\n`)
 }
 
@@ -55,6 +57,8 @@ function verdicts(safety: Safety): string[] {
   const isLoss = without.length > 0
   const lines = [
     isLoss && unavailable > already && `Not safe: ${countOf(unavailable - already)} would become unavailable.`,
+    safety.damaged !== undefined &&
+      `Not safe: the intact files of ${countOf(safety.damaged, 'damaged pin')} may become unavailable. To find the damage, run "ipfs-cluster-ctl verify --all".`,
     possibly > 0 &&
       `Unknown: up to ${countOf(possibly)} may ${isLoss ? 'become' : 'be'} unavailable. To find unreachable or busy peers, run "ipfs-cluster-ctl overview".`,
     safety.outdated !== undefined &&

@@ -1,0 +1,71 @@
+import { FingerprintSet, IDENTITY } from '@ipfs-cluster/dag'
+import { canLink, decoding, linksOf, traverse } from '@ipfs-cluster/dag/read'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { KuboError } from '../../ipfs/index.ts'
+import type { IpfsConnector } from '../../ipfs/index.ts'
+import { isIntact } from '../shards/stored-blocks.ts'
+import type { DamageRecord } from './damage-record.ts'
+import { DAMAGE, MAX_SEEN } from './defaults.ts'
+
+export interface DamageFinderComponents {
+  ipfs: Pick<IpfsConnector, 'getBlock'>
+  damaged: Pick<DamageRecord, 'hasBlock' | 'heal'>
+}
+
+export interface FindOptions extends AbortOptions {
+  /** Also reads the leaves that are not on record. @default false */
+  readsLeaves?: boolean
+}
+
+/** Finds out whether stored DAGs link a damaged block. It visits a subtree that several of them share only once. */
+export class DamageFinder {
+  readonly #components: DamageFinderComponents
+  readonly #options: FindOptions
+  #seen = new FingerprintSet()
+
+  constructor(components: DamageFinderComponents, options: FindOptions) {
+    this.#components = components
+    this.#options = options
+  }
+
+  /**
+   * @param maxDepth - 0 for only the root
+   * @returns a block that is corrupt or missing
+   * @throws ClusterError if the IPFS node does not respond
+   */
+  async find(root: CID, maxDepth = -1): Promise<CID | undefined> {
+    if (maxDepth === 0) return (await this.#read(root)) === 'damaged' ? root : undefined
+    // The walk can end early, and leave blocks below visited ones unvisited.
+    const seen = this.#seen.size < MAX_SEEN ? this.#seen : new FingerprintSet()
+    this.#seen = new FingerprintSet()
+    let found: CID | undefined
+    await traverse(root, 1, async (cid) => {
+      if (found !== undefined || seen.has(cid.bytes)) return undefined
+      if (canLink(cid.code) || seen.size < MAX_SEEN) seen.add(cid.bytes)
+      const data = await this.#read(cid)
+      if (data === 'damaged') found = cid
+      if (typeof data === 'string') return undefined
+      return decoding(cid, data, () => Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes)))
+    })
+    if (found === undefined) this.#seen = seen
+    return found
+  }
+
+  async #read(cid: CID): Promise<Uint8Array | 'damaged' | 'skipped'> {
+    const { ipfs, damaged } = this.#components
+    const { signal, readsLeaves = false } = this.#options
+    if (cid.multihash.code === IDENTITY) return cid.multihash.digest
+    const isRecorded = damaged.hasBlock(cid)
+    if (!isRecorded && !readsLeaves && !canLink(cid.code)) return 'skipped'
+    try {
+      const data = await ipfs.getBlock(cid, { signal, isLocal: true, isUncached: isRecorded })
+      if (!isIntact({ cid, data })) return 'damaged'
+      await damaged.heal(cid)
+      return data
+    } catch (err) {
+      if (err instanceof KuboError && DAMAGE.test(err.kuboMessage)) return 'damaged'
+      throw err
+    }
+  }
+}

@@ -1,0 +1,139 @@
+/** Keeps new pins and uploads from inheriting known damage (docs/dev/decisions/0068-verify.md). */
+import { cidToText } from '@ipfs-cluster/api'
+import type { Pin } from '@ipfs-cluster/api'
+import { blockKey } from '@ipfs-cluster/dag'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { LRUCache } from 'lru-cache'
+import type { CID } from 'multiformats/cid'
+import { isPinnedAs, overrideConnector } from '../../ipfs/index.ts'
+import type { Block, IpfsConnector, IpfsPinOptions, StoredBlocks } from '../../ipfs/index.ts'
+import { isIntact } from '../shards/stored-blocks.ts'
+import { DamageFinder } from './damage-finder.ts'
+import type { DamageRecord } from './damage-record.ts'
+import { MAX_RECORDED_BLOCKS } from './defaults.ts'
+
+export class DamageGuard {
+  /** The connector that heeds the record, and adds to it. */
+  readonly ipfs: IpfsConnector
+  readonly #ipfs: IpfsConnector
+  readonly #damaged: DamageRecord
+  /** Keys of the blocks that a query has found damaged, so that its upload replaces them even if they are not on record. */
+  readonly #refused = new LRUCache<string, true>({ maxSize: MAX_RECORDED_BLOCKS, sizeCalculation: () => 1 })
+
+  constructor(ipfs: IpfsConnector, damaged: DamageRecord) {
+    this.#ipfs = ipfs
+    this.#damaged = damaged
+    this.ipfs = overrideConnector(ipfs, {
+      stored: ipfs.stored && this.#guarded(ipfs.stored),
+      // A transfer bypasses the peer, which could then not replace a damaged block.
+      get transfers() {
+        return damaged.isEmpty || ipfs.bucketStat?.() === undefined ? ipfs.transfers : undefined
+      },
+      pin: (pin, options) => this.#pin(pin, options),
+      pinStatus: async (pin, options) => {
+        const status = await ipfs.pinStatus(pin, options)
+        if (options?.incomplete !== true || isPinnedAs(status, pin.maxDepth)) return status
+        return (await this.#recordIfIncomplete(pin, options)) ? typeOf(pin) : status
+      },
+      putBlocks: (blocks, options) =>
+        ipfs.putBlocks(damaged.isEmpty ? blocks : this.#replacing(blocks, options), options)
+    })
+  }
+
+  /** True while the node may claim to have a damaged block. On its own disk, the embedded node drops such a block. */
+  async #mayHideDamage(options: AbortOptions): Promise<boolean> {
+    if (this.#damaged.isEmpty) return false
+    return (await this.#ipfs.scrubsItself?.(options)) !== true || this.#ipfs.bucketStat?.() !== undefined
+  }
+
+  #guarded(stored: StoredBlocks): StoredBlocks {
+    return {
+      ...stored,
+      has: async (cids, options) => this.#withoutDamage(cids, await stored.has(cids, options), 0, options),
+      hasDags: async (roots, options) => this.#withoutDamage(roots, await stored.hasDags(roots, options), -1, options),
+      compare: async (dag, options) => {
+        const comparison = await stored.compare(dag, options)
+        const [isComplete = false] = await this.#withoutDamage([dag.root], [comparison.isComplete], -1, options)
+        return { ...comparison, isComplete }
+      }
+    }
+  }
+
+  async #withoutDamage(
+    cids: readonly CID[],
+    has: boolean[],
+    maxDepth: number,
+    options: AbortOptions
+  ): Promise<boolean[]> {
+    if (!(await this.#mayHideDamage(options))) return has
+    const { isPartial } = this.#damaged
+    const finder = new DamageFinder(
+      { ipfs: this.#ipfs, damaged: this.#damaged },
+      { ...options, readsLeaves: isPartial }
+    )
+    const intact: boolean[] = []
+    for (const [i, cid] of cids.entries()) {
+      const isSuspect = has[i] === true && (maxDepth !== 0 || isPartial || this.#damaged.hasBlock(cid))
+      const block = isSuspect ? await finder.find(cid, maxDepth) : undefined
+      if (block !== undefined) this.#refused.set(blockKey(block), true)
+      intact.push(has[i] === true && block === undefined)
+    }
+    return intact
+  }
+
+  /** Kubo and a bucket skip the write of a block that they list, whatever its bytes are. */
+  async *#replacing(
+    blocks: AsyncIterable<Block> | Iterable<Block>,
+    options: AbortOptions = {}
+  ): AsyncGenerator<Block, void, undefined> {
+    for await (const block of blocks) {
+      const { cid, data } = block
+      const isDamaged = this.#refused.delete(blockKey(cid)) || this.#damaged.hasBlock(cid)
+      if (isDamaged && this.#ipfs.replaceBlocks !== undefined && isIntact(block)) {
+        await this.#ipfs.replaceBlocks([{ cid, data }], { signal: options.signal })
+        await this.#damaged.heal(cid)
+      }
+      yield block
+    }
+  }
+
+  async #pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
+    const { signal } = options
+    let lookup: Promise<unknown> | undefined
+    // Only a pin without progress pays for the lookup. A failure of the lookup is no evidence.
+    const lookUp = (): Promise<unknown> => (lookup ??= this.#recordIfIncomplete(pin, { signal }).catch(() => {}))
+    const onStall = (reason: string): void => {
+      void lookUp()
+      options.onStall?.(reason)
+    }
+    try {
+      await this.#ipfs.pin(pin, { ...options, onStall })
+    } catch (err) {
+      await lookUp()
+      throw err
+    }
+    await lookup
+    if (this.#damaged.has(pin.cid)) return this.#damaged.recheck(pin.cid)
+    if (!(await this.#mayHideDamage({ signal }))) return
+    const block = await new DamageFinder({ ipfs: this.#ipfs, damaged: this.#damaged }, { signal }).find(
+      pin.cid,
+      pin.maxDepth
+    )
+    if (block !== undefined) await this.#damaged.add(pin.cid, block)
+  }
+
+  /** The embedded node hides a pin that has lost blocks. @returns true for such a pin */
+  async #recordIfIncomplete(pin: Pick<Pin, 'cid' | 'maxDepth'>, { signal }: AbortOptions): Promise<boolean> {
+    if ((await this.#ipfs.scrubsItself?.({ signal })) !== true) return false
+    const found = await this.#ipfs.findPins(typeOf(pin), [cidToText(pin.cid)], { signal, incomplete: true })
+    if (found.size === 0) return false
+    // The pin can have been completed just now.
+    const isHidden = !isPinnedAs(await this.#ipfs.pinStatus(pin, { signal }), pin.maxDepth)
+    if (isHidden && !this.#damaged.has(pin.cid)) await this.#damaged.add(pin.cid)
+    return true
+  }
+}
+
+function typeOf({ maxDepth }: Pick<Pin, 'maxDepth'>): 'direct' | 'recursive' {
+  return maxDepth === 0 ? 'direct' : 'recursive'
+}
