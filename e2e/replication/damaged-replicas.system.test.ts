@@ -85,7 +85,7 @@ needs('kubo', 'namespaces').describe('a damaged replica', () => {
     const key = base32upper.baseEncode(cid.multihash.bytes)
     const directory = flatfs.has(peer)
       ? join(flatfs.get(peer)!, key.slice(-3, -1))
-      : join(peer.directory, 'ipfs/blocks')
+      : join(peer.directory, 'peer/ipfs/blocks')
     const name = readdirSync(directory).find((each) => each === `${key}.data` || each.endsWith('.car'))!
     const file = join(directory, name)
     if (isDeleted) return rmSync(file)
