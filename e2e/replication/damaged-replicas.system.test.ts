@@ -139,6 +139,18 @@ needs('kubo', 'namespaces').describe('a damaged replica', () => {
       await until(async () => (await unavailable(peer)) === 0)
     })
 
+    it('is found in another pin that links the block, even if the first pin is removed', async () => {
+      const peer = await addPeer(node)
+      const first = await upload(peer)
+      writeFileSync(join(source, 'd'), 'new')
+      const second = await upload(peer)
+      await damage(peer, await blockAt(peer, first, [0, 0]))
+      expect(await peer.ctl('verify', String(first))).toMatchObject({ code: 2 })
+      await peer.ctl('pin', 'rm', '--wait', String(first))
+      await until(async () => (await unavailable(peer)) === 1)
+      expect((await peer.ctl('status', String(second))).stdout).not.toContain('PINNED')
+    })
+
     it('becomes whole from a replica with other damage', async () => {
       const peers = [await addPeer(node), await addPeer(node)] as const
       await until(async () => (await peers[0].ctl('health', 'metrics', 'freespace')).stdout.includes(peers[1].id))

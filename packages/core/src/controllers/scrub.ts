@@ -49,6 +49,9 @@ const REPAIR_DELAY = 30_000
 /** Milliseconds between two writes of the progress. */
 const SAVE_INTERVAL = 10_000
 
+/** The key of the search for further pins that link damaged blocks. No key of the pinset has lowercase letters. */
+const LINKS = 'links'
+
 const STORED_TYPES = PinTypeBits.pin | PinTypeBits['shard-pin'] | PinTypeBits['clusterdag-pin']
 
 interface ScrubProgress {
@@ -68,7 +71,10 @@ export interface ScrubComponents {
   state: Pick<PinState, 'list'>
   ipfs: Pick<IpfsConnector, 'scrubsItself' | 'pinStatus' | 'getBlock'>
   replicas: Pick<LocalReplicas, 'verify' | 'damaged' | 'isDamaged'>
-  damaged: Pick<DamageRecord, 'events' | 'revision' | 'add' | 'has' | 'hasBlock' | 'heal' | 'expire'>
+  damaged: Pick<
+    DamageRecord,
+    'events' | 'revision' | 'isEmpty' | 'isPartial' | 'add' | 'has' | 'hasBlock' | 'heal' | 'expire'
+  >
   datastore: LedgerStore
 }
 
@@ -96,7 +102,7 @@ export class Scrub implements Controller, Startable {
   #savedAt = 0
   #isLeftToNode = false
   /** `DamageRecord.revision` at the start of the last search for links. */
-  #searched = 0
+  #searched = -1
 
   constructor(components: ScrubComponents, { interval = DEFAULT_INTERVAL }: ScrubInit = {}) {
     this.#components = components
@@ -138,7 +144,9 @@ export class Scrub implements Controller, Startable {
   watch(queue: Queue): () => void {
     const { events } = this.#components.damaged
     const subscriptions = [
-      events.on('damage', (key) => queue.add(key, Math.min(REPAIR_DELAY, this.resyncInterval))),
+      events.on('damage', (key) => {
+        for (const each of [key, LINKS]) queue.add(each, Math.min(REPAIR_DELAY, this.resyncInterval))
+      }),
       events.on('recheck', (key) => queue.add(key))
     ]
     return () => subscriptions.forEach((unsubscribe) => unsubscribe())
@@ -146,25 +154,32 @@ export class Scrub implements Controller, Startable {
 
   async *keys(options: AbortOptions = {}): AsyncGenerator<string> {
     yield* (await this.#components.replicas.damaged()).map(pinKey)
+    if (this.#isSearchDue) yield LINKS
     await this.#components.damaged.expire({ signal: options.signal })
   }
 
   async reconcile(key: string, { signal, age }: Attempt): Promise<WorkResult> {
+    if (key === LINKS) return this.#searchLinks({ signal })
     const { replicas } = this.#components
     const cid = pinKeyToCid(key)
     const share = age() < this.resyncInterval / 2 ? 1 : READ_SHARE
     const isPinned = replicas.isDamaged(cid) && (await this.#verify(cid, { signal, share })) !== 'unpinned'
-    if (!isPinned || !replicas.isDamaged(cid)) return undefined
-    await this.#searchLinks({ signal })
-    return 'wait'
+    return isPinned && replicas.isDamaged(cid) ? 'wait' : undefined
   }
 
-  /** Records the other pins that link a damaged block, unless the last search has covered all known damage. */
+  get #isSearchDue(): boolean {
+    const { isEmpty, revision } = this.#components.damaged
+    return !isEmpty && revision !== this.#searched
+  }
+
+  /** Records the other pins that link a damaged block, even if the pin that has revealed it is gone. */
   async #searchLinks(options: AbortOptions): Promise<void> {
-    const { peerId, state, ipfs, damaged } = this.#components
+    if (!this.#isSearchDue) return
+    const { state, ipfs, damaged } = this.#components
     const { revision } = damaged
-    if (revision === this.#searched) return
-    const finder = new DamageFinder(this.#components, options)
+    // The embedded node finds the pins of a lost leaf by itself.
+    const readsLeaves = damaged.isPartial && (await ipfs.scrubsItself?.(options)) !== true
+    const finder = new DamageFinder(this.#components, { ...options, readsLeaves })
     const search = async ({ cid, maxDepth }: Pin): Promise<void> => {
       const isHeld = async (): Promise<boolean> =>
         isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, { ...options, incomplete: true }), maxDepth)
@@ -175,7 +190,7 @@ export class Scrub implements Controller, Startable {
     do {
       const query = { ...options, ...(last && { after: pinKey(last.cid) }), types: STORED_TYPES, limit: PAGE_SIZE }
       const page: Pin[] = await Array.fromAsync(state.list(query))
-      for (const pin of page.filter((each) => !isRemotePin(each, peerId) && !damaged.has(each.cid)))
+      for (const pin of page.filter((each) => !damaged.has(each.cid)))
         await search(pin).catch((err: unknown) => this.#skip(pin.cid, err, options))
       last = page.at(-1)
     } while (last !== undefined)

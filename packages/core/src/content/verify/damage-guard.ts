@@ -7,7 +7,7 @@ import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { isPinnedAs, overrideConnector } from '../../ipfs/index.ts'
 import type { Block, IpfsConnector, IpfsPinOptions, StoredBlocks } from '../../ipfs/index.ts'
-import { isIntact } from '../shards/stored-blocks.ts'
+import { isIntact, REPAIR_BATCH_BYTES } from '../shards/stored-blocks.ts'
 import { DamageFinder } from './damage-finder.ts'
 import type { DamageRecord } from './damage-record.ts'
 import { MAX_RECORDED_BLOCKS } from './defaults.ts'
@@ -36,7 +36,7 @@ export class DamageGuard {
         return (await this.#recordIfIncomplete(pin, options)) ? typeOf(pin) : status
       },
       putBlocks: (blocks, options) =>
-        ipfs.putBlocks(damaged.isEmpty ? blocks : this.#replacing(blocks, options), options)
+        damaged.isEmpty ? ipfs.putBlocks(blocks, options) : this.#putBlocks(blocks, options)
     })
   }
 
@@ -81,20 +81,52 @@ export class DamageGuard {
     return intact
   }
 
-  /** Kubo and a bucket skip the write of a block that they list, whatever its bytes are. */
-  async *#replacing(
-    blocks: AsyncIterable<Block> | Iterable<Block>,
-    options: AbortOptions = {}
-  ): AsyncGenerator<Block, void, undefined> {
-    for await (const block of blocks) {
-      const { cid, data } = block
-      const isDamaged = this.#refused.delete(blockKey(cid)) || this.#damaged.hasBlock(cid)
-      if (isDamaged && this.#ipfs.replaceBlocks !== undefined && isIntact(block)) {
-        await this.#ipfs.replaceBlocks([{ cid, data }], { signal: options.signal })
-        await this.#damaged.heal(cid)
+  /**
+   * Kubo and a bucket skip the write of a block that they list, whatever its bytes are. A replacement inside a running import
+   * would deadlock with a garbage collection, so the upload continues in a new import after each batch.
+   */
+  async #putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions = {}): Promise<void> {
+    const { signal } = options
+    const readsBack = this.#damaged.isPartial && (await this.#mayHideDamage({ signal }))
+    const isDamaged = (block: Block): Promise<boolean> => this.#isDamaged(block, readsBack, { signal })
+    const source = (async function* () {
+      yield* blocks
+    })()
+    let next: IteratorResult<Block> = await source.next()
+    async function* untilBatchIsDue(batch: Block[]): AsyncGenerator<Block, void, undefined> {
+      for (let bytes = 0; next.done !== true; next = await source.next()) {
+        const block = next.value
+        // The node has to follow the links of intact blocks when it pins a root.
+        if (bytes >= REPAIR_BATCH_BYTES || (block.pin === true && batch.length > 0)) return
+        if (await isDamaged(block)) {
+          // The caller may reuse its buffer.
+          batch.push({ cid: block.cid, data: Uint8Array.from(block.data) })
+          bytes += block.data.length
+          if (block.pin === true) return
+        }
+        yield block
       }
-      yield block
     }
+    try {
+      do {
+        const batch: Block[] = []
+        await this.#ipfs.putBlocks(untilBatchIsDue(batch), options)
+        if (batch.length > 0) await this.#ipfs.replaceBlocks?.(batch, { signal })
+        for (const { cid } of batch) await this.#damaged.heal(cid)
+      } while (next.done !== true)
+    } finally {
+      // The source can be waiting for its client.
+      source.return().catch(() => {})
+    }
+  }
+
+  /** True if an uploaded block is an intact copy of a damaged one. */
+  async #isDamaged(block: Block, readsBack: boolean, options: AbortOptions): Promise<boolean> {
+    const { cid, data } = block
+    if (this.#ipfs.replaceBlocks === undefined) return false
+    if (this.#refused.delete(blockKey(cid)) || this.#damaged.hasBlock(cid)) return isIntact(block)
+    const stored = readsBack ? await this.#ipfs.getBlock(cid, { ...options, isLocal: true }).catch(() => data) : data
+    return Buffer.compare(stored, data) !== 0 && isIntact(block)
   }
 
   async #pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
@@ -115,10 +147,10 @@ export class DamageGuard {
     await lookup
     if (this.#damaged.has(pin.cid)) return this.#damaged.recheck(pin.cid)
     if (!(await this.#mayHideDamage({ signal }))) return
-    const block = await new DamageFinder({ ipfs: this.#ipfs, damaged: this.#damaged }, { signal }).find(
-      pin.cid,
-      pin.maxDepth
-    )
+    const readsLeaves = this.#damaged.isPartial
+    const finder = new DamageFinder({ ipfs: this.#ipfs, damaged: this.#damaged }, { signal, readsLeaves })
+    // A block that cannot be checked is no reason to fail the pin.
+    const block = await finder.find(pin.cid, pin.maxDepth).catch(() => this.#damaged.searchAgain())
     if (block !== undefined) await this.#damaged.add(pin.cid, block)
   }
 

@@ -61,6 +61,7 @@ interface Entry {
   /** By `blockKey`. */
   readonly blocks: Map<string, CID>
   isPartial: boolean
+  hasOverflowed?: boolean
   /** Unix milliseconds since which the pin is neither allocated to this peer nor in its trash. */
   unusedSince?: number | undefined
 }
@@ -164,6 +165,11 @@ export class DamageRecord {
       if (entry.blocks.size === 0 && !entry.isPartial) await this.delete(pinKeyToCid(key))
       else if (!wasPartial) await this.#save(key, entry)
     }
+  }
+
+  /** Requests another search for pins that link damaged blocks. */
+  searchAgain(): void {
+    this.revision++
   }
 
   /** Requests the verification of a pin that the node has pinned again. */
@@ -287,8 +293,11 @@ export class DamageRecord {
     const block = blockKey(cid)
     if (entry.blocks.has(block)) return
     const pins = this.#linkedBy.get(block)
-    if (pins === undefined) this.revision++
-    if (entry.blocks.size >= MAX_LISTED_BLOCKS || this.#links >= MAX_RECORDED_BLOCKS) return
+    const isFull = entry.blocks.size >= MAX_LISTED_BLOCKS || this.#links >= MAX_RECORDED_BLOCKS
+    // Each retry of a repair finds the omitted blocks again.
+    if (pins === undefined && !(isFull && entry.hasOverflowed === true)) this.revision++
+    entry.hasOverflowed ||= isFull
+    if (isFull) return
     // The CID can be a view of a large buffer of links.
     entry.blocks.set(block, CID.decode(cid.bytes.slice()))
     this.#linkedBy.set(block, (pins ?? new Set<string>()).add(key))
