@@ -119,8 +119,13 @@ needs('kubo', 'namespaces').describe('an IPFS node', () => {
         Promise.all(members.map(async ({ rpc }) => (await ipfsPins(rpc)).includes(cid)))
 
       for (const { proxy, command, fault } of members) proxy.faults.set(command, fault)
-      await until(async () => (await failingPeers(asked)).length >= sick.length, DEADLINE)
-      expect(await failingPeers(asked)).toEqual(sick.map(({ id }) => id).sort())
+      let failing: string[] = []
+      await until(async () => (failing = await failingPeers(asked)).length >= sick.length, DEADLINE)
+      expect(failing).toEqual(sick.map(({ id }) => id).sort())
+      // On a busy machine, late reports can make the check unknown.
+      expect(await clientOf(asked).healthChecks()).not.toContainEqual(
+        expect.objectContaining({ name: 'pinning', state: 'ok' })
+      )
       for (const { rest } of sick) expect((await fetch(`${rest}/health/ready`)).ok).toBe(true)
       const refusal = async (): Promise<string> => add(asked, 4).catch(String)
       await until(async () => /cannot change pins: (?:peer\d+(?:, |\.)){9}/.test(await refusal()))
