@@ -97,9 +97,9 @@ Needs attention:
 
   it('shows the expected coverage and the share of each volunteer', async () => {
     const volunteers = { count: 20, replicas: 7.5, coverage: 0.9999 }
-    const text = await show({ ...overview, volunteers, peers: [{ ...peers[0], share: 0.29 }] })
+    const text = await show({ ...overview, volunteers, peers: [{ ...peers[0], share: 0.29, stored: 19 }] })
     expect(text).toContain('20 volunteers: 99.9% expected coverage of the pins for every peer, 7.50 replicas\n')
-    expect(text).toMatch(/kubo +61 .*volunteer, stores about 29%/s)
+    expect(text).toMatch(/kubo +19 .*volunteer, stores about 29%/s)
   })
 
   it('fits 40 columns, except for a suggested command', async () => {
