@@ -92,7 +92,8 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
   'get-started/one-machine': { 'Start your own peer': () => machines.run('node1', `ln -s "${root}/dist" .`) },
   'get-started/install': {
     'Install the archives': () => machines.destroy('node1'),
-    Uninstall: () => machines.run('node1', 'cp /opt/ipfs-cluster/*/*/systemd/*.{service,timer} /etc/systemd/system')
+    Uninstall: () =>
+      machines.run('node1', 'cp /opt/ipfs-cluster/*/ipfs-cluster-service/systemd/*.{service,timer} /etc/systemd/system')
   },
   'how-to/snapshots': {
     'Create the recovery kit': () => installWorkstation('node4', 'erin'),
