@@ -125,7 +125,9 @@ export class GuideMachines implements AsyncDisposable {
     }
     symlinkSync(join(OUR_BINS, program), join(directory, program, program))
     if (program === 'ipfs-cluster-service') {
-      cpSync(join(root, 'deploy/systemd'), join(directory, program, 'systemd'), { recursive: true })
+      // As in a release, this archive lacks the user unit of the follower.
+      const filter = (path: string): boolean => !path.endsWith('follow@.service')
+      cpSync(join(root, 'deploy/systemd'), join(directory, program, 'systemd'), { recursive: true, filter })
     }
     const { code, stderr } = await runProgram('tar', ['-czf', archive, '-C', directory, program])
     if (code !== 0) throw new Error(stderr)
