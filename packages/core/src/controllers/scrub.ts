@@ -172,7 +172,7 @@ export class Scrub implements Controller, Startable {
     return !isEmpty && revision !== this.#searched
   }
 
-  /** Records the other pins that link a damaged block, even if the pin that has revealed it is gone. */
+  /** Records the other pins that link a damaged block, even after the removal of the pin in which it was found. */
   async #searchLinks(options: AbortOptions): Promise<void> {
     if (!this.#isSearchDue) return
     const { state, ipfs, damaged } = this.#components

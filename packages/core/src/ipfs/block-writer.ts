@@ -127,7 +127,7 @@ export class BlockWriter {
 
   /**
    * Resolves when the node has had the time to pin some roots. It walks their DAGs for that, and reports no progress. If
-   * that takes long, a second walk of the same blocks stands in for it, whose progress is visible and has a time limit.
+   * that takes long, this method times a second walk of the same blocks, which reports progress and has a time limit.
    */
   async #outlastWalk(roots: readonly CID[], signal: AbortSignal): Promise<void> {
     const delay = this.#rpc.timeouts.ipfs_request_timeout

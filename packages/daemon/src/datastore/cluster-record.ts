@@ -38,7 +38,7 @@ export function whyReplaced(former: ClusterRecord, current: ClusterRecord): stri
 /**
  * Reads the record, and adds the peers that the cluster has trusted since.
  *
- * @param fallback - stands in for a file that is absent or damaged
+ * @param fallback - the record to use if the file is absent or damaged
  */
 export async function readRecord(directory: PeerDirectory, fallback: ClusterRecord): Promise<ClusterRecord> {
   const stored: unknown = await readFile(join(directory.path, CLUSTER_RECORD), 'utf8')

@@ -91,7 +91,8 @@ failing pins, and the last contact with a trusted peer.
     const settings = await readSettings(directory)
     const { template, isAvailable } = await this.#template(settings)
     const node = embeddedNodeOf(settings, env)
-    const [identity, replacement] = [await loadIdentity(directory.identity), await readReplacement(directory)]
+    const identity = await loadIdentity(directory.identity)
+    const replacement = await readReplacement(directory)
     const usesKubo = node === undefined && (await hasStore(directory))
     const warnings = [
       replacement && replacementWarning(replacement, commandLine),

@@ -100,7 +100,8 @@ refuses until the new pinset is synced. The peer can keep running.
     const { directory } = this
     const { env } = this.context
     if ((await readReplacement(directory)) === undefined) return this.print('This follower has no former cluster.')
-    const [peerId, client] = [await this.#peerId(), followerClient(directory, env)]
+    const peerId = await this.#peerId()
+    const client = followerClient(directory, env)
     const live = await liveStatus({ directory, client, peerId }, { signal: withTimeout(API_TIMEOUT, signal) }).catch(
       () => undefined
     )

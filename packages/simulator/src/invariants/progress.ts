@@ -50,7 +50,8 @@ export class Progress {
 
   #checkPin(pin: Pin, acknowledgedAt: number): void {
     const { scheduler, members, checks, timeline } = this.#world
-    const [cid, min] = [cidToText(pin.cid), Math.max(1, pin.replicationFactorMin)]
+    const cid = cidToText(pin.cid)
+    const min = Math.max(1, pin.replicationFactorMin)
     const holders = members.filter(({ node }) => node.repository.holds(cid))
     const isLate = holders.length < min
     if (isLate && scheduler.now <= this.#deadlineOf(acknowledgedAt)) return

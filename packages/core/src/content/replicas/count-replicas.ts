@@ -15,7 +15,7 @@ export interface ReplicaCounts {
   readonly pins: PinsOverview
   /** The unavailable pins that are so without the loss, too. */
   readonly alreadyUnavailable: number
-  /** Those of them of which a lost peer has a damaged replica. */
+  /** Number of pins in `alreadyUnavailable` that have a damaged replica on a lost peer. */
   readonly damaged: number
   /** Upper bound of further pins without a replica. With a loss, only of those that it may affect. */
   readonly possiblyUnavailable: number

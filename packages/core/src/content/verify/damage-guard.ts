@@ -46,6 +46,12 @@ export class DamageGuard {
     return (await this.#ipfs.scrubsItself?.(options)) !== true || this.#ipfs.bucketStat?.() !== undefined
   }
 
+  /** A partial record can omit any block, so the finder then reads all of them. */
+  #newFinder(options: AbortOptions): DamageFinder {
+    const damaged = this.#damaged
+    return new DamageFinder({ ipfs: this.#ipfs, damaged }, { ...options, readsLeaves: damaged.isPartial })
+  }
+
   #guarded(stored: StoredBlocks): StoredBlocks {
     return {
       ...stored,
@@ -67,10 +73,7 @@ export class DamageGuard {
   ): Promise<boolean[]> {
     if (!(await this.#mayHideDamage(options))) return has
     const { isPartial } = this.#damaged
-    const finder = new DamageFinder(
-      { ipfs: this.#ipfs, damaged: this.#damaged },
-      { ...options, readsLeaves: isPartial }
-    )
+    const finder = this.#newFinder(options)
     const intact: boolean[] = []
     for (const [i, cid] of cids.entries()) {
       const isSuspect = has[i] === true && (maxDepth !== 0 || isPartial || this.#damaged.hasBlock(cid))
@@ -147,8 +150,7 @@ export class DamageGuard {
     await lookup
     if (this.#damaged.has(pin.cid)) return this.#damaged.recheck(pin.cid)
     if (!(await this.#mayHideDamage({ signal }))) return
-    const readsLeaves = this.#damaged.isPartial
-    const finder = new DamageFinder({ ipfs: this.#ipfs, damaged: this.#damaged }, { signal, readsLeaves })
+    const finder = this.#newFinder({ signal })
     // A block that cannot be checked is no reason to fail the pin.
     const block = await finder.find(pin.cid, pin.maxDepth).catch(() => this.#damaged.searchAgain())
     if (block !== undefined) await this.#damaged.add(pin.cid, block)

@@ -143,7 +143,8 @@ export class DamageRecord {
    * @param unrepaired - number of damaged blocks; Infinity unless the verification has visited all reachable ones
    */
   async complete(pin: CID, unrepaired: number): Promise<void> {
-    const [key, entry] = [pinKey(pin), this.#pins.get(pinKey(pin))]
+    const key = pinKey(pin)
+    const entry = this.#pins.get(key)
     if (entry === undefined) return this.add(pin)
     entry.isPartial = entry.blocks.size === 0 || entry.blocks.size < unrepaired
     await this.#save(key, entry)
@@ -179,7 +180,8 @@ export class DamageRecord {
 
   /** Ends the entry of a pin whose blocks are verified. */
   async delete(pin: CID): Promise<void> {
-    const [key, entry] = [pinKey(pin), this.#pins.get(pinKey(pin))]
+    const key = pinKey(pin)
+    const entry = this.#pins.get(key)
     if (entry === undefined) return
     for (const block of [...entry.blocks.keys()]) this.#unlink(key, entry, block)
     this.#pins.delete(key)
