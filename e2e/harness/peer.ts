@@ -144,11 +144,19 @@ export class Peer {
   }
 
   /** Sends a command to its IPFS node, with the credentials that `init --production` has generated, if any. */
-  async callNode(command: string, { signal }: { signal?: AbortSignal | undefined } = {}): Promise<Response> {
+  async callNode(
+    command: string,
+    { signal, body }: { signal?: AbortSignal | undefined; body?: FormData } = {}
+  ): Promise<Response> {
     const config = readFileSync(join(this.directory, 'peer', 'service.json'), 'utf8')
     const secret = /"auth_secret": *"bearer:(\w+)"/.exec(config)?.[1]
     const headers = secret === undefined ? {} : { authorization: `Bearer ${secret}` }
-    return await fetch(`${this.ipfsRpc}/${command}`, { method: 'POST', headers, ...(signal && { signal }) })
+    return await fetch(`${this.ipfsRpc}/${command}`, {
+      method: 'POST',
+      headers,
+      ...(signal && { signal }),
+      ...(body && { body })
+    })
   }
 
   /** URL of the IPFS proxy of the peer. */

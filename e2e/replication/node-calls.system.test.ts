@@ -150,6 +150,7 @@ const CASES: Readonly<Record<NodeCommand, Case>> = {
   'routing/put': { only: 'Kubo', run: ({ ipfs }) => publish(ipfs) },
   'swarm/connect': { run: async ({ ipfs, other }) => ipfs.swarmConnect((await other.id()).addresses ?? []) },
   'swarm/peers': { run: ({ ipfs }) => ipfs.swarmPeers() },
+  'cluster/accepted-losses': { only: 'embedded', run: ({ ipfs }) => ipfs.setAcceptedLosses([]) },
   'cluster/compare': { only: 'embedded', run: ({ ipfs, pinned }) => ipfs.stored.compare({ root: pinned.cid }, {}) },
   'cluster/ipns-get': { only: 'embedded', run: getRecord },
   'cluster/ipns-put': { only: 'embedded', run: ({ ipfs }) => publish(ipfs) },

@@ -323,6 +323,10 @@ export const ERRORS = {
   ERR_NEWER_FORMAT: { status: 400, next: 'Use the version in the error message, or a later one.' },
   /** A peer lacks a feature that `peers upgrade` would require. */
   ERR_UPGRADE_BLOCKED: { status: 409, next: 'Upgrade and start the peers in the error message, or remove them.' },
+  /** The request needs a feature that the cluster does not require yet. */
+  ERR_UPGRADE_NEEDED: { status: 409, next: 'Run `ipfs-cluster-ctl peers upgrade`, and try again.' },
+  /** The loss of a block cannot be accepted, because a peer has it, or may have it. */
+  ERR_LOSS_UNPROVEN: { status: 409, next: 'Start or remove the peer in the error message, and verify the pin again.' },
   /** An invitation is malformed, expired, already used or unknown. */
   ERR_BAD_INVITATION: { status: 400, next: 'Create a new invitation with `ipfs-cluster-ctl peers invite`.' },
   /** A new peer cannot connect to the peer that has invited it. */

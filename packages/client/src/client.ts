@@ -42,6 +42,7 @@ import {
   RemovedPin,
   RepairProgressInfo,
   ReplacementInfo,
+  LostBlocks,
   ReplicaCheckInfo,
   RestoreResult,
   RetainedPinInfo,
@@ -868,6 +869,21 @@ export class ClusterClient {
     for await (const check of this.#requester.stream('POST', path, ReplicaCheckInfo, options)) {
       if (check.state !== 'running') yield check
     }
+  }
+
+  /**
+   * Accepts the loss of blocks. Every pin that links them then counts as healthy without them. Rejects if a peer has or may have one.
+   *
+   * @param blocks - up to 1,000 of the blocks that {@link verify} could not repair in the pin
+   */
+  async acceptLoss(
+    cid: CID,
+    blocks: readonly CID[],
+    { dryRun = false, ...options }: AbortOptions & { dryRun?: boolean } = {}
+  ): Promise<LostBlocks> {
+    const path = `/verify/${cidToText(cid)}/accept-loss?dry-run=${dryRun}`
+    const content = LostBlocks.toJSON({ blocks: [...blocks] })
+    return this.#requester.document('POST', path, LostBlocks, { ...options, content })
   }
 
   /**

@@ -55,6 +55,7 @@ const REQUESTS: Record<Api, Row[]> = {
     [`POST /erasure/${OLD}/convert?redundancy=none`, 'convert'],
     ['POST /verify', 'verify'],
     [`POST /verify/${OLD}`, 'verify'],
+    [`POST /verify/${OLD}/accept-loss`, 'accept-loss', { blocks: [String(OLD)] }],
     ['POST /erasure/repair', 'repair-shards'],
     [`POST /erasure/${OLD}/repair`, 'repair-shards'],
     ['POST /peers', 'add-peer', { peer_id: PEER }],

@@ -207,6 +207,7 @@ export class FakeCluster implements Cluster {
   readonly verify: Cluster['verify'] = async function* (cid) {
     if (cid !== undefined) yield { ...ReplicaCheckInfo.zero(), cid, peer: PEER, state: 'intact' }
   }
+  readonly acceptLoss: Cluster['acceptLoss'] = async (_cid, blocks) => ({ blocks: [...blocks] })
   readonly holdings: Cluster['holdings'] = {
     refresh: async () => new Holders({ peers: this.holders, everywhere: [...this.holders.keys()] })
   }

@@ -30,7 +30,7 @@ export interface NodeComponents {
   readonly isScrubbing: boolean
   networkProblems(): NetworkProblems
   /** Absent unless the blocks are in S3. */
-  bucket?: Pick<BucketStorage, 'backlog' | 'fault' | 'isUnreadable'>
+  bucket?: Pick<BucketStorage, 'backlog' | 'fault' | 'isUnreadable' | 'damaged'>
   /** Absent with the profile `offline`, and if `swarm.key` is malformed. */
   swarm?: Swarm
   /** Absent unless the profile is `online`, or there are static names or a cluster peer. */

@@ -152,6 +152,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
   const leases = new Leases()
   const reprovider = await startReprovider({ ...init, log }, { repo, blocks, swarm, denylist }, cleanups)
   const pins = new Pins({ database: repo.database, blocks, leases, reprovider })
+  await pins.acceptedLosses.load()
   const repair = new BlockRepair({ blocks, pins, log })
   const scrubber = new Scrubber({ store, database: repo.database, log })
   const collector = new GarbageCollector({ blocks, pins, leases, checkPins: () => repo.restored.checkPins() })

@@ -78,6 +78,7 @@ export const ACTIONS = {
   'empty-trash': 'cluster:write',
   'set-log-levels': 'cluster:write',
   'tag-peer': 'cluster:write',
+  'accept-loss': 'admin:write',
   'upgrade-cluster': 'admin:write',
   'invite-peer': 'admin:write',
   'trust-peer': 'admin:write',

@@ -217,6 +217,8 @@ export const AliasVersion = struct('AliasVersion', {
   isUnavailable: optional('unavailable', absentable(boolean)),
   /** True if an unavailable version has a damaged replica, from which its intact files can be restored. */
   isDamaged: optional('damaged', absentable(boolean)),
+  /** True if the version lacks blocks whose loss is accepted. Its other files can be restored. */
+  hasAcceptedLoss: optional('accepted_loss', absentable(boolean)),
   /** Why the version is kept. Empty if it has failed or is about to be removed. Omitted in the list of all aliases. */
   keptBy: optional('kept_by', absentable(list(choice('a reason', KEEP_REASONS)))),
   /** Description of the version, such as a commit hash. */

@@ -12,8 +12,11 @@ import type { ClusterFacts } from './membership.ts'
 /** The highest format of a peer directory that this version opens. */
 export const DIRECTORY_FORMAT: number = 1
 
+/** Pins continue without the blocks whose loss is accepted. */
+export const ACCEPTED_LOSS_FEATURE = 'accepted-loss'
+
 /** Features that all writers need once one uses them. A name that starts with `access-` concerns what clients may do. */
-const ADDED_FEATURES: readonly string[] = []
+const ADDED_FEATURES: readonly string[] = [ACCEPTED_LOSS_FEATURE]
 
 /** The features that `peers upgrade` requires. `format-N` raises the format of each peer directory to N. */
 export const UPGRADE_FEATURES: readonly string[] = [

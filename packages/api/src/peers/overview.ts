@@ -128,6 +128,8 @@ export const PeerOverview = struct('PeerOverview', {
   bucketFault: optional('bucket_fault', absentable(text)),
   /** Why the peer defers automatic removals. Omitted if none is waiting. */
   removalObstacle: optional('removal_obstacle', absentable(text)),
+  /** CID of a pin whose lost blocks make the garbage collections of the IPFS node fail. Omitted if there is none. */
+  gcBlockedBy: optional('gc_pin_by', absentable(text)),
   /** Why the `history` health check fails: `stranded`, `join`, `salvaged`, `compaction`, `held` or `pruned`. */
   historyFaults: optional('history_faults', absentable(list(text))),
   /** Scheduling state of the peer. Empty if the peer is in normal service. */

@@ -16,10 +16,10 @@ export const ReplicaCheckInfo = struct('ReplicaCheck', {
   /** Name of the peer. */
   peername: field('peername', text),
   /**
-   * Result of the check. `damaged` means that the replica is not completely repaired. `running` is not a result: it is
-   * sent every 10 seconds during a long check, so that proxies keep the connection open.
+   * Result of the check. `damaged` means that the replica is not completely repaired. `incomplete` means that it lacks
+   * only blocks whose loss is accepted. `running` is not a result: it is sent every 10 seconds during a long check, so that proxies keep the connection open.
    */
-  state: field('state', word('intact', 'repaired', 'damaged', 'unchecked', 'running')),
+  state: field('state', word('intact', 'repaired', 'damaged', 'incomplete', 'unchecked', 'running')),
   /** Number of blocks that were checked. */
   blocks: field('blocks', integer),
   /** Total size of the intact blocks in bytes. */
@@ -28,7 +28,9 @@ export const ReplicaCheckInfo = struct('ReplicaCheck', {
   found: field('found', integer),
   /** Number of blocks that were repaired. */
   repaired: field('repaired', integer),
-  /** The first 1,000 corrupt or missing blocks that were found. */
+  /** Number of blocks whose loss is accepted. They do not count as found. */
+  accepted: optional('accepted', integer),
+  /** The first 1,000 corrupt or missing blocks that were found. Those without an intact copy come first. */
   damaged: field('damaged', list(DamagedBlockInfo)),
   /** Reason why the replica could not be checked or repaired. */
   error: optional('error', text)

@@ -33,11 +33,15 @@ export interface AllocationPeers {
     isTrusted: (peer: PeerId) => boolean
     isExposed: (peer: PeerId) => boolean
     livePeers: () => PeerId[]
+    hasEmbeddedNode: (peer: PeerId) => boolean
   }
   holdings: Pick<SpaceGuardComponents, 'limitedPeers' | 'fullPeers' | 'retainersOf'> & {
     peersThatAre(pinning: 'collecting' | 'failing'): readonly PeerId[]
     lastMissing(peer: PeerId): ReadonlySet<string>
-    latest(): { replicasOf(pin: Pin, key: string): Record<'held' | 'presumed', readonly PeerId[]> }
+    latest(): {
+      replicasOf(pin: Pin, key: string): Record<'held' | 'presumed', readonly PeerId[]>
+      hasAcceptedLoss(key: string): boolean
+    }
   }
 }
 
@@ -53,7 +57,7 @@ export function createAllocation(
   { records, metrics, allocator: ranking, reservesSpace, peerTable }: AllocationDependencies,
   { peers, holdings }: AllocationPeers
 ): AllocationParts {
-  const { nameOf, isTrusted, isExposed, livePeers } = peers
+  const { nameOf, isTrusted, isExposed, livePeers, hasEmbeddedNode } = peers
   const fullPeers = (): readonly PeerId[] => holdings.fullPeers()
   const policies = new Policies(records, () => {
     const down = new Set(peerTable.members().flatMap((row) => (isDown(row) ? row.id : [])))
@@ -84,6 +88,12 @@ export function createAllocation(
       peers: () => holdings.peersThatAre('failing'),
       because: 'its IPFS node cannot change pins',
       heading: 'Peers whose IPFS nodes cannot change pins'
+    },
+    {
+      peers: ({ cid }) =>
+        holdings.latest().hasAcceptedLoss(pinKey(cid)) ? livePeers().filter((peer) => !hasEmbeddedNode(peer)) : [],
+      because: 'Kubo cannot pin a DAG that has lost blocks',
+      heading: 'The pin has lost blocks, and Kubo cannot pin an incomplete DAG. Peers with Kubo'
     }
   ]
   const skipping = skipRules.reduce(

@@ -1,10 +1,12 @@
-import type { PeerId } from '@ipfs-cluster/api'
+import { ClusterError } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, EventSource } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../allocation/monitor/index.ts'
 import type { Consensus } from '../consensus/index.ts'
+import { isPinnedAs } from '../ipfs/index.ts'
 import type { IpfsConnector } from '../ipfs/index.ts'
 import { pinKey, pinKeyToCid } from '../state/codec/index.ts'
 import type { PinTracker, PinTrackerEvents } from '../tracker/index.ts'
@@ -12,12 +14,12 @@ import { Content } from './content.ts'
 import type { ClusterContent } from './content.ts'
 import { shardsOfClusterDag } from './meta-pins.ts'
 import type { HoldingsWatchComponents } from './replicas/holdings-watch.ts'
-import { AcceptedPins, findNeverStored, HoldingsWatch } from './replicas/index.ts'
+import { AcceptedPins, findNeverStored, HoldingsWatch, LostPins } from './replicas/index.ts'
 import { Erasure, LocalShards, ShardFinder } from './shards/index.ts'
 import type { ErasureComponents } from './shards/index.ts'
 import type { CodedWatchComponents } from './shards/coded-watch.ts'
-import { LocalReplicas, ReplicaProofs, verifyPins } from './verify/index.ts'
-import type { DamageRecord, VerifyComponents } from './verify/index.ts'
+import { DamageReports, LocalReplicas, ReplicaProofs, verifyPins } from './verify/index.ts'
+import type { AcceptedLosses, DamageRecord, VerifyComponents } from './verify/index.ts'
 import { Sampler } from './verify/sampler.ts'
 
 /** What this directory needs from the members of the cluster. */
@@ -37,18 +39,24 @@ export interface ContentDependencies {
   consensus: Pick<Consensus, 'state' | 'heads'>
   tracker: Pick<PinTracker, 'recover' | 'failedFirstFetches'>
   damaged: DamageRecord
+  losses: AcceptedLosses
 }
 
 /** Finds, reads, verifies and rebuilds the bytes in the IPFS nodes. */
 export interface ContentParts {
   readonly accepted: AcceptedPins
+  readonly lostPins: LostPins
   readonly holdings: HoldingsWatch
   /** Number of failed pins of this peer that are the problem of their requester. */
   readonly neverStoredFailures: () => Promise<number>
+  /** @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if the IPFS node would wait for blocks whose loss is accepted */
+  readonly checkPinnable: (pin: Pin, options: AbortOptions) => Promise<void>
   readonly finder: ShardFinder
   readonly content: Content
   readonly shards: LocalShards
   readonly damaged: DamageRecord
+  readonly damageReports: DamageReports
+  readonly losses: AcceptedLosses
   readonly sampler: Sampler
   readonly replicas: LocalReplicas
   readonly proofs: ReplicaProofs
@@ -57,7 +65,7 @@ export interface ContentParts {
 }
 
 export function createContent(
-  { logger, events, datastore, ipfs, consensus, tracker, damaged }: ContentDependencies,
+  { logger, events, datastore, ipfs, consensus, tracker, damaged, losses }: ContentDependencies,
   { peers, reallocateLost }: { peers: ContentPeers; reallocateLost: ErasureComponents['reallocateLost'] },
   init: { monitorPingInterval?: number; followerMode?: boolean; pinOnlyOnUntrustedPeers?: boolean | undefined }
 ): ContentParts {
@@ -73,7 +81,11 @@ export function createContent(
       .livePeers()
       .filter((peer) => peer === peers.peerId || (peers.isTrusted(peer) && !peers.volunteers().includes(peer)))
   const accepted = new AcceptedPins({ log, state, datastore, everywhere })
-  const onRound: HoldingsWatchComponents['onRound'] = (holders, options) => accepted.review(holders, options)
+  const lostPins: LostPins = new LostPins({ log, state, datastore, holders: () => holdings.latest() })
+  const onRound: HoldingsWatchComponents['onRound'] = async (holders, options) => {
+    await accepted.review(holders, options)
+    await lostPins.review(holders, options)
+  }
   const holdings = new HoldingsWatch(
     { ...peers, log, state, events, datastore, heads: () => consensus.heads ?? [], onRound },
     { interval, settleTime: pingTtl(interval), isFollower: followerMode, countsUntrusted: pinOnlyOnUntrustedPeers }
@@ -88,20 +100,33 @@ export function createContent(
   damaged.events.on('healed', (key) => {
     tracker.recover(pinKeyToCid(key)).catch((err: unknown) => log.debug(messageOf(err)))
   })
+  const checkPinnable: ContentParts['checkPinnable'] = async (pin, options) => {
+    if (losses.size === 0 || !holdings.latest().hasAcceptedLoss(pinKey(pin.cid))) return
+    if ((await ipfs.isEmbedded?.(options)) === true || isPinnedAs(await ipfs.pinStatus(pin, options), pin.maxDepth))
+      return
+    const problem = 'the pin has lost blocks, and Kubo cannot pin an incomplete DAG'
+    throw new ClusterError('ERR_CONTENT_UNAVAILABLE', `${problem}. Allocate it to a peer with an embedded IPFS node`)
+  }
   const sampler = new Sampler({ log, peerId: peers.peerId, state, ipfs, damaged })
   const replicas = new LocalReplicas({ ...sources, finder, shards, damaged })
   const proofs = new ReplicaProofs({ replicas, ipfs, damage: damaged.events, events })
   const erasure = new Erasure({ ...sources, events, holdings, reallocateLost })
   const shardsOf: VerifyComponents['shardsOf'] = (cid, options) => shardsOfClusterDag({ state, ipfs }, cid, options)
-  const verify: ContentParts['verify'] = (cid, options) => verifyPins({ ...peers, state, shardsOf }, cid, options)
+  const withDamaged = (cid: CID): PeerId[] => holdings.latest().withDamaged(pinKey(cid))
+  const verify: ContentParts['verify'] = (cid, options) =>
+    verifyPins({ ...peers, state, shardsOf, withDamaged }, cid, options)
   return {
     accepted,
+    lostPins,
     holdings,
     neverStoredFailures,
+    checkPinnable,
     finder,
     content,
     shards,
     damaged,
+    damageReports: new DamageReports({ damaged, ipfs }),
+    losses,
     sampler,
     replicas,
     proofs,

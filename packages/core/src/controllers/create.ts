@@ -5,6 +5,7 @@ import type { Consensus, Freshness } from '../consensus/index.ts'
 import type { Capacity } from '../ipfs/index.ts'
 import type { LowerParts, OperationsDependencies, OperationsParts } from '../operations/create.ts'
 import type { PinTracker } from '../tracker/index.ts'
+import { acceptedLossController } from './accepted-losses.ts'
 import { aliasController, aliasLookupController, removedVersionController } from './aliases.ts'
 import { DEFAULT_PIN_RECOVER_INTERVAL, DEFAULT_RELEASE_AFTER, DEFAULT_STATE_SYNC_INTERVAL } from './defaults.ts'
 import { ipnsPublishingController, ipnsSigningController } from './ipns.ts'
@@ -114,6 +115,9 @@ export function createControllers(
   runtime.add(ipnsPublishingController({ peerId, records, table, publishing, removalGate }))
   runtime.add(sizes.controller)
   runtime.add(scrub)
+  runtime.add(
+    acceptedLossController({ log, events, records, losses: content.losses, damaged: content.damaged, ipfs, tracker })
+  )
   runtime.add(drainVerification)
 
   // Registers `repair`, `moves`, `supplements`, `shard-placement` and `drains`, which pass keys to each other.

@@ -73,7 +73,17 @@ export interface ScrubComponents {
   replicas: Pick<LocalReplicas, 'verify' | 'damaged' | 'isDamaged'>
   damaged: Pick<
     DamageRecord,
-    'events' | 'revision' | 'isEmpty' | 'isPartial' | 'add' | 'has' | 'hasBlock' | 'heal' | 'expire'
+    | 'events'
+    | 'revision'
+    | 'isEmpty'
+    | 'isPartial'
+    | 'link'
+    | 'has'
+    | 'isAccepted'
+    | 'withSearch'
+    | 'hasBlock'
+    | 'heal'
+    | 'expire'
   >
   datastore: LedgerStore
 }
@@ -89,7 +99,8 @@ export interface ScrubInit {
 
 export class Scrub implements Controller, Startable {
   readonly name = 'block-repair'
-  readonly concurrency = 1
+  /** A search for links can take hours, and must not delay the repairs. */
+  readonly concurrency = 2
   readonly isLocal = true
   readonly resyncInterval: number
   readonly backoff: { initial: number; max: number }
@@ -103,6 +114,8 @@ export class Scrub implements Controller, Startable {
   #isLeftToNode = false
   /** `DamageRecord.revision` at the start of the last search for links. */
   #searched = -1
+  /** Number of requests to verify a pin again, each of which makes a repair likely to succeed. */
+  #rechecks = 0
 
   constructor(components: ScrubComponents, { interval = DEFAULT_INTERVAL }: ScrubInit = {}) {
     this.#components = components
@@ -147,7 +160,11 @@ export class Scrub implements Controller, Startable {
       events.on('damage', (key) => {
         for (const each of [key, LINKS]) queue.add(each, Math.min(REPAIR_DELAY, this.resyncInterval))
       }),
-      events.on('recheck', (key) => queue.add(key))
+      events.on('unrepaired', () => queue.add(LINKS)),
+      events.on('recheck', (key) => {
+        this.#rechecks++
+        queue.add(key)
+      })
     ]
     return () => subscriptions.forEach((unsubscribe) => unsubscribe())
   }
@@ -159,10 +176,11 @@ export class Scrub implements Controller, Startable {
   }
 
   async reconcile(key: string, { signal, age }: Attempt): Promise<WorkResult> {
-    if (key === LINKS) return this.#searchLinks({ signal })
+    if (key === LINKS)
+      return this.#isSearchDue ? this.#components.damaged.withSearch(() => this.#searchLinks({ signal })) : undefined
     const { replicas } = this.#components
     const cid = pinKeyToCid(key)
-    const share = age() < this.resyncInterval / 2 ? 1 : READ_SHARE
+    const share = age(String(this.#rechecks)) < this.resyncInterval / 2 ? 1 : READ_SHARE
     const isPinned = replicas.isDamaged(cid) && (await this.#verify(cid, { signal, share })) !== 'unpinned'
     return isPinned && replicas.isDamaged(cid) ? 'wait' : undefined
   }
@@ -174,7 +192,6 @@ export class Scrub implements Controller, Startable {
 
   /** Records the other pins that link a damaged block, even after the removal of the pin in which it was found. */
   async #searchLinks(options: AbortOptions): Promise<void> {
-    if (!this.#isSearchDue) return
     const { state, ipfs, damaged } = this.#components
     const { revision } = damaged
     // The embedded node finds the pins of a lost leaf by itself.
@@ -184,7 +201,7 @@ export class Scrub implements Controller, Startable {
       const isHeld = async (): Promise<boolean> =>
         isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, { ...options, incomplete: true }), maxDepth)
       const block = (await isHeld()) ? await finder.find(cid, maxDepth) : undefined
-      if (block !== undefined && (await isHeld())) await damaged.add(cid, block)
+      if (block !== undefined && (await isHeld())) await damaged.link(cid, block)
     }
     let last: Pin | undefined
     do {
@@ -226,7 +243,7 @@ export class Scrub implements Controller, Startable {
   async #verifyPage(progress: ScrubProgress, options: AbortOptions): Promise<void> {
     const { peerId, state } = this.#components
     const { after, isFirst } = progress
-    const paced = { ...options, share: READ_SHARE, isUncached: true, run: `scrub ${progress.startedAt}` }
+    const paced = { ...options, share: READ_SHARE, run: `scrub ${progress.startedAt}` }
     const types = isFirst ? PinTypeBits['shard-pin'] : STORED_TYPES
     const query = { ...options, ...(after && { after }), types, limit: PAGE_SIZE }
     const page = await withPause(() => Array.fromAsync(state.list(query)), paced)

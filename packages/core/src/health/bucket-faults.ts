@@ -12,7 +12,7 @@ export const BUCKET_FAULTS: ReadonlyMap<string | undefined, typeof UNAVAILABLE> 
     full: { text: 'is full', advice: 'raise the quota of the bucket, or collect garbage' },
     damaged: {
       text: 'has corrupt or missing objects',
-      advice: 'run "ipfs-cluster-ctl verify CID" for the pins, then collect garbage'
+      advice: 'run "ipfs-cluster-ctl verify --all", then collect garbage'
     },
     disk: {
       text: 'is not receiving uploads because of a local disk error',

@@ -65,6 +65,7 @@ export function createHealth(
   health.register(checks.storage)
   health.register(checks.bucket)
   health.register(checks.gc)
+  health.register(checks.gcBlocked)
   health.register({
     ...checks.scrub,
     isFailing: ({ ipfsNetwork }) => ipfsNetwork?.scrub !== undefined || controllers.scrub.isOverdue

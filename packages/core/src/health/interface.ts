@@ -67,6 +67,8 @@ export interface PeerFacts {
   readonly diskFree?: number | undefined
   /** See `PeerOverview.historyFaults`. */
   readonly historyFaults?: readonly string[] | undefined
+  /** See `PeerOverview.gcBlockedBy`. */
+  readonly gcBlockedBy?: string | undefined
   /** See `PeerOverview.removalObstacle`. */
   readonly removalObstacle?: string | undefined
   /** APIs that should require credentials, but do not. */

@@ -1,4 +1,5 @@
 import { Time } from '@ipfs-cluster/api'
+import { tryParseCid } from '@ipfs-cluster/api'
 import type { Id, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -103,6 +104,7 @@ function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
     repoStat,
     problems = {},
     bucketFault,
+    gcBlockedBy = '',
     historyFaults,
     openApis,
     stalled: _stalled,
@@ -119,6 +121,7 @@ function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
     ipfsAgent,
     problems,
     ...(BUCKET_FAULTS.has(bucketFault) && { bucketFault }),
+    ...(tryParseCid(gcBlockedBy) !== undefined && { gcBlockedBy }),
     ...(historyFaults && { historyFaults: HISTORY_FAULTS.filter((name) => historyFaults.includes(name)) }),
     ...(deadlines && { deadlines: deadlines.slice(0, MAX_DEADLINES) }),
     ...(openApis && { openApis: API_NAMES.filter((name) => openApis.includes(name)) })

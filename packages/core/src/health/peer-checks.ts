@@ -149,6 +149,18 @@ export const gc: PeerCheck = {
   advice: (names) => `restore the pinset if it was lost, and wait: ${names} resumes once every pin has all its replicas`
 }
 
+export const gcBlocked: PeerCheck = {
+  name: 'gc_pin',
+  needsNode: true,
+  severity: 'warning',
+  ok: 'no damaged pin blocks garbage collection',
+  isFailing: ({ gcBlockedBy }) => gcBlockedBy !== undefined,
+  text: (names, peers) =>
+    `garbage collection on ${names} fails, because the pin ${blockingPin(peers)} has lost a block with links`,
+  advice: (_names, peers) =>
+    `run "ipfs-cluster-ctl verify ${blockingPin(peers)}". If that cannot repair it, add the content again, accept the loss (not with Kubo), or remove the pin and empty the trash`
+}
+
 export const scrub: CheckTexts = {
   name: 'scrub',
   needsNode: true,
@@ -386,6 +398,10 @@ export const tokens: CheckTexts = {
   ok: 'no token is rejected because of lost records',
   text: (names) => `${names} lost records, which may include revocations, so all tokens are rejected there`,
   advice: () => LOSS_ADVICE
+}
+
+function blockingPin(peers: readonly PeerOverview[]): string {
+  return peers.find(({ gcBlockedBy }) => gcBlockedBy !== undefined)?.gcBlockedBy ?? 'CID'
 }
 
 function missingChangesAdvice(names: string): string {

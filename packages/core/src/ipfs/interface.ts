@@ -43,6 +43,15 @@ export interface IpfsPinOptions extends AbortOptions {
   onStall?(reason: string): void
   /** Called if the node declares that it has fetched and verified every block during this call. */
   onFetchedAll?(): void
+  /** Called before the pin succeeds, if the node has omitted blocks whose loss is accepted. */
+  onLoss?(lost: LostList): void
+}
+
+/** Lost blocks of a pin. */
+export interface LostList {
+  /** The first ones. */
+  readonly blocks: readonly CID[]
+  readonly count: number
 }
 
 /** State of the S3 bucket of an IPFS node. */
@@ -53,6 +62,8 @@ export interface IpfsBucketStat {
   bucketFault: string | undefined
   /** True if the node may be unable to read the blocks of its pins. */
   isUnreadable: boolean
+  /** Blocks that it has found corrupt or missing. They do not count for `isUnreadable`. @default none */
+  damaged?: readonly CID[]
 }
 
 /** Network problems that an IPFS node has diagnosed, each with a sentence about it. */
@@ -75,6 +86,8 @@ export interface IpfsNetworkProblems {
   scrub?: string
   /** It collects no garbage until its pins are back. */
   gcSuspended?: string
+  /** Its garbage collections fail. The value is the CID of a pin that has lost a block with links. */
+  gcBlockedBy?: string
 }
 
 /** Names a transfer of blocks between two embedded nodes. */
@@ -196,6 +209,10 @@ export interface IpfsConnector extends Startable {
 
   /** True if the node declares that it verifies all its blocks periodically. Absent: it does not, so the peer does. */
   scrubsItself?(options?: AbortOptions): Promise<boolean>
+  /** True for the embedded node. Absent: the node behaves like Kubo. */
+  isEmbedded?(options?: AbortOptions): Promise<boolean>
+  /** Replaces the blocks without which pins and garbage collection continue. Does nothing unless the node is embedded. */
+  setAcceptedLosses?(blocks: readonly CID[], options?: AbortOptions): Promise<void>
   /** Resolves when the node responds. */
   ready(options?: AbortOptions): Promise<void>
   /** Pins, and fetches missing blocks. Fails after `pinTimeout` without a new block, however many came before. */

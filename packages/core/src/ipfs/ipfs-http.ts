@@ -86,11 +86,11 @@ export class IpfsHttp implements IpfsConnector {
     has: async (cids, options) => {
       // The proxy of another cluster reads the blocks of one peer, but stores them on others.
       if (await this.isCluster(options)) throw new ClusterError('ERR_NOT_SUPPORTED', 'the IPFS node is a cluster')
-      return hasBlocks(this.#rpc, cids, { ...options, isEmbedded: await this.#isEmbedded(options) })
+      return hasBlocks(this.#rpc, cids, { ...options, isEmbedded: await this.isEmbedded(options) })
     },
     hasDags: (roots, options) => hasDags(this.#rpc, roots, options),
     compare: async (dag, options) => {
-      if (!(await this.#isEmbedded(options)))
+      if (!(await this.isEmbedded(options)))
         throw new ClusterError('ERR_NOT_SUPPORTED', 'the IPFS node cannot compare DAGs')
       return compare(this.#rpc, dag, options)
     },
@@ -266,7 +266,7 @@ export class IpfsHttp implements IpfsConnector {
     cids: readonly string[],
     { incomplete = false, ...options }: FindPinsOptions = {}
   ): Promise<ReadonlySet<string>> {
-    const filter = `type=${type}${incomplete && (await this.#isEmbedded(options)) ? '&incomplete=true' : ''}`
+    const filter = `type=${type}${incomplete && (await this.isEmbedded(options)) ? '&incomplete=true' : ''}`
     return findPins(this.#rpc, filter, cids, options)
   }
 
@@ -360,7 +360,10 @@ export class IpfsHttp implements IpfsConnector {
       ? {
           bucketBacklog: Number(value('BucketBacklog')),
           bucketFault: /"BucketFault":"(\w+)"/.exec(text)?.[1],
-          isUnreadable: text.includes('"BucketUnreadable":true')
+          isUnreadable: text.includes('"BucketUnreadable":true'),
+          damaged: (/"BucketDamaged":"([\w ]+)"/.exec(text)?.[1]?.split(' ') ?? []).map((cid) =>
+            parseResponseCid(path, cid)
+          )
         }
       : undefined
     this.#metrics?.bucketBacklog.update(this.#bucketStat?.bucketBacklog ?? 0)
@@ -408,25 +411,30 @@ export class IpfsHttp implements IpfsConnector {
     nodes: readonly PeerId[],
     { isTrusted = false, ...options }: AbortOptions & { isTrusted?: boolean } = {}
   ): Promise<void> {
-    if (nodes.length === 0 || !(await this.#isEmbedded(options))) return
+    if (nodes.length === 0 || !(await this.isEmbedded(options))) return
     const args = nodes.map((id) => `arg=${encodeURIComponent(id)}`).join('&')
     await this.#rpc.bytes(`cluster/members?${args}&trusted=${isTrusted}`, options)
   }
 
   async networkProblems(options: AbortOptions = {}): Promise<IpfsNetworkProblems> {
-    if (!(await this.#isEmbedded(options))) return {}
+    if (!(await this.isEmbedded(options))) return {}
     const { Problems } = await this.#rpc.json<{ Problems?: object | null }>('cluster/network', options)
     return Object.fromEntries(Object.entries(Problems ?? {}).filter(([, text]) => typeof text === 'string'))
   }
 
   /** Kubo's `name/put` would refuse a renewed record, because it has the same sequence number. */
   async #routing(command: 'get' | 'put', name: string, options: AbortOptions): Promise<CallPath> {
-    const prefix = (await this.#isEmbedded(options)) ? 'cluster/ipns-' : 'routing/'
+    const prefix = (await this.isEmbedded(options)) ? 'cluster/ipns-' : 'routing/'
     return `${prefix}${command}?arg=/ipns/${name}`
   }
 
-  /** True for the embedded node, which has further commands. */
-  async #isEmbedded(options: AbortOptions): Promise<boolean> {
+  async setAcceptedLosses(blocks: readonly CID[], options: AbortOptions = {}): Promise<void> {
+    if (!(await this.isEmbedded(options))) return
+    const list = Buffer.from(`${blocks.map(cidToText).join('\n')}\n`)
+    await Array.fromAsync(this.#rpc.stream('cluster/accepted-losses', { ...options, upload: uploadOf([[[list]]]) }))
+  }
+
+  async isEmbedded(options: AbortOptions = {}): Promise<boolean> {
     return (await this.#currentIdentity(options)).features.includes('commands')
   }
 

@@ -4,7 +4,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { isDagSize } from './dag-size.ts'
 import type { IpfsPinOptions } from './interface.ts'
-import { invalidResponse } from './kubo-error.ts'
+import { invalidResponse, parseResponseCid } from './kubo-error.ts'
 import type { KuboRpc } from './rpc/kubo-rpc.ts'
 
 interface PinAddObject {
@@ -15,6 +15,9 @@ interface PinAddObject {
   Waiting?: unknown
   /** True if no block was stored before. Only the embedded node sends it. */
   FetchedAll?: unknown
+  /** Number of omitted blocks whose loss is accepted, and the first of them. Only the embedded node sends them. */
+  Lost?: number
+  LostBlocks?: string[]
 }
 
 /** Calls that pin content. A new pin may take days, so its timeout restarts with every block. */
@@ -34,11 +37,20 @@ export class Pinner {
     let progress = 0
     let isPinned = false
     let stall: string | undefined
-    const onObject = ({ Pins, Progress = 0, Bytes, Waiting, FetchedAll }: PinAddObject): void => {
+    const onObject = ({
+      Pins,
+      Progress = 0,
+      Bytes,
+      Waiting,
+      FetchedAll,
+      Lost = 0,
+      LostBlocks = []
+    }: PinAddObject): void => {
       stall = typeof Waiting === 'string' ? plainLine(Waiting) : undefined
       if (stall !== undefined) options.onStall?.(stall)
       isPinned ||= Boolean(Pins)
       if (FetchedAll === true) options.onFetchedAll?.()
+      if (Lost > 0) options.onLoss?.({ count: Lost, blocks: LostBlocks.map((text) => parseResponseCid(path, text)) })
       if (isDagSize(Bytes)) options.onBytes?.(Bytes)
       if (Progress <= progress) return
       progress = Progress

@@ -33,6 +33,8 @@ export interface PeerDirectory {
   readonly trustOf: (peer: PeerId) => PeerTrust
   /** True if a peer must not get content, because the cluster is private and its IPFS node is public. */
   readonly isExposed: (peer: PeerId) => boolean
+  /** False for a peer that uses Kubo or is down. */
+  readonly hasEmbeddedNode: (peer: PeerId) => boolean
   /** True for a trusted peer that can rebuild shards. */
   readonly canRebuild: (peer: PeerId) => boolean
   /** Last known name of a peer, even if it is down or revoked; empty if it has none. */
@@ -72,6 +74,7 @@ export function peerDirectory(
   const peername = (peer: PeerId): string => pingOf(metrics, peer).peername || peerTable.peername(peer)
   return {
     peerId,
+    hasEmbeddedNode: (peer) => pingOf(metrics, peer).ipfsNetwork !== undefined,
     trustOf: (peer) => peerTable.get(peer).trust,
     isExposed: (peer) => isExposed({ metrics, facts }, peer),
     member: (peer) => (peer === peerId ? local() : remote(peer)),

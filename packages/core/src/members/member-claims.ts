@@ -66,7 +66,15 @@ export function claimedId(id: Id): Id {
 
 /** @param maxPins - upper bound of its counts, which are added to those of other members */
 export function claimedReport(
-  { stalled: _others, apiUrl: _url, removalObstacle: _text, deadlines: _texts, ipfsAgent, ...own }: PeerReport,
+  {
+    stalled: _others,
+    apiUrl: _url,
+    removalObstacle: _text,
+    gcBlockedBy: _pin,
+    deadlines: _texts,
+    ipfsAgent,
+    ...own
+  }: PeerReport,
   maxPins: number
 ): PeerReport {
   for (const key of ['inProgress', 'failed', 'retained', 'stored'] as const)

@@ -24,6 +24,8 @@ export interface PeerReport extends Partial<OperationTotals> {
   bucketBacklog?: number | undefined
   /** See `PeerOverview.bucketFault`. */
   bucketFault?: string | undefined
+  /** See `PeerOverview.gcBlockedBy`. */
+  gcBlockedBy?: string | undefined
   /** See `PeerOverview.removalObstacle`. */
   removalObstacle?: string | undefined
   /** See `PeerOverview.historyFaults`. */
@@ -62,6 +64,7 @@ export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerRe
   apiUrl: optional('au', absentable(text)),
   bucketBacklog: optional('bb', absentable(int)),
   bucketFault: optional('bf', absentable(text)),
+  gcBlockedBy: optional('gb', absentable(text)),
   removalObstacle: optional('ro', absentable(text)),
   historyFaults: optional('hf', absentable(list(text))),
   openApis: optional('oa', absentable(list(text))),

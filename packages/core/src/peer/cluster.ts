@@ -1,5 +1,5 @@
-import { defaultPinOptions, emptyPin, InvitationSettings, withPinChanges } from '@ipfs-cluster/api'
-import type { Pin, PinOptions, PinResult } from '@ipfs-cluster/api'
+import { ACTIONS, defaultPinOptions, emptyPin, InvitationSettings, withPinChanges } from '@ipfs-cluster/api'
+import type { LostBlocks, Pin, PinOptions, PinResult } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { gateFor, refusalOf } from '../access/admission/gate.ts'
 import type { Admission, Gate } from '../access/admission/gate.ts'
@@ -22,6 +22,7 @@ import { reads } from './views/bound-methods.ts'
 import { contentView, denylistView } from './views/denylist-view.ts'
 import { explainNeverStored } from './views/never-stored.ts'
 import { ownerView } from './views/owner-view.ts'
+import { acceptLoss } from '../operations/accept-loss.ts'
 import { policiesView } from './views/policies-view.ts'
 import { callUnpin, trashView } from './views/removal-views.ts'
 import { withWarnings } from './views/requested-upload.ts'
@@ -56,6 +57,12 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     missingBlocks: missingBlocks(useCases, gate),
     ...statusMethods(useCases, gate),
     verify: (cid, options) => gate.stream({ kind: 'verify', cid }, options, () => useCases.verify(cid, options)),
+    acceptLoss: async (cid, blocks, options) => {
+      const accept = (): Promise<LostBlocks> => acceptLoss(useCases, cid, blocks, options)
+      if (options?.dryRun !== true) return gate.call({ kind: 'accept-loss', cid }, options, accept)
+      gate.authorize(ACTIONS['accept-loss'], 'accept-loss')
+      return accept()
+    },
     local: localView(useCases, gate),
     members: membersView(useCases, gate),
     facts: factsView(useCases),

@@ -8,7 +8,7 @@ import type { Freshness, PinWriter } from '../consensus/index.ts'
 import type { Consensus } from '../consensus/interface.ts'
 import type { Records } from '../consensus/records/index.ts'
 import type { Adder, AdderComponents } from '../content/import/interface.ts'
-import type { DamageRecord } from '../content/verify/index.ts'
+import type { AcceptedLosses, DamageRecord } from '../content/verify/index.ts'
 import type { ProvisionalPins } from '../controllers/retention/provisional-pins.ts'
 import type { Capacity, NodeWatch } from '../ipfs/index.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
@@ -52,6 +52,7 @@ export interface PeerComponents {
   configuredPeers: () => Promise<PeerId[]>
   localTrash: LocalTrash
   damaged: DamageRecord
+  losses: AcceptedLosses
   /** Stores added blocks in the IPFS node, protected from garbage collection. */
   blockWriter: ProvisionalPins
   swarm: Pick<IpfsSwarm, 'hasUnconnectedMembers'>

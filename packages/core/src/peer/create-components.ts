@@ -15,7 +15,7 @@ import type { Monitor } from '../allocation/monitor/index.ts'
 import { EVERYBODY } from '../consensus/crdt/index.ts'
 import { Freshness, lacksChanges, PinWriter } from '../consensus/index.ts'
 import type { ConsensusHooks } from '../consensus/index.ts'
-import { DamageGuard, DamageRecord } from '../content/verify/index.ts'
+import { AcceptedLosses, DamageGuard, DamageRecord, distrustUnknownDamage } from '../content/verify/index.ts'
 import { ProvisionalPins } from '../controllers/retention/provisional-pins.ts'
 import { Capacity, IPFS_HTTP_DEFAULTS, ipfsHttp, NodeWatch } from '../ipfs/index.ts'
 import { DEFAULT_PEER_WATCH_INTERVAL, NODE_TIMEOUT } from '../members/defaults.ts'
@@ -67,7 +67,7 @@ interface Stores extends Pick<
 
 interface Tracking extends Pick<
   PeerComponents,
-  'ipfs' | 'tracker' | 'blockWriter' | 'localTrash' | 'nodeWatch' | 'damaged'
+  'ipfs' | 'tracker' | 'blockWriter' | 'localTrash' | 'nodeWatch' | 'damaged' | 'losses'
 > {
   connector: Startable
   capacity: Capacity
@@ -174,7 +174,7 @@ export function createTracking(
   const nodeWatch: NodeWatch = new NodeWatch(
     {
       log: nodeLog,
-      ipfs: connector,
+      ipfs: distrustUnknownDamage(connector, (block) => damaged.hasBlock(block)),
       isFull: () => capacity.fullReason !== undefined,
       onChange: (pinning) => onChange(pinning === 'ok')
     },
@@ -185,7 +185,9 @@ export function createTracking(
     { log: nodeLog, ipfs: nodeWatch.ipfs, onChange: (isFull) => onChange(!isFull), trashBytes },
     init.limits
   )
+  const losses = new AcceptedLosses(records)
   const damaged: DamageRecord = new DamageRecord({
+    losses,
     logger,
     peerId,
     state,
@@ -216,6 +218,7 @@ export function createTracking(
     ...reads(ipfs, 'pinStatus', 'findPins', 'pins', 'ready', 'getBlock'),
     async pin(pin, options = {}) {
       if (facts.current.isPrivate && init.ipfsNetwork === 'public') throw exposedNode()
+      await later.useCases().checkPinnable(pin, options)
       await localTrash.beforePin(pin, options)
       // Another pin can be stored for a long time before a release depends on it.
       const onFetchedAll = (): void => (isMoving(pin) ? later.useCases().proofs.onFetched(pin.cid) : undefined)
@@ -256,7 +259,7 @@ export function createTracking(
     localTrash,
     release: track
   })
-  return { connector, nodeWatch, capacity, ipfs, identity, share, tracker, blockWriter, localTrash, damaged }
+  return { connector, nodeWatch, capacity, ipfs, identity, share, tracker, blockWriter, localTrash, damaged, losses }
 }
 
 /** The metrics of all peers, and the components that follow them. */
@@ -352,10 +355,11 @@ function consensusHooks({ cluster }: PeerInit, events: EventBus<ClusterEvents>, 
     outbox(changes) {
       const { tracker, localTrash } = later.tracking()
       const unpins = tracker.outbox(changes).concat(localTrash.outbox(changes))
-      // A follower cannot request confirmations.
-      return cluster.followerMode === true
-        ? unpins
-        : unpins.concat(later.useCases().webhooks.publisher.pins.outbox(changes))
+      // A follower gets no reports, and cannot request confirmations.
+      if (cluster.followerMode === true) return unpins
+      const { lostPins, webhooks } = later.useCases()
+      lostPins.observe(changes)
+      return unpins.concat(webhooks.publisher.pins.outbox(changes))
     }
   }
 }

@@ -22,6 +22,7 @@ import type {
   Redundancy,
   RemovedPin,
   ReplacementInfo,
+  LostBlocks,
   ReplicaCheckInfo,
   RestoreOptions,
   RestoreResult,
@@ -32,6 +33,7 @@ import type {
 } from '@ipfs-cluster/api'
 import type { AbortOptions, EventSource } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import type { AcceptLossOptions } from '../operations/accept-loss.ts'
 import type { AuditEvent, Caller, Change } from '../access/admission/index.ts'
 import type { ClusterDenylist } from '../access/denylist/index.ts'
 import type { ClusterAccess } from '../access/index.ts'
@@ -194,6 +196,13 @@ export interface Cluster {
    * @throws ClusterError `ERR_NOT_PINNED`
    */
   verify(cid: CID | undefined, options?: AbortOptions): AsyncIterable<ReplicaCheckInfo>
+  /**
+   * Accepts the loss of blocks. Every pin that links them then counts as healthy without them, until they return.
+   *
+   * @param blocks - up to 1,000 of the blocks that {@link verify} could not repair in the pin
+   * @throws ClusterError `ERR_LOSS_UNPROVEN` if a peer has or may have one of them; `ERR_UPGRADE_NEEDED`; `ERR_NOT_PINNED`
+   */
+  acceptLoss(cid: CID, blocks: readonly CID[], options?: AcceptLossOptions): Promise<LostBlocks>
 
   /**
    * Adds content. Yields one output for each node of the DAG, the root last. Unless `params.noPin` is set, the root is

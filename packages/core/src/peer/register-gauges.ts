@@ -40,7 +40,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('pins', () => consensus.state.count())
   gauge('trash_pins', () => useCases.localTrash.usage.pins)
   gauge('trash_bytes', () => useCases.localTrash.usage.bytes)
-  const counts = async (): Promise<StatusCounts> => useCases.damaged.correctCounts(await tracker.lastCounts())
+  const counts = async (): Promise<StatusCounts> => useCases.damageReports.counts(await tracker.lastCounts())
   for (const status of ['pin_queued', 'pinning', 'pin_error'] as const) {
     gauge(`pins_${status}`, async () => (await counts()).statuses[status] ?? 0)
   }

@@ -21,6 +21,8 @@ const LEDGERS = {
   invitations: { sync: true },
   /** The pins that each peer lacked when it went down. */
   'last-missing': { sync: false },
+  /** Pins that were removed while their content was unavailable. */
+  lost: { sync: false },
   /** The known members, so that missing ones are noticed. */
   members: { sync: true },
   /** The progress of the periodic verification. */

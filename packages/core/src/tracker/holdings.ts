@@ -22,6 +22,8 @@ export interface Holdings {
   retained: string[]
   /** Missing or retained pins of which the node has a damaged replica. @default none */
   damaged?: string[] | undefined
+  /** Pins whose replica lacks only blocks whose loss is accepted. Such a replica counts. @default none */
+  acceptedLoss?: string[] | undefined
   /** Pins that this peer has never completed since they were first allocated to it. Can omit any. @default none */
   unfetched?: string[] | undefined
   /** Upper bound of the allocated pins that are missing or unverified, but not listed. */

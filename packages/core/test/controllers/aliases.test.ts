@@ -73,7 +73,10 @@ async function setUp(creator = SELF) {
   const requests = new PinRequests({ ...base, accepted: NO_ACCEPTED })
   const confirm = async ({ cid }: { cid: CID }) =>
     world.replicated.some((each) => each.equals(cid)) ? undefined : { reason: '1 of 2', isRefused: false }
-  const holders = { replicasOf: () => ({ held: [creator], presumed: [], unknown: [] }) } as unknown as Holders
+  const holders = {
+    hasAcceptedLoss: () => false,
+    replicasOf: () => ({ held: [creator], presumed: [], unknown: [] })
+  } as unknown as Holders
   const aliases = new Aliases({
     ...base,
     peerId: creator,

@@ -302,6 +302,7 @@ describe('healthChecks', () => {
         'storage',
         'bucket',
         'gc',
+        'gc_pin',
         'scrub',
         'swarm_key',
         'swarm',

@@ -16,7 +16,7 @@ import type { PutOptions } from '../../src/consensus/index.ts'
 import type { Consensus, ConsensusHooks, UnpinOptions } from '../../src/consensus/interface.ts'
 import { Records } from '../../src/consensus/records/index.ts'
 import type { Adder, AdderComponents } from '../../src/content/import/interface.ts'
-import { DamageRecord } from '../../src/content/verify/index.ts'
+import { AcceptedLosses, DamageRecord } from '../../src/content/verify/index.ts'
 import { ProvisionalPins } from '../../src/controllers/retention/provisional-pins.ts'
 import type { Block, IpfsConnector } from '../../src/ipfs/interface.ts'
 import { NodeWatch } from '../../src/ipfs/index.ts'
@@ -287,6 +287,7 @@ export class TestPeer {
       allocator: metricsAllocator()({ metrics }),
       adder,
       blockWriter,
+      losses: new AcceptedLosses(records),
       damaged: new DamageRecord({ logger, peerId: PEER, state: consensus.state, ipfs, datastore }),
       workers: new WorkerRegistry(),
       peerTable: Object.assign(peerTable, options.peerTable),

@@ -5,7 +5,7 @@ import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, EventBus, FifoSet, nullLogger } from '@ipfs-cluster/runtime'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { DamageRecord } from '../../src/content/verify/index.ts'
+import { DamageRecord, DamageReports } from '../../src/content/verify/index.ts'
 import { KuboError } from '../../src/ipfs/index.ts'
 import { encodePin, pinKey } from '../../src/state/codec/index.ts'
 import { AUDIT_SIZE, DEFAULT_CONCURRENT_PINS, MAX_LISTED_HOLDINGS, MAX_OVERCOMMIT } from '../../src/tracker/defaults.ts'
@@ -1180,7 +1180,9 @@ describe('a listing with a damaged replica', () => {
     const damaged = new DamageRecord({ datastore: scratchDatastore(), logger: nullLogger, peerId: PEER, state, ipfs })
     await damaged.add(testCid(2))
     const keys = numbers?.map((n) => pinKey(testCid(n)))
-    const infos = (await collect(damaged.correctListing(tracker, filter, { keys }))).flat().map(infoOf)
+    const infos = (await collect(new DamageReports({ damaged, ipfs }).listing(tracker, filter, { keys })))
+      .flat()
+      .map(infoOf)
     expect(infos.map((info) => `${numberOf(info)} ${info.status}`).sort()).toEqual(expected)
   })
 })

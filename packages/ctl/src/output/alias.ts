@@ -18,6 +18,7 @@ const VERSION_COLUMNS: Columns = {
 }
 
 const UNAVAILABLE = 'cannot be restored now: no peer that is up has its content'
+const ACCEPTED_LOSS = 'lacks blocks whose loss is accepted'
 const DAMAGED = 'has lost blocks: "get" restores the other files'
 
 /** Prints an alias and its current version as a row. */
@@ -52,7 +53,12 @@ export const aliasLogPrinter: Printer<Alias> = {
       const { version, cid, created, size, addedBytes, name, reason } = each
       const sizes = [size, addedBytes].map((bytes) => (bytes === undefined ? '' : sizeOf(bytes)))
       const loss = each.isDamaged ? DAMAGED : UNAVAILABLE
-      const notes = joined(each.isUnavailable ? loss : '', reason, i === 0 ? followNote(alias) : '')
+      const notes = joined(
+        each.isUnavailable ? loss : '',
+        each.hasAcceptedLoss ? ACCEPTED_LOSS : '',
+        reason,
+        i === 0 ? followNote(alias) : ''
+      )
       return [shortTime(created), version, stateCell(each), ...sizes, keptByCell(each), name, cidToText(cid), notes]
     })
     const summary = [

@@ -10,7 +10,7 @@ import { pinKeyToCid } from '@ipfs-cluster/core/internal/state/codec'
 import { ledgerPrefix } from '@ipfs-cluster/core/internal/state'
 import { pinNameOf, ShareLedger, undoPin } from '@ipfs-cluster/core/internal/tracker/volunteer'
 import type { LedgerEntry } from '@ipfs-cluster/core/internal/tracker/volunteer'
-import { isPinnedAs, overrideConnector } from '@ipfs-cluster/core/ipfs'
+import { overrideConnector } from '@ipfs-cluster/core/ipfs'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { isRemotePin } from '@ipfs-cluster/core/pintracker'
 import { levelDatastore } from '@ipfs-cluster/datastore'
@@ -101,9 +101,10 @@ export async function removeFormerPins(
   const removal: Removal = { removed: [], foreign: [] }
   for (const pin of pins) {
     const cid = parseCid(pin.cid)
-    const has = async (maxDepth: number): Promise<boolean> =>
-      isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, options), maxDepth)
-    if (!(await has(-1)) && !(await has(0))) continue
+    // A damaged replica takes disk space too.
+    const has = async (type: 'recursive' | 'direct'): Promise<boolean> =>
+      (await ipfs.findPins(type, [pin.cid], { ...options, incomplete: true })).size > 0
+    if (!(await has('recursive')) && !(await has('direct'))) continue
     const isOwn = peerId === undefined || (await ipfs.pinName?.(cid, options)) === pinNameOf(peerId)
     if (isOwn) await undoPin(ipfs, pin, options)
     removal[isOwn ? 'removed' : 'foreign'].push(pin.cid)

@@ -129,8 +129,9 @@ it('prunes no alias with an unknown rule, and warns that a backup lacks such dat
   expect(warnings).toEqual([expect.stringContaining('"legal-hold"'), expect.stringContaining('"archive"')])
 })
 
-it('has nothing to upgrade in the first format', async () => {
-  expect((await served.root.rest('POST /peers/upgrade')).lines).toEqual([{ version: VERSION, added: [] }])
+it('requires each feature of this version once', async () => {
+  for (const added of [['accepted-loss'], []])
+    expect((await served.root.rest('POST /peers/upgrade')).lines).toEqual([{ version: VERSION, added }])
 })
 
 describe('a peer that lacks a required feature', () => {

@@ -42,7 +42,7 @@ const OPERATE = names(`repoGC logLevelsSet convert repairCodedPins repairCodedPi
   policyRemove defaultPolicySet verifyPins verifyPin trashEmpty trashRemove`)
 const READ_ADMIN = names('config users webhooks backup')
 const ADMINISTER = names(
-  'peerAdd peerInvite peersUpgrade peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke webhookAdd webhookRemove webhookTest backupRestore'
+  'acceptLoss peerAdd peerInvite peersUpgrade peerRemove syncGiveUp userAdd userSet userRemove userTokensRevoke webhookAdd webhookRemove webhookTest backupRestore'
 )
 
 /** Names of the routes that do not refuse the session. */

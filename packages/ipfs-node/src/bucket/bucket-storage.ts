@@ -21,7 +21,7 @@ import { Uploader } from './uploader.ts'
 
 const DEFAULT_CACHE_SIZE = 1 << 30
 /** Damaged blocks that are tracked until they are readable again. */
-const MAX_DAMAGED = 64
+const MAX_DAMAGED = 1000
 /** A response lists 1,000 files, and each object has two. */
 const OBJECTS_PER_PAGE = 500
 
@@ -176,10 +176,18 @@ export class BucketStorage implements RemoteStorage {
     return (this.#store?.segments.local()[0]?.age ?? 0) > this.#times.overdue ? 'slow' : undefined
   }
 
-  /** True if uploaded blocks may be unreadable, so that the cluster must not rely on them. */
+  /** Multihashes of the blocks that a read has found corrupt or missing. */
+  get damaged(): Uint8Array[] {
+    return [...this.#damaged.values()]
+  }
+
+  /** True if further blocks than the {@link damaged} ones may be unreadable, so that the cluster must not rely on any. */
   get isUnreadable(): boolean {
     const faults = (['lease', 'read', 'audit'] as const).map((activity) => this.#faults.get(activity))
-    return this.#damaged.size > 0 || faults.some((fault) => fault !== undefined && fault !== 'full' && fault !== 'disk')
+    return (
+      this.#damaged.size >= MAX_DAMAGED ||
+      faults.some((fault) => fault !== undefined && fault !== 'full' && fault !== 'disk')
+    )
   }
 
   async admit(): Promise<void> {
@@ -216,8 +224,9 @@ export class BucketStorage implements RemoteStorage {
     if (performance.now() < this.#nextAudit) return
     const expected = [...this.objects]
     const names = await listObjects(this.#inventory.bucket, { signal })
+    const known = Map.groupBy(this.damaged, (multihash) => store.locate(multihash)?.segment)
     for (const [id, { name }] of expected) {
-      if (names.has(name) || (store.segments.get(id)?.row.count ?? 0) === 0) continue
+      if (names.has(name) || (store.segments.get(id)?.row.count ?? 0) <= (known.get(id)?.length ?? 0)) continue
       throw new BucketError('damaged', `the object ${name} is missing from ${this.#inventory.bucket.url}`)
     }
     this.#nextAudit = performance.now() + this.#times.audit * Math.ceil(expected.length / OBJECTS_PER_PAGE)

@@ -1,9 +1,9 @@
 import { DAG_PB } from '@ipfs-cluster/dag'
 import { canLink, walk } from '@ipfs-cluster/dag/read'
 import type { AbortOptions } from '@libp2p/interface'
-import type { CID } from 'multiformats/cid'
+import { CID } from 'multiformats/cid'
 import type { Blocks } from '../dag/blocks.ts'
-import { KuboError, messageOf, skipMissing } from '../errors.ts'
+import { isBucketFault, KuboError, messageOf, skipMissing } from '../errors.ts'
 import type { Entry } from '../store/block-store.ts'
 import { compact } from '../store/compact.ts'
 import { Mutex } from '../store/mutex.ts'
@@ -14,6 +14,9 @@ import type { Pins } from './pins.ts'
 
 /** Blocks removed with one sync of the disk. */
 const BATCH = 256
+
+/** Missing blocks that a collection reports. */
+const MAX_OBSTACLES = 1000
 
 /** A removed block, or an error that prevents the collection. */
 export type GcResult = { multihash: Uint8Array } | { error: string }
@@ -38,14 +41,21 @@ export interface GarbageCollectorComponents {
   checkPins?: () => Promise<void>
 }
 
+/** A missing block that may have links, and a pin that needs it. */
+interface Obstacle {
+  readonly pin: CID
+  readonly block: CID
+}
+
 /**
  * Marks the blocks of all pins, removes the others, and frees their disk space. Reads, adds and pins continue meanwhile.
- * Nothing is removed if a pinned DAG lacks a block that may have links.
+ * Nothing is removed if a pinned DAG lacks a block that may have links, unless its loss is accepted.
  */
 export class GarbageCollector {
   readonly #components: GarbageCollectorComponents
   /** Held while blocks are removed. */
   readonly #removal = new Mutex()
+  #obstacles: readonly Obstacle[] = []
 
   constructor(components: GarbageCollectorComponents) {
     this.#components = components
@@ -56,13 +66,27 @@ export class GarbageCollector {
     const { leases, blocks, checkPins } = this.#components
     await checkPins?.()
     using _lock = await this.#removal.lock()
+    const collection = new Collection(this.#components, options)
     try {
       await leases.beginCollection()
-      yield* new Collection(this.#components, options).run()
+      yield* collection.run()
     } finally {
+      this.#obstacles = collection.obstacles
       leases.endCollection()
     }
     if ((await options.shouldCompact?.()) !== false) await compact(blocks.store, options)
+  }
+
+  /** Returns a pin that has prevented the last collection, and would prevent the next one. */
+  async blockingPin(): Promise<CID | undefined> {
+    const { pins, blocks } = this.#components
+    for (const { pin, block } of this.#obstacles) {
+      if (pins.acceptedLosses.has(block) || (await pins.find(pin, 'recursive')) === undefined) continue
+      // An outage of the bucket is no evidence that the block has returned.
+      const isDamaged = (): Promise<boolean> => blocks.store.isDamaged(block.multihash.bytes).catch(() => true)
+      if (!(await blocks.has(block)) || (await isDamaged())) return pin
+    }
+    return undefined
   }
 
   /** Also rewrites segments with little waste, until all take at most `targetSize` bytes. */
@@ -94,6 +118,7 @@ export class GarbageCollector {
 
 /** One run of the garbage collector. */
 class Collection {
+  readonly obstacles: Obstacle[] = []
   readonly #components: GarbageCollectorComponents
   readonly #signal: AbortSignal | undefined
   readonly #spares: CollectOptions['spares']
@@ -134,12 +159,18 @@ class Collection {
     for await (const { cid } of pins.list('direct')) this.#marks.keep(cid.multihash.bytes)
     for await (const { cid } of pins.list('recursive')) {
       await this.#markDag(cid, (missing, err) => {
-        skipMissing(missing, err)
-        // A repair may store the leaf again before the end of the collection.
-        if (this.#isLeaf(missing)) this.#marks.keep(missing.multihash.bytes)
-        else this.#errors.push(`could not fetch links for ${missing.toString()}: ${messageOf(err)}`)
+        if (!isBucketFault(err, 'damaged')) skipMissing(missing, err)
+        // A repair may store the block again before the end of the collection.
+        this.#marks.keep(missing.multihash.bytes)
+        if (this.#isLeaf(missing) || pins.acceptedLosses.has(missing) || this.obstacles.length >= MAX_OBSTACLES) return
+        this.obstacles.push({ pin: cid, block: CID.decode(missing.bytes.slice()) })
+        this.#errors.push(`could not fetch links for ${missing.toString()}: ${messageOf(err)}`)
       })
     }
+  }
+
+  readonly #skipMissing = (cid: CID, err: unknown): void => {
+    if (!this.#components.pins.acceptedLosses.has(cid)) skipMissing(cid, err)
   }
 
   #isLeaf({ code, multihash }: CID): boolean {
@@ -172,7 +203,7 @@ class Collection {
     let removed: Entry[]
     do {
       // The DAG may be incomplete, as its blocks are still being fetched.
-      for (const root of leases.takeNewRoots()) await this.#markDag(root, skipMissing)
+      for (const root of leases.takeNewRoots()) await this.#markDag(root, this.#skipMissing)
       removed = await blocks.store.remove(batch, keep)
     } while (removed.length === 0 && leases.hasNewRoots)
     return removed.map(({ multihash }) => ({ multihash }))

@@ -13,6 +13,7 @@ import { keyOf } from '../store/block-store.ts'
 import type { Change, Database } from '../store/database.ts'
 import type { PinMode } from '../store/rows.ts'
 import { PIN_PREFIXES, pinKey, RENEWAL_KEY } from '../store/rows.ts'
+import { AcceptedLosses } from './accepted-losses.ts'
 import { codedRows } from './coded-blocks.ts'
 import type { Lease, Leases } from './leases.ts'
 
@@ -26,6 +27,8 @@ export interface PinEntry {
   name: string
   /** True if blocks were lost. The remaining ones are kept, and the pin is not listed until it is added again. */
   isIncomplete: boolean
+  /** True if it was added without blocks whose loss is accepted. */
+  hasAcceptedLoss: boolean
 }
 
 export interface PinOptions extends ReadOptions {
@@ -34,6 +37,10 @@ export interface PinOptions extends ReadOptions {
   base?: CID | undefined
   /** Called for each block that was found, with the bytes that were found since the previous call. A base hides those. */
   onProgress?: ((bytes: number | undefined) => void) | undefined
+  /** Called if the pin visits its blocks again, because the accepted losses have changed. */
+  onRestart?: (() => void) | undefined
+  /** Called for each block that the pin omits because its loss is accepted. Absent: the pin needs all blocks. */
+  onAcceptedLoss?: ((cid: CID) => void) | undefined
 }
 
 export interface PinsComponents {
@@ -44,8 +51,9 @@ export interface PinsComponents {
   reprovider?: Pick<Reprovider, 'rowsOf' | 'onPinned'> | undefined
 }
 
-/** First byte of the stored name of an incomplete pin. Names are UTF-8, which never contains it. */
+/** First bytes of the stored names of pins that lack blocks. Names are UTF-8, which never contains them. */
 const INCOMPLETE = 0xff
+const ACCEPTED_LOSS = 0xfe
 
 /** Inline leaves that count toward the progress of a pin. A hostile DAG can have millions. */
 const MAX_INLINE_LEAVES = 100_000
@@ -58,6 +66,7 @@ const MAX_BASES = 1000
 
 /** Pins of the node. A change is durable once its promise resolves, and so are the blocks of the pin. */
 export class Pins {
+  readonly acceptedLosses: AcceptedLosses
   readonly #database: Database
   readonly #blocks: Blocks
   readonly #leases: Leases
@@ -76,30 +85,45 @@ export class Pins {
     this.#database = components.database
     this.#blocks = components.blocks
     this.#leases = components.leases
+    this.acceptedLosses = new AcceptedLosses(components.database, components.blocks)
   }
 
   /** Fetches missing blocks, and pins a DAG, or only its root block in the mode `direct`. */
   async add(root: CID, mode: PinMode, options: PinOptions = {}): Promise<void> {
     using lease = this.#leases.acquire()
     lease.protectDag(root)
-    if (mode === 'direct') {
-      if (await this.find(root, 'recursive')) throw new KuboError(`${root.toString()} already pinned recursively`)
-      lease.protect(root.multihash.bytes)
-      await this.#blocks.ensure(root, options)
-    } else {
-      const wanted = options.base ?? this.#bases.get(keyOf(root.bytes))
-      this.#bases.delete(keyOf(root.bytes))
-      const base = (await this.#isComplete(wanted)) ? wanted : undefined
-      if (base !== undefined) lease.protectDag(base)
-      await this.#fetch(root, lease, { ...options, base })
-      // The base may have been removed or damaged meanwhile.
-      if (base !== undefined && !(await this.#isComplete(base)))
-        await this.#fetch(root, lease, { ...options, base: undefined })
-    }
+    const hasLoss = await (mode === 'direct'
+      ? this.#fetchRoot(root, lease, options)
+      : this.#fetchDag(root, lease, options))
     // The caller may have unpinned the root since it gave up.
     options.signal?.throwIfAborted()
-    await this.record(root, mode, options.name)
+    const value = Buffer.concat([hasLoss ? Buffer.of(ACCEPTED_LOSS) : Buffer.of(), Buffer.from(options.name ?? '')])
+    await this.#changes.run(keyOf(root.bytes), () => this.#record(root, mode, value))
     this.#blocks.store.recent.onPinned(lease.blocks)
+  }
+
+  /** @returns true if the root is omitted as an accepted loss */
+  async #fetchRoot(root: CID, lease: Lease, options: PinOptions): Promise<boolean> {
+    if (await this.find(root, 'recursive')) throw new KuboError(`${root.toString()} already pinned recursively`)
+    lease.protect(root.multihash.bytes)
+    if (options.onAcceptedLoss !== undefined && (await this.acceptedLosses.skipper(options)(root))) {
+      options.onAcceptedLoss(root)
+      return true
+    }
+    await this.#blocks.ensure(root, options)
+    return false
+  }
+
+  /** @returns true if blocks are omitted as accepted losses */
+  async #fetchDag(root: CID, lease: Lease, options: PinOptions): Promise<boolean> {
+    const wanted = options.base ?? this.#bases.get(keyOf(root.bytes))
+    this.#bases.delete(keyOf(root.bytes))
+    const base = (await this.#isComplete(wanted)) ? wanted : undefined
+    if (base !== undefined) lease.protectDag(base)
+    const hasLoss = await this.#fetch(root, lease, { ...options, base })
+    // The base may have been removed or damaged meanwhile.
+    if (base === undefined || (await this.#isComplete(base))) return hasLoss
+    return this.#fetch(root, lease, { ...options, base: undefined })
   }
 
   /**
@@ -121,15 +145,15 @@ export class Pins {
 
   /** Pins a DAG whose blocks are all stored, and protected by a lease of the caller. */
   async record(root: CID, mode: PinMode, name = ''): Promise<void> {
-    await this.#changes.run(keyOf(root.bytes), () => this.#record(root, mode, name))
+    await this.#changes.run(keyOf(root.bytes), () => this.#record(root, mode, Buffer.from(name)))
   }
 
-  async #record(root: CID, mode: PinMode, name: string): Promise<void> {
+  async #record(root: CID, mode: PinMode, stored: Buffer): Promise<void> {
     await this.#blocks.store.flush()
     const other = mode === 'recursive' ? 'direct' : 'recursive'
     const rows = await this.#rowsOf(root, mode)
     await this.#write([
-      { type: 'put', key: pinKey(root, mode), value: Buffer.from(name) },
+      { type: 'put', key: pinKey(root, mode), value: stored },
       { type: 'del', key: pinKey(root, other) },
       // A renewal that was interrupted earlier would miss this pin, so it has to start again.
       ...(this.#reprovider === undefined ? [{ type: 'del' as const, key: RENEWAL_KEY }] : []),
@@ -210,7 +234,8 @@ export class Pins {
   async #isComplete(root: CID | undefined): Promise<boolean> {
     // In this order, because a loss is cleared after its pins are marked.
     if (root === undefined || (await this.#blocks.store.hasLost())) return false
-    return (await this.find(root, 'recursive'))?.isIncomplete === false
+    const pin = await this.find(root, 'recursive')
+    return pin !== undefined && !pin.isIncomplete && !pin.hasAcceptedLoss
   }
 
   /** Further rows that are written and deleted with a pin. */
@@ -227,31 +252,64 @@ export class Pins {
 
   async *#findIncomplete({ signal }: AbortOptions): AsyncGenerator<PinEntry> {
     for await (const pin of this.list('direct')) {
-      if (!pin.isIncomplete && !(await this.#blocks.has(pin.cid))) yield pin
+      if (!pin.isIncomplete && !(await this.#blocks.has(pin.cid)) && !this.#isAccepted(pin, pin.cid)) yield pin
     }
     // Blocks of complete pins, which need not be checked again where other pins share them.
     let seen = new FingerprintSet()
     for await (const pin of this.list('recursive')) {
       if (pin.isIncomplete) continue
-      let isComplete = true
+      let lacksBlocks = false
+      let isIncomplete = false
       const onMissing = (cid: CID, err: unknown): void => {
-        skipMissing(cid, err)
-        isComplete = false
+        if (!this.acceptedLosses.has(cid)) skipMissing(cid, err)
+        lacksBlocks = true
+        isIncomplete ||= !this.#isAccepted(pin, cid)
       }
       await walk(this.#blocks, pin.cid, { offline: true, signal, seen, onMissing })
       signal?.throwIfAborted()
-      if (isComplete) continue
-      seen = new FingerprintSet()
-      yield pin
+      if (lacksBlocks) seen = new FingerprintSet()
+      if (isIncomplete) yield pin
     }
   }
 
-  async #fetch(root: CID, lease: Lease, options: PinOptions): Promise<void> {
+  /** Any other pin that lacks such a block has to be added again, because it could serve as a base. */
+  #isAccepted(pin: PinEntry, block: CID): boolean {
+    return pin.hasAcceptedLoss && this.acceptedLosses.has(block)
+  }
+
+  /** Starts again if the accepted losses change, because the walk may be waiting for one of them. */
+  async #fetch(root: CID, lease: Lease, options: PinOptions): Promise<boolean> {
+    if (options.onAcceptedLoss === undefined) return this.#walk(root, lease, options)
+    for (;;) {
+      using watch = this.acceptedLosses.watch()
+      const signal = options.signal === undefined ? watch.signal : AbortSignal.any([options.signal, watch.signal])
+      try {
+        const hasLoss = await this.#walk(root, lease, { ...options, signal })
+        if (!watch.signal.aborted) return hasLoss
+      } catch (err) {
+        if (!watch.signal.aborted) throw err
+      }
+      options.onRestart?.()
+    }
+  }
+
+  /** @returns true if blocks are omitted as accepted losses */
+  async #walk(root: CID, lease: Lease, options: PinOptions): Promise<boolean> {
+    const { onAcceptedLoss } = options
     let inline: FingerprintSet | undefined
     let inlineBytes = 0
+    let hasLoss = false
+    const isLost = this.acceptedLosses.skipper(options)
+    const skips = async (cid: CID): Promise<boolean> => {
+      if (!(await isLost(cid))) return false
+      hasLoss = true
+      onAcceptedLoss?.(cid)
+      return true
+    }
     await walk(this.#blocks, root, {
       ...options,
       lease: lease,
+      skips: onAcceptedLoss === undefined || this.acceptedLosses.isEmpty ? undefined : skips,
       // Kubo counts these leaves, although their parents contain them.
       onInlineLeaf: ({ bytes, multihash }) => {
         inline ??= new FingerprintSet()
@@ -262,10 +320,13 @@ export class Pins {
         inlineBytes = 0
       }
     })
+    return hasLoss
   }
 }
 
 function toEntry(cid: CID, mode: PinMode, value: Buffer): PinEntry {
   const isIncomplete = value[0] === INCOMPLETE
-  return { cid, mode, name: value.toString('utf8', isIncomplete ? 1 : 0), isIncomplete }
+  const hasAcceptedLoss = value[0] === ACCEPTED_LOSS
+  const name = value.toString('utf8', isIncomplete || hasAcceptedLoss ? 1 : 0)
+  return { cid, mode, name, isIncomplete, hasAcceptedLoss }
 }

@@ -20,6 +20,7 @@ import {
   LOST_PREFIX,
   lostKey,
   lostLeafKey,
+  UNKNOWN_LOST_KEY,
   multihashOfKey,
   segmentKey
 } from './rows.ts'
@@ -167,6 +168,13 @@ export class BlockStore {
     return found !== undefined && !(found instanceof Uint8Array)
   }
 
+  /** Marks a block as {@link lost} if it is damaged, even if it is in a bucket. */
+  async dropIfDamaged(multihash: Uint8Array): Promise<void> {
+    if (this.#lookup(multihash) === undefined) return
+    const found = await this.#read(multihash, { uncached: true })
+    if (found !== undefined && !(found instanceof Uint8Array)) await this.#markLost([{ multihash, location: found }])
+  }
+
   /** Size of a stored block that has no links as dag-pb, in bytes; undefined for other blocks. Reads only the index. */
   async leafSize(multihash: Uint8Array): Promise<number | undefined> {
     const found = await this.#find(multihash)
@@ -225,6 +233,12 @@ export class BlockStore {
   async hasLost(): Promise<boolean> {
     for await (const _ of this.lost()) return true
     return false
+  }
+
+  /** Records that pins may lack blocks which are not {@link lost} by name. */
+  async markUnknownLoss(): Promise<void> {
+    await this.#database.write([{ type: 'put', key: UNKNOWN_LOST_KEY, value: Buffer.alloc(0) }])
+    this.#onLost()
   }
 
   /** Calls `listener` when more blocks are lost. There can be one listener. */

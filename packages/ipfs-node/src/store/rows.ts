@@ -57,6 +57,8 @@ export const SEGMENT_PREFIX: Buffer = Buffer.of(SEGMENT)
 export const LOST_PREFIX: Buffer = Buffer.of(LOST)
 /** Key prefix of lost blocks that had no links, which garbage collection can therefore do without. */
 export const LOST_LEAF_PREFIX: Buffer = Buffer.from('f')
+/** Key prefix of blocks whose loss is accepted, by multihash. */
+export const ACCEPTED_LOSS_PREFIX: Buffer = Buffer.from('x')
 /** Key, with an empty multihash, that stands for an unknown number of lost blocks. */
 export const UNKNOWN_LOST_KEY: Buffer = LOST_PREFIX
 
@@ -104,7 +106,11 @@ export function lostLeafKey(multihash: Uint8Array): Buffer {
   return Buffer.concat([LOST_LEAF_PREFIX, multihash])
 }
 
-/** Multihash in a key with {@link BLOCK_PREFIX}, {@link LOST_PREFIX} or {@link LOST_LEAF_PREFIX}. */
+export function acceptedLossKey(multihash: Uint8Array): Buffer {
+  return Buffer.concat([ACCEPTED_LOSS_PREFIX, multihash])
+}
+
+/** Multihash in a key that has a prefix of one byte, such as {@link BLOCK_PREFIX}. */
 export function multihashOfKey(key: Buffer): Uint8Array {
   return key.subarray(1)
 }

@@ -88,7 +88,9 @@ async function checkRows(path: string): Promise<void> {
   // A rebuild would hide that the index is unreadable.
   expect([logged, repo.restored.isSet]).toEqual([[], false])
   const entries = [...(await collect(pins.list('recursive'))), ...(await collect(pins.list('direct')))]
-  expect(Object.fromEntries(entries.map(({ cid, ...pin }) => [String(cid), pin]))).toEqual({
+  expect(
+    Object.fromEntries(entries.map(({ cid, mode, name, isIncomplete }) => [String(cid), { mode, name, isIncomplete }]))
+  ).toEqual({
     [CIDS.directory]: { mode: 'recursive', name: 'documents', isIncomplete: false },
     [CIDS.indexShard]: { mode: 'recursive', name: '', isIncomplete: false },
     [CIDS.lost]: { mode: 'recursive', name: 'damaged', isIncomplete: true },

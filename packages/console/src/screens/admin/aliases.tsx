@@ -301,7 +301,7 @@ function ChangeRetention({ alias }: { alias: Alias }): JSX.Element {
 }
 
 function VersionState({
-  version: { state, reason, isUnavailable = false, isDamaged = false },
+  version: { state, reason, isUnavailable = false, isDamaged = false, hasAcceptedLoss = false },
   note = ''
 }: {
   version: AliasVersion
@@ -314,6 +314,7 @@ function VersionState({
         lines={[
           isUnavailable && !isDamaged ? 'No peer that is up has its content.' : '',
           isDamaged ? 'It has lost blocks. The other files can be restored.' : '',
+          hasAcceptedLoss ? 'It lacks blocks whose loss is accepted.' : '',
           reason,
           note
         ]}

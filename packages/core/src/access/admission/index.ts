@@ -53,6 +53,8 @@ export type Change =
   | { readonly kind: 'change-pin'; readonly cid: CID; readonly changes: PinChanges }
   | { readonly kind: 'unpin' | 'restore'; readonly cid: CID }
   | { readonly kind: 'deny' | 'remove-denial'; readonly cid: CID }
+  /** `cid` is a pin that links the lost blocks. A dry run is no change. */
+  | { readonly kind: 'accept-loss'; readonly cid: CID }
   /** Admitted before the upload, so the CID is not known yet. */
   | { readonly kind: 'add'; readonly params: AddParams }
   | { readonly kind: 'convert'; readonly cid: CID; readonly redundancy: Redundancy }

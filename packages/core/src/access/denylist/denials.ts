@@ -13,7 +13,7 @@ import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import type { ContentSource } from '../../ipfs/interface.ts'
-import { denialId, DENIALS } from '../../consensus/records/index.ts'
+import { blockId, DENIALS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import type { DenialsInit } from './interface.ts'
 import { Mirror } from './mirror.ts'
@@ -66,7 +66,7 @@ export class Denials implements Startable {
 
   /** True if a block is denied. Does not count as a refusal. */
   async denies(cid: CID): Promise<boolean> {
-    return this.#files.denies(cid) || (this.#records.hasDenials && this.#records.has(DENIALS, denialId(cid)))
+    return this.#files.denies(cid) || (this.#records.hasDenials && this.#records.has(DENIALS, blockId(cid)))
   }
 
   /** See `ClusterDenylist.checkPath`. A malformed path passes. */
@@ -109,7 +109,7 @@ export class Denials implements Startable {
         'ERR_BAD_REQUEST',
         `cannot deny ${cidToText(cid)}: it is an empty block, which unrelated content shares. Check the CID`
       )
-    const id = denialId(cid)
+    const id = blockId(cid)
     const existing = (await this.#records.get(DENIALS, id)) ?? { cid, reason: '', created: Time.now() }
     const denial = { ...existing, reason: reason ?? existing.reason }
     // Written even if it is unchanged, so that it wins over a concurrent removal.
@@ -119,13 +119,13 @@ export class Denials implements Startable {
   }
 
   async remove(cid: CID): Promise<void> {
-    if (!(await this.#records.has(DENIALS, denialId(cid)))) {
+    if (!(await this.#records.has(DENIALS, blockId(cid)))) {
       const advice = this.#files.denies(cid)
         ? 'A .deny file on this peer denies it, so remove the rule there'
         : 'List the entries with "ipfs-cluster-ctl denylist ls"'
       throw new ClusterError('ERR_NOT_DENIED', `${cidToText(cid)} is not on the cluster's denylist. ${advice}`)
     }
-    await this.#records.change([DENIALS.delete(denialId(cid))])
+    await this.#records.change([DENIALS.delete(blockId(cid))])
     await this.#mirror?.flush()
   }
 

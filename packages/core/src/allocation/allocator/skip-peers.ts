@@ -1,12 +1,12 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { PeerId } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { AllocationRequest, Allocator } from './index.ts'
 import { isShortage } from './place.ts'
 import { withExclusionReason, wrapAllocator } from './wrap.ts'
 
 /** A reason why peers get no new pins. Their metrics may still be valid. Pins that are allocated to them stay there. */
 export interface SkipRule {
-  peers(): readonly PeerId[]
+  peers(pin: Pin): readonly PeerId[]
   /** Explains the exclusion of one peer. */
   readonly because: string
   /** Introduces the names of the peers in an error. Absent: they are chosen after all if the pin needs them. */
@@ -20,7 +20,7 @@ export interface SkipRule {
  */
 export function skipPeers(allocator: Allocator, rule: SkipRule, nameOf: (peer: PeerId) => string): Allocator {
   const restrict = (request: AllocationRequest): AllocationRequest => {
-    const skipped = rule.peers().filter((peer) => request.existing?.allocations?.includes(peer) !== true)
+    const skipped = rule.peers(request.pin).filter((peer) => request.existing?.allocations?.includes(peer) !== true)
     return skipped.length === 0 ? request : { ...request, exclude: [...(request.exclude ?? []), ...skipped] }
   }
   return wrapAllocator(allocator, {
@@ -28,7 +28,7 @@ export function skipPeers(allocator: Allocator, rule: SkipRule, nameOf: (peer: P
       try {
         return await allocator.allocate(restrict(request), options)
       } catch (cause) {
-        const names = rule.peers().map(nameOf)
+        const names = rule.peers(request.pin).map(nameOf)
         if (!isShortage(cause) || names.length === 0) throw cause
         if (rule.heading === undefined) return allocator.allocate(request, options)
         throw new ClusterError(cause.code, `${cause.message} ${rule.heading}: ${names.join(', ')}.`, { cause })
@@ -37,7 +37,7 @@ export function skipPeers(allocator: Allocator, rule: SkipRule, nameOf: (peer: P
     async explain(explain, request, options) {
       const explanation = await explain(restrict(request), options)
       if (explanation.outcome === 'short' && rule.heading === undefined) return explain(request, options)
-      return withExclusionReason(explanation, new Set(rule.peers()), rule.because)
+      return withExclusionReason(explanation, new Set(rule.peers(request.pin)), rule.because)
     }
   })
 }

@@ -1,4 +1,5 @@
 import {
+  AcceptedLoss,
   ALIAS_NAME,
   ClusterError,
   DefaultPolicy,
@@ -191,8 +192,15 @@ export const POLICIES = new RecordKind('policy', StoredPolicy, (_, id, json) => 
 /** A single record. */
 export const DEFAULT_POLICIES = new RecordKind('default-policy', DefaultPolicy)
 
-/** By {@link denialId}. A denial wins over its concurrent removal. */
-export const DENIALS = new RecordKind('deny', Denial, ({ cid }, id) => isDefined(cid) && denialId(cid) === id)
+/** By {@link blockId}. A denial wins over its concurrent removal. */
+export const DENIALS = new RecordKind('deny', Denial, ({ cid }, id) => isDefined(cid) && blockId(cid) === id)
+
+/** By {@link blockId}. */
+export const ACCEPTED_LOSSES = new RecordKind(
+  'lost-block',
+  AcceptedLoss,
+  ({ cid }, id) => isDefined(cid) && blockId(cid) === id
+)
 
 const REVOCATIONS = [REMOVED_USERS, REVOKED_TOKENS, REVOKED_FAMILIES, REVOKED_CREATORS, REVOKED_SHARES]
 
@@ -201,8 +209,8 @@ export function isRevocation({ type, key }: Change): boolean {
   return (type === 'delete' ? [PUBLIC_KEYS, WEBHOOKS] : REVOCATIONS).some((kind) => kind.idOf(key) !== undefined)
 }
 
-/** ID of the record that denies a CID: its multihash in hexadecimal. */
-export function denialId({ multihash }: Denial['cid']): string {
+/** ID of a record about a block: its multihash in hexadecimal. */
+export function blockId({ multihash }: Denial['cid']): string {
   return Buffer.from(multihash.bytes).toString('hex')
 }
 

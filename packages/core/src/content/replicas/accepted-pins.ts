@@ -5,7 +5,7 @@
  * - A trusted peer has accepted the pin by CID, when it was not in the pinset. It names the peers that the pin was allocated to.
  * - Each of those peers reports that it has never completed the pin (`Holdings.unfetched`).
  *
- * Any pin without both counts as stored, so the loss of either piece of evidence can only cause a false alarm.
+ * A report of damage, or of `LostPins`, overrides both. Any pin without both counts as stored, so the loss of either piece of evidence can only cause a false alarm.
  */
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'

@@ -18,8 +18,10 @@ export type HolderState =
       readonly unverified: ReadonlySet<string>
       readonly retained: ReadonlySet<string>
       readonly damaged?: ReadonlySet<string> | undefined
+      readonly acceptedLoss?: ReadonlySet<string> | undefined
       readonly unfetched?: ReadonlySet<string> | undefined
       /** See `PeerHoldings`. */
+      readonly lost?: ReadonlySet<string> | undefined
       readonly provisional?: ReadonlySet<string> | undefined
       readonly verifiedDrains?: readonly PeerId[] | undefined
       /** See `AcceptedPins`: the peers that each pin has been allocated to. Absent for an untrusted peer. */
@@ -136,6 +138,12 @@ export class Holders {
     return [...this.reliable()].flatMap(([peer, state]) => (state.node === 'up' && state.damaged?.has(key) ? peer : []))
   }
 
+  /** True if a peer reports that a pin lacks blocks whose loss is accepted. */
+  hasAcceptedLoss(key: string): boolean {
+    const reports = this.peers.entries().filter(([peer]) => this.untrusted?.isTrustedToStore(peer) !== false)
+    return reports.some(([, state]) => state.node === 'up' && state.acceptedLoss?.has(key) === true)
+  }
+
   /** Keys of all pins that some peer reports: for any other, {@link replicasOf} does not depend on the key. */
   exceptions(): Set<string> {
     const keys = new Set<string>()
@@ -192,8 +200,10 @@ export class Holders {
       return state?.node === 'up' && state.unfetched?.has(key) === true
     }
     const holders = [...allocated, ...accepted.flatMap((each) => each ?? [])]
-    const isDamaged = peers.values().some((state) => state.node === 'up' && state.damaged?.has(key))
-    return !isDamaged && accepted.some((each) => each !== undefined) && holders.every(hasNeverCompleted)
+    const wasStored = peers
+      .values()
+      .some((state) => state.node === 'up' && (state.damaged?.has(key) || state.lost?.has(key)))
+    return !wasStored && accepted.some((each) => each !== undefined) && holders.every(hasNeverCompleted)
   }
 }
 

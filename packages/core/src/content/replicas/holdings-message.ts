@@ -18,7 +18,9 @@ export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHo
   unlisted: optional('um', int),
   unlistedRetained: optional('ur', int),
   damaged: optional('d', absentable(list(text))),
+  acceptedLoss: optional('al', absentable(list(text))),
   unfetched: optional('uf', absentable(list(text))),
+  lost: optional('lp', absentable(list(text))),
   provisional: optional('pv', absentable(list(text))),
   verifiedDrains: optional('vd', absentable(list(text))),
   accepted: optional(

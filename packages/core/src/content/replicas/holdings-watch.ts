@@ -386,6 +386,8 @@ function stateOf({ holdings, stamp }: Report, maxKeys: number): HolderState {
     unverified: listedUnverified,
     retained: listedRetained,
     damaged: holdings.damaged && new Set(holdings.damaged.slice(0, MAX_LISTED_HOLDINGS).filter(isPinKey)),
+    acceptedLoss: holdings.acceptedLoss && new Set(holdings.acceptedLoss.slice(0, limit).filter(isPinKey)),
+    lost: holdings.lost && new Set(holdings.lost.slice(0, limit).filter(isPinKey)),
     unfetched: holdings.unfetched && new Set(holdings.unfetched.slice(0, limit).filter(isPinKey)),
     provisional: holdings.provisional && new Set(holdings.provisional.slice(0, limit).filter(isPinKey)),
     verifiedDrains: holdings.verifiedDrains?.slice(0, MAX_LAST_REPORTS),

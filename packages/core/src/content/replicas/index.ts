@@ -9,6 +9,7 @@
  * console.log(holders.replicasOf(pin, pinKey(pin.cid)).held) // the peers whose IPFS nodes hold the pin
  * console.log((await countReplicas(state, holders)).pins.underReplicated)
  */
+export { LostPins } from './lost-pins.ts'
 export { AcceptedPins, findNeverStored } from './accepted-pins.ts'
 export { countReplicas, findLastReplicas } from './count-replicas.ts'
 export type { ReplicaCounts } from './count-replicas.ts'

@@ -28,6 +28,8 @@ export interface PeerHoldings extends Holdings {
   provisional?: string[] | undefined
   /** See `AcceptedPins`. Absent if there are none. */
   accepted?: AcceptedGroup[] | undefined
+  /** Keys of `LostPins`. @default none */
+  lost?: string[] | undefined
 }
 
 /** Incomplete pins that a peer has accepted by CID. */

@@ -37,16 +37,26 @@ export class BlockSources {
    * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if there is no intact copy
    */
   async get(cid: CID, { signal }: AbortOptions): Promise<Uint8Array> {
-    const onUnreachable = (peer: PeerId): void => void this.#unreachable.add(peer)
     try {
-      return await this.#components.finder.read(this.#peers(), cid, { signal, onUnreachable })
+      return await this.#read(cid, { signal })
     } catch (cause) {
       const data = await this.#fetch(cid, { signal }).catch(() => signal?.throwIfAborted())
       if (data !== undefined) return data
       const problem = `no peer sent an intact copy of block ${cidToText(cid)}`
-      const advice = 'Start the peers that are down, or add the content again on another peer'
+      const advice =
+        'Start the peers that are down, add the content again, or accept the loss with "verify --accept-loss"'
       throw new ClusterError('ERR_CONTENT_UNAVAILABLE', `${problem}. ${advice}`, { cause })
     }
+  }
+
+  /** Like {@link get}, without a search of the network. @returns undefined if no peer has the block */
+  async getFromPeers(cid: CID, { signal }: AbortOptions): Promise<Uint8Array | undefined> {
+    return this.#read(cid, { signal }).catch(() => void signal?.throwIfAborted())
+  }
+
+  #read(cid: CID, { signal }: AbortOptions): Promise<Uint8Array> {
+    const onUnreachable = (peer: PeerId): void => void this.#unreachable.add(peer)
+    return this.#components.finder.read(this.#peers(), cid, { signal, onUnreachable })
   }
 
   /** Holders first. Other trusted peers may have the block for another pin, or as garbage. */

@@ -10,7 +10,7 @@ import { DAMAGE, MAX_SEEN } from './defaults.ts'
 
 export interface DamageFinderComponents {
   ipfs: Pick<IpfsConnector, 'getBlock'>
-  damaged: Pick<DamageRecord, 'hasBlock' | 'heal'>
+  damaged: Pick<DamageRecord, 'hasBlock' | 'heal' | 'isAccepted'>
 }
 
 export interface FindOptions extends AbortOptions {
@@ -31,7 +31,7 @@ export class DamageFinder {
 
   /**
    * @param maxDepth - 0 for only the root
-   * @returns a block that is corrupt or missing
+   * @returns a block that is corrupt or missing. Its loss is accepted only if that holds for all such blocks
    * @throws ClusterError if the IPFS node does not respond
    */
   async find(root: CID, maxDepth = -1): Promise<CID | undefined> {
@@ -40,16 +40,18 @@ export class DamageFinder {
     const seen = this.#seen.size < MAX_SEEN ? this.#seen : new FingerprintSet()
     this.#seen = new FingerprintSet()
     let found: CID | undefined
+    let accepted: CID | undefined
     await traverse(root, 1, async (cid) => {
       if (found !== undefined || seen.has(cid.bytes)) return undefined
       if (canLink(cid.code) || seen.size < MAX_SEEN) seen.add(cid.bytes)
       const data = await this.#read(cid)
-      if (data === 'damaged') found = cid
+      if (data === 'damaged' && this.#components.damaged.isAccepted(cid)) accepted = cid
+      else if (data === 'damaged') found = cid
       if (typeof data === 'string') return undefined
       return decoding(cid, data, () => Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes)))
     })
-    if (found === undefined) this.#seen = seen
-    return found
+    if ((found ?? accepted) === undefined) this.#seen = seen
+    return found ?? accepted
   }
 
   async #read(cid: CID): Promise<Uint8Array | 'damaged' | 'skipped'> {

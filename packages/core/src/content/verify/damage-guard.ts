@@ -6,7 +6,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { isPinnedAs, overrideConnector } from '../../ipfs/index.ts'
-import type { Block, IpfsConnector, IpfsPinOptions, StoredBlocks } from '../../ipfs/index.ts'
+import type { Block, IpfsConnector, IpfsPinOptions, LostList, StoredBlocks } from '../../ipfs/index.ts'
 import { isIntact, REPAIR_BATCH_BYTES } from '../shards/stored-blocks.ts'
 import { DamageFinder } from './damage-finder.ts'
 import type { DamageRecord } from './damage-record.ts'
@@ -141,24 +141,30 @@ export class DamageGuard {
       void lookUp()
       options.onStall?.(reason)
     }
+    let omitted: LostList | undefined
+    const onLoss = (lost: LostList): void => {
+      omitted = lost
+      options.onLoss?.(lost)
+    }
     try {
-      await this.#ipfs.pin(pin, { ...options, onStall })
+      await this.#ipfs.pin(pin, { ...options, onStall, onLoss })
     } catch (err) {
       await lookUp()
       throw err
     }
     await lookup
     if (this.#damaged.has(pin.cid)) return this.#damaged.recheck(pin.cid)
+    if (omitted !== undefined) await this.#damaged.accept(pin.cid, omitted)
     if (!(await this.#mayHideDamage({ signal }))) return
     const finder = this.#newFinder({ signal })
     // A block that cannot be checked is no reason to fail the pin.
     const block = await finder.find(pin.cid, pin.maxDepth).catch(() => this.#damaged.searchAgain())
-    if (block !== undefined) await this.#damaged.add(pin.cid, block)
+    if (block !== undefined) await this.#damaged.link(pin.cid, block)
   }
 
   /** The embedded node hides a pin that has lost blocks. @returns true for such a pin */
   async #recordIfIncomplete(pin: Pick<Pin, 'cid' | 'maxDepth'>, { signal }: AbortOptions): Promise<boolean> {
-    if ((await this.#ipfs.scrubsItself?.({ signal })) !== true) return false
+    if ((await this.#ipfs.isEmbedded?.({ signal })) !== true) return false
     const found = await this.#ipfs.findPins(typeOf(pin), [cidToText(pin.cid)], { signal, incomplete: true })
     if (found.size === 0) return false
     // The pin can have been completed just now.
@@ -166,6 +172,20 @@ export class DamageGuard {
     if (isHidden && !this.#damaged.has(pin.cid)) await this.#damaged.add(pin.cid)
     return true
   }
+}
+
+/**
+ * Makes a bucket count as unreadable while it has a damaged block that is not on record. Any pin may link that block, until a
+ * verification finds it.
+ */
+export function distrustUnknownDamage(ipfs: IpfsConnector, isOnRecord: (block: CID) => boolean): IpfsConnector {
+  if (ipfs.bucketStat === undefined) return ipfs
+  return overrideConnector(ipfs, {
+    bucketStat: () => {
+      const stat = ipfs.bucketStat?.()
+      return stat?.damaged?.every(isOnRecord) === false ? { ...stat, isUnreadable: true } : stat
+    }
+  })
 }
 
 function typeOf({ maxDepth }: Pick<Pin, 'maxDepth'>): 'direct' | 'recursive' {

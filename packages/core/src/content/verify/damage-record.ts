@@ -2,41 +2,39 @@
  * The record of the damage in the IPFS node of this peer (docs/dev/decisions/0068-verify.md).
  *
  * Damage belongs to a block. An entry names a pin and the damaged blocks that it links, and all entries heal with such a block.
- * A *partial* entry can omit blocks, so only a verification of its pin ends it. An entry outlives its pin, because the node
- * can keep the bad bytes.
+ * An entry outlives its pin, because the node can keep the bad bytes. It has one of these states:
+ *
+ * - `partial`: it can omit blocks, so only a verification of its pin ends it.
+ * - `complete`: it lists all damaged blocks that are reachable.
+ * - `accepted`: the loss of all its blocks is accepted, so its replica counts.
  */
-import { cidToText, matchesFilter, TrackerStatusBits, tryParseCid } from '@ipfs-cluster/api'
-import type { PeerId, PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import { cidToText, tryParseCid } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
 import { canLink } from '@ipfs-cluster/dag/read'
 import { EventBus, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
-import type { IpfsConnector } from '../../ipfs/index.ts'
+import type { IpfsConnector, LostList } from '../../ipfs/index.ts'
 import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { Ledger } from '../../state/index.ts'
 import type { LedgerStore } from '../../state/index.ts'
 import type { PinState } from '../../state/interface.ts'
-import {
-  detailedEntry,
-  infoOf,
-  isRemotePin,
-  MAX_LISTED_HOLDINGS,
-  mergeSorted,
-  settledDetail
-} from '../../tracker/index.ts'
-import type { Holdings, ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
+import { isRemotePin } from '../../tracker/index.ts'
 import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
+import type { AcceptedLosses } from './accepted-losses.ts'
 import { MAX_LISTED_BLOCKS, MAX_RECORDED_BLOCKS } from './defaults.ts'
 
-/** Maximum number of entries. Further pins are found again by the next scrub. */
+/** Maximum number of entries. With more damaged pins, the record {@link DamageRecord.hasOverflowed}. */
 const MAX_PINS = 10_000
 
 /** Milliseconds for which an entry stays once this peer has no use for its pin. */
 const RETENTION = 30 * 24 * 3_600_000
 
-const ADVICE = 'Run "ipfs-cluster-ctl verify" with this CID. "ipfs-cluster-ctl get" restores the intact files'
-const DAMAGED = `the replica has corrupt or missing blocks. ${ADVICE}`
+/** The key in the ledger that marks an overflow. No key of the pinset has lowercase letters. */
+const OVERFLOW = 'overflow'
+
+const NOTHING_LOST: LostList = { blocks: [], count: 0 }
 
 export interface DamageRecordComponents {
   logger: ComponentLogger
@@ -46,22 +44,44 @@ export interface DamageRecordComponents {
   datastore: LedgerStore
   /** @default no trash */
   localTrash?: Pick<LocalTrash, 'get'>
+  /** @default no loss is accepted */
+  losses?: Pick<AcceptedLosses, 'has' | 'ended'>
 }
 
 export interface DamageEvents {
   /** The key of a pin whose damage is new. */
   damage: string
-  /** The key of a pin that may be whole again. */
+  /** The key of a pin that a verification could not repair. */
+  unrepaired: string
+  /** The key of a pin that may be whole again, or whose loss may be accepted now. */
   recheck: string
-  /** The key of a pin whose entry has ended. */
+  /** The key of a pin whose replica counts again. */
   healed: string
+  /** A block whose loss is accepted, and that the node has returned intact. */
+  returned: CID
 }
 
-interface Entry {
+/** The damage of one pin. */
+export interface Damage {
   /** By `blockKey`. */
+  readonly blocks: ReadonlyMap<string, CID>
+  readonly state: 'partial' | 'complete' | 'accepted'
+  /** Number of lost blocks in the state `accepted`, including those that are not listed. */
+  readonly lost: number
+}
+
+/** A pin of the pinset that has an entry. */
+export interface RecordedPin {
+  readonly cid: CID
+  readonly isAllocated: boolean
+  readonly damage: Damage
+}
+
+interface Entry extends Damage {
   readonly blocks: Map<string, CID>
-  isPartial: boolean
-  hasOverflowed?: boolean
+  state: Damage['state']
+  lost: number
+  hasOmitted?: boolean
   /** Unix milliseconds since which the pin is neither allocated to this peer nor in its trash. */
   unusedSince?: number | undefined
 }
@@ -79,6 +99,10 @@ export class DamageRecord {
   readonly #linkedBy = new Map<string, Set<string>>()
   #links = 0
   readonly #unsaved = new Set<string>()
+  /** Number of damaged pins that got no entry, since the last search that has recorded all of them. */
+  #overflows = 0
+  /** `AcceptedLosses.ended` at the last call of {@link applyLosses}. */
+  #endedLosses = 0
 
   constructor(components: DamageRecordComponents) {
     this.#components = components
@@ -88,33 +112,49 @@ export class DamageRecord {
 
   async start(): Promise<void> {
     for await (const [key, value] of this.#ledger.entries()) {
+      if (key === OVERFLOW) this.#overflows = 1
       if (!isPinKey(key)) continue
-      const [state, since, ...blocks] = value.split(' ')
-      const entry: Entry = {
-        blocks: new Map(),
-        isPartial: state !== 'complete',
-        unusedSince: Number(since) || undefined
-      }
+      const [label = '', since, ...blocks] = value.split(' ')
+      const lost = Number(/^accepted:(\d+)$/.exec(label)?.[1] ?? 0)
+      const state = lost > 0 ? 'accepted' : label === 'complete' ? label : 'partial'
+      const entry: Entry = { blocks: new Map(), state, lost, unusedSince: Number(since) || undefined }
       this.#pins.set(key, entry)
       for (const block of blocks.flatMap((text) => tryParseCid(text) ?? [])) this.#link(key, entry, block)
     }
   }
 
   get isEmpty(): boolean {
-    return this.#pins.size === 0
+    return this.#pins.size === 0 && !this.hasOverflowed
+  }
+
+  /** True if pins without an entry can be damaged too. */
+  get hasOverflowed(): boolean {
+    return this.#overflows > 0
   }
 
   /** True if blocks that are not on record can be damaged too. */
   get isPartial(): boolean {
-    return this.#pins.values().some(({ isPartial }) => isPartial)
+    return this.hasOverflowed || this.#pins.values().some(({ state }) => state === 'partial')
   }
 
+  /** The entries by pin key. */
+  get entries(): ReadonlyMap<string, Damage> {
+    return this.#pins
+  }
+
+  /** True if a pin is damaged, and its loss is not accepted. */
   has(pin: CID): boolean {
-    return this.#pins.size > 0 && this.#pins.has(pinKey(pin))
+    const entry = this.#pins.size === 0 ? undefined : this.#pins.get(pinKey(pin))
+    return entry !== undefined && entry.state !== 'accepted'
   }
 
   hasBlock(cid: CID): boolean {
-    return this.#links > 0 && this.#linkedBy.has(blockKey(cid))
+    return this.#pins.size > 0 && (this.#linkedBy.has(blockKey(cid)) || this.isAccepted(cid))
+  }
+
+  /** True if the loss of a block is accepted. */
+  isAccepted(block: CID): boolean {
+    return this.#components.losses?.has(block) === true
   }
 
   /**
@@ -124,53 +164,115 @@ export class DamageRecord {
    */
   async add(pin: CID, block?: CID): Promise<void> {
     const key = pinKey(pin)
-    const known = this.#pins.get(key)
-    if (known === undefined && this.#pins.size >= MAX_PINS) return
-    const entry = known ?? { blocks: new Map(), isPartial: false }
-    const wasPartial = entry.isPartial
-    entry.isPartial = true
-    this.#pins.set(key, entry)
+    const isNew = !this.has(pin)
+    const entry = this.#entryFor(key)
+    if (entry === undefined) return this.#overflow()
+    const wasPartial = !isNew && entry.state === 'partial'
+    entry.state = 'partial'
     if (block !== undefined) this.#link(key, entry, block)
-    else if (known === undefined) this.revision++
-    if (known === undefined) this.events.emit('damage', key)
+    else if (isNew) this.revision++
+    if (isNew) this.events.emit('damage', key)
     // A partial entry on disk is sufficient, so a walk need not write one for each block.
     if (!wasPartial || this.#unsaved.has(key)) await this.#save(key, entry)
+  }
+
+  /** Records a pin in which a search has found a block that is on record. Its other blocks are not verified yet. */
+  async link(pin: CID, block: CID): Promise<void> {
+    if (!this.isAccepted(block)) return this.add(pin, block)
+    if (this.#pins.has(pinKey(pin))) return
+    await this.add(pin, block)
+    this.recheck(pin)
   }
 
   /**
    * Ends a verification that has left damage.
    *
-   * @param unrepaired - number of damaged blocks; Infinity unless the verification has visited all reachable ones
+   * @param unrepaired - number of damaged blocks whose loss is not accepted; Infinity unless the verification has visited all
+   *   reachable blocks
+   * @param accepted - the other lost blocks that it has found
    */
-  async complete(pin: CID, unrepaired: number): Promise<void> {
+  async complete(pin: CID, unrepaired: number, accepted: LostList = NOTHING_LOST): Promise<void> {
     const key = pinKey(pin)
     const entry = this.#pins.get(key)
     if (entry === undefined) return this.add(pin)
-    entry.isPartial = entry.blocks.size === 0 || entry.blocks.size < unrepaired
+    for (const block of accepted.blocks) this.#link(key, entry, block)
+    const listsAll = entry.blocks.size > 0 && entry.blocks.size >= unrepaired + accepted.count
+    entry.state = listsAll ? 'complete' : 'partial'
+    this.events.emit('unrepaired', key)
     await this.#save(key, entry)
+  }
+
+  /** Records that a replica lacks only blocks whose loss is accepted. */
+  async accept(pin: CID, lost: LostList): Promise<void> {
+    if (lost.count === 0) return this.delete(pin)
+    // An acceptance can have ended since the replica was read.
+    const unaccepted = lost.blocks.find((block) => !this.isAccepted(block))
+    if (unaccepted !== undefined) return this.add(pin, unaccepted)
+    const key = pinKey(pin)
+    const wasDamaged = this.has(pin)
+    const entry = this.#entryFor(key)
+    if (entry === undefined) return
+    for (const [block, cid] of [...entry.blocks]) if (!this.isAccepted(cid)) this.#unlink(key, entry, block)
+    for (const block of lost.blocks) this.#link(key, entry, block)
+    entry.state = 'accepted'
+    entry.lost = lost.count
+    if (wasDamaged) this.events.emit('healed', key)
+    await this.#save(key, entry)
+  }
+
+  /** Updates the entries after a change of the accepted losses. */
+  async applyLosses(): Promise<void> {
+    const ended = this.#components.losses?.ended ?? 0
+    for (const [key, { state, blocks, lost }] of [...this.#pins]) {
+      const pin = pinKeyToCid(key)
+      const listed = [...blocks.values()]
+      const isCovered = listed.every((block) => this.isAccepted(block))
+      if (state === 'accepted') {
+        const mayOmitEnded = listed.length < lost && ended > this.#endedLosses
+        if (isCovered && !mayOmitEnded) continue
+        await this.add(pin)
+        this.recheck(pin)
+      } else if (state === 'complete' && isCovered) await this.accept(pin, { blocks: listed, count: listed.length })
+      else if (isCovered) this.recheck(pin)
+    }
+    this.#endedLosses = ended
   }
 
   /** Records that the node has returned the right bytes of a block. */
   async heal(block: CID): Promise<void> {
+    if (this.isAccepted(block)) this.events.emit('returned', block)
     if (!this.hasBlock(block)) return
     const healed = blockKey(block)
     for (const key of [...(this.#linkedBy.get(healed) ?? [])]) {
       const entry = this.#pins.get(key)
       const cid = entry?.blocks.get(healed)
       if (entry === undefined || cid === undefined) continue
-      const wasPartial = entry.isPartial
+      const { state } = entry
+      const listsAll = state === 'complete' || (state === 'accepted' && entry.blocks.size >= entry.lost)
       this.#unlink(key, entry, healed)
       // The blocks below it were out of reach.
-      entry.isPartial ||= canLink(cid.code)
-      if (entry.blocks.size === 0 && entry.isPartial) this.events.emit('recheck', key)
-      if (entry.blocks.size === 0 && !entry.isPartial) await this.delete(pinKeyToCid(key))
-      else if (!wasPartial) await this.#save(key, entry)
+      if (!listsAll || canLink(cid.code)) entry.state = 'partial'
+      else if (state === 'accepted') entry.lost--
+      const isExplained = entry.blocks.values().every((each) => this.isAccepted(each))
+      if (entry.state === 'partial' && isExplained) this.events.emit('recheck', key)
+      if (entry.state !== 'partial' && isExplained)
+        await this.accept(pinKeyToCid(key), { blocks: [...entry.blocks.values()], count: entry.blocks.size })
+      else if (state !== 'partial') await this.#save(key, entry)
     }
   }
 
   /** Requests another search for pins that link damaged blocks. */
   searchAgain(): void {
     this.revision++
+  }
+
+  /** Runs a search for all damaged pins. An overflow ends if each of them gets an entry. */
+  async withSearch(search: () => Promise<void>): Promise<void> {
+    const overflows = this.#overflows
+    await search()
+    if (overflows === 0 || overflows !== this.#overflows) return
+    await this.#ledger.delete(OVERFLOW)
+    this.#overflows -= overflows
   }
 
   /** Requests the verification of a pin that the node has pinned again. */
@@ -186,20 +288,24 @@ export class DamageRecord {
     for (const block of [...entry.blocks.keys()]) this.#unlink(key, entry, block)
     this.#pins.delete(key)
     this.#unsaved.delete(key)
+    if (this.hasOverflowed) this.searchAgain()
     this.events.emit('healed', key)
     // A leftover record only causes another check after a restart.
     await this.#ledger.delete(key).catch((err: unknown) => this.#log.debug(messageOf(err)))
   }
 
-  /** Lists the damaged pins that are allocated to this peer. */
+  /** Lists the damaged pins that are allocated to this peer, unless their loss is accepted. */
   async list(): Promise<CID[]> {
-    return (await this.#pinsInPinset()).flatMap(({ cid, isAllocated }) => (isAllocated ? cid : []))
+    const pins = await this.pinsInPinset()
+    return pins.filter(({ isAllocated, damage }) => isAllocated && damage.state !== 'accepted').map(({ cid }) => cid)
   }
 
   /** Forgets the entries that have been of no use for 30 days, unless the node still has their pins or their blocks. */
   async expire(options: AbortOptions): Promise<void> {
     const { ipfs, localTrash } = this.#components
-    const allocated = new Set((await this.list()).map(pinKey))
+    const allocated = new Set(
+      (await this.pinsInPinset()).flatMap(({ cid, isAllocated }) => (isAllocated ? pinKey(cid) : []))
+    )
     for (const [key, entry] of [...this.#pins]) {
       const isUsed = allocated.has(key) || (await localTrash?.get(key)) !== undefined
       const since = isUsed ? undefined : (entry.unusedSince ?? Date.now())
@@ -207,88 +313,42 @@ export class DamageRecord {
       if (since === undefined || Date.now() - since < RETENTION) continue
       const cid = pinKeyToCid(key)
       const stored = (await ipfs.stored?.has([...entry.blocks.values()], options)) ?? []
-      if (!stored.includes(true) && (await this.#findHeld([cid], options)).length === 0) await this.delete(cid)
+      if (!stored.includes(true) && (await this.findHeld([cid], options)).length === 0) await this.delete(cid)
     }
   }
 
-  /** Other peers take `pinned` as the permission to release their replicas, which may be the only intact ones. */
-  correctStatus(info: PinInfo): PinInfo {
-    const entry = this.isEmpty ? undefined : this.#pins.get(pinKey(info.cid))
-    if (entry === undefined || info.status !== 'pinned') return info
-    const { size } = entry.blocks
-    const extent = size === 0 ? '' : `${entry.isPartial ? 'at least ' : ''}${size} of the blocks cannot be read, and `
-    const detail = {
-      ...settledDetail('pin_error', DAMAGED),
-      reason: `${extent}the peer retries the repair periodically`
-    }
-    return { ...asDamaged(info), detail }
-  }
-
-  /** Counts damaged replicas as failed pins. */
-  async correctCounts(counts: StatusCounts): Promise<StatusCounts> {
-    const { pinned = 0, pin_error: failed = 0 } = counts.statuses
-    const damaged = Math.min(pinned, (await this.list()).length)
-    if (damaged === 0) return counts
-    return { ...counts, statuses: { ...counts.statuses, pinned: pinned - damaged, pin_error: failed + damaged } }
-  }
-
-  /** Lists the statuses of the tracker, with damaged replicas as failed pins. */
-  async *correctListing(
-    tracker: Pick<PinTracker, 'list'>,
-    filter: StatusFilter,
-    options: ListPinsOptions = {}
-  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
-    const listing = tracker.list(filter, options)
-    if (this.isEmpty || options.withoutIpfs === true) {
-      yield* listing
-      return
-    }
-    const showsDamaged = matchesFilter('pin_error', filter)
-    if (showsDamaged && !matchesFilter('pinned', filter))
-      return yield* mergeSorted(listing, this.#entries(tracker, options))
-    for await (const entries of listing) {
-      const corrected = entries.flatMap((entry) => {
-        if (!this.#pins.has(entry.key) || !isPinned(entry)) return entry
-        return showsDamaged ? damagedEntry(entry) : []
-      })
-      if (corrected.length > 0) yield corrected
-    }
-  }
-
-  /** Reports damaged replicas, which do not count toward the safety of their pins, but must be kept. */
-  async correctHoldings(holdings: Holdings, options: AbortOptions = {}): Promise<Holdings> {
-    if (this.isEmpty) return holdings
-    const pins = await this.#pinsInPinset()
-    const allocated = new Set(pins.flatMap(({ cid, isAllocated }) => (isAllocated ? pinKey(cid) : [])))
-    const damaged = await this.#findHeld(
-      pins.map(({ cid }) => cid),
-      options
-    )
-    const retained = [...new Set([...holdings.retained, ...damaged.filter((key) => !allocated.has(key))])]
-    const missing = [...new Set([...holdings.missing, ...allocated])]
-    const unlisted = missing.splice(Math.max(0, MAX_LISTED_HOLDINGS - holdings.unverified.length - retained.length))
-    // The content of these pins was stored once, even if it was removed and pinned again since.
-    const unfetched = holdings.unfetched?.filter((key) => !this.#pins.has(key))
-    return { ...holdings, missing, retained, damaged, unfetched, unlisted: holdings.unlisted + unlisted.length }
-  }
-
-  async #pinsInPinset(): Promise<{ cid: CID; isAllocated: boolean }[]> {
+  async pinsInPinset(): Promise<RecordedPin[]> {
     const { peerId, state } = this.#components
-    const pins: { cid: CID; isAllocated: boolean }[] = []
-    for (const cid of Array.from(this.#pins.keys(), pinKeyToCid)) {
+    const pins: RecordedPin[] = []
+    for (const [key, damage] of [...this.#pins]) {
+      const cid = pinKeyToCid(key)
       const pin = await state.get(cid)
-      if (pin !== undefined) pins.push({ cid, isAllocated: pin.type !== 'meta-pin' && !isRemotePin(pin, peerId) })
+      if (pin !== undefined)
+        pins.push({ cid, damage, isAllocated: pin.type !== 'meta-pin' && !isRemotePin(pin, peerId) })
     }
     return pins
   }
 
-  /** @returns the keys of those that the node has pinned, whole or not */
-  async #findHeld(cids: readonly CID[], options: AbortOptions): Promise<string[]> {
+  /** @returns the keys of the pins that the node has, whole or not */
+  async findHeld(cids: readonly CID[], options: AbortOptions): Promise<string[]> {
     if (cids.length === 0) return []
     const find = (type: 'recursive' | 'direct'): Promise<ReadonlySet<string>> =>
       this.#components.ipfs.findPins(type, cids.map(cidToText), { ...options, incomplete: true })
     const held = new Set([...(await find('recursive')), ...(await find('direct'))])
     return cids.filter((cid) => held.has(cidToText(cid))).map(pinKey)
+  }
+
+  /** @returns undefined if the pin has no entry, and the record is full */
+  #entryFor(key: string): Entry | undefined {
+    if (!this.#pins.has(key) && this.#pins.size < MAX_PINS)
+      this.#pins.set(key, { blocks: new Map(), state: 'partial', lost: 0 })
+    return this.#pins.get(key)
+  }
+
+  async #overflow(): Promise<void> {
+    if (this.#overflows++ > 0) return
+    this.#log.error(`more than ${MAX_PINS} pins are damaged, so no replica on this peer counts. Check its disk`)
+    await this.#ledger.put(OVERFLOW, '').catch((err: unknown) => this.#log.warn(messageOf(err)))
   }
 
   #link(key: string, entry: Entry, cid: CID): void {
@@ -297,8 +357,8 @@ export class DamageRecord {
     const pins = this.#linkedBy.get(block)
     const isFull = entry.blocks.size >= MAX_LISTED_BLOCKS || this.#links >= MAX_RECORDED_BLOCKS
     // Each retry of a repair finds the omitted blocks again.
-    if (pins === undefined && !(isFull && entry.hasOverflowed === true)) this.revision++
-    entry.hasOverflowed ||= isFull
+    if (pins === undefined && !(isFull && entry.hasOmitted === true)) this.revision++
+    entry.hasOmitted ||= isFull
     if (isFull) return
     // The CID can be a view of a large buffer of links.
     entry.blocks.set(block, CID.decode(cid.bytes.slice()))
@@ -315,12 +375,10 @@ export class DamageRecord {
   }
 
   /** A full disk must not prevent the repair, so a failed write is left to the next call. */
-  async #save(key: string, { blocks, isPartial, unusedSince = 0 }: Entry): Promise<void> {
+  async #save(key: string, { blocks, state, lost, unusedSince = 0 }: Entry): Promise<void> {
+    const label = state === 'accepted' ? `${state}:${lost}` : state
     try {
-      await this.#ledger.put(
-        key,
-        [isPartial ? 'partial' : 'complete', unusedSince, ...blocks.values().map(cidToText)].join(' ')
-      )
+      await this.#ledger.put(key, [label, unusedSince, ...blocks.values().map(cidToText)].join(' '))
       this.#unsaved.delete(key)
     } catch (err) {
       const pin = cidToText(pinKeyToCid(key))
@@ -328,23 +386,4 @@ export class DamageRecord {
       this.#unsaved.add(key)
     }
   }
-
-  /** Looks up only the damaged pins, so that a listing of errors does not scan the pinset. */
-  async *#entries(tracker: Pick<PinTracker, 'list'>, options: ListPinsOptions): AsyncGenerator<MemberEntry> {
-    const keys = options.keys?.filter((key) => this.#pins.has(key)) ?? [...this.#pins.keys()].sort()
-    for await (const entries of tracker.list(TrackerStatusBits.pinned, { ...options, keys }))
-      yield* entries.map(damagedEntry)
-  }
-}
-
-function isPinned({ peers: [peer] }: MemberEntry): boolean {
-  return peer.info === undefined && peer.status === 'pinned'
-}
-
-function asDamaged(info: PinInfo): PinInfo {
-  return { ...info, status: 'pin_error', error: DAMAGED }
-}
-
-function damagedEntry(entry: MemberEntry): MemberEntry {
-  return detailedEntry(entry.key, asDamaged(infoOf(entry)))
 }

@@ -1,5 +1,5 @@
 /** Damaged blocks of a replica that are listed. Further ones are only counted, and repaired as well. */
-export const MAX_LISTED_BLOCKS = 1000
+export { MAX_LISTED_BLOCKS } from '@ipfs-cluster/api'
 
 /** Number of pins per page. A single listing would stay open for days. */
 export const PAGE_SIZE = 100

@@ -8,7 +8,9 @@
  * const replicas = new LocalReplicas({ ...components, finder, shards, damaged: new DamageRecord(components) })
  * const { found, repaired } = await replicas.verify(cid)
  */
-export { DamageGuard } from './damage-guard.ts'
+export { AcceptedLosses } from './accepted-losses.ts'
+export { DamageReports } from './damage-reports.ts'
+export { DamageGuard, distrustUnknownDamage } from './damage-guard.ts'
 export { DamageRecord } from './damage-record.ts'
 export type { ReplicaHolder, ReplicaReading, VerifyOptions } from './interface.ts'
 export { LocalReplicas } from './local-replicas.ts'

@@ -2,8 +2,11 @@ import type { ReplicaCheckInfo } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 
-/** Result of verifying and repairing a replica. The replica is now intact if `error` is empty. */
-export type ReplicaReading = Pick<ReplicaCheckInfo, 'blocks' | 'size' | 'found' | 'repaired' | 'damaged' | 'error'>
+/** Result of verifying and repairing a replica. If `error` is empty, the replica lacks only accepted losses. */
+export type ReplicaReading = Pick<
+  ReplicaCheckInfo,
+  'blocks' | 'size' | 'found' | 'repaired' | 'accepted' | 'damaged' | 'error'
+>
 
 export interface VerifyOptions extends AbortOptions {
   /** Calls with the same ID read a block that their pins share only once. @default a run of its own */

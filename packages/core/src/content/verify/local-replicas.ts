@@ -31,7 +31,10 @@ const STATUS_TIMEOUT = 15_000
 export interface LocalReplicasComponents
   extends Omit<LocalShardsComponents, 'recover'>, Pick<BlockSourcesComponents, 'finder' | 'isTrusted'> {
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged' | 'forget'>
-  damaged: Pick<DamageRecord, 'add' | 'complete' | 'heal' | 'has' | 'delete' | 'list' | 'revision'>
+  damaged: Pick<
+    DamageRecord,
+    'add' | 'complete' | 'heal' | 'has' | 'accept' | 'isAccepted' | 'delete' | 'list' | 'revision'
+  >
 }
 
 /** Verifies and repairs the pins and shards on the IPFS node of this peer. */
@@ -60,7 +63,9 @@ export class LocalReplicas implements ReplicaHolder {
     return damaged.has(cid) || shards.damaged.some(({ shard }) => shard.equals(cid))
   }
 
-  verify(cid: CID, { run, ...options }: WalkOptions & VerifyOptions = {}): Promise<ReplicaReading> {
+  verify(cid: CID, { run, ...given }: WalkOptions & VerifyOptions = {}): Promise<ReplicaReading> {
+    // A cached block can be intact while the one in the bucket is not.
+    const options = { ...given, isUncached: true }
     return abortable(
       this.#limit(() => (run === undefined ? this.#verify(cid, options) : this.#verifyInRun(cid, run, options))),
       options
@@ -79,21 +84,20 @@ export class LocalReplicas implements ReplicaHolder {
   }
 
   async #verify(cid: CID, options: WalkOptions): Promise<ReplicaReading> {
-    const { damaged } = this.#components
     const { signal } = options
-    const pin = await this.#allocatedPin(cid, { signal })
+    const pin = await this.#keptPin(cid, { signal })
     if (!(await this.#isPinned(pin, options))) {
       // Known damage stays on record, since pinning again does not replace corrupt blocks.
       throw new ClusterError('ERR_NOT_PINNED', 'the IPFS node has not pinned it. Run "status --why" with this CID')
     }
     const reading = await (isCodedShard(pin) ? this.#verifyShard(cid, options) : this.#verifyDag(pin, options))
-    const { blocks, found, repaired, error } = reading
-    this.counts.intact += blocks - found
+    if (isCodedShard(pin) && reading.error === '') await this.#components.damaged.delete(cid)
+    const { blocks, found, repaired, accepted, error } = reading
+    this.counts.intact += blocks - found - accepted
     this.counts.repaired += repaired
     this.counts.unrepaired += found - repaired
     const outcome = `repaired ${repaired} of ${found} damaged blocks of ${cidToText(cid)}`
     if (found > 0) this.#log.warn(error === '' ? outcome : `${outcome}: ${error}`)
-    if (error === '') await damaged.delete(cid)
     return reading
   }
 
@@ -114,15 +118,17 @@ export class LocalReplicas implements ReplicaHolder {
     const { damaged } = this.#components
     const onDamage = async (block: CID): Promise<void> => {
       // Blocks of a pin that was removed meanwhile are garbage, and must not be fetched again.
-      await this.#allocatedPin(pin.cid, { signal: options.signal })
+      await this.#keptPin(pin.cid, { signal: options.signal })
       await damaged.add(pin.cid, block)
     }
     const onIntact = (block: CID): Promise<void> => damaged.heal(block)
     const sources = new BlockSources(this.#components, pin)
-    const walk = new ReplicaWalk({ ...this.#components, sources, onDamage, onIntact }, options)
+    const isAccepted = (block: CID): boolean => damaged.isAccepted(block)
+    const walk = new ReplicaWalk({ ...this.#components, sources, isAccepted, onDamage, onIntact }, options)
     const reading = await walk.run(pin)
-    if (reading.error !== '')
-      await damaged.complete(pin.cid, walk.isFinished ? reading.found - reading.repaired : Infinity)
+    const lost = { blocks: walk.accepted, count: reading.accepted }
+    if (reading.error === '') await damaged.accept(pin.cid, lost)
+    else await damaged.complete(pin.cid, walk.isFinished ? reading.found - reading.repaired : Infinity, lost)
     return reading
   }
 
@@ -130,7 +136,14 @@ export class LocalReplicas implements ReplicaHolder {
     const { shards } = this.#components
     const { damaged, ...read } = await shards.check(shard, options)
     const found = damaged.length
-    const reading = { ...read, found, repaired: found, damaged: damaged.slice(0, MAX_LISTED_BLOCKS), error: '' }
+    const reading = {
+      ...read,
+      found,
+      repaired: found,
+      accepted: 0,
+      damaged: damaged.slice(0, MAX_LISTED_BLOCKS),
+      error: ''
+    }
     if (found === 0) return reading
     await this.#components.damaged.add(shard)
     const unpaced = { signal: options.signal }
@@ -144,10 +157,11 @@ export class LocalReplicas implements ReplicaHolder {
     }
   }
 
-  async #allocatedPin(cid: CID, options: AbortOptions): Promise<Pin> {
-    const { peerId, state, shards } = this.#components
+  /** Returns a pin that is allocated to this peer, or whose damaged replica it retains for other peers. */
+  async #keptPin(cid: CID, options: AbortOptions): Promise<Pin> {
+    const { peerId, state, shards, damaged } = this.#components
     const pin = await state.get(cid, options)
-    if (pin !== undefined && pin.type !== 'meta-pin' && !isRemotePin(pin, peerId)) return pin
+    if (pin !== undefined && pin.type !== 'meta-pin' && (!isRemotePin(pin, peerId) || damaged.has(cid))) return pin
     shards.forget(cid)
     throw new ClusterError('ERR_NOT_PINNED', 'the pin is not allocated to the peer. It may have changed; try again')
   }

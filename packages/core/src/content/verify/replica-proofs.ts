@@ -159,7 +159,7 @@ export class ReplicaProofs implements Startable {
       has: (leaf: CID) => this.#recentLeaves().has(leaf.bytes),
       add: (leaf: CID) => void (epoch === this.#epoch && this.#recentLeaves().add(leaf.bytes))
     }
-    return (await this.#components.replicas.verify(cid, { signal, isUncached: true, verifiedBlocks })).error
+    return (await this.#components.replicas.verify(cid, { signal, verifiedBlocks })).error
   }
 
   async #exclusively<T>(block: CID, visit: () => Promise<T>): Promise<T> {

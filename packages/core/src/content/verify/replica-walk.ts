@@ -1,4 +1,4 @@
-import type { Pin } from '@ipfs-cluster/api'
+import type { DamagedBlockInfo, Pin } from '@ipfs-cluster/api'
 import { FingerprintSet, IDENTITY } from '@ipfs-cluster/dag'
 import { decoding, linksOf, traverse } from '@ipfs-cluster/dag/read'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -21,7 +21,8 @@ const BATCH_BLOCKS = 1000
 const BATCH_DELAY = 60_000
 
 export interface ReplicaWalkComponents extends StoredBlocksComponents {
-  sources: Pick<BlockSources, 'get'>
+  sources: Pick<BlockSources, 'get' | 'getFromPeers'>
+  isAccepted(block: CID): boolean
   /** Awaited for each damaged block, before anything is changed. A rejection ends the walk. */
   onDamage(block: CID): Promise<void>
   /** Awaited for each block that the node has returned intact, also after its repair. */
@@ -47,11 +48,15 @@ export interface WalkOptions extends ReadOptions {
 export class ReplicaWalk {
   /** True once the walk has visited all reachable blocks. */
   isFinished = false
+  /** The first lost blocks whose loss is accepted. */
+  readonly accepted: CID[] = []
   readonly #components: ReplicaWalkComponents
   readonly #options: WalkOptions
   readonly #seen = new FingerprintSet()
   readonly #subtrees: CID[] = []
-  readonly #reading: ReplicaReading = { blocks: 0, size: 0, found: 0, repaired: 0, damaged: [], error: '' }
+  readonly #reading: ReplicaReading = { blocks: 0, size: 0, found: 0, repaired: 0, accepted: 0, damaged: [], error: '' }
+  /** The first damaged blocks that have an intact copy. */
+  readonly #repairable: DamagedBlockInfo[] = []
   #batch: { blocks: Block[]; bytes: number; dueAt: number } | undefined
 
   constructor(components: ReplicaWalkComponents, options: WalkOptions) {
@@ -69,13 +74,14 @@ export class ReplicaWalk {
       // IPFS nodes pin recursively for every depth but 0.
       await traverse(root, isPaced ? 1 : CONCURRENCY, visit)
       this.isFinished = true
-      if (this.#reading.found === 0) for (const cid of this.#subtrees) verifiedBlocks?.addSubtree(cid)
+      if (this.#reading.found + this.#reading.accepted === 0)
+        for (const cid of this.#subtrees) verifiedBlocks?.addSubtree(cid)
     } catch (err) {
       if (this.#reading.found === 0) throw err
       this.#fail(err)
     }
     await this.#flush()
-    return this.#reading
+    return { ...this.#reading, damaged: [...this.#reading.damaged, ...this.#repairable].slice(0, MAX_LISTED_BLOCKS) }
   }
 
   /** @returns the links to visit, concatenated */
@@ -107,9 +113,18 @@ export class ReplicaWalk {
       await this.#components.onIntact(cid)
       return { data: stored }
     }
+    const { sources } = this.#components
+    const isAccepted = this.#components.isAccepted(cid)
+    const returned = isAccepted ? await sources.getFromPeers(cid, this.#options) : undefined
+    if (isAccepted && returned === undefined) {
+      if (this.#reading.accepted++ < MAX_LISTED_BLOCKS) this.accepted.push(CID.decode(cid.bytes.slice()))
+      return {}
+    }
     await this.#components.onDamage(cid)
-    if (this.#reading.found++ < MAX_LISTED_BLOCKS) this.#reading.damaged.push({ cid, state: stored })
-    const data = await this.#components.sources.get(cid, this.#options).catch((err: unknown) => this.#fail(err))
+    this.#reading.found++
+    const data = returned ?? (await sources.get(cid, this.#options).catch((err: unknown) => this.#fail(err)))
+    const list = data === undefined ? this.#reading.damaged : this.#repairable
+    if (list.length < MAX_LISTED_BLOCKS) list.push({ cid, state: stored })
     if (data === undefined) return {}
     this.#batch ??= { blocks: [], bytes: 0, dueAt: performance.now() + BATCH_DELAY }
     this.#batch.blocks.push({ cid, data })

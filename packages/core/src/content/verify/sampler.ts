@@ -38,7 +38,7 @@ export interface SamplerComponents {
   peerId: PeerId
   state: Pick<PinState, 'get' | 'list'>
   ipfs: Pick<IpfsConnector, 'getBlock' | 'pinStatus' | 'isCluster'>
-  damaged: Pick<DamageRecord, 'add' | 'has'>
+  damaged: Pick<DamageRecord, 'add' | 'has' | 'isAccepted'>
 }
 
 export class Sampler {
@@ -107,7 +107,7 @@ export class Sampler {
     const isPinned = async (): Promise<boolean> => isPinnedAs(await ipfs.pinStatus(pin, options), pin.maxDepth)
     if (!(await isPinned())) return 'skipped'
     const block = await this.#findDamage(pin, options)
-    if (block === undefined) return 'passed'
+    if (block === undefined || damaged.isAccepted(block)) return 'passed'
     // A child cluster reads from only one of its nodes.
     if ((await ipfs.isCluster?.(options)) === true || !(await isPinned())) return 'skipped'
     log.warn(

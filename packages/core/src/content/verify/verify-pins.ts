@@ -9,7 +9,7 @@ import { pinKey } from '../../state/codec/index.ts'
 import { isPinnedEverywhere, notPinned } from '../../state/index.ts'
 import type { PinState } from '../../state/interface.ts'
 import { PAGE_SIZE } from './defaults.ts'
-import type { ReplicaHolder } from './interface.ts'
+import type { ReplicaHolder, ReplicaReading } from './interface.ts'
 
 /** Number of replicas that are verified at the same time. Those of a pin are on different peers. */
 const CHECKS_AT_ONCE = 8
@@ -25,6 +25,8 @@ export interface VerifyComponents {
   livePeers: () => readonly PeerId[]
   /** Peers that are expected to store a pin for every peer, including those that are down. */
   everyPeer: () => readonly PeerId[]
+  /** Peers that report a damaged replica, even if they only retain it. */
+  withDamaged: (cid: CID) => readonly PeerId[]
   isTrusted: (peer: PeerId) => boolean
   holder: (peer: PeerId) => ReplicaHolder
   /** Name of a peer; empty if unknown. */
@@ -122,9 +124,12 @@ class VerifyRun {
   }
 
   #replicasOf(place: Place, pin: Pin | undefined): ReplicaCheckInfo[] {
-    const { everyPeer, peername } = this.#components
+    const { everyPeer, withDamaged, peername } = this.#components
     if (pin === undefined) return [unchecked(replicaAt(place), 'the shard is missing from the pinset')]
-    const peers = new Set(isPinnedEverywhere(pin) ? everyPeer() : pin.allocations)
+    const peers = new Set([
+      ...(isPinnedEverywhere(pin) ? everyPeer() : (pin.allocations ?? [])),
+      ...withDamaged(pin.cid)
+    ])
     if (peers.size === 0) return [unchecked(replicaAt(place), 'the pin is not allocated to any peer')]
     return Array.from(peers, (peer) => replicaAt(place, peer, peername(peer)))
   }
@@ -140,8 +145,7 @@ class VerifyRun {
     this.#running.add(replica)
     try {
       const reading = await holder(peer).verify(shard, { ...this.#options, run: this.#id })
-      const state = reading.error !== '' ? 'damaged' : reading.found > 0 ? 'repaired' : 'intact'
-      return { ...replica, ...reading, state }
+      return { ...replica, ...reading, state: stateOf(reading) }
     } catch (err) {
       this.#options.signal.throwIfAborted()
       return unchecked(replica, livePeers().includes(peer) ? messageOf(err) : DOWN)
@@ -151,8 +155,14 @@ class VerifyRun {
   }
 }
 
+function stateOf({ error, found, accepted }: ReplicaReading): ReplicaCheckInfo['state'] {
+  if (error !== '') return 'damaged'
+  if (found > 0) return 'repaired'
+  return accepted > 0 ? 'incomplete' : 'intact'
+}
+
 function replicaAt(place: Place, peer: PeerId = '', peername = ''): ReplicaCheckInfo {
-  const reading = { blocks: 0, size: 0, found: 0, repaired: 0, damaged: [], error: '' }
+  const reading = { blocks: 0, size: 0, found: 0, repaired: 0, accepted: 0, damaged: [], error: '' }
   return { ...place, peer, peername, state: 'running', ...reading }
 }
 

@@ -20,7 +20,7 @@ import { haveSameFactors } from '../../allocation/policies/index.ts'
 import type { PinWriter } from '../../consensus/index.ts'
 import { RELEASES, REQUESTS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
-import { denialId, DENIALS, requestKey } from '../../consensus/records/kinds.ts'
+import { blockId, DENIALS, requestKey } from '../../consensus/records/kinds.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { Confirmations } from '../../operations/pin/confirmations.ts'
@@ -210,7 +210,7 @@ async function repin(
     if (!(await owners.exist(key))) return
     if (!(await state.has(cid))) {
       const release = await records.get(RELEASES, key)
-      if (release?.takedown !== undefined && (await records.has(DENIALS, denialId(cid))))
+      if (release?.takedown !== undefined && (await records.has(DENIALS, blockId(cid))))
         return void (await requests.failAll(key, () => release))
       await trash.restoreRequested(cid, { signal })
     }

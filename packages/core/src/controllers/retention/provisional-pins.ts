@@ -220,8 +220,8 @@ export class ProvisionalPins implements Controller, Startable {
     const pin = await state.get(cid, options)
     if (pin !== undefined) {
       // This may be the only replica. The record stays until the tracker has unpinned it.
-      if (isPinnedAs(await ipfs.pinStatus({ cid, maxDepth: RECURSIVE }, options), RECURSIVE))
-        this.#components.release(pin)
+      const status = await ipfs.pinStatus({ cid, maxDepth: RECURSIVE }, { ...options, incomplete: true })
+      if (isPinnedAs(status, RECURSIVE)) this.#components.release(pin)
       else await this.#forget(text)
       return
     }

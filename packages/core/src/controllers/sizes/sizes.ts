@@ -72,7 +72,11 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
       size = bytes
       guard?.onBytes(bytes)
     }
-    await ipfs.pin(pin, { ...options, signal: (guard ?? options).signal, onBytes })
+    // The bytes of the remaining blocks are not the size of the content.
+    const onLoss = (): void => {
+      size = undefined
+    }
+    await ipfs.pin(pin, { ...options, signal: (guard ?? options).signal, onBytes, onLoss })
     if (size !== undefined) this.#recorder.record(pinKey(pin.cid), size, pin)
   }
 

@@ -50,6 +50,7 @@ export const CALL_LIMITS = {
   'swarm/connect': SHORT,
   'swarm/peers': SHORT,
   // Only the embedded node has the following commands.
+  'cluster/accepted-losses': SHORT,
   'cluster/compare': STREAMED,
   'cluster/ipns-get': SHORT,
   'cluster/ipns-put': SHORT,

@@ -27,6 +27,7 @@ export const replicaReadingMsgpack: msgpack.MsgpackCodec<ReplicaReading> = struc
   size: field('s', int),
   found: field('f', int),
   repaired: field('r', int),
+  accepted: field('a', int),
   damaged: field('d', list(damagedBlock)),
   error: field('e', text)
 })

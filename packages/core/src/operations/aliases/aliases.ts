@@ -130,6 +130,7 @@ export class Aliases {
       if (unavailable.has(version.version)) version.isUnavailable = true
       if (version.isUnavailable && this.#components.holdings.latest().withDamaged(pinKey(version.cid)).length > 0)
         version.isDamaged = true
+      if (this.#components.holdings.latest().hasAcceptedLoss(pinKey(version.cid))) version.hasAcceptedLoss = true
       const obstacle = obstacles.get(version.version)
       // The version may have been confirmed meanwhile.
       if (obstacle === undefined || version.state === 'failed' || (version.state !== 'pending' && !version.reason))

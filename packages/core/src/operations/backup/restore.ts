@@ -31,7 +31,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import {
   ASSIGNED_ROLES,
-  denialId,
+  blockId,
   DENIALS,
   IDENTITIES,
   IPNS_KEYS,
@@ -118,7 +118,7 @@ export class Restore {
     this.#content = new ContentRestore(components, {
       ...options,
       includesOperator: this.#users.size === 0,
-      wasDenied: (cid) => this.#withdrawn.has(DENIALS.prefix + denialId(cid)),
+      wasDenied: (cid) => this.#withdrawn.has(DENIALS.prefix + blockId(cid)),
       wasRemoved: (user) => this.#withdrawn.has(REMOVED_USERS.prefix + user)
     })
   }

@@ -23,9 +23,9 @@ import type { Freshness } from '../../consensus/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import { noHoldings } from '../../content/replicas/index.ts'
-import type { AcceptedPins, PeerHoldings } from '../../content/replicas/index.ts'
+import type { AcceptedPins, LostPins, PeerHoldings } from '../../content/replicas/index.ts'
 import type { DamagedShard, LocalShards } from '../../content/shards/index.ts'
-import type { DamageRecord, LocalReplicas, ReplicaReading, VerifyOptions } from '../../content/verify/index.ts'
+import type { DamageReports, LocalReplicas, ReplicaReading, VerifyOptions } from '../../content/verify/index.ts'
 import type { ReplicaProofs } from '../../content/verify/replica-proofs.ts'
 import type { Sampler } from '../../content/verify/sampler.ts'
 import type { ProvisionalPins } from '../../controllers/retention/provisional-pins.ts'
@@ -68,9 +68,10 @@ export interface LocalMemberComponents {
   verifiedDrains: () => Promise<PeerId[] | undefined>
   capacity: Pick<Capacity, 'fullReason' | 'isLimited' | 'withoutTrash'>
   accepted: Pick<AcceptedPins, 'list'>
+  lostPins: Pick<LostPins, 'list'>
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
   replicas: Pick<LocalReplicas, 'verify'>
-  damaged: Pick<DamageRecord, 'correctStatus' | 'correctListing' | 'correctHoldings' | 'correctCounts'>
+  damageReports: DamageReports
   sampler: Sampler
   proofs: Pick<ReplicaProofs, 'whyUnverified'>
   /** Set on a volunteer. */
@@ -170,15 +171,15 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly MemberEntry[]> {
-    const { tracker, damaged } = this.#components
+    const { tracker, damageReports } = this.#components
     const list = (wanted: StatusFilter): AsyncIterable<readonly MemberEntry[]> =>
-      damaged.correctListing(tracker, wanted, options)
+      damageReports.listing(tracker, wanted, options)
     return this.#isUnreadable ? outageListing(list, filter) : list(filter)
   }
 
   async pinCounts(options?: AbortOptions): Promise<StatusCounts> {
-    const { tracker, damaged } = this.#components
-    const counts = await damaged.correctCounts(await tracker.counts(options))
+    const { tracker, damageReports } = this.#components
+    const counts = await damageReports.counts(await tracker.counts(options))
     return this.#isUnreadable ? outageCounts(counts) : counts
   }
 
@@ -187,8 +188,8 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   async #correct(tracked: PinInfo, options?: AbortOptions): Promise<PinInfo> {
-    const { ipfs, damaged } = this.#components
-    const info = this.#withNodeFault(damaged.correctStatus(tracked))
+    const { ipfs, damageReports } = this.#components
+    const info = this.#withNodeFault(damageReports.status(tracked))
     // This status can confirm a release, so the state of the bucket must be current.
     if (info.status === 'pinned' && ipfs.bucketStat?.() !== undefined) await ipfs.repoStat(options)
     return this.#isUnreadable ? outageStatus(info) : info
@@ -226,6 +227,7 @@ export class LocalMember implements Member, LocalPeer {
     const holdings = await nodeWatch.read(() => this.#readHoldings())
     const { node, pinning } = nodeWatch.state
     if (holdings === undefined || node !== 'up') return noHoldings(node === 'up' ? 'unresponsive' : node, pinning)
+    const lost = this.#components.lostPins.list()
     return {
       ...holdings,
       node,
@@ -234,19 +236,20 @@ export class LocalMember implements Member, LocalPeer {
       isLimited: this.#components.capacity.isLimited,
       isBehind,
       mergeFailedAt: this.#mergeFailedAt,
-      accepted: this.#components.accepted.list()
+      accepted: this.#components.accepted.list(),
+      ...(lost.length > 0 && { lost })
     }
   }
 
   async #readHoldings(): Promise<Holdings & Pick<PeerHoldings, 'load' | 'verifiedDrains' | 'provisional'>> {
-    const { ipfs, tracker, sampler, damaged, blockWriter } = this.#components
+    const { ipfs, tracker, sampler, damageReports, blockWriter } = this.#components
     const isNodeNew = !this.#isResponding
     // First, so that the holdings have all damage that the verification has found.
     const verifiedDrains = await this.#components.verifiedDrains()
     return withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
       const { repoSize } = await ipfs.repoStat({ signal })
       await sampler.audit(isNodeNew, { signal })
-      const held = await damaged.correctHoldings(await tracker.holdings({ signal, isNodeNew }), { signal })
+      const held = await damageReports.holdings(await tracker.holdings({ signal, isNodeNew }), { signal })
       const provisional = await blockWriter.listReplicas({ signal })
       const { inProgress, failed } = tracker.operationTotals()
       return {
@@ -321,6 +324,8 @@ export class LocalMember implements Member, LocalPeer {
       .filter(({ name }) => name === 'ipfs_node' || !this.#components.facts.requiresCredentials)
       .filter(({ isExposed }) => isExposed || records.hasUsers)
       .map(({ name }) => name)
+    const gcBlockedBy =
+      ipfsNetwork?.gcBlockedBy ?? (await this.#components.damageReports.gcBlockedBy(bounded).catch(() => undefined))
     const removalObstacle = this.#components.removalGate.obstacle
     const problems = await health.evaluate({
       ...bucket,
@@ -331,6 +336,7 @@ export class LocalMember implements Member, LocalPeer {
       ipfsNetwork,
       diskFree: disk?.free,
       historyFaults,
+      gcBlockedBy,
       removalObstacle,
       openApis,
       deadlines
@@ -348,6 +354,7 @@ export class LocalMember implements Member, LocalPeer {
       settings: this.#components.settings,
       stalled: stalled?.slice(),
       ...(historyFaults.length > 0 && { historyFaults }),
+      ...(gcBlockedBy !== undefined && { gcBlockedBy }),
       ...(removalObstacle !== undefined && { removalObstacle }),
       ...(openApis.length > 0 && { openApis }),
       ...(deadlines.length > 0 && { deadlines }),

@@ -39,10 +39,10 @@ export function denylistView(
 }
 
 /** The content without its denied blocks. Repair and conversion read all blocks, so they do not use this view. */
-export function contentView({ content, denials }: UseCases): ClusterContent {
+export function contentView({ content, denials, losses }: UseCases): ClusterContent {
   return {
     ...reads(content, 'rebuildBlock', 'fetchThroughBridge'),
-    open: (root, options) => denials.guard(content.open(root, options)),
+    open: (root, options) => denials.guard(losses.guard(content.open(root, options))),
     async openIncomplete(root, options) {
       const source = await content.openIncomplete(root, options)
       return source && denials.guard(source)

@@ -63,6 +63,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
       return { info, neverStored: await explainNeverStored(useCases, info, options) }
     },
     verify: refuse('verify'),
+    acceptLoss: refuse('accept-loss'),
     replacements: refuse('replacements'),
     events: ownedEvents(useCases, owner, state),
     requests: {

@@ -21,7 +21,7 @@ import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { pMapIterable } from 'p-map'
 import type { Records } from '../../consensus/records/index.ts'
-import { denialId, DENIALS, RELEASES, SIZES } from '../../consensus/records/kinds.ts'
+import { blockId, DENIALS, RELEASES, SIZES } from '../../consensus/records/kinds.ts'
 import { isPinnedAs } from '../../ipfs/index.ts'
 import { measureDag } from '../../ipfs/measure-dag.ts'
 import { isChildPin } from '../../state/child-pin-metadata.ts'
@@ -355,7 +355,7 @@ export class LocalTrash implements Startable {
     const due: string[] = []
     for (const [i, { key, dueAt }] of entries.entries()) {
       const denied = releases[i]?.takedown
-      if (dueAt <= this.now || (denied !== undefined && (await records.has(DENIALS, denialId(denied))))) due.push(key)
+      if (dueAt <= this.now || (denied !== undefined && (await records.has(DENIALS, blockId(denied))))) due.push(key)
     }
     return due
   }

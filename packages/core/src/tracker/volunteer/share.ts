@@ -6,6 +6,7 @@ import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
 import type { IpfsPinOptions } from '../../ipfs/interface.ts'
 import { measureDag } from '../../ipfs/measure-dag.ts'
+import type { FindPinsOptions } from '../../ipfs/interface.ts'
 import { isPinnedAs } from '../../ipfs/pin-status.ts'
 import { operationFor } from '../index.ts'
 import type { PinShare } from '../index.ts'
@@ -207,7 +208,9 @@ export class Share implements PinShare, Startable {
       !(await this.#hasOwnName(pin.cid, options))
     if (await isForeign(-1)) return undefined
     const replacesDirect = before?.replacesDirect ?? (await isForeign(0))
-    const bytes = before?.bytes !== undefined && (await this.#isPinned(pin, options)) ? before.bytes : undefined
+    // A damaged replica still takes its disk space.
+    const isHeld = before?.bytes !== undefined && (await this.#isPinned(pin, { ...options, incomplete: true }))
+    const bytes = isHeld ? before.bytes : undefined
     const entry = withKind({ cid, needsSafeRelease: false, ...before, bytes, replacesDirect }, kindOf(pin))
     await this.#ledger.replace(before, entry)
     return entry
@@ -376,8 +379,11 @@ export class Share implements PinShare, Startable {
     return maxDepth === 0 ? (await ipfs.getBlock(cid, options)).length : measureDag(ipfs, cid, options)
   }
 
-  async #isPinned(pin: Pick<Pin, 'cid' | 'maxDepth'>, { signal }: AbortOptions): Promise<boolean> {
-    return isPinnedAs(await this.#components.ipfs.pinStatus(pin, { signal }), pin.maxDepth)
+  async #isPinned(
+    pin: Pick<Pin, 'cid' | 'maxDepth'>,
+    { signal, incomplete = false }: FindPinsOptions
+  ): Promise<boolean> {
+    return isPinnedAs(await this.#components.ipfs.pinStatus(pin, { signal, incomplete }), pin.maxDepth)
   }
 
   /** True also for a pin that this follower has created without a budget, or for a former cluster. */

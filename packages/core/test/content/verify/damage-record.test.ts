@@ -1,8 +1,10 @@
 import { cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
+import { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
 import { noHoldings } from '../../../src/content/replicas/index.ts'
-import { DamageRecord } from '../../../src/content/verify/index.ts'
+import { DamageRecord, DamageReports } from '../../../src/content/verify/index.ts'
 import type { StoredBlocks } from '../../../src/ipfs/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
 import { scratchDatastore } from '../../helpers/datastore.ts'
@@ -12,12 +14,16 @@ const DAY = 24 * 3_600_000
 const [FIRST, SECOND] = [testCid(1), testCid(2)]
 const LEAF = rawBlock(Buffer.from('leaf')).cid
 const INTERIOR = cborBlock([LEAF]).cid
+const NO_BLOCKS = { getBlock: () => Promise.reject(new Error('not expected')) }
 
 let datastore: ReturnType<typeof scratchDatastore>
 let world: { allocations: string[] | undefined; isPinned: boolean; hasBytes: boolean }
+/** The blocks whose loss is accepted. */
+let accepted: CID[]
 
 beforeEach(() => {
   datastore = scratchDatastore()
+  accepted = []
   world = { allocations: [PEER], isPinned: true, hasBytes: true }
 })
 afterEach(() => void jest.restoreAllMocks())
@@ -26,6 +32,7 @@ async function open(): Promise<DamageRecord> {
   const stored: Pick<StoredBlocks, 'has'> = { has: async (cids) => cids.map(() => world.hasBytes) }
   const record = new DamageRecord({
     datastore,
+    losses: { has: (block) => accepted.some((cid) => cid.equals(block)), ended: 0 },
     logger: nullLogger,
     peerId: PEER,
     state: {
@@ -91,7 +98,60 @@ it.each([
   const record = await open()
   await record.add(FIRST, LEAF)
   Object.assign(world, fields)
-  const holdings = await record.correctHoldings({ ...noHoldings('down'), unfetched: [pinKey(FIRST)] })
+  const holdings = await new DamageReports({ damaged: record, ipfs: NO_BLOCKS }).holdings({
+    ...noHoldings('down'),
+    unfetched: [pinKey(FIRST)]
+  })
   const names = ['missing', 'retained', 'damaged', 'unfetched'] as const
   expect(names.filter((name) => holdings[name]?.includes(pinKey(FIRST)))).toEqual(lists)
+})
+
+it('counts a replica while the loss of all its blocks is accepted, also after a restart', async () => {
+  const record = await open()
+  for (const block of [LEAF, INTERIOR]) await record.add(FIRST, block)
+  await record.complete(FIRST, 2)
+  const isDamagedWith = async (damaged: DamageRecord, blocks: CID[]): Promise<boolean> => {
+    accepted = blocks
+    await damaged.applyLosses()
+    return damaged.has(FIRST)
+  }
+  expect(await isDamagedWith(record, [LEAF])).toBe(true)
+  expect(await isDamagedWith(record, [LEAF, INTERIOR])).toBe(false)
+  const restarted = await open()
+  const holdings = await new DamageReports({ damaged: restarted, ipfs: NO_BLOCKS }).holdings(noHoldings('down'))
+  expect(holdings).toMatchObject({ missing: [], damaged: [], acceptedLoss: [pinKey(FIRST)] })
+  expect(await isDamagedWith(restarted, [INTERIOR])).toBe(true)
+})
+
+it('keeps a partial entry damaged although the loss of its listed blocks is accepted', async () => {
+  const record = await open()
+  await record.add(FIRST, LEAF)
+  accepted = [LEAF]
+  await record.applyLosses()
+  expect(record.has(FIRST)).toBe(true)
+})
+
+it('stays bounded if a pin loses a million blocks, and keeps the pin damaged when the listed ones heal', async () => {
+  const record = await open()
+  const blockAt = (index: number): CID => CID.createV1(LEAF.code, identity.digest(Buffer.from(String(index))))
+  for (let index = 0; index < 1_000_000; index++) await record.add(FIRST, blockAt(index))
+  await record.complete(FIRST, 1_000_000)
+  expect(record.entries.get(pinKey(FIRST))?.blocks.size).toBe(1000)
+  for (let index = 0; index < 1000; index++) await record.heal(blockAt(index))
+  expect((await open()).has(FIRST)).toBe(true)
+})
+
+it('doubts all replicas, and protects the missing ones, until every damaged pin has an entry', async () => {
+  const record = await open()
+  await Promise.all(Array.from({ length: 10_001 }, (_, index) => record.add(testCid(index), LEAF)))
+  const unrecorded = pinKey(testCid(10_000))
+  const restarted = await open()
+  const tracked = { ...noHoldings('down'), pinsetSize: 20_000, missing: [unrecorded] }
+  const holdings = await new DamageReports({ damaged: restarted, ipfs: NO_BLOCKS }).holdings(tracked)
+  expect([holdings.unlisted, holdings.damaged?.includes(unrecorded)]).toEqual([20_000, true])
+  await restarted.withSearch(() => restarted.add(testCid(10_000), LEAF))
+  expect(restarted.hasOverflowed).toBe(true)
+  await restarted.delete(FIRST)
+  await restarted.withSearch(() => restarted.add(testCid(10_000), LEAF))
+  expect((await open()).hasOverflowed).toBe(false)
 })

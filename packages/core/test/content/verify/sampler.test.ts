@@ -30,7 +30,11 @@ beforeEach(() => {
     log: nullLogger.forComponent(''),
     peerId: PEER,
     state,
-    damaged: { has: (cid) => damaged.has(String(cid)), add: async (cid) => void damaged.add(String(cid)) },
+    damaged: {
+      isAccepted: () => false,
+      has: (cid) => damaged.has(String(cid)),
+      add: async (cid) => void damaged.add(String(cid))
+    },
     ipfs: {
       isCluster: async () => isCluster,
       pinStatus: async ({ maxDepth }) => (maxDepth === 0 ? 'direct' : 'recursive'),

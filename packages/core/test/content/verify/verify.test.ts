@@ -8,7 +8,7 @@ import * as Digest from 'multiformats/hashes/digest'
 import { identity } from 'multiformats/hashes/identity'
 import { pinKey } from '../../../src/state/codec/index.ts'
 import { noHoldings } from '../../../src/content/replicas/index.ts'
-import { verifyPins } from '../../../src/content/verify/index.ts'
+import { DamageReports, verifyPins } from '../../../src/content/verify/index.ts'
 import type { VerifyComponents } from '../../../src/content/verify/index.ts'
 import { testPin } from '../../tracker/fakes.ts'
 import { CodedCluster, ROOT } from '../shards/support.ts'
@@ -120,8 +120,9 @@ describe('a replica', () => {
     expect(cluster.blocksOf('a').has(blockKey(LEAF.cid))).toBe(true)
     const { damaged } = holderOf(cluster, 'a', datastore)
     await damaged.start()
-    expect(damaged.correctStatus({ cid: TOP.cid, status: 'pinned' } as PinInfo).status).toBe('pin_error')
-    expect((await damaged.correctHoldings(noHoldings('down'))).missing).toEqual([pinKey(TOP.cid)])
+    const reports = new DamageReports({ damaged, ipfs: { getBlock: async () => LEAF.data } })
+    expect(reports.status({ cid: TOP.cid, status: 'pinned' } as PinInfo).status).toBe('pin_error')
+    expect((await reports.holdings(noHoldings('down'))).missing).toEqual([pinKey(TOP.cid)])
     replicate(cluster, ['c'])
     expect(await damaged.list()).toEqual([])
   })
@@ -133,6 +134,7 @@ describe('verifyPins', () => {
     state: cluster.state,
     livePeers: () => [...cluster.live],
     everyPeer: () => ['a'],
+    withDamaged: () => [],
     isTrusted: (peer) => peer !== 'g',
     holder: (peer) => holderOf(cluster, peer).replicas,
     peername: (peer) => peer,

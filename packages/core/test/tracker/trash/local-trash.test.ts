@@ -7,7 +7,7 @@ import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { Records } from '../../../src/consensus/records/index.ts'
-import { denialId, DENIALS, RELEASES, SIZES } from '../../../src/consensus/records/kinds.ts'
+import { blockId, DENIALS, RELEASES, SIZES } from '../../../src/consensus/records/kinds.ts'
 import { asRequested } from '../../../src/state/control.ts'
 import { ledgerPrefix } from '../../../src/state/ledger.ts'
 import { LocalTrash } from '../../../src/tracker/trash/local-trash.ts'
@@ -120,7 +120,7 @@ describe('the trash of a peer', () => {
   it('purges an entry after a takedown, but not after a denial alone', async () => {
     const cid = testCid(1)
     await remove(1)
-    await records.change([DENIALS.put(denialId(cid), { ...Denial.zero(), cid })])
+    await records.change([DENIALS.put(blockId(cid), { ...Denial.zero(), cid })])
     await runFor(0)
     expect(await isStored(1)).toBe(true)
     await records.change([RELEASES.put(keyOf(1), { at: Time.now(), takedown: cid })])

@@ -11,6 +11,9 @@ import { reportProgress, sendHeartbeats } from '../progress.ts'
 import { importCars } from './dag.ts'
 import type { Transfers } from '../../exchange/transfers.ts'
 
+/** Bytes of the list of accepted losses. */
+const MAX_LOSS_LIST = 32 << 20
+
 /**
  * `cluster/members`, which Kubo does not have: names IPFS nodes of the cluster. They count as members for 30 minutes. With
  * `trusted`, they are asked for blocks first, and are served first when capacity is scarce.
@@ -34,6 +37,21 @@ export const clusterMissing: Command = {
   }
 }
 
+/** `cluster/accepted-losses`, which Kubo does not have: replaces the blocks whose loss is accepted. The file has a CID on each line. */
+export const clusterAcceptedLosses: Command = {
+  file: 'list',
+  async run({ node, files, reply }) {
+    const pool = new BufferPool(MAX_LOSS_LIST, () => new KuboError('the list of accepted losses is too large'))
+    for await (const { body } of files()) {
+      const lines = Buffer.from((await pool.read(body)).bytes)
+        .toString()
+        .split('\n')
+      await node.pins.acceptedLosses.replace(lines.filter(Boolean).map((line) => parseCid(line)))
+    }
+    await reply.end()
+  }
+}
+
 /** `cluster/compare`, which Kubo does not have: responds with the result of `Pins.compare` for a root and its base. */
 export const clusterCompare: Command = {
   args: { name: 'cid', min: 2, max: 2 },
@@ -50,7 +68,9 @@ export const clusterCompare: Command = {
 export const clusterNetwork: Command = {
   async run({ node, reply }) {
     const gcSuspended = node.repo.restored.isSet ? 'the index was rebuilt, so pins may be missing' : undefined
-    await reply.once({ Problems: { ...node.networkProblems(), ...(await node.hosting.problems()), gcSuspended } })
+    const gcBlockedBy = (await node.collector.blockingPin())?.toString()
+    const sites = await node.hosting.problems()
+    await reply.once({ Problems: { ...node.networkProblems(), ...sites, gcSuspended, gcBlockedBy } })
   }
 }
 

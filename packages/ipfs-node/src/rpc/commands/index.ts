@@ -2,6 +2,7 @@ import type { Command } from '../context.ts'
 import { add } from './add.ts'
 import { blockPut, blockRm, blockStat, storedBlockGet } from './block.ts'
 import {
+  clusterAcceptedLosses,
   clusterCompare,
   clusterIpnsGet,
   clusterIpnsPut,
@@ -40,6 +41,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   'block/rm': withNames(blockRm),
   'block/stat': withNames(withDenied(blockStat)),
   cat: withNames(cat),
+  'cluster/accepted-losses': clusterAcceptedLosses,
   'cluster/compare': clusterCompare,
   'cluster/ipns-get': clusterIpnsGet,
   'cluster/ipns-put': clusterIpnsPut,

@@ -11,9 +11,13 @@ import { checkPinName } from './pin-name.ts'
 /** Progress reports without a new block until they explain the delay. */
 const STALL_REPORTS = 4
 
+/** Omitted blocks that the result of a pin lists. */
+const MAX_LOST_BLOCKS = 1000
+
 /**
  * `pin/add`. Unlike in Kubo, a progress report has the member `Waiting`, with the reason, while no block arrives. The last
- * one has `FetchedAll` if no block was stored before, so that all were verified just now.
+ * one has `FetchedAll` if no block was stored before, so that all were verified just now. With `progress`, the pin omits
+ * blocks whose loss is accepted: the result then has their number as `Lost`, and the first of them as `LostBlocks`.
  */
 export const pinAdd: Command = {
   args: { name: 'ipfs-path', min: 1 },
@@ -41,13 +45,21 @@ export const pinAdd: Command = {
       bytes = size === undefined || bytes === undefined ? undefined : bytes + size
       idleReports = 0
     }
+    const lost = new Set<string>()
+    const onAcceptedLoss = (cid: CID): void => void lost.add(context.encode(cid))
+    const onRestart = (): void => {
+      bytes &&= 0
+      lost.clear()
+    }
     const timer = setInterval(report, PROGRESS_MS)
     try {
-      const pins = await pinAll(context, { onProgress: onBlock, onFetched: () => fetched++, fetching })
+      const hooks = { onProgress: onBlock, onFetched: () => fetched++, fetching, onAcceptedLoss, onRestart }
+      const pins = await pinAll(context, hooks)
       // Without the bytes, the walk has skipped the blocks of a base.
-      const hasFetchedAll = fetched === blocks && bytes !== undefined
+      const hasFetchedAll = fetched === blocks && bytes !== undefined && lost.size === 0
       if (blocks > 0) await reply.emit({ Progress: blocks, Bytes: bytes, ...(hasFetchedAll && { FetchedAll: true }) })
-      await reply.emit({ Pins: pins })
+      const loss = lost.size > 0 && { Lost: lost.size, LostBlocks: [...lost.values().take(MAX_LOST_BLOCKS)] }
+      await reply.emit({ Pins: pins, ...loss })
     } finally {
       clearInterval(timer)
     }
@@ -140,7 +152,7 @@ interface ListedPin {
 
 async function pinAll(
   context: RpcContext,
-  hooks: Pick<PinOptions, 'onProgress' | 'onFetched' | 'fetching'> = {}
+  hooks: Pick<PinOptions, 'onProgress' | 'onFetched' | 'fetching' | 'onAcceptedLoss' | 'onRestart'> = {}
 ): Promise<string[]> {
   const { node, args, options, read, encode } = context
   const mode = options.bool('recursive') === false ? 'direct' : 'recursive'

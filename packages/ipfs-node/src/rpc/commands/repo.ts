@@ -22,7 +22,8 @@ export const repoStat: Command = {
       ...(bucket && {
         BucketBacklog: bucket.backlog,
         BucketFault: bucket.fault ?? '',
-        BucketUnreadable: bucket.isUnreadable
+        BucketUnreadable: bucket.isUnreadable,
+        BucketDamaged: bucket.damaged.map((multihash) => rawCid(multihash).toString()).join(' ')
       })
     }
     if (options.bool('size-only') === true) {

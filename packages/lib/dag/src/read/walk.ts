@@ -39,6 +39,8 @@ export interface WalkOptions extends ReadOptions {
   onLink?(cid: CID): void
   /** Called for each link to a leaf that {@link walk} skips. */
   onInlineLeaf?(cid: CID): void
+  /** {@link walk} omits the blocks for which this returns true, and does not follow their links. */
+  skips?: ((cid: CID) => Promise<boolean>) | undefined
   /** Called for each block that cannot be read. If absent, the walk fails. */
   onMissing?(cid: CID, err: unknown): void
 }
@@ -81,6 +83,7 @@ export async function walk(blocks: DagBlocks, root: CID, options: WalkOptions = 
     const base = counterparts.size === 0 ? undefined : counterparts.get(cid.toString())
     if (base !== undefined) counterparts.delete(cid.toString())
     if (!seen.add(cid.bytes)) return undefined
+    if (options.skips !== undefined && (await options.skips(cid))) return undefined
     try {
       const pair = base && (await compare(base))
       const { links, size } = await visitBlock(blocks, cid, (link) => (pair?.(link), isWanted(link.cid)), options)

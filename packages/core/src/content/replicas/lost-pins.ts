@@ -1,0 +1,87 @@
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
+import { decodePin, pinKeyToCid } from '../../state/codec/index.ts'
+import { isReplicated, Ledger, LedgerMap } from '../../state/index.ts'
+import type { LedgerStore, PinChange, PinState } from '../../state/index.ts'
+import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
+import type { Holders } from './holders.ts'
+
+/** Milliseconds for which a removed pin is remembered. */
+const RETENTION = 30 * 24 * 3_600_000
+
+export interface LostPinsComponents {
+  log: Logger
+  state: Pick<PinState, 'get'>
+  datastore: LedgerStore
+  holders(): Holders
+}
+
+/**
+ * The pins that were removed while their content was unavailable. If such a CID is pinned again, it looks like a mistyped one,
+ * which raises no alarm. This peer therefore reports that the content was stored once.
+ */
+export class LostPins implements Startable {
+  readonly #components: LostPinsComponents
+  /** By pin key: the time of the removal in Unix milliseconds. */
+  readonly #pins: LedgerMap
+  /** Keys that the last review has found with a replica. */
+  #ending = new Set<string>()
+
+  constructor(components: LostPinsComponents) {
+    this.#components = components
+    this.#pins = new LedgerMap({
+      ledger: new Ledger(components.datastore, 'lost'),
+      max: MAX_LISTED_HOLDINGS,
+      onError: (err) => components.log.debug(`could not save the lost pins: ${messageOf(err)}`)
+    })
+  }
+
+  start(): Promise<void> {
+    return this.#pins.load()
+  }
+
+  stop(): Promise<void> {
+    return this.#pins.save()
+  }
+
+  /** Their keys, for the holdings of this peer. */
+  list(): string[] {
+    return this.#pins.keys()
+  }
+
+  /** Call it before the changes reach the pin trackers, whose reports then omit the removed pins. */
+  observe(changes: readonly PinChange[]): void {
+    const removals = changes.filter(({ after }) => after === undefined)
+    if (removals.length === 0) return
+    const holders = this.#components.holders()
+    const lost = removals.filter((removal) => this.#isLost(removal, holders))
+    for (const { key } of lost) this.#pins.set(key, String(Date.now()))
+    if (lost.length > 0) void this.#pins.save()
+  }
+
+  /** Forgets the pins that are old, or have a replica in two consecutive calls. A peer that lags does not report a new pin as missing. */
+  async review(holders: Holders, options: AbortOptions): Promise<void> {
+    const ending = new Set<string>()
+    for (const key of this.#pins.keys()) {
+      const pin = await this.#components.state.get(pinKeyToCid(key), options)
+      const isOld = pin === undefined && Date.now() - Number(this.#pins.get(key)) > RETENTION
+      const isStored = pin !== undefined && holders.replicasOf(pin, key).held.length > 0
+      if (isOld || (isStored && this.#ending.has(key))) this.#pins.delete(key)
+      else if (isStored) ending.add(key)
+    }
+    this.#ending = ending
+  }
+
+  /** Without the reports of its peers, a pin can be new or healthy. */
+  #isLost({ key, before }: PinChange, holders: Holders): boolean {
+    try {
+      const pin = before && decodePin(before)
+      if (pin === undefined || !isReplicated(pin)) return false
+      const { held, presumed, unknown, isNeverStored } = holders.replicasOf(pin, key)
+      return held.length + presumed.length + unknown.length === 0 && !isNeverStored
+    } catch {
+      // A pin that cannot be decoded has no known peers.
+      return false
+    }
+  }
+}

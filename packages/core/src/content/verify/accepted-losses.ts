@@ -1,0 +1,72 @@
+import type { AcceptedLoss } from '@ipfs-cluster/api'
+import { blockKey } from '@ipfs-cluster/dag'
+import { EventBus } from '@ipfs-cluster/runtime'
+import type { Startable } from '@ipfs-cluster/runtime'
+import { CID } from 'multiformats/cid'
+import { ACCEPTED_LOSSES } from '../../consensus/records/index.ts'
+import type { Records } from '../../consensus/records/index.ts'
+import type { ContentSource } from '../../ipfs/index.ts'
+
+/** Milliseconds for which a reader waits for an accepted block, in case it has returned. */
+const READ_TIMEOUT = 2000
+
+/** The blocks whose loss is accepted, cached from the records (docs/dev/decisions/0068-verify.md). */
+export class AcceptedLosses implements Startable {
+  readonly events = new EventBus<{ change: undefined }>()
+  /** Number of acceptances that have ended since the start. */
+  ended = 0
+  readonly #records: Pick<Records, 'events' | 'list'>
+  /** By `blockKey`. */
+  readonly #blocks = new Map<string, CID>()
+  #unsubscribe: (() => void) | undefined
+
+  constructor(records: Pick<Records, 'events' | 'list'>) {
+    this.#records = records
+  }
+
+  async start(): Promise<void> {
+    // The listing is a snapshot, so the changes during it take precedence.
+    let changed: Set<string> | undefined = new Set()
+    this.#unsubscribe = this.#records.events.on('change', ({ key, after }) => {
+      const id = ACCEPTED_LOSSES.idOf(key)
+      if (id === undefined) return
+      changed?.add(id)
+      this.#apply(id, ACCEPTED_LOSSES.decode(key, after))
+      this.events.emit('change', undefined)
+    })
+    for await (const batch of this.#records.list(ACCEPTED_LOSSES))
+      for (const [id, loss] of batch) if (!changed.has(id)) this.#apply(id, loss)
+    changed = undefined
+  }
+
+  stop(): void {
+    this.#unsubscribe?.()
+  }
+
+  get size(): number {
+    return this.#blocks.size
+  }
+
+  has(block: CID): boolean {
+    return this.#blocks.size > 0 && this.#blocks.has(blockKey(block))
+  }
+
+  list(): CID[] {
+    return [...this.#blocks.values()]
+  }
+
+  /** Returns a source that soon gives up on an accepted block, so that a restore continues with the other files. */
+  guard(source: ContentSource): ContentSource {
+    if (this.size === 0) return source
+    return {
+      getBlock: (cid, options) => source.getBlock(cid, this.has(cid) ? { ...options, timeout: READ_TIMEOUT } : options),
+      readAhead: (root, signal) => source.readAhead?.(root, signal)
+    }
+  }
+
+  #apply(id: string, loss: AcceptedLoss | undefined): void {
+    const key = Buffer.from(id, 'hex').toString('latin1')
+    if (loss !== undefined) this.#blocks.set(key, CID.decode(loss.cid.bytes.slice()))
+    else if (this.#blocks.delete(key)) this.ended++
+  }
+}

@@ -1,0 +1,159 @@
+import { cidToText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
+import type { PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import { canLink, decoding, linksOf } from '@ipfs-cluster/dag/read'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { KuboError } from '../../ipfs/index.ts'
+import type { IpfsConnector } from '../../ipfs/index.ts'
+import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
+import { detailedEntry, infoOf, MAX_LISTED_HOLDINGS, mergeSorted, settledDetail } from '../../tracker/index.ts'
+import type { Holdings, ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
+import type { Damage, DamageRecord } from './damage-record.ts'
+import { DAMAGE } from './defaults.ts'
+
+/** Damaged blocks that one health report reads from Kubo. */
+const MAX_PROBES = 16
+
+const ADVICE = 'Run "ipfs-cluster-ctl verify" with this CID. "ipfs-cluster-ctl get" restores the intact files'
+
+export interface DamageReportsComponents {
+  damaged: Pick<DamageRecord, 'entries' | 'isEmpty' | 'hasOverflowed' | 'list' | 'pinsInPinset' | 'findHeld'>
+  ipfs: Pick<IpfsConnector, 'getBlock' | 'isEmbedded'>
+}
+
+/** Corrects the reports of the pin tracker, which takes every pin that the IPFS node lists for a whole replica. */
+export class DamageReports {
+  readonly #damaged: DamageReportsComponents['damaged']
+  readonly #ipfs: DamageReportsComponents['ipfs']
+
+  constructor({ damaged, ipfs }: DamageReportsComponents) {
+    this.#damaged = damaged
+    this.#ipfs = ipfs
+  }
+
+  /** Other peers take `pinned` as the permission to release their replicas, which may be the only intact ones. */
+  status(info: PinInfo): PinInfo {
+    const damage = this.#damaged.isEmpty ? undefined : this.#damaged.entries.get(pinKey(info.cid))
+    if (damage === undefined) return info
+    const corrected = withDamage(info, damage)
+    if (info.status !== 'pinned') return corrected
+    const reason = damage.state === 'accepted' ? corrected.error : 'the peer retries the repair periodically'
+    const lastError = damage.state === 'accepted' ? '' : corrected.error
+    return { ...corrected, detail: { ...settledDetail(corrected.status, lastError), reason } }
+  }
+
+  /** Counts damaged replicas as failed pins. */
+  async counts(counts: StatusCounts): Promise<StatusCounts> {
+    const { pinned = 0, pin_error: failed = 0 } = counts.statuses
+    const damaged = Math.min(pinned, (await this.#damaged.list()).length)
+    if (damaged === 0) return counts
+    return { ...counts, statuses: { ...counts.statuses, pinned: pinned - damaged, pin_error: failed + damaged } }
+  }
+
+  /** Lists the statuses of the tracker, with damaged replicas as failed pins. */
+  async *listing(
+    tracker: Pick<PinTracker, 'list'>,
+    filter: StatusFilter,
+    options: ListPinsOptions = {}
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
+    const listing = tracker.list(filter, options)
+    if (this.#damaged.isEmpty || options.withoutIpfs === true) return yield* listing
+    if (matchesFilter('pin_error', filter) && !matchesFilter('pinned', filter))
+      return yield* mergeSorted(listing, this.#failedEntries(tracker, options))
+    for await (const entries of listing) {
+      const corrected = entries.flatMap((entry) => this.#correct(entry, filter))
+      if (corrected.length > 0) yield corrected
+    }
+  }
+
+  /** Reports damaged replicas, which do not count toward the safety of their pins, but must be kept. */
+  async holdings(holdings: Holdings, options: AbortOptions = {}): Promise<Holdings> {
+    if (this.#damaged.isEmpty) return holdings
+    const recorded = await this.#damaged.pinsInPinset()
+    const held = new Set(
+      await this.#damaged.findHeld(
+        recorded.map(({ cid }) => cid),
+        options
+      )
+    )
+    const keysOf = (pins: typeof recorded): Set<string> => new Set(pins.map(({ cid }) => pinKey(cid)))
+    const accepted = keysOf(recorded.filter(({ damage }) => damage.state === 'accepted'))
+    const allocated = keysOf(recorded.filter(({ isAllocated }) => isAllocated)).difference(accepted)
+    const damaged = held.difference(accepted)
+    const retained = [...new Set(holdings.retained).union(damaged.difference(allocated))]
+    const missing = [...new Set(holdings.missing).union(allocated)]
+    const unlisted = missing.splice(Math.max(0, MAX_LISTED_HOLDINGS - holdings.unverified.length - retained.length))
+    // The content of these pins was stored once, even if it was removed and pinned again since.
+    const unfetched = holdings.unfetched?.filter((key) => !this.#damaged.entries.has(key))
+    const corrected = { ...holdings, missing, retained, unfetched, acceptedLoss: [...held.intersection(accepted)] }
+    if (!this.#damaged.hasOverflowed)
+      return { ...corrected, damaged: [...damaged], unlisted: holdings.unlisted + unlisted.length }
+    // Any pin can be damaged then. The listed ones come first, because other peers would discard them.
+    const suspects = new Set(missing).difference(new Set(unfetched)).union(damaged)
+    return { ...corrected, damaged: [...suspects].slice(0, MAX_LISTED_HOLDINGS), unlisted: holdings.pinsetSize }
+  }
+
+  /**
+   * Finds a pin that makes the garbage collections of Kubo fail, because it cannot read the links of a block. An accepted loss
+   * does not change that. The embedded node reports such a pin itself.
+   */
+  async gcBlockedBy(options: AbortOptions): Promise<string | undefined> {
+    const { entries } = this.#damaged
+    if (entries.size === 0 || (await this.#ipfs.isEmbedded?.(options)) === true) return undefined
+    let probes = 0
+    for (const key of await this.#damaged.findHeld(Array.from(entries.keys(), pinKeyToCid), options)) {
+      const blocks = [...(entries.get(key)?.blocks.values() ?? [])].filter(({ code }) => canLink(code))
+      for (const block of blocks)
+        if (++probes > MAX_PROBES || !(await this.#hasReadableLinks(block, options))) return cidToText(pinKeyToCid(key))
+    }
+    return undefined
+  }
+
+  async #hasReadableLinks(cid: CID, options: AbortOptions): Promise<boolean> {
+    const data = await this.#ipfs.getBlock(cid, { ...options, isLocal: true }).catch((err: unknown) => {
+      if (!(err instanceof KuboError && DAMAGE.test(err.kuboMessage))) throw err
+    })
+    if (data === undefined) return false
+    try {
+      await decoding(cid, data, () => [...linksOf(cid, data)].length)
+      return true
+    } catch {
+      return false
+    }
+  }
+
+  /** @returns no entry if the corrected status does not match the filter */
+  #correct(entry: MemberEntry, filter: StatusFilter): MemberEntry[] {
+    const damage = this.#damaged.entries.get(entry.key)
+    const [peer] = entry.peers
+    if (damage === undefined || (peer.info === undefined && peer.status !== 'pinned')) return [entry]
+    const info = withDamage(infoOf(entry), damage)
+    return matchesFilter(info.status, filter) ? [detailedEntry(entry.key, info)] : []
+  }
+
+  /** Looks up only the damaged pins, so that a listing of errors does not scan the pinset. */
+  async *#failedEntries(tracker: Pick<PinTracker, 'list'>, options: ListPinsOptions): AsyncGenerator<MemberEntry> {
+    const { entries } = this.#damaged
+    const keys = options.keys?.filter((key) => entries.has(key)) ?? [...entries.keys()].sort()
+    for await (const pinned of tracker.list(TrackerStatusBits.pinned, { ...options, keys }))
+      yield* pinned
+        .filter(({ key }) => entries.has(key))
+        .flatMap((entry) => this.#correct(entry, TrackerStatusBits.pin_error))
+  }
+}
+
+/** The embedded node hides a damaged pin, so the tracker then tries to pin it again. */
+function withDamage(info: PinInfo, { state, blocks, lost }: Damage): PinInfo {
+  const isPinned = info.status === 'pinned'
+  if (state === 'accepted')
+    return isPinned ? { ...info, error: `the loss of ${countOfBlocks(lost)} is accepted` } : info
+  if (!isPinned && !['pin_queued', 'pinning', 'pin_error'].includes(info.status)) return info
+  const isLowerBound = state === 'partial' || blocks.size === 0
+  const extent = `${isLowerBound ? 'at least ' : ''}${countOfBlocks(Math.max(1, blocks.size))}`
+  const error = `the replica has corrupt or missing blocks (${extent}). ${ADVICE}`
+  return { ...info, status: isPinned ? 'pin_error' : info.status, error }
+}
+
+function countOfBlocks(count: number): string {
+  return count === 1 ? '1 block' : `${count} blocks`
+}

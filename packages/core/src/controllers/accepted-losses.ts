@@ -1,0 +1,92 @@
+/**
+ * Applies the accepted losses to this peer, and ends the acceptance of a block that has returned.
+ *
+ * States: the records have the accepted blocks. The `apply` key passes them to the IPFS node and to the record of damage. The
+ * `returned` key searches the node for them.
+ *
+ * Invariant: an acceptance ends only after a peer has read the right bytes.
+ *
+ * Restart: both keys run at each resync.
+ */
+import { cidToText } from '@ipfs-cluster/api'
+import type { AbortOptions, EventSource, Logger } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { ACCEPTED_LOSSES, blockId } from '../consensus/records/index.ts'
+import type { Records } from '../consensus/records/index.ts'
+import { isIntact } from '../content/shards/stored-blocks.ts'
+import type { AcceptedLosses, DamageRecord } from '../content/verify/index.ts'
+import { KuboError } from '../ipfs/index.ts'
+import type { IpfsConnector } from '../ipfs/index.ts'
+import type { ClusterEvents } from '../members/events.ts'
+import type { PinTracker } from '../tracker/index.ts'
+import type { Controller } from './runtime/index.ts'
+
+const APPLY = 'apply'
+const RETURNED = 'returned'
+
+/** Milliseconds from a change until its key runs, because one acceptance or upload causes many. */
+const DELAY = { apply: 100, returned: 2000 }
+
+export interface AcceptedLossComponents {
+  log: Logger
+  events: EventSource<Pick<ClusterEvents, 'pin:put'>>
+  records: Pick<Records, 'change'>
+  losses: Pick<AcceptedLosses, 'events' | 'size' | 'list'>
+  damaged: Pick<DamageRecord, 'events' | 'applyLosses' | 'heal'>
+  ipfs: Pick<IpfsConnector, 'setAcceptedLosses' | 'stored' | 'getBlock'>
+  tracker: Pick<PinTracker, 'recoverAll'>
+}
+
+export function acceptedLossController(components: AcceptedLossComponents): Controller {
+  const { log, events, records, losses, damaged, ipfs, tracker } = components
+  /** The number of blocks that the node has received last; undefined before the first time. */
+  let applied: number | undefined
+
+  async function apply(options: AbortOptions): Promise<void> {
+    const blocks = losses.list()
+    if (blocks.length === 0 && applied === 0) return
+    await ipfs.setAcceptedLosses?.(blocks, options)
+    await damaged.applyLosses()
+    // Pins have failed for lack of these blocks.
+    if (blocks.length > (applied ?? 0)) for await (const _ of tracker.recoverAll(options));
+    applied = blocks.length
+  }
+
+  async function hasReturned(cid: CID, options: AbortOptions): Promise<boolean> {
+    try {
+      return isIntact({ cid, data: await ipfs.getBlock(cid, { ...options, isLocal: true, isUncached: true }) })
+    } catch (err) {
+      if (err instanceof KuboError) return false
+      throw err
+    }
+  }
+
+  async function endReturned(options: AbortOptions): Promise<void> {
+    const blocks = losses.list()
+    const isListed = blocks.length === 0 ? [] : await ipfs.stored?.has(blocks, options).catch(() => undefined)
+    for (const [i, block] of blocks.entries()) {
+      if (isListed?.[i] === false || !(await hasReturned(block, options))) continue
+      await damaged.heal(block)
+      await records.change([ACCEPTED_LOSSES.delete(blockId(block))])
+      log.info(`block ${cidToText(block)} has returned, so its loss is no longer accepted`)
+    }
+  }
+
+  return {
+    name: 'accepted-losses',
+    concurrency: 1,
+    isLocal: true,
+    watch(queue) {
+      // A long list takes longer to search.
+      const search = (): void => void (losses.size > 0 && queue.add(RETURNED, DELAY.returned + losses.size))
+      const subscriptions = [
+        losses.events.on('change', () => queue.add(APPLY, DELAY.apply)),
+        damaged.events.on('returned', search),
+        events.on('pin:put', search)
+      ]
+      return () => subscriptions.forEach((unsubscribe) => unsubscribe())
+    },
+    keys: () => [APPLY, RETURNED],
+    reconcile: (key, { signal }) => (key === APPLY ? apply({ signal }) : endReturned({ signal }))
+  }
+}

@@ -1,0 +1,167 @@
+/** Accepts the loss of blocks that no peer has (docs/dev/decisions/0068-verify.md). */
+import { ACCEPTED_LOSS_FEATURE, cidToText, ClusterError, MAX_LISTED_BLOCKS, Time } from '@ipfs-cluster/api'
+import type { LostBlocks, PeerId, Pin } from '@ipfs-cluster/api'
+import { IDENTITY } from '@ipfs-cluster/dag'
+import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import pMap from 'p-map'
+import { ACCEPTED_LOSSES, blockId } from '../consensus/records/index.ts'
+import type { Records } from '../consensus/records/index.ts'
+import type { HoldingsWatch } from '../content/replicas/index.ts'
+import { isIntact } from '../content/shards/stored-blocks.ts'
+import { DAMAGE } from '../content/verify/defaults.ts'
+import type { AcceptedLosses } from '../content/verify/index.ts'
+import { MEMBER_TIMEOUT } from '../members/defaults.ts'
+import type { PeerDirectory } from '../members/directory.ts'
+import type { PeerTable } from '../members/peer-table.ts'
+import type { RemovalGate } from '../members/removal-gate.ts'
+import type { Facts } from '../members/trust/facts.ts'
+import { pinKeyToCid } from '../state/codec/index.ts'
+import { isCodedShard, notPinned } from '../state/index.ts'
+import type { PinState } from '../state/index.ts'
+import type { ChildPins } from './pin/sharded/child-pins.ts'
+
+/** Blocks whose loss a cluster can accept. Each peer keeps them in memory. */
+const MAX_ACCEPTED_LOSSES = 100_000
+
+/** Blocks that one peer is asked for at the same time. */
+const READS_AT_ONCE = 8
+
+export interface AcceptLossComponents {
+  consensus: { state: Pick<PinState, 'get'> }
+  records: Pick<Records, 'change'>
+  losses: Pick<AcceptedLosses, 'size' | 'has'>
+  facts: Pick<Facts, 'current'>
+  peerTable: Pick<PeerTable, 'members' | 'get'>
+  peers: Pick<PeerDirectory, 'member' | 'nameOf'>
+  holdings: Pick<HoldingsWatch, 'latest'>
+  removalGate: Pick<RemovalGate, 'whyOutdated'>
+  childPins: Pick<ChildPins, 'pinsOf'>
+}
+
+export interface AcceptLossOptions extends AbortOptions {
+  /** Only checks that no peer has the blocks. @default false */
+  dryRun?: boolean | undefined
+}
+
+/**
+ * @param cid - a pin that links the blocks
+ * @param blocks - the damaged blocks that a verification of the pin has left
+ * @returns the distinct blocks
+ * @throws ClusterError `ERR_NOT_PINNED`, `ERR_BAD_REQUEST`, and `ERR_LOSS_UNPROVEN` if a peer has or may have a block
+ */
+export async function acceptLoss(
+  components: AcceptLossComponents,
+  cid: CID,
+  blocks: readonly CID[],
+  { dryRun = false, signal }: AcceptLossOptions = {}
+): Promise<LostBlocks> {
+  const { consensus, records, facts, losses, removalGate } = components
+  const pin = await consensus.state.get(cid, { signal })
+  if (pin === undefined) throw notPinned()
+  const lost = [...new Map(blocks.map((block) => [blockId(block), block])).values()]
+  checkBlocks(lost, losses)
+  const outdated = await removalGate.whyOutdated({ signal })
+  if (outdated !== undefined) throw unproven(`${outdated}. Start the peers that are down, or use another peer`)
+  const holders = await possibleHolders(components, pin, { signal })
+  await Promise.all(
+    Array.from(holders, ([peer, isRequired]) => checkLacks(components, { peer, isRequired }, lost, { signal }))
+  )
+  if (dryRun) return { blocks: lost }
+  if (!Object.hasOwn(facts.current.requiredFeatures, ACCEPTED_LOSS_FEATURE)) {
+    const problem = 'cannot accept the loss: all peers must support that, and the cluster does not require it yet'
+    throw new ClusterError('ERR_UPGRADE_NEEDED', `${problem}. Run "ipfs-cluster-ctl peers upgrade", and try again`)
+  }
+  const created = Time.now()
+  await records.change(lost.map((block) => ACCEPTED_LOSSES.put(blockId(block), { cid: block, created })))
+  return { blocks: lost }
+}
+
+function checkBlocks(blocks: readonly CID[], losses: AcceptLossComponents['losses']): void {
+  if (
+    blocks.length === 0 ||
+    blocks.length > MAX_LISTED_BLOCKS ||
+    blocks.some(({ multihash }) => multihash.code === IDENTITY)
+  )
+    throw new ClusterError(
+      'ERR_BAD_REQUEST',
+      `name 1 to ${MAX_LISTED_BLOCKS} of the blocks that a verification has listed`
+    )
+  if (losses.size + blocks.filter((block) => !losses.has(block)).length <= MAX_ACCEPTED_LOSSES) return
+  const problem = `cannot accept the loss of more than ${MAX_ACCEPTED_LOSSES} blocks`
+  const advice = 'Restore the intact files with "ipfs-cluster-ctl get", add them, and remove the damaged pin'
+  throw new ClusterError('ERR_BAD_REQUEST', `${problem}. ${advice}`)
+}
+
+/**
+ * Any trusted peer can have a block, for another pin or as garbage. A follower has to respond only where it is allocated, and
+ * other damaged pins may link the same blocks.
+ *
+ * @returns the members, each with true if it has to respond
+ */
+async function possibleHolders(
+  { consensus, childPins, holdings, peerTable }: AcceptLossComponents,
+  pin: Pin,
+  options: AbortOptions
+): Promise<Map<PeerId, boolean>> {
+  const allocated = new Set(pin.allocations)
+  for await (const child of pin.type === 'meta-pin' ? childPins.pinsOf(pin, options) : [pin]) {
+    if (isCodedShard(child)) {
+      const advice = `Run "ipfs-cluster-ctl ec show ${cidToText(pin.cid)}" to find the peers that it needs`
+      throw unproven(`the pin is erasure-coded, so its other shards may rebuild the blocks. ${advice}`)
+    }
+    for (const peer of child.allocations ?? []) allocated.add(peer)
+  }
+  const reports = [...holdings.latest().reliable().values()]
+  for (const key of new Set(reports.flatMap((report) => (report.node === 'up' ? [...(report.damaged ?? [])] : []))))
+    for (const peer of (await consensus.state.get(pinKeyToCid(key), options))?.allocations ?? []) allocated.add(peer)
+  const rows = [...peerTable.members(), ...Array.from(allocated, (peer) => peerTable.get(peer))]
+  const members = rows.filter(({ liveness }) => liveness !== 'gone')
+  return new Map(members.map(({ id, trust }) => [id, trust === 'trusted' || allocated.has(id)]))
+}
+
+/** @throws ClusterError `ERR_LOSS_UNPROVEN` if the peer has a block, or has to respond and does not */
+async function checkLacks(
+  { peers, peerTable }: AcceptLossComponents,
+  { peer, isRequired }: { peer: PeerId; isRequired: boolean },
+  blocks: readonly CID[],
+  options: AbortOptions
+): Promise<void> {
+  const name = peers.nameOf(peer)
+  const { liveness, role } = peerTable.get(peer)
+  const remove = `remove it with "ipfs-cluster-ctl peers rm ${peer}"`
+  if (liveness !== 'up' || role === 'go') {
+    if (!isRequired) return
+    if (liveness !== 'up') throw unproven(`${name} is down, and may have the blocks. Start it, or ${remove}`)
+    throw unproven(`${name} runs the Go release, which cannot report its blocks. Upgrade it, or ${remove}`)
+  }
+  const check = async (cid: CID): Promise<void> => {
+    const read = (signal: AbortSignal): Promise<Uint8Array> => peers.member(peer).getBlock(cid, { signal })
+    const data = await withDeadline(MEMBER_TIMEOUT, options.signal, read).catch((err: unknown) => {
+      if (isLacking(err)) return undefined
+      throw unproven(`${name} may have block ${cidToText(cid)}: ${messageOf(err)}. Fix that, and try again`, err)
+    })
+    if (data === undefined || !isIntact({ cid, data })) return
+    throw unproven(`${name} has block ${cidToText(cid)}. Verify the pin again to repair it`)
+  }
+  await pMap(blocks, check, { concurrency: READS_AT_ONCE }).catch((err: unknown) => {
+    options.signal?.throwIfAborted()
+    const isSilent = err instanceof ClusterError && err.cause !== undefined
+    if (isRequired || !isSilent) throw err
+  })
+}
+
+/** True if the IPFS node has responded that a block is missing or corrupt. A time-out or an outage is no such response. */
+function isLacking(err: unknown): boolean {
+  if (!(err instanceof ClusterError) || !['ERR_IPFS', 'ERR_RPC_REMOTE'].includes(err.code)) return false
+  return DAMAGE.test(err.message) && !/ in s3:|permission denied/.test(err.message)
+}
+
+function unproven(reason: string, cause?: unknown): ClusterError {
+  return new ClusterError(
+    'ERR_LOSS_UNPROVEN',
+    `cannot accept the loss: ${reason}`,
+    cause === undefined ? {} : { cause }
+  )
+}

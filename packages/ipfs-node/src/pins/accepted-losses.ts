@@ -1,0 +1,98 @@
+import { withDeadline } from '@ipfs-cluster/runtime'
+import type { AbortOptions } from '@libp2p/interface'
+import type { CID } from 'multiformats/cid'
+import type { Blocks } from '../dag/blocks.ts'
+import { keyOf } from '../store/block-store.ts'
+import type { Change, Database } from '../store/database.ts'
+import { ACCEPTED_LOSS_PREFIX, acceptedLossKey, multihashOfKey } from '../store/rows.ts'
+
+/** Milliseconds for which a pin requests a lost block from other nodes, in case it has returned. */
+const FETCH_TIMEOUT = 2000
+
+/** Reports that the accepted losses have changed since its creation. */
+export interface LossWatch extends Disposable {
+  readonly signal: AbortSignal
+}
+
+/**
+ * The blocks whose loss the administrator of the cluster has accepted. Pins and garbage collection continue without them. The
+ * peer supplies the list, and the node stores it, because a collection can run before the peer has started.
+ */
+export class AcceptedLosses {
+  readonly #database: Database
+  readonly #blocks: Blocks
+  /** The multihashes, by `keyOf`. */
+  #keys = new Set<string>()
+  readonly #watches = new Set<AbortController>()
+
+  constructor(database: Database, blocks: Blocks) {
+    this.#database = database
+    this.#blocks = blocks
+  }
+
+  async load(): Promise<void> {
+    for await (const [key] of this.#database.entries(ACCEPTED_LOSS_PREFIX)) this.#keys.add(keyOf(multihashOfKey(key)))
+  }
+
+  get isEmpty(): boolean {
+    return this.#keys.size === 0
+  }
+
+  has(cid: CID): boolean {
+    return !this.isEmpty && this.#keys.has(keyOf(cid.multihash.bytes))
+  }
+
+  /** True if the loss of a block is accepted, and the node cannot read it. @throws BucketError */
+  async isLost(cid: CID): Promise<boolean> {
+    if (!this.has(cid)) return false
+    return !(await this.#blocks.has(cid)) || this.#blocks.store.isDamaged(cid.multihash.bytes)
+  }
+
+  /** Returns {@link isLost} for one pin. It first tries to fetch each block, until that fails once. */
+  skipper(options: AbortOptions & { offline?: boolean | undefined }): (cid: CID) => Promise<boolean> {
+    let fetches = true
+    return async (cid) => {
+      if (!(await this.isLost(cid))) return false
+      const fetch = (signal: AbortSignal): Promise<number> =>
+        this.#blocks.ensure(cid, { signal, offline: options.offline })
+      if (fetches) await withDeadline(FETCH_TIMEOUT, options.signal, fetch).catch(() => (fetches = false))
+      return this.isLost(cid)
+    }
+  }
+
+  /** Replaces the list. Must not run concurrently with itself. */
+  async replace(cids: readonly CID[]): Promise<void> {
+    const keys = new Set(cids.map(({ multihash }) => keyOf(multihash.bytes)))
+    const rowOf = (key: string): Buffer => acceptedLossKey(Buffer.from(key, 'latin1'))
+    const added = Array.from(keys.difference(this.#keys), rowOf)
+    const removed = Array.from(this.#keys.difference(keys), rowOf)
+    if (added.length + removed.length === 0) return this.#dropDamaged(cids)
+    const previous = this.#keys
+    // The search for incomplete pins must already see the new list.
+    this.#keys = keys
+    try {
+      if (removed.length > 0) await this.#blocks.store.markUnknownLoss()
+      await this.#database.write([
+        ...added.map((key): Change => ({ type: 'put', key, value: Buffer.alloc(0) })),
+        ...removed.map((key): Change => ({ type: 'del', key }))
+      ])
+    } catch (err) {
+      this.#keys = previous
+      throw err
+    }
+    for (const watch of this.#watches) watch.abort()
+    await this.#dropDamaged(cids)
+  }
+
+  /** The index keeps the damaged blocks of a bucket, because they might return. Their bucket would stay faulty. */
+  async #dropDamaged(cids: readonly CID[]): Promise<void> {
+    const { store } = this.#blocks
+    for (const { multihash } of cids) await store.dropIfDamaged(multihash.bytes)
+  }
+
+  watch(): LossWatch {
+    const controller = new AbortController()
+    this.#watches.add(controller)
+    return { signal: controller.signal, [Symbol.dispose]: () => void this.#watches.delete(controller) }
+  }
+}
