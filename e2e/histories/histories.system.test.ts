@@ -1,7 +1,5 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
-import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs'
-import { join } from 'node:path'
 import * as dagPb from '@ipld/dag-pb'
 import type { CID } from 'multiformats/cid'
 import { needs } from '../../scripts/jest/needs.ts'
@@ -10,6 +8,7 @@ import { storesIntact } from '../harness/stored-dag.ts'
 import { until } from '../harness/until.ts'
 import { Survey } from './checker.ts'
 import type { KeptContent } from './history.ts'
+import { corruptBlock } from './last-replicas.ts'
 import { HISTORY_OVERHEAD, runHistory } from './run.ts'
 import { Testbed } from './testbed.ts'
 import type { Host } from './testbed.ts'
@@ -95,19 +94,9 @@ needs('loop-devices').describe('a short random history', () => {
   }
 })
 
-/** Changes one byte of a leaf in the files of an IPFS node. The node still lists the pin and the block. */
 async function damageLeaf({ peer }: Host, root: CID): Promise<void> {
   const blockOf = async (cid: CID): Promise<Uint8Array> =>
     (await peer.callNode(`block/get?arg=${cid.toString()}`)).bytes()
   const leaf = await blockOf(dagPb.decode(await blockOf(root)).Links.at(-1)!.Hash)
-  const segments = readdirSync(peer.directory, { recursive: true, encoding: 'utf8' }).filter((path) =>
-    path.endsWith('.car')
-  )
-  for (const path of segments.map((segment) => join(peer.directory, segment))) {
-    const start = readFileSync(path).indexOf(leaf)
-    if (start < 0) continue
-    const file = openSync(path, 'r+')
-    writeSync(file, '!', start + 1000)
-    closeSync(file)
-  }
+  corruptBlock(peer.directory, leaf)
 }

@@ -9,6 +9,7 @@ import type { FaultOptions } from './faults.ts'
 import { Files } from './files.ts'
 import { History } from './history.ts'
 import type { Promises, Workload } from './history.ts'
+import { LastReplicas } from './last-replicas.ts'
 import { collections, drains } from './maintenance.ts'
 import { Snapshots } from './snapshots.ts'
 import type { Testbed } from './testbed.ts'
@@ -40,7 +41,13 @@ export interface HistoryOptions extends FaultOptions {
  */
 export async function runHistory(testbed: Testbed, { seed, ...options }: HistoryOptions): Promise<string> {
   const history = new History(testbed, seed)
-  const workloads = [new Files(history), new Snapshots(history), new Edits(history), collections(history)]
+  const workloads = [
+    new Files(history),
+    new Snapshots(history),
+    new Edits(history),
+    new LastReplicas(history),
+    collections(history)
+  ]
   if (testbed.hosts.length > 1) workloads.push(drains(history))
   try {
     await act(history, workloads, options)

@@ -65,7 +65,7 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   {
     name: 'a sample passes without the blocks',
     file: 'core/src/content/verify/sampler.ts',
-    from: "if (block === undefined) return 'passed'",
+    from: "if (block === undefined || damaged.isAccepted(block)) return 'passed'",
     to: "return 'passed'",
     invariant: 'health',
     workload: 'regressions/silent-block-loss'
@@ -85,6 +85,22 @@ export const PLANTED_FAULTS: PlantedFault[] = [
     to: 'return',
     invariant: 'verification',
     workload: 'regressions/drain-of-pin-everywhere'
+  },
+  {
+    name: 'a damaged replica counts as missing, so a drain abandons it',
+    file: 'core/src/content/replicas/holdings-watch.ts',
+    from: 'missing.difference(damaged)',
+    to: 'missing',
+    invariant: 'verification',
+    workload: 'regressions/drain-of-damaged-replica'
+  },
+  {
+    name: 'lost content counts as never stored once it is pinned again',
+    file: 'core/src/content/replicas/holders.ts',
+    from: ' || state.lost?.has(key)',
+    to: '',
+    invariant: 'health',
+    workload: 'regressions/lost-content-pinned-again'
   },
   {
     name: 'the trash is due at once',

@@ -20,7 +20,7 @@ changeKinds: [add, add, add, add-sharded, move, set-replicas, convert]
 steps:
   - { at: 0s, do: add, pin: 0, rmin: -1 }
 faults: 20
-faultKinds: [block-rot, block-rot, drain, drain, drain, drain, random-moves, random-moves, rebalance]
+faultKinds: [block-rot, block-rot, last-copy-rot, drain, drain, drain, drain, random-moves, random-moves, rebalance]
 repairAfter: 10s
 config:
   cluster:

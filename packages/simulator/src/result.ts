@@ -3,7 +3,8 @@ export const INVARIANTS = {
   acknowledged: 'Acknowledged changes hold, unless another change overrides them or all disks that have them are lost.',
   durability:
     'No peer releases a replica that the minimum needs, and content survives as many lost disks as its redundancy allows.',
-  verification: 'No peer releases an intact block in favor of a copy that was corrupt before its verification.',
+  verification:
+    'No peer releases an intact block in favor of a copy that was corrupt before its verification, and no drain abandons one.',
   owners: 'Shared content stays readable while it has an owner or is in the trash, and is freed afterward.',
   history: 'An alias has every version that its rules keep, with its content. The other versions are freed.',
   convergence: 'Connected peers end up with the same members and the same pinset.',
@@ -54,7 +55,6 @@ export const EXEMPTIONS = {
   'unsatisfiable-policy': 'The remaining peers cannot satisfy the policy.',
   'future-timestamp': 'A peer whose clock was ahead has created the pin, so it is not old enough for a transition.',
   partition: 'Each side of a partition has the whole budget of transitions.',
-  'pinned-again': 'The content was gone when its CID was pinned again after a removal, so it counts as never stored.',
   'too-few-peers': 'Fewer IPFS nodes work than the minimum of the pin.',
   'changing-state': 'The pinset or the Raft log was being written during the check.'
 } as const

@@ -36,6 +36,8 @@ const STEPS: Record<Step['do'], string> = {
     'Takes a snapshot of the datastore and the IPFS node, and reboots from it at the end. With Raft, acts as `disk-loss`.',
   'late-network': 'Reboots the machine without a network. Until the network is up, its clock is wrong by a duration.',
   'block-loss': 'Stops the IPFS node, which returns with its pins but without their blocks.',
+  'last-copy-rot':
+    'Corrupts the only copy of one block of each pin on the IPFS node, and verifies all pins. At its end, the operator supplies the blocks again.',
   'block-rot':
     'Corrupts one block of each pin on the IPFS node, which first caches the pins that it lacks. Spares the last intact copy.',
   'disk-full': 'Fills the disk of the peer directory.',

@@ -25,3 +25,25 @@ export function corruptBlocks({ members, timeline }: World, { name, node }: Mach
     timeline.record(name, 'ipfs', `corrupted a ${repository.isPinned(key) ? 'pinned' : 'cached'} block of ${cid}`)
   }
 }
+
+/**
+ * Corrupts one block of each pin on the IPFS node of a machine, of which no other node has a copy.
+ *
+ * @returns a function that supplies the blocks again, as an upload of the source would
+ */
+export function corruptLastCopies({ members, timeline }: World, { name, node }: Machine, random: Random): () => void {
+  const { repository } = node
+  const isLastCopy = (key: string): boolean =>
+    repository.intact(key) !== undefined &&
+    members.every((other) => other.node === node || !other.node.repository.blocks.has(key))
+  const corrupted: string[] = []
+  for (const { cid, blocks } of repository.pins.values()) {
+    const candidates = [...blocks].filter(isLastCopy)
+    if (candidates.length === 0) continue
+    const key = random.pick(candidates)
+    repository.corrupt.add(key)
+    corrupted.push(key)
+    timeline.record(name, 'ipfs', `corrupted the last copy of a block of ${cid}`)
+  }
+  return () => corrupted.forEach((key) => repository.corrupt.delete(key))
+}

@@ -2,7 +2,7 @@ import type { Cluster } from '@ipfs-cluster/core'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Cut } from '../network/fabric.ts'
 import type { Fault } from '../scenario/steps.ts'
-import { corruptBlocks } from './block-rot.ts'
+import { corruptBlocks, corruptLastCopies } from './block-rot.ts'
 import type { Machine } from './machine.ts'
 import type { World } from './world.ts'
 
@@ -77,6 +77,8 @@ export class Faults {
         return machine.impose('ipfs-down')
       case 'block-rot':
         return corruptBlocks(this.#world, machine, this.#world.scheduler.random(`rot at ${fault.at}`))
+      case 'last-copy-rot':
+        return this.#corruptLastCopies(machine, fault)
       case 'disk-full':
       case 'ipfs-full':
       case 'ipfs-down':
@@ -119,6 +121,17 @@ export class Faults {
       return canMove ? { cid, from: random.pick(peers), to: random.pick(others).id } : []
     })
     await repair.startRebalance({ moves, before: new Map(), after: new Map(), capacity: new Map(), isComplete: true })
+  }
+
+  #corruptLastCopies(machine: Machine, { at }: Fault): () => void {
+    const supply = corruptLastCopies(this.#world, machine, this.#world.scheduler.random(`last copies at ${at}`))
+    const verify = (): void =>
+      void this.#command(machine, 'verify', (cluster) => Array.fromAsync(cluster.verify(undefined)))
+    verify()
+    return () => {
+      supply()
+      verify()
+    }
   }
 
   #drain(machine: Machine): () => void {

@@ -18,8 +18,8 @@ export class Health {
   /** For each CID, the time until which each machine has served it. */
   readonly #servedUntil = new Map<string, Map<Machine, number>>()
   readonly #pinsetChangedAt = new Map<Machine, number>()
-  /** For each CID that was removed, the time when it was pinned again. Infinity until then. */
-  readonly #pinnedAgainAt = new Map<string, number>()
+  /** The CIDs that were removed before their content had been unavailable for long. Until a node stores one again, its pin is a new request. */
+  readonly #givenUp = new Set<string>()
 
   constructor(world: World, durability: Durability) {
     this.#world = world
@@ -29,7 +29,10 @@ export class Health {
         this.#update(machine, cid, isServed && !isDamaged)
     }
     world.events.on('added', (machine) => {
-      machine.node.events.on('pinned', ({ cid }) => this.#update(machine, cid, machine.node.isUp))
+      machine.node.events.on('pinned', ({ cid }) => {
+        this.#givenUp.delete(cid)
+        this.#update(machine, cid, machine.node.isUp)
+      })
       machine.node.events.on('unpinned', ({ cid }) => this.#update(machine, cid, false))
     })
     world.events.on('node:changed', (machine) => updateAll(machine, machine.node.isUp))
@@ -40,8 +43,7 @@ export class Health {
     })
     world.events.on('pinset', ({ machine, cid, pin }) => {
       this.#pinsetChangedAt.set(machine, world.scheduler.now)
-      if (pin === undefined) this.#pinnedAgainAt.set(cid, Infinity)
-      else if (this.#pinnedAgainAt.get(cid) === Infinity) this.#pinnedAgainAt.set(cid, world.scheduler.now)
+      if (pin === undefined) this.#onRemoval(cid)
     })
   }
 
@@ -59,15 +61,9 @@ export class Health {
     }
     const unavailable = this.#durability.wanted
       .flatMap(({ root, unavailableSince = now }) => (unavailableSince < since ? cidToText(root) : []))
-      .filter((cid) => pinset.has(cid))
+      .filter((cid) => pinset.has(cid) && !this.#givenUp.has(cid))
     const reported = safety.unavailable + safety.possiblyUnavailable
     if (reported >= unavailable.length) return undefined
-    const neverRefetched = this.#durability.wanted.filter(({ root, unavailableSince = now }) => {
-      const pinnedAgainAt = this.#pinnedAgainAt.get(cidToText(root)) ?? Infinity
-      return unavailable.includes(cidToText(root)) && unavailableSince <= pinnedAgainAt && pinnedAgainAt <= now
-    })
-    const isExplained = reported + Math.min(safety.pins.neverStored, neverRefetched.length) >= unavailable.length
-    if (!this.#world.checks.applies('health', { 'pinned-again': isExplained })) return undefined
     return `${machine.name} reports at most ${reported} unavailable pins, but these are: ${unavailable.slice(0, 10).join(' ')}`
   }
 
@@ -84,6 +80,12 @@ export class Health {
       return `${machine.name} reports ${report}, but only ${length} pins lack replicas`
     }
     return undefined
+  }
+
+  #onRemoval(cid: string): void {
+    const { now } = this.#world.scheduler
+    const content = this.#durability.contents.values().find(({ root }) => cidToText(root) === cid)
+    if ((content?.unavailableSince ?? now) >= now - HEALTH_DELAY) this.#givenUp.add(cid)
   }
 
   /** Returns the CIDs that fewer nodes than their minimum have served since a time. */

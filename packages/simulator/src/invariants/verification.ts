@@ -55,9 +55,23 @@ export async function checkDrain(world: World, machine: Machine): Promise<void> 
   })
   if (drained === undefined) return
   const { repository } = machine.node
+  for (const { cid } of drained) checkNotAbandoned(world, machine, cidToText(cid))
   for (const pin of drained.filter(isPinnedEverywhere)) {
     const cid = cidToText(pin.cid)
     const blocks = [...(repository.pins.get(cid)?.blocks ?? [])].filter((key) => repository.intact(key) !== undefined)
     checkVerified(world, machine, { cid, blocks, copies: 1, isDrained: true })
   }
+}
+
+/** Checks that a drained peer has no damaged replica with the last intact copy of a block. */
+function checkNotAbandoned({ members, checks, timeline }: World, machine: Machine, cid: string): void {
+  const { repository } = machine.node
+  const blocks = [...(repository.pins.get(cid)?.blocks ?? [])]
+  if (!blocks.some((key) => repository.corrupt.has(key))) return
+  checks.applies('verification')
+  const isLastCopy = (key: string): boolean =>
+    repository.intact(key) !== undefined &&
+    members.every((other) => other === machine || !other.node.repository.isPinned(key))
+  if (blocks.some(isLastCopy))
+    timeline.fail('verification', `${machine.name} completed its drain with the last copy of an intact block of ${cid}`)
 }

@@ -25,6 +25,7 @@ const WEIGHTS: Partial<Record<Step['do'], number>> = {
   'disk-rollback': 3,
   'block-loss': 3,
   'block-rot': 6,
+  'last-copy-rot': 6,
   destroy: 2
 }
 

@@ -43,7 +43,7 @@ export type SickNodeFault = (typeof SICK_NODE_FAULTS)[number]
 /** Faults that leave a peer with outdated or false information. They are random only if `faultKinds` names them. */
 const STALE_FAULT = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('late-network'), ...fault, by: duration('-365d').prefault('0s') }),
-  z.strictObject({ do: z.literal(['disk-rollback', 'block-loss']), ...fault }),
+  z.strictObject({ do: z.literal(['disk-rollback', 'block-loss', 'last-copy-rot']), ...fault }),
   z.strictObject({ do: z.literal(SICK_NODE_FAULTS), ...fault }),
   z.strictObject({ do: z.literal('block-rot'), ...step })
 ])
