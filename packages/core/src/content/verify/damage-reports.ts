@@ -57,7 +57,10 @@ export class DamageReports {
     options: ListPinsOptions = {}
   ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
     const listing = tracker.list(filter, options)
-    if (this.#damaged.isEmpty || options.withoutIpfs === true) return yield* listing
+    if (this.#damaged.isEmpty || options.withoutIpfs === true) {
+      yield* listing
+      return
+    }
     if (matchesFilter('pin_error', filter) && !matchesFilter('pinned', filter))
       return yield* mergeSorted(listing, this.#failedEntries(tracker, options))
     for await (const entries of listing) {
