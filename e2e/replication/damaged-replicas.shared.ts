@@ -296,6 +296,7 @@ function bucketEnv({ endpoint, region, keyId, secret }: Garage): Record<string, 
     CLUSTER_IPFSNODE_S3_ENDPOINT: endpoint,
     CLUSTER_IPFSNODE_S3_REGION: region,
     CLUSTER_IPFSNODE_S3_BUCKET: BUCKET.Bucket,
+    CLUSTER_IPFSNODE_S3_PREFIX: 'node',
     AWS_ACCESS_KEY_ID: keyId,
     AWS_SECRET_ACCESS_KEY: secret,
     AWS_EC2_METADATA_DISABLED: 'true'

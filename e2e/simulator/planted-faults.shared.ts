@@ -88,9 +88,9 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   },
   {
     name: 'a damaged replica counts as missing, so a drain abandons it',
-    file: 'core/src/content/replicas/holdings-watch.ts',
-    from: 'missing.difference(damaged)',
-    to: 'missing',
+    file: 'core/src/content/verify/damage-reports.ts',
+    from: 'const damaged = held.difference(accepted)',
+    to: 'const damaged = new Set<string>()',
     invariant: 'verification',
     workload: 'regressions/drain-of-damaged-replica'
   },

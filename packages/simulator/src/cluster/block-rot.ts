@@ -27,7 +27,7 @@ export function corruptBlocks({ members, timeline }: World, { name, node }: Mach
 }
 
 /**
- * Corrupts one block of each pin on the IPFS node of a machine, of which no other node has a copy.
+ * Corrupts one block of each pin on the IPFS node of a machine, of which no other node has a copy. Half of the time, the node notices that.
  *
  * @returns a function that supplies the blocks again, as an upload of the source would
  */
@@ -37,13 +37,20 @@ export function corruptLastCopies({ members, timeline }: World, { name, node }: 
     repository.intact(key) !== undefined &&
     members.every((other) => other.node === node || !other.node.repository.blocks.has(key))
   const corrupted: string[] = []
+  const isNoticed = random.chance(0.5)
   for (const { cid, blocks } of repository.pins.values()) {
     const candidates = [...blocks].filter(isLastCopy)
     if (candidates.length === 0) continue
     const key = random.pick(candidates)
     repository.corrupt.add(key)
+    if (isNoticed) repository.noticed.add(key)
     corrupted.push(key)
     timeline.record(name, 'ipfs', `corrupted the last copy of a block of ${cid}`)
   }
-  return () => corrupted.forEach((key) => repository.corrupt.delete(key))
+  return () => {
+    for (const key of corrupted) {
+      repository.corrupt.delete(key)
+      repository.noticed.delete(key)
+    }
+  }
 }

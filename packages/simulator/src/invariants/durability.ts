@@ -175,7 +175,12 @@ export class Durability {
   #checkVerified(machine: Machine, { cid, intact }: RemovedPin, content: Content): void {
     // The parity of an obsolete shard is no longer needed.
     const blocks = this.#minimums.isRemoved(cid) ? intact.filter((key) => content.blocks.includes(key)) : intact
-    checkVerified(this.#world, machine, { cid, blocks, copies: this.#minimums.required(cid) })
+    checkVerified(this.#world, machine, {
+      cid,
+      blocks,
+      copies: this.#minimums.required(cid),
+      isGarbage: !this.everPinned.has(cid)
+    })
   }
 
   /** True if the release of a CID can be the late effect of a removal, although the content was pinned again. */

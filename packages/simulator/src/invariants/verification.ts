@@ -11,6 +11,8 @@ interface Release {
   readonly copies: number
   /** True if the node still has the pin, but its drain is complete. @default false */
   readonly isDrained?: boolean
+  /** True for the leftover of a failed upload or conversion, whose removal relies on no other copy. @default false */
+  readonly isGarbage?: boolean
 }
 
 /**
@@ -19,7 +21,7 @@ interface Release {
  * Call it after the IPFS node of a machine has unpinned the CID.
  */
 export function checkVerified({ members, checks, timeline }: World, machine: Machine, release: Release): void {
-  const { cid, blocks, copies, isDrained = false } = release
+  const { cid, blocks, copies, isDrained = false, isGarbage = false } = release
   const remaining = members.filter((each) => !isDrained || each !== machine)
   const action = isDrained ? 'completed its drain with' : 'released'
   let isLate = false
@@ -27,7 +29,7 @@ export function checkVerified({ members, checks, timeline }: World, machine: Mac
     const holders = remaining.filter(({ node }) => node.repository.isPinned(key))
     const corrupt = holders.filter(({ node }) => node.repository.corrupt.has(key))
     if (corrupt.length === 0 || holders.length - corrupt.length >= copies) continue
-    const unverified = corrupt.filter(({ node }) => !node.repository.verified.has(key))
+    const unverified = corrupt.filter(({ node }) => !isGarbage && !node.repository.verified.has(key))
     if (unverified.length > 0 && holders.length - unverified.length < copies) {
       const names = unverified.map(({ name }) => name).join(' and ')
       const problem = `${machine.name} ${action} an intact block of ${cid} in favor of the corrupt copy of ${names}`

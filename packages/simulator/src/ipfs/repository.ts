@@ -35,6 +35,8 @@ export class Repository {
   readonly leases = new Set<Set<string>>()
   /** Blocks whose bytes are wrong. The node does not notice that, so they still count as stored and pinned. */
   readonly corrupt = new Set<string>()
+  /** The corrupt blocks that the node has noticed, as the embedded node does. It then hides their pins. */
+  readonly noticed = new Set<string>()
   /** Blocks that the peer has read intact since the node stored them, and those of pins that the node has fetched in full. */
   readonly verified = new Set<string>()
   /** Bytes of all blocks. */
@@ -52,6 +54,12 @@ export class Repository {
   /** True if the node has the pin with all of its blocks. */
   holds(cid: string): boolean {
     return this.pins.has(cid) && this.pins.get(cid)?.isDamaged !== true
+  }
+
+  /** True if the node lists a pin only among the incomplete ones. */
+  hides(cid: string): boolean {
+    const blocks = this.pins.get(cid)?.blocks
+    return this.noticed.values().some((key) => this.corrupt.has(key) && blocks?.has(key) === true)
   }
 
   /** Returns a block, unless it is missing or corrupt. */

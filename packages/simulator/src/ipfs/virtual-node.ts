@@ -3,7 +3,14 @@ import { cidToText, ClusterError, parseCid } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import { dagBlocks } from '@ipfs-cluster/core/adder'
 import { KuboError } from '@ipfs-cluster/core/ipfs'
-import type { Block, IpfsConnector, IpfsPin, IpfsPinOptions, IpfsPinStatus } from '@ipfs-cluster/core/ipfs'
+import type {
+  Block,
+  FindPinsOptions,
+  IpfsConnector,
+  IpfsPin,
+  IpfsPinOptions,
+  IpfsPinStatus
+} from '@ipfs-cluster/core/ipfs'
 import { blockKey } from '@ipfs-cluster/dag'
 import { EventBus, toError } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -98,6 +105,7 @@ export class VirtualNode implements IpfsConnector {
   async pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
     await this.#receiveChange(options)
     const existing = this.repository.pins.get(cidToText(pin.cid))?.type
+    if (this.repository.hides(cidToText(pin.cid))) return this.#awaitRepair(pin, options)
     if (existing === typeOf(pin)) return
     if (existing === 'recursive') throw new ClusterError('ERR_IPFS', 'already pinned recursively')
     let [progress, bytes, hadBlocks] = [0, 0, false]
@@ -118,6 +126,17 @@ export class VirtualNode implements IpfsConnector {
     if (!hadBlocks) options.onFetchedAll?.()
   }
 
+  async #awaitRepair({ cid }: Pin, options: AbortOptions): Promise<void> {
+    for (let waited = 0; this.repository.hides(cidToText(cid)); waited += POLL_INTERVAL) {
+      if (waited >= this.#init.fetchTimeout) throw new ClusterError('ERR_IPFS', 'no provider has a lost block')
+      await sleep(POLL_INTERVAL, options)
+    }
+  }
+
+  async isEmbedded(): Promise<boolean> {
+    return this.repository.noticed.size > 0
+  }
+
   async checkPinning(options: AbortOptions): Promise<void> {
     await this.#receiveChange(options)
   }
@@ -132,19 +151,20 @@ export class VirtualNode implements IpfsConnector {
   }
 
   async pinStatus(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: AbortOptions): Promise<IpfsPinStatus> {
-    const found = await this.findPins(typeOf(pin), [cidToText(pin.cid)], options)
+    const found = await this.findPins(typeOf(pin), [cidToText(pin.cid)], { signal: options?.signal })
     return found.size > 0 ? typeOf(pin) : 'unpinned'
   }
 
-  async findPins(type: PinType, cids: readonly string[], options?: AbortOptions): Promise<ReadonlySet<string>> {
+  async findPins(type: PinType, cids: readonly string[], options?: FindPinsOptions): Promise<ReadonlySet<string>> {
     await this.#receiveListing(options)
-    return new Set(cids.filter((cid) => this.repository.pins.get(cid)?.type === type))
+    const isListed = (cid: string): boolean => options?.incomplete === true || !this.repository.hides(cid)
+    return new Set(cids.filter((cid) => this.repository.pins.get(cid)?.type === type && isListed(cid)))
   }
 
   async *pins(types: readonly PinType[], options?: AbortOptions): AsyncIterable<readonly IpfsPin[]> {
     await this.#receiveListing(options)
     yield [...this.repository.pins.values()].flatMap(({ cid, type }) =>
-      types.includes(type) ? { cid, status: type } : []
+      types.includes(type) && !this.repository.hides(cid) ? { cid, status: type } : []
     )
   }
 
