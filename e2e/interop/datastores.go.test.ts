@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
@@ -68,7 +68,66 @@ needs('go-release').describe('migration from the default Go datastore', () => {
     await unpin(away, cids[0] ?? '')
     await haveAll(peers, cids.slice(1))
   }, 300_000)
+
+  it.each(['pebble', 'badger3', 'badger'])(
+    'loses no pin if a template selects %s again',
+    async (engine) => {
+      await using namespace = await Namespace.open()
+      await using cluster = new TestCluster({ namespace })
+      const peer = await cluster.add(goBins, { init: ['--datastore', engine] })
+      const service = join(peer.directory, 'peer/service.json')
+      const former = join(peer.directory, 'peer', engine)
+      const template = readFileSync(service, 'utf8')
+      const deploy = (bins: string, text = template): void => {
+        peer.bins = bins
+        writeFileSync(service, text)
+      }
+      const pinAndStop = async (name: string): Promise<string[]> => {
+        const added = await pinMany(peer, name, 1)
+        await peer.stop()
+        return added
+      }
+      const cids = await pinAndStop('before')
+      deploy(OUR_BINS)
+      await peer.start()
+      cids.push(...(await pinAndStop('migrated')))
+
+      deploy(goBins)
+      const refused = await peer.service(['daemon'])
+      expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('read-MIGRATED.txt') })
+      const [setting] = /"datastore": .*/.exec(readFileSync(join(former, 'MIGRATED.txt'), 'utf8')) ?? []
+      deploy(goBins, JSON.stringify({ ...JSON.parse(template), ...JSON.parse(`{${setting}}`) }))
+      await peer.start()
+      expect(await pinnedCids(peer)).toEqual(new Set(cids))
+      cids.push(...(await pinAndStop('rolled back')))
+
+      // An operator deletes the marker, so that the Go release starts on its old datastore.
+      for (const name of readdirSync(former)) if (name.includes('MIGRATED')) rmSync(join(former, name))
+      deploy(goBins)
+      await peer.start()
+      cids.push(...(await pinAndStop('diverged')))
+      deploy(OUR_BINS)
+      const { code, stderr } = await peer.service(['daemon'])
+      expect(code).toBe(1)
+      expect((await peer.service(['doctor'])).stdout).toContain('is outdated')
+      const [exportStep = [], touchStep = [], importStep = []] = commandsIn(stderr)
+      deploy(goBins)
+      expect(await peer.service(exportStep)).toMatchObject({ code: 0 })
+      namespace.run('touch', ...touchStep)
+      deploy(OUR_BINS)
+      await peer.start()
+      expect(await peer.ctl(...importStep)).toMatchObject({ code: 0 })
+      expect(await pinnedCids(peer)).toEqual(new Set(cids))
+      expect(readFileSync(service, 'utf8')).toBe(template)
+    },
+    300_000
+  )
 })
+
+/** The arguments of each command that a message tells the operator to run. */
+function commandsIn(message: string): string[][] {
+  return Array.from(message.matchAll(/run "\S+ ([^"]+)"/g), ([, args = '']) => args.split(' '))
+}
 
 async function startAll(peers: readonly Peer[], bins: string): Promise<void> {
   const addresses = peers.map(({ swarmAddress }) => swarmAddress).join(',')
@@ -92,5 +151,6 @@ async function haveAll(peers: readonly Peer[], cids: readonly string[]): Promise
 }
 
 function pebbleFiles({ directory }: Peer): string[] {
-  return readdirSync(join(directory, 'peer/pebble')).sort()
+  const names = readdirSync(join(directory, 'peer/pebble'))
+  return names.filter((name) => !name.includes('MIGRATED')).sort()
 }

@@ -129,6 +129,11 @@ export const ERRORS = {
       'If other peers are running, start this peer to fetch the pinset from them. Otherwise, run the commands in ' +
       'the error message to migrate the pinset.'
   },
+  /** The Go release has used another datastore after the migration, so each datastore lacks changes of the other. */
+  ERR_DATASTORE_OUTDATED: {
+    status: 500,
+    next: 'Follow the steps in the error message. Then repeat the removals that you made with the Go release, and check the replication factors and expiries of the imported pins.'
+  },
   /** A data directory is missing, outdated or from another peer, and no other peer can replace it. */
   ERR_STORE_LOST: {
     status: 500,

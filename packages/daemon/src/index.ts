@@ -22,6 +22,7 @@ export {
   whyReplaced
 } from './datastore/cluster-record.ts'
 export { findDatastore, GO_ENGINES } from './datastore/find.ts'
+export { checkCurrent, findReopened } from './datastore/former-engine.ts'
 export { prepareDatastore } from './datastore/prepare.ts'
 export { lockRaftDirectory } from './datastore/raft-lock.ts'
 export { chooseConsensus, hasOtherWriters, StoreGuard } from './datastore/store-guard.ts'

@@ -29,9 +29,10 @@ afterAll(() => fixtures[Symbol.dispose]())
 /** Prepares the datastore of a peer whose configuration names an engine. */
 async function prepare(
   datastore: ServiceConfigInit['datastore'],
-  init: { consensus?: 'raft'; signal?: AbortSignal } = {}
+  init: { consensus?: 'raft'; signal?: AbortSignal; isFollower?: boolean } = {}
 ): Promise<PreparedDatastore> {
   const config = defaultServiceConfig({ consensus: init.consensus ?? 'crdt', datastore })
+  config.cluster.followerMode = init.isFollower ?? false
   return prepareDatastore({ config, directory }, log.forComponent(), init)
 }
 
@@ -70,16 +71,41 @@ async function pinsetIn(location: string): Promise<string[]> {
 
 const linesOf = (text: string): string[] => text.trimEnd().split('\n').sort()
 
+/** The files that keep the Go release from opening a datastore. */
+async function markersIn(location: string): Promise<string[]> {
+  return (await readdir(location)).filter((name) => name.includes('MIGRATED'))
+}
+
+async function removeMarkers(location: string): Promise<void> {
+  for (const name of await markersIn(location)) await rm(join(location, name))
+}
+
+/** Changes a datastore as a start of the Go release does. */
+async function change(location: string): Promise<void> {
+  await removeMarkers(location)
+  await writeFile(join(location, '999999.log'), '')
+}
+
+async function createDatabase(location: string): Promise<void> {
+  const datastore = levelDatastore({ location })
+  await datastore.open()
+  await datastore.put('/older', new Uint8Array(1))
+  await datastore.close()
+}
+
 describe('the datastore of a Go peer', () => {
-  it.each(['pebble-24', 'badger3-gc', 'badger-gc'])('is copied, and not changed: %s', async (name) => {
+  it.each(['pebble-24', 'badger3-gc', 'badger-gc'])('is copied, and marked as outdated: %s', async (name) => {
     const { engine, theirs, pinset } = await place(name)
     const before = await readdir(theirs)
     const { location, missing } = await prepare(engine)
     expect(missing).toBeUndefined()
     expect(location).toBe(join(directory.path, 'leveldb'))
     expect(await pinsetIn(location)).toEqual(linesOf(pinset))
-    expect(await readdir(theirs)).toEqual(before)
-    expect(log.messages.join('\n')).toContain(`${theirs} is unchanged and no longer used`)
+    const markers = await markersIn(theirs)
+    expect(markers).toHaveLength(2)
+    expect((await readdir(theirs)).sort()).toEqual([...before, ...markers].sort())
+    expect(await readFile(join(theirs, 'MIGRATED.txt'), 'utf8')).toContain('"datastore": {"leveldb":{}}')
+    expect(log.messages.join('\n')).toContain(`${theirs} is no longer used`)
     expect(await namedEngines()).toEqual(['leveldb'])
     log.messages.length = 0
     await prepare('leveldb')
@@ -183,6 +209,81 @@ describe('the datastore of a Go peer', () => {
     expect(await pinsetIn(location)).toEqual(linesOf(pinset))
     const written = parseServiceConfig(await readFile(directory.service, 'utf8'), '')
     expect(written.datastore.leveldb?.folder).toBe('disk/leveldb')
+  })
+})
+
+describe('a template that selects the former engine again', () => {
+  it('is left as it is, with a warning', async () => {
+    await place('pebble-24')
+    await prepare('pebble')
+    await writeService('pebble')
+    await prepare('pebble')
+    expect(await namedEngines()).toEqual(['pebble'])
+    expect(log.messages.join('\n')).toContain('set "datastore": {"leveldb":{}}')
+  })
+
+  it.each(['pebble', 'leveldb'] as const)(
+    'stops the peer if Go has changed its datastore, and the configuration names %s',
+    async (named) => {
+      const { theirs } = await place('pebble-24')
+      const { location } = await prepare('pebble')
+      await change(theirs)
+      const error = await prepare(named).catch((err: unknown) => err)
+      expect(error).toMatchObject({ code: 'ERR_DATASTORE_OUTDATED' })
+      const [, marker = ''] = /"touch ([^"]+)"/.exec(String(error)) ?? []
+      await writeFile(marker, '')
+      expect((await prepare(named)).location).toBe(location)
+    }
+  )
+
+  it('does not stop the peer if only the markers or the old files were deleted', async () => {
+    const { theirs } = await place('pebble-24')
+    await prepare('pebble')
+    await removeMarkers(theirs)
+    await prepare('leveldb')
+    expect(await markersIn(theirs)).toHaveLength(2)
+    await rm(theirs, { recursive: true })
+    await prepare('leveldb')
+    expect(await readdir(directory.path)).not.toContain('pebble')
+    await prepare('pebble')
+    expect(await markersIn(theirs)).toHaveLength(2)
+  })
+
+  it('stops the peer if Go has created a datastore of another engine', async () => {
+    await place('pebble-24')
+    await prepare('pebble')
+    await place('badger3-gc')
+    await expect(prepare('badger3')).rejects.toMatchObject({ code: 'ERR_DATASTORE_OUTDATED' })
+  })
+
+  it('never leads to an older LevelDB datastore of a Go peer', async () => {
+    const { theirs } = await place('pebble-24')
+    await createDatabase(join(directory.path, 'leveldb'))
+    const { location } = await prepare('pebble')
+    await rm(theirs, { recursive: true })
+    expect((await prepare('pebble')).location).toBe(location)
+    await expect(prepare('leveldb')).rejects.toMatchObject({
+      code: 'ERR_DATASTORE_OUTDATED',
+      message: expect.stringContaining('{"leveldb":{"folder":"pebble.leveldb"}}')
+    })
+  })
+
+  it('makes the peer warn before it replaces a lost datastore with the old one', async () => {
+    const { pinset } = await place('pebble-24')
+    const { location } = await prepare('pebble')
+    await rm(location, { recursive: true })
+    expect(await pinsetIn((await prepare('pebble')).location)).toEqual(linesOf(pinset))
+    expect(log.messages.join('\n')).toContain('lacks all changes since the first migration')
+  })
+
+  it('lets a follower switch between the releases, because it fetches what it has missed', async () => {
+    const { theirs } = await place('pebble-24')
+    await prepare('pebble', { isFollower: true })
+    expect(await markersIn(theirs)).toEqual([])
+    await change(theirs)
+    await prepare('pebble', { isFollower: true })
+    await prepare('pebble', { isFollower: true })
+    expect(log.messages.filter((message) => message.includes('from its trusted peers'))).toHaveLength(1)
   })
 })
 

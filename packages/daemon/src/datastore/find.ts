@@ -9,7 +9,7 @@ import type { GoEngine } from '@ipfs-cluster/go-datastores'
 const OWN_DIRECTORY = 'leveldb'
 
 /** Left by a Go peer that failed to start, by `mkfs`, and by this program. */
-const NO_DATA = /^(LOCK|lost\+found|leveldb(\..*)?)$/
+const NO_DATA = /^(LOCK|lost\+found|leveldb(\..*)?|.*MIGRATED\.txt.*)$/
 
 /** Engines of the Go release whose content is migrated to LevelDB. */
 export const GO_ENGINES = ['pebble', 'badger3', 'badger'] as const satisfies readonly GoEngine[]
@@ -63,15 +63,21 @@ export async function findDatastore({
   const hasData = await hasFiles(named.location)
   // A Go peer may have used LevelDB before the engine that is named now.
   const isTaken = hasData && (await hasDatabase(at(OWN_DIRECTORY))) && !(await isOwnDatabase(at(OWN_DIRECTORY)))
+  const [inside, sibling] = copiesOf(theirs)
   // A custom or mounted directory may be the only one that persists, so the data stays inside it.
-  const inside = join(theirs, OWN_DIRECTORY)
   const isMounted = isVolume(named.location) && !(await isOwnDatabase(at(OWN_DIRECTORY)))
   const staysInside = theirs !== engine || isMounted || (await hasDatabase(at(inside)))
-  const beside = isTaken ? `${theirs}.${OWN_DIRECTORY}` : OWN_DIRECTORY
+  // The copy stays in use after the files of the Go datastore were deleted.
+  const beside = isTaken || (await hasDatabase(at(sibling))) ? sibling : OWN_DIRECTORY
   const own = staysInside ? inside : beside
   const exists = await hasDatabase(at(own))
   if (isTaken) unused.push(at(OWN_DIRECTORY))
   return { location: at(own), directory: own, named, exists, mustMigrate: !exists && hasData, unused }
+}
+
+/** The places for the copy of a Go datastore, other than the default one. */
+export function copiesOf(folder: string): [inside: string, sibling: string] {
+  return [join(folder, OWN_DIRECTORY), `${folder}.${OWN_DIRECTORY}`]
 }
 
 /** The configured engine, unless it has no data and another one has: deployment tools regenerate the configuration. */
@@ -80,8 +86,10 @@ async function engineWithData(config: ServiceConfig, at: (path: string) => strin
   const location = at(config.datastore[configured]?.folder ?? configured)
   const databases = [location, join(location, OWN_DIRECTORY), ...(configured === 'leveldb' ? [] : [at(OWN_DIRECTORY)])]
   if ((await Promise.all(databases.map(hasDatabase))).includes(true) || (await hasFiles(location))) return configured
-  const isUsed = async (engine: GoEngine): Promise<boolean> =>
-    (await hasFiles(at(engine))) || hasDatabase(at(join(engine, OWN_DIRECTORY)))
+  const isUsed = async (engine: GoEngine): Promise<boolean> => {
+    const copies = await Promise.all(copiesOf(at(engine)).map(hasDatabase))
+    return copies.includes(true) || hasFiles(at(engine))
+  }
   const found = await Promise.all(GO_ENGINES.map(isUsed))
   const [only = configured, second] = GO_ENGINES.filter((_, i) => found[i])
   if (second === undefined) return only
@@ -97,12 +105,16 @@ async function withData(locations: readonly string[]): Promise<string[]> {
   return locations.filter((_, index) => found[index])
 }
 
-/** True if a directory has files of a Go datastore. */
 async function hasFiles(location: string): Promise<boolean> {
+  return (await goFilesIn(location)).length > 0
+}
+
+/** The names of the files of a Go datastore. */
+export async function goFilesIn(location: string): Promise<string[]> {
   try {
-    return (await readdir(location)).some((name) => !NO_DATA.test(name))
+    return (await readdir(location)).filter((name) => !NO_DATA.test(name))
   } catch (err) {
-    if ((err as NodeJS.ErrnoException).code === 'ENOENT') return false
+    if ((err as NodeJS.ErrnoException).code === 'ENOENT') return []
     throw err
   }
 }

@@ -1,11 +1,13 @@
 import { rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import type { PeerDirectory } from '@ipfs-cluster/config'
 import { syncDirectory } from '@ipfs-cluster/runtime'
 import { DHT_PREFIX, levelDatastore } from '@ipfs-cluster/datastore'
 import type { Write } from '@ipfs-cluster/datastore'
 import type { Change } from '@ipfs-cluster/go-datastores'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { GoDatastore } from './find.ts'
+import { saveFormerEngine } from './former-engine.ts'
 
 /** Milliseconds between two log lines about the progress. */
 const PROGRESS_INTERVAL = 5000
@@ -17,12 +19,14 @@ const PROGRESS_INTERVAL = 5000
  * bring back removed pins.
  *
  * @param to - directory of the new database
+ * @param directory - that of the peer
  * @throws UnreadableDatastoreError if the datastore is damaged or has an unknown format; ClusterError
  *   `ERR_DATASTORE_FULL` if the disk is full
  */
 export async function migrateDatastore(
   from: GoDatastore,
   to: string,
+  directory: PeerDirectory,
   log: Logger,
   options: AbortOptions = {}
 ): Promise<void> {
@@ -31,12 +35,13 @@ export async function migrateDatastore(
   await rm(partial, { recursive: true, force: true })
   try {
     const count = await copyAll(from, partial, log, options)
+    await saveFormerEngine(directory, partial, from)
     await moveDatabase(partial, to)
     log.info(
       dirname(to) === from.location
         ? `copied ${count} entries. Keep ${to}, which is the new datastore. The other files in ${from.location} ` +
             'are no longer used'
-        : `copied ${count} entries. ${from.location} is unchanged and no longer used: keep it as a backup`
+        : `copied ${count} entries. ${from.location} is no longer used: keep it as a backup`
     )
   } catch (err) {
     await rm(partial, { recursive: true, force: true })

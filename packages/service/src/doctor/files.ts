@@ -1,6 +1,6 @@
 import { stat, statfs } from 'node:fs/promises'
 import { MIN_FREE_DISK } from '@ipfs-cluster/core/internal/health'
-import { adviceFor, findDatastore, hasOtherWriters, StoreGuard } from '@ipfs-cluster/daemon'
+import { adviceFor, checkCurrent, findDatastore, hasOtherWriters, StoreGuard } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { fail, ok, warn } from './finding.ts'
 import type { Finding, CheckContext } from './finding.ts'
@@ -44,7 +44,9 @@ export async function checkDisk({ directory }: CheckContext): Promise<Finding[]>
 /** Checks that the configuration names a supported datastore, and that the peer can start with its stores. */
 export async function checkDatastore({ loaded }: CheckContext): Promise<Finding[]> {
   try {
-    const { location, named, mustMigrate } = await findDatastore(loaded)
+    const found = await findDatastore(loaded)
+    const { location, named, mustMigrate } = found
+    await checkCurrent(loaded, found)
     await (await StoreGuard.open(loaded)).check(await hasOtherWriters(loaded))
     if (!mustMigrate || named === undefined) return [ok('datastore', `LevelDB in ${location}`)]
     return [ok('datastore', `${named.engine} in ${named.location} (will be migrated to LevelDB when the peer starts)`)]
