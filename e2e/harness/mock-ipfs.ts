@@ -47,6 +47,8 @@ interface Memory {
   readonly pins: Pins
   readonly pinSize: number | undefined
   /** CIDs without a provider. */
+  /** The names of the pins, by CID. */
+  readonly names: Map<string, string>
   readonly lacking: ReadonlySet<string>
   /** Number of calls of each command. */
   readonly calls: Map<string, number>
@@ -78,7 +80,7 @@ export async function startMockIpfs(port = 0, pinSize?: number): Promise<MockIpf
   const lacking = new Set<string>()
   const calls = new Map<string, number>()
   const traceparents = new Map<string, string>()
-  const memory = { id, pins, lacking, calls, traceparents, repoSize: 0, pinSize }
+  const memory = { id, pins, names: new Map<string, string>(), lacking, calls, traceparents, repoSize: 0, pinSize }
   let hanging: PromiseWithResolvers<void> | undefined
   const server = createServer((request, response) => {
     request.resume()
@@ -138,7 +140,7 @@ function bare(path: string): string {
 function answer(
   call: Call,
   response: ServerResponse,
-  { id, pins, lacking, calls, traceparents, repoSize, pinSize }: Memory
+  { id, pins, names, lacking, calls, traceparents, repoSize, pinSize }: Memory
 ): void {
   const { command, cid, query, traceparent } = call
   traceparents.set(command, traceparent)
@@ -155,6 +157,7 @@ function answer(
       return json({ Version: '0.40.0', Commit: '', Repo: '18', System: '', Golang: '' })
     case 'pin/add':
       if (lacking.has(cid)) return
+      names.set(cid, query.get('name') ?? '')
       pins.set(cid, query.get('recursive') === 'false' ? 'direct' : 'recursive')
       return json({ Pins: [cid], Bytes: pinSize })
     case 'pin/update':
@@ -163,7 +166,7 @@ function answer(
     case 'pin/rm':
       return pins.delete(cid) ? json({ Pins: [cid] }) : json(failure('not pinned or pinned indirectly'), 500)
     case 'pin/ls':
-      return cid === '' ? listPins(call, response, pins) : lookUp(call, response, pins)
+      return cid === '' ? listPins(call, response, pins) : lookUp(call, response, pins, names)
     case 'repo/stat':
       return json({ RepoSize: repoSize, StorageMax: 10_000_000_000, NumObjects: 0 })
     case 'swarm/peers':
@@ -180,7 +183,7 @@ function answer(
 }
 
 /** Like a Kubo, ends with an error at the first CID without such a pin. The format of streamed responses differs. */
-function lookUp({ query }: Call, response: ServerResponse, pins: Pins): void {
+function lookUp({ query }: Call, response: ServerResponse, pins: Pins, names: Memory['names']): void {
   const cids = query.getAll('arg').map(bare)
   const count = cids.findIndex((cid) => !isWanted(pins.get(cid), query))
   const message = `path '${cids[count]}' is not pinned`
@@ -192,7 +195,10 @@ function lookUp({ query }: Call, response: ServerResponse, pins: Pins): void {
   }
   const pinned = count < 0 ? cids : cids.slice(0, count)
   const keys = Object.fromEntries(pinned.map((cid) => [cid, { Type: pins.get(cid) }]))
-  const objects = isStream ? pinned.map((cid) => ({ Cid: cid, Type: pins.get(cid) })) : [{ Keys: keys }]
+  const nameOf = (cid: string): string | undefined => (query.get('names') === 'true' ? names.get(cid) : undefined)
+  const objects = isStream
+    ? pinned.map((cid) => ({ Cid: cid, Type: pins.get(cid), Name: nameOf(cid) }))
+    : [{ Keys: keys }]
   response.writeHead(200, { ...headers, Trailer: 'X-Stream-Error' })
   response.write(objects.map((object) => `${JSON.stringify(object)}\n`).join(''))
   if (count > 0) response.addTrailers({ 'X-Stream-Error': message })

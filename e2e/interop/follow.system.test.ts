@@ -9,6 +9,7 @@ import type { Kubo } from '../harness/ipfs.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import type { Peer } from '../harness/peer.ts'
+import { pin } from '../harness/pins.ts'
 import { templateOf } from '../harness/publisher.ts'
 import { until } from '../harness/until.ts'
 
@@ -58,11 +59,37 @@ needs('kubo').describe('a follower that uses Kubo', () => {
   })
 
   it("unpins only the cluster's content from Kubo when it leaves", async () => {
-    await follower.stop()
     const own = await add('something of its user', '')
-    expect(await follower.command('leave', '--unpin', '--force')).toMatchObject({ code: 0, stderr: '' })
+    const shared = await add('something of its user and of the cluster', '')
+    await pin(trusted, shared)
+    await until(async () => (await follower.pinned()).includes(shared))
+    await follower.stop()
+    const left = await follower.command('leave', '--unpin', '--force')
+    expect(left).toMatchObject({ code: 0, stderr: '' })
+    expect(await pinsOfKubo()).toEqual([...before, own, shared].sort())
+    await runAdvice(left.stdout)
     expect(await pinsOfKubo()).toEqual([...before, own].sort())
   })
+
+  it('prints how to unpin the content if it leaves without --unpin', async () => {
+    const kept = await pinsOfKubo()
+    const { cid, name } = await publish('third')
+    await until(async () => (await (await fetch(`${kubo.gateway}/ipns/${name}`)).text()).includes('third'))
+    await follower.command('init', '--gateway', `http://127.0.0.1:${kubo.gatewayPort}`, name)
+    await follower.run()
+    await pinnedInKubo(cid)
+    await follower.stop()
+    await runAdvice((await follower.command('leave', '--force')).stdout)
+    expect(await pinsOfKubo()).toEqual(kept)
+  })
+
+  /** Runs the indented command of an output, with the `ipfs` program of the Kubo. */
+  async function runAdvice(output: string): Promise<void> {
+    const [command] = /^ {2}.+$/m.exec(output) ?? []
+    const api = `/ip4/127.0.0.1/tcp/${kubo.port}`
+    const line = command?.replaceAll(' ipfs ', ` ${kuboBin} --api=${api} `) ?? 'false'
+    expect(await follower.shell(line)).toMatchObject({ code: 0, stderr: '' })
+  }
 
   /** Publishes a configuration under the name of the Kubo, and has the cluster pin it. */
   async function publish(peername: string): Promise<{ cid: string; name: string }> {

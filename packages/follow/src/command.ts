@@ -1,4 +1,4 @@
-import { ExitError, GoCommand } from '@ipfs-cluster/cli-kit'
+import { ExitError, GoCommand, shellWord } from '@ipfs-cluster/cli-kit'
 import { ConfigError } from '@ipfs-cluster/config'
 import { adviceFor, stepToName } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -53,10 +53,6 @@ export abstract class FollowCommand extends GoCommand<Globals> {
     const since = stale.since.toISOString()
     this.context.stderr.write(`${messageOf(stale.reason)}\nusing the cached configuration from ${since}\n`)
   }
-}
-
-function shellWord(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
 }
 
 /** True if the error concerns a remote configuration, or fetching it. */

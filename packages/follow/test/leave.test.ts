@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
+import { defaultServiceConfig, formatServiceConfig } from '@ipfs-cluster/config'
 import { runHere } from './run-here.ts'
 import { temporaryFollower } from './temporary.ts'
 
@@ -25,6 +26,19 @@ describe('leaving a cluster', () => {
     expect(await runHere(['friends', 'leave', '--force', '--unpin'], env)).toMatchObject({ status: 0, stderr: '' })
     expect(existsSync(place.directory.path)).toBe(false)
     expect(await runHere(['friends', 'leave', '--force'], env)).toMatchObject({ status: 1 })
+  })
+
+  it('is refused with --unpin if the Go release has run since the migration', async () => {
+    await using place = await initialized()
+    const template = defaultServiceConfig({ consensus: 'crdt', datastore: 'pebble' })
+    await writeFile(join(place.directory.path, 'template.json'), formatServiceConfig(template))
+    for (const file of ['pebble/000001.sst', 'leveldb/000001.ldb', 'leveldb/HIGH-WATER-MARK']) {
+      await mkdir(dirname(join(place.directory.path, file)), { recursive: true })
+      await writeFile(join(place.directory.path, file), '')
+    }
+    const left = await runHere(['friends', 'leave', '--force', '--unpin'], { IPFS_CLUSTER_PATH: place.root })
+    expect(left).toMatchObject({ status: 1, stderr: expect.stringContaining('the pinset is outdated') })
+    expect(existsSync(place.directory.identity)).toBe(true)
   })
 
   it('is refused with --unpin if the pinset cannot be read', async () => {

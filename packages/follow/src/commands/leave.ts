@@ -1,9 +1,11 @@
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { cidToText } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
-import { bool, ExitError } from '@ipfs-cluster/cli-kit'
+import { bool, ExitError, shellWord } from '@ipfs-cluster/cli-kit'
 import { loadIdentity, lockDirectory, overrideIdentity } from '@ipfs-cluster/config'
 import type { IpfsNodeConfig } from '@ipfs-cluster/config'
+import { pinNameOf } from '@ipfs-cluster/core/internal/tracker/volunteer'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { isRemotePin } from '@ipfs-cluster/core/pintracker'
@@ -12,13 +14,13 @@ import { nullLogger, withTimeout } from '@ipfs-cluster/runtime'
 import { API_TIMEOUT, followerClient } from '../api.ts'
 import { FollowCommand } from '../command.ts'
 import { cleanUp } from '../former/cleanup.ts'
-import { readFormerPins, removeFormerPins } from '../former/pins.ts'
+import { readFormerPins, removeFormerPins, removeIfOwn } from '../former/pins.ts'
 import { readReplacement } from '../former/replacement.ts'
 import { PROGRAM } from '../globals.ts'
 import { connectorInitOf, embeddedNodeOf } from '../ipfs/connector.ts'
 import { EmbeddedNode } from '../ipfs/embedded-node.ts'
 import { liveStatus, savedStatus } from '../pinset/status.ts'
-import { findStore, storedPinset } from '../pinset/stored.ts'
+import { findStore, hasStore, storedPinset } from '../pinset/stored.ts'
 import { unpinAll, unpinShare } from '../pinset/unpin.ts'
 import { baseConfig, readSettings } from '../settings.ts'
 import { readCopy } from '../template/load.ts'
@@ -39,10 +41,10 @@ run this command.
 If the follower uses Kubo, the cluster's content stays pinned in Kubo unless
 you pass --unpin.
 
-The --unpin flag unpins all of the cluster's CIDs, including any that you also
-pinned yourself. If you follow a second cluster that needs some of these CIDs,
-the follower for that cluster pins them again automatically. A follower with a
-storage budget removes only the pins that it has created.
+The --unpin flag removes the pins that this follower has created. It keeps your
+own pins and those of a follower of the Go release, and prints how to remove
+them. If you follow a second cluster that needs some of the removed CIDs, the
+follower for that cluster pins them again automatically.
 
 If the operators have replaced their cluster, --former unpins the content of
 the former one. It keeps the CIDs of the new cluster and your own pins, and
@@ -70,8 +72,26 @@ refuses until the new pinset is synced. The peer can keep running.
       lockDirectory(this.directory, PROGRAM)
     )
     if (unpins) await this.#unpin(signal)
+    const notice = unpins ? undefined : await this.#remainingPinsNotice()
     await during(`deleting ${path}`, () => rm(path, { recursive: true, maxRetries: 3 }))
     this.print(`Stopped following cluster "${this.cluster}" and deleted ${path}.`)
+    if (notice !== undefined) this.print(notice)
+  }
+
+  /** After the deletion, only their name identifies the pins of this follower. */
+  async #remainingPinsNotice(): Promise<string | undefined> {
+    try {
+      if (embeddedNodeOf(await readSettings(this.directory), this.context.env) !== undefined) return undefined
+      if (!(await hasStore(this.directory))) return undefined
+      const name = shellWord(pinNameOf(await this.#peerId()))
+      return (
+        "The cluster's content stays pinned in Kubo. To remove the pins that this follower has created, run:\n" +
+        `  ipfs pin ls --quiet --name=${name} | xargs -r ipfs pin rm`
+      )
+    } catch {
+      // A follower with damaged files must be able to leave too.
+      return undefined
+    }
   }
 
   async #unpin(signal: AbortSignal): Promise<void> {
@@ -79,21 +99,37 @@ refuses until the new pinset is synced. The peer can keep running.
     const settings = await this.reading(() => readSettings(directory))
     // The embedded node is deleted with the directory.
     if (embeddedNodeOf(settings, this.context.env) !== undefined) return
-    const { location, goDatastore } = await findStore(directory)
+    const { location, goDatastore, reopened } = await findStore(directory)
     if (location === undefined && goDatastore !== undefined) throw notCopied(goDatastore)
+    if (reopened !== undefined) throw outdated(reopened, this.commandLine)
     const peerId = await this.#peerId()
     await using stack = new AsyncDisposableStack()
     const ipfs = await this.#connect(stack)
-    const unpinCurrent = async (): Promise<number> => {
-      if (location === undefined) return 0
-      if (settings.budget !== undefined) return unpinShare(location, peerId, ipfs, { signal })
-      return unpinAll(pinsOf(peerId, storedPinset(location, peerId)), ipfs, { signal })
+    const removeAll = async (): Promise<{ count: number; kept: string[] }> => {
+      const removal = await removeFormerPins((await readFormerPins(directory)).values(), ipfs, { peerId, signal })
+      const unpin = async (cid: Pin['cid']): Promise<void> => {
+        const outcome = await removeIfOwn({ cid: cidToText(cid) }, ipfs, { peerId, signal })
+        if (outcome !== undefined) removal[outcome].push(cidToText(cid))
+      }
+      let shared = 0
+      if (location !== undefined && settings.budget !== undefined)
+        shared = await unpinShare(location, peerId, ipfs, { signal })
+      else if (location !== undefined)
+        await unpinAll(pinsOf(peerId, storedPinset(location, peerId)), { unpin }, { signal })
+      return { count: removal.removed.length + shared, kept: [...new Set(removal.foreign)] }
     }
-    const unpinned = await during('unpinning failed, so nothing was deleted', async () => {
-      const former = await removeFormerPins((await readFormerPins(directory)).values(), ipfs, { peerId, signal })
-      return former.removed.length + (await unpinCurrent())
-    })
-    if (location !== undefined) this.print(`Removed ${unpinned} pins from the IPFS node.`)
+    const { count, kept } = await during('unpinning failed, so nothing was deleted', removeAll)
+    if (location !== undefined) this.print(`Removed ${count} pins from the IPFS node.`)
+    await this.#reportKept(kept, `${directory.path}-kept-pins.txt`)
+  }
+
+  async #reportKept(cids: readonly string[], list: string): Promise<void> {
+    if (cids.length === 0) return
+    await during(`writing ${list}`, () => writeFile(list, `${cids.join('\n')}\n`))
+    this.print(
+      `Kept ${cids.length} pins that you or a follower of the Go release have created. They are listed in ${list}.\n` +
+        `To remove them too, delete the lines of your own pins, and run:\n  xargs -r ipfs pin rm < ${shellWord(list)}`
+    )
   }
 
   async #leaveFormer(signal: AbortSignal): Promise<void> {
@@ -116,12 +152,7 @@ refuses until the new pinset is synced. The peer can keep running.
     const cleanup = { directory, peerId, ipfs, signal, isEmbedded: node !== undefined, client: live && client }
     const { removed, foreign } = await during('removing the former content', () => cleanUp(cleanup))
     this.print(`Removed ${removed.length} pins of the former cluster from the IPFS node.`)
-    if (foreign.length === 0) return
-    const list = join(directory.path, 'kept-pins.txt')
-    await writeFile(list, `${foreign.join('\n')}\n`)
-    this.print(
-      `Kept ${foreign.length} pins that you or a follower of the Go release have created. They are listed in ${list}.`
-    )
+    await this.#reportKept(foreign, join(directory.path, 'kept-pins.txt'))
   }
 
   #offlineNode(node: IpfsNodeConfig, owner: PeerId, signal: AbortSignal): EmbeddedNode {
@@ -160,5 +191,12 @@ function notCopied(location: string): ExitError {
   return new ExitError(
     `error : ${location} is the datastore of a Go peer and has not been migrated yet. Start the follower once with ` +
       '"run" to migrate it, or omit --unpin. Nothing was deleted'
+  )
+}
+
+function outdated(location: string, command: string): ExitError {
+  return new ExitError(
+    `error : the pinset is outdated, because the Go release has used ${location} since the last run. Run ` +
+      `"${command} run" until it has synced the pinset, or omit --unpin. Nothing was deleted`
   )
 }

@@ -92,22 +92,37 @@ export interface Removal {
   readonly foreign: string[]
 }
 
-/** @param options - `peerId` is that of the follower if it shares the node, and absent for its embedded node */
+interface RemovalOptions extends AbortOptions {
+  /** That of the follower if it shares the node, and absent for its embedded node. */
+  readonly peerId: PeerId | undefined
+}
+
 export async function removeFormerPins(
   pins: Iterable<FormerPin>,
   ipfs: IpfsConnector,
-  { peerId, ...options }: AbortOptions & { peerId: PeerId | undefined }
+  options: RemovalOptions
 ): Promise<Removal> {
   const removal: Removal = { removed: [], foreign: [] }
   for (const pin of pins) {
-    const cid = parseCid(pin.cid)
-    // A damaged replica takes disk space too.
-    const has = async (type: 'recursive' | 'direct'): Promise<boolean> =>
-      (await ipfs.findPins(type, [pin.cid], { ...options, incomplete: true })).size > 0
-    if (!(await has('recursive')) && !(await has('direct'))) continue
-    const isOwn = peerId === undefined || (await ipfs.pinName?.(cid, options)) === pinNameOf(peerId)
-    if (isOwn) await undoPin(ipfs, pin, options)
-    removal[isOwn ? 'removed' : 'foreign'].push(pin.cid)
+    const outcome = await removeIfOwn(pin, ipfs, options)
+    if (outcome !== undefined) removal[outcome].push(pin.cid)
   }
   return removal
+}
+
+/** Removes a pin that this follower has created. @returns undefined if the node has no such pin */
+export async function removeIfOwn(
+  pin: FormerPin,
+  ipfs: IpfsConnector,
+  { peerId, ...options }: RemovalOptions
+): Promise<keyof Removal | undefined> {
+  const cid = parseCid(pin.cid)
+  // A damaged replica takes disk space too.
+  const has = async (type: 'recursive' | 'direct'): Promise<boolean> =>
+    (await ipfs.findPins(type, [pin.cid], { ...options, incomplete: true })).size > 0
+  if (!(await has('recursive')) && !(await has('direct'))) return undefined
+  const isOwn = peerId === undefined || (await ipfs.pinName?.(cid, options)) === pinNameOf(peerId)
+  if (!isOwn) return 'foreign'
+  await undoPin(ipfs, pin, options)
+  return 'removed'
 }

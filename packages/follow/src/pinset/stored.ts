@@ -1,6 +1,6 @@
 import type { Pin } from '@ipfs-cluster/api'
 import { crdt } from '@ipfs-cluster/core/consensus/crdt'
-import { findDatastore } from '@ipfs-cluster/daemon'
+import { findDatastore, findReopened } from '@ipfs-cluster/daemon'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
@@ -14,12 +14,17 @@ export interface Store {
   readonly location?: string
   /** Datastore of a Go peer that `run` has not migrated to LevelDB yet. */
   readonly goDatastore?: string
+  /** Datastore that a Go peer has used since the last `run`, which makes {@link location} outdated. */
+  readonly reopened?: string
 }
 
 /** Finds the datastore of a stopped peer, without creating one. */
 export async function findStore(directory: FollowerDirectory): Promise<Store> {
   const config = (await readCopy(directory, undefined))?.config ?? baseConfig()
-  const { location, exists, mustMigrate, named, unused } = await findDatastore({ config, directory })
+  const found = await findDatastore({ config, directory })
+  const { location, exists, mustMigrate, named, unused } = found
+  const reopened = await findReopened(directory, found)
+  if (reopened !== undefined) return { location, reopened: reopened.location }
   if (exists) return { location }
   const goDatastore = mustMigrate ? named?.location : unused[0]
   return goDatastore === undefined ? {} : { goDatastore }
