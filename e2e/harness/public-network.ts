@@ -169,12 +169,17 @@ export class PublicNetwork implements AsyncDisposable {
   }
 
   /** Runs `ipfs key export` on a Kubo. @returns the path of the file */
-  async exportKey({ ip }: PublicKubo, key: string): Promise<string> {
-    const file = join(this.#directory.path, `${ip}-${key}.key`)
-    const env = { HOME: this.#directory.path, IPFS_PATH: join(this.#directory.path, `kubo-${ip}`) }
-    const { code, stderr } = await runProgram(this.#kuboBin, ['key', 'export', key, '--output', file], { env })
-    if (code !== 0) throw new Error(`ipfs key export failed:\n${stderr}`)
+  async exportKey(kubo: PublicKubo, key: string): Promise<string> {
+    const file = join(this.#directory.path, `${kubo.ip}-${key}.key`)
+    await this.runKubo(kubo, ['key', 'export', key, '--output', file])
     return file
+  }
+
+  /** Runs the `ipfs` program on the machine of a Kubo. */
+  async runKubo({ ip, namespace }: PublicKubo, args: readonly string[]): Promise<void> {
+    const env = { HOME: this.#directory.path, IPFS_PATH: join(this.#directory.path, `kubo-${ip}`) }
+    const { code, stderr } = await runProgram(this.#kuboBin, args, { env, prefix: namespace.prefix })
+    if (code !== 0) throw new Error(`ipfs ${args.join(' ')} failed:\n${stderr}`)
   }
 
   /** Makes the gateway respond to a CID with these bytes. @returns its multiaddr */

@@ -95,6 +95,30 @@ needs('kubo', 'nftables', 'openssl').describe('the IPNS name of an alias', () =>
     600_000
   )
 
+  it('returns to the Kubo that has published it before', async () => {
+    const kubo = await network.addKubo('public')
+    const file = await publishWith(kubo, 'site', '')
+    const { peer } = await network.addPeer('public')
+    const cid = await add(peer, 'in the cluster')
+    const path = await ctl(peer, `alias publish www --import ${file}`)
+    await expectTarget(path, cid)
+    await ctl(peer, 'alias publish www --cancel')
+    const publish = (target: string): Promise<void> =>
+      network.runKubo(kubo, ['name', 'publish', '--key=site', `/ipfs/${target}`])
+
+    // Kubo continues from its own last sequence number, which loses against that of the cluster.
+    await publish('bafkqaalb').catch(() => {})
+    expect(await resolve(path)).toContain(cid)
+
+    const { stderr } = await peer.ctl('alias', 'publish', 'www', '--export', join(peer.directory, 'www.key'))
+    const steps = Array.from(stderr.matchAll(/^ {2}ipfs (.+)$/gm), ([, args = '']) => args.split(' '))
+    expect(steps).toHaveLength(2)
+    for (const step of steps) await network.runKubo(kubo, step)
+    await publish('bafkqaalc')
+    await expectTarget(path, 'bafkqaalc')
+    await peer.killWithNode()
+  }, 300_000)
+
   it('does not count as published while the only public peer is down', async () => {
     const online = await network.addPeer('public')
     const { peer } = await network.addPeer('public', { env: { CLUSTER_IPFSNODE_PROFILE: 'private' }, joins: online })

@@ -6,7 +6,7 @@ import {
   AliasRun,
   AliasSettings,
   cidToText,
-  IpnsKey,
+  ExportedIpnsKey,
   IpnsSettings,
   NewAliasVersion
 } from '@ipfs-cluster/api'
@@ -164,8 +164,8 @@ export class AliasClient {
    *
    * @throws ApiError with status 404 if it has none
    */
-  async exportKey(name: string, options: AbortOptions = {}): Promise<IpnsKey> {
-    return this.#requester.document('POST', `${pathOf(name)}/ipns/export`, IpnsKey, options)
+  async exportKey(name: string, options: AbortOptions = {}): Promise<ExportedIpnsKey> {
+    return this.#requester.document('POST', `${pathOf(name)}/ipns/export`, ExportedIpnsKey, options)
   }
 
   /**

@@ -20,6 +20,16 @@ export const IpnsKey = struct('IpnsKey', {
   key: field('key', text)
 })
 
+/** The private key of an IPNS name, with what another publisher needs to continue. */
+export interface ExportedIpnsKey extends Infer<typeof ExportedIpnsKey> {}
+export const ExportedIpnsKey = struct('ExportedIpnsKey', {
+  ...IpnsKey.fields,
+  /** A sequence number that replaces the last record of the cluster, as text because it has 64 bits. */
+  nextSequence: field('next_sequence', text),
+  /** CID in that record. Omitted if the cluster has signed none. */
+  cid: optional('cid', absentable(cid))
+})
+
 /** The record that gives an IPNS key to an alias. */
 export interface StoredIpnsKey extends Infer<typeof StoredIpnsKey> {}
 export const StoredIpnsKey = storedStruct('StoredIpnsKey', {

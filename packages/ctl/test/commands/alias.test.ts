@@ -52,7 +52,7 @@ it('publishes an alias, and moves its IPNS key to another one', async () => {
   const path = await outputOf('alias publish named')
   expect(path).toMatch(/^\/ipns\/k51\w+$/)
   expect(await outputOf('alias show named')).toContain(`IPNS name: ${path}`)
-  expect(await outputOf(`alias publish named --export ${key}`)).toBe('')
+  expect(await outputOf(`alias publish named --export ${key}`)).toMatch(/ --key=named --sequence=\d{13} \/ipfs\//)
   expect((await stat(key)).mode & 0o777).toBe(0o600)
   expect(await ctl(`alias publish named --export ${key}`)).toEqual(failure(1, 'file exists'))
   expect(await outputOf('alias publish named --cancel')).toBe('')

@@ -5,7 +5,7 @@ import type {
   AliasRollback,
   AliasRun,
   AliasSettings,
-  IpnsKey,
+  ExportedIpnsKey,
   IpnsSettings,
   NewAliasVersion
 } from '@ipfs-cluster/api'
@@ -88,7 +88,7 @@ export interface ClusterAliases {
   /** Stops publishing, and keeps the key. The last record stays valid until it expires. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
   unpublish(name: string, options?: AbortOptions): Promise<Alias>
   /** @throws ClusterError `ERR_UNKNOWN_ALIAS`, also if the alias has no key */
-  exportKey(name: string, options?: AbortOptions): Promise<IpnsKey>
+  exportKey(name: string, options?: AbortOptions): Promise<ExportedIpnsKey>
   /** Returns the signed record of a published alias from memory, by its IPNS name in base36. Undefined if there is none. */
   ipnsRecord(ipnsName: string): Promise<Uint8Array | undefined>
   /**

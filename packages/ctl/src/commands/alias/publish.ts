@@ -1,5 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
-import { ExitError, bool, string } from '@ipfs-cluster/cli-kit'
+import { cidToText } from '@ipfs-cluster/api'
+import type { ExportedIpnsKey } from '@ipfs-cluster/api'
+import { ExitError, bool, shellWord, string } from '@ipfs-cluster/cli-kit'
 import { aliasArg, readAliasName } from '../../alias/arguments.ts'
 import { ipnsPrinter } from '../../output/alias.ts'
 import { refuseTogether } from '../../arguments/flags.ts'
@@ -15,7 +17,9 @@ the record is published. A private cluster resolves the name only on its own
 gateways. Administrators can export the key, and their backups contain it.
 
 To keep a name from Kubo, pass its Ed25519 key from "ipfs key export" to
---import, and stop publishing it there.
+--import, and stop publishing it there. To return the name to Kubo, run
+--cancel and then --export, which prints the commands for Kubo. Without their
+sequence number, the network ignores the records of Kubo.
 
 After --cancel, other networks keep the last record until it expires. The
 alias keeps its key, until you import another one.
@@ -47,11 +51,24 @@ alias keeps its key, until you import another one.
   #export(name: string, file: string): Promise<number> {
     if (file === '-') throw new ExitError('error : the key is binary and secret. Pass a file to --export')
     return this.ask(async (client) => {
-      const { key } = await client.aliases.exportKey(name)
+      const exported = await client.aliases.exportKey(name)
       // An existing file can be the only copy of another key.
-      await writeFile(file, key, { encoding: 'base64', mode: 0o600, flag: 'wx' }).catch(failure('writing', file))
+      await writeFile(file, exported.key, { encoding: 'base64', mode: 0o600, flag: 'wx' }).catch(
+        failure('writing', file)
+      )
+      this.context.stderr.write(stepsForKubo(name, file, exported))
     })
   }
+}
+
+/** Kubo continues from its own last sequence number, so its records would lose against that of the cluster. */
+function stepsForKubo(alias: string, file: string, { nextSequence, cid }: ExportedIpnsKey): string {
+  if (cid === undefined) return ''
+  return `To move the name to Kubo, run these commands before the alias changes again:
+  ipfs-cluster-ctl alias publish --cancel ${alias}
+  ipfs key import ${alias} ${shellWord(file)}
+  ipfs name publish --key=${alias} --sequence=${nextSequence} /ipfs/${cidToText(cid)}
+`
 }
 
 function failure(action: string, file: string): (error: unknown) => never {

@@ -8,7 +8,7 @@ import {
   AliasSettings,
   ClusterError,
   getStoredText,
-  IpnsKey,
+  ExportedIpnsKey,
   IpnsSettings,
   NewAliasVersion,
   quote
@@ -290,10 +290,10 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     headers: ['Cache-Control', 'no-store'],
     summary: 'Returns the private IPNS key of an alias',
     params,
-    responses: [{ status: 200, doc: 'The name and its key', type: IpnsKey }],
+    responses: [{ status: 200, doc: 'The name and its key', type: ExportedIpnsKey }],
     errors: { ...errors, 404: 'The alias does not exist, or has no key' },
     handle: async ({ aliases }, { name }, { signal }) =>
-      document(IpnsKey.toText(await aliases.exportKey(name, { signal })))
+      document(ExportedIpnsKey.toText(await aliases.exportKey(name, { signal })))
   }),
   clusterRoute({
     name: 'aliasRemove',

@@ -1,5 +1,5 @@
 import { ClusterError, StoredIpnsKey, Time } from '@ipfs-cluster/api'
-import type { IpnsKey, PeerId, SignedName } from '@ipfs-cluster/api'
+import type { ExportedIpnsKey, IpnsKey, PeerId, SignedName } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { KeyedQueue, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -84,9 +84,13 @@ export class Publishing {
   }
 
   /** @throws ClusterError `ERR_UNKNOWN_ALIAS`, also if the alias has no key */
-  async exportKey(alias: AliasName, abort: AbortOptions): Promise<IpnsKey> {
+  async exportKey(alias: AliasName, abort: AbortOptions): Promise<ExportedIpnsKey> {
     const stored = await this.#components.aliases.exclusively(alias, abort, () => this.#keyOf(alias))
-    if (stored !== undefined) return { name: stored.name, key: stored.key }
+    if (stored !== undefined) {
+      const signed = this.#components.table.ipns.signed(stored.name)
+      const sequence = nextSequence({ changedAt: Date.now() }, signed)
+      return { name: stored.name, key: stored.key, nextSequence: String(sequence), cid: signed?.cid }
+    }
     throw new ClusterError(
       'ERR_UNKNOWN_ALIAS',
       `the alias has no IPNS key. Create one with "ipfs-cluster-ctl alias publish ${fullName(alias)}"`

@@ -48,7 +48,7 @@ export function signingTime(target: Target, signed: SignedName | undefined): num
 }
 
 /** The number for a change. It has the time of that change, so a peer that signs it late cannot overtake a later one. */
-export function nextSequence({ changedAt }: Target, previous: SignedName | undefined): bigint {
+export function nextSequence({ changedAt }: Pick<Target, 'changedAt'>, previous: SignedName | undefined): bigint {
   const next = successor(previous?.sequence ?? 0n)
   return next > changedAt ? next : BigInt(changedAt)
 }
