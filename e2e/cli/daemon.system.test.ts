@@ -153,6 +153,16 @@ describe('a daemon', () => {
     expect(await daemon.end('SIGTERM')).toBe(0)
   })
 
+  it('reports that repair and the trash are off', async () => {
+    await init()
+    await using daemon = start()
+    await daemon.logged(/repair is off/)
+    await daemon.logged(/the trash is off/)
+    const overview = await fetch(`${await daemon.restUrl()}/overview`)
+    expect(await overview.json()).toMatchObject({ repinning: false, trash_off: true })
+    expect(await daemon.end('SIGTERM')).toBe(0)
+  })
+
   it('runs without an unreadable datastore of a Go peer, but does not become ready alone', async () => {
     await using ipfs = await MockIpfs.start()
     env['CLUSTER_IPFSHTTP_NODEMULTIADDRESS'] = ipfs.multiaddr

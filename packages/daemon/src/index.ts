@@ -24,6 +24,7 @@ export {
 export { findDatastore, GO_ENGINES } from './datastore/find.ts'
 export { checkCurrent, findReopened } from './datastore/former-engine.ts'
 export { prepareDatastore } from './datastore/prepare.ts'
+export { REPAIR_IS_OFF, TRASH_IS_OFF } from './safeguards.ts'
 export { lockRaftDirectory } from './datastore/raft-lock.ts'
 export { chooseConsensus, hasOtherWriters, StoreGuard } from './datastore/store-guard.ts'
 export { adviceFor, during, failure, stepToName } from './failure.ts'

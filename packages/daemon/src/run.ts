@@ -30,6 +30,7 @@ import type { LineLog } from './log/line-log.ts'
 import { loadMetrics } from './metrics.ts'
 import { nodeChannel, NodeLink, registerGatewayMetrics } from './node-link.ts'
 import { warnOfOpenNodeRpc } from './open-node-rpc.ts'
+import { logDisabledSafeguards } from './safeguards.ts'
 import type { StopSignals } from './stop-signals.ts'
 import { registerWorkerMetrics, workerReader } from './workers.ts'
 import { LocalSocket } from './local-socket.ts'
@@ -79,6 +80,7 @@ async function runServices(init: DaemonInit, workers: WorkerRegistry): Promise<n
   }
   logContainerApiHint(init.config, init.io.env, log)
   warnOfOpenNodeRpc(init.config, log)
+  logDisabledSafeguards(init.config, log)
   const cause = await Promise.race([init.stop.received(), removed, halted])
   const status = await stopServices(services, init.io)
   if (cause instanceof ExitError) throw cause

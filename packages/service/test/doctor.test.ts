@@ -113,6 +113,7 @@ describe('doctor', () => {
         'identity',
         'secret',
         'repair',
+        'trash',
         'files',
         'datastore',
         'disk',
@@ -297,6 +298,19 @@ describe('the repair check', () => {
   ])('with %j reports %j, which is no failure', async (change, texts) => {
     const { findings } = await examine(change)
     expect(findings.filter(({ check }) => check === 'repair')).toMatchObject(
+      texts.map((text) => ({ level: 'ok', message: expect.stringContaining(text) }))
+    )
+  })
+})
+
+describe('the trash check', () => {
+  it.each<[Record<string, string>, string[]]>([
+    [{}, ['the trash is off']],
+    [{ CLUSTER_TRASHRETENTION: '24h' }, ['stays for 24h0m0s']],
+    [{ CLUSTER_FOLLOWERMODE: 'true' }, []]
+  ])('with %j reports %j, which is no failure', async (change, texts) => {
+    const { findings } = await examine(change)
+    expect(findings.filter(({ check }) => check === 'trash')).toMatchObject(
       texts.map((text) => ({ level: 'ok', message: expect.stringContaining(text) }))
     )
   })

@@ -193,6 +193,8 @@ export const Overview = struct('Overview', {
   cluster: field('cluster', text),
   /** True if the contacted peer automatically replaces lost replicas. See `cluster.disable_repinning`. */
   repinning: field('repinning', boolean),
+  /** True if the contacted peer unpins removed content at once, because `cluster.trash_retention` is 0. Omitted on followers. */
+  isTrashOff: optional('trash_off', absentable(boolean)),
   /** Number of members that must be up to change the pinset. Omitted with CRDT consensus, which needs no quorum. */
   quorum: optional('quorum', absentable(integer)),
   /** Number of pins in each replication state. */

@@ -69,6 +69,7 @@ export interface OverviewComponents {
 export interface OverviewInit {
   clusterName: string
   isRepinning: boolean
+  isTrashOff?: boolean
   isFollower: boolean
 }
 
@@ -84,7 +85,7 @@ export interface StateOptions extends AbortOptions {
 /** Queries all members in parallel, and counts the pins without scanning the pinset. */
 export async function readState(
   components: OverviewComponents,
-  { clusterName, isRepinning, isFollower }: OverviewInit,
+  { clusterName, isRepinning, isTrashOff, isFollower }: OverviewInit,
   { isLocal = false, ...options }: StateOptions = {}
 ): Promise<ClusterState> {
   const { peerId, consensus, metrics, schedulingStates, peerTable } = components
@@ -159,6 +160,7 @@ export async function readState(
     peer: peerId,
     cluster: clusterName,
     repinning: isRepinning,
+    ...(isTrashOff === true && { isTrashOff }),
     quorum: consensus.quorum,
     pins,
     erasure,

@@ -212,6 +212,7 @@ function createReports(
       clusterName,
       isFollower,
       isRepinning: !disableRepinning,
+      isTrashOff: !isFollower && (init.trashRetention ?? 0) === 0,
       pingTtl: pingTtl(init.monitorPingInterval)
     }
   )

@@ -121,6 +121,11 @@ Needs attention:
     expect(await show({ ...overview, repinning: true })).not.toContain('Repair')
   })
 
+  it('mentions the trash only if it is off', async () => {
+    expect(await show({ ...overview, trash_off: true })).toContain('Trash is off (cluster.trash_retention)')
+    expect(await show(overview)).not.toContain('Trash')
+  })
+
   it('counts retained pins, in total and for each peer', async () => {
     const text = await show({
       ...overview,

@@ -3,7 +3,7 @@ import { ClusterError, findUnsupported, formatGoDuration, isLocalAddress } from 
 import type { ClusterFacts } from '@ipfs-cluster/api'
 import { loadFacts, loadPeerConfig, lockDirectory, NO_SECRET } from '@ipfs-cluster/config'
 import type { Environment, PeerConfig, PeerDirectory } from '@ipfs-cluster/config'
-import { adviceFor } from '@ipfs-cluster/daemon'
+import { adviceFor, REPAIR_IS_OFF, TRASH_IS_OFF } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { PROGRAM } from '../globals.ts'
 import { checkClock } from './clock.ts'
@@ -18,6 +18,7 @@ import { checkPorts } from './ports.ts'
 const CHECKS: readonly Check[] = [
   async ({ loaded, facts }) => checkSecret(loaded, facts),
   async ({ loaded }) => checkRepair(loaded),
+  async ({ loaded }) => checkTrash(loaded),
   async ({ loaded }) => checkGateway(loaded),
   checkModes,
   checkDatastore,
@@ -83,9 +84,16 @@ function checkRepair({ config: { cluster } }: PeerConfig): Finding[] {
   if (cluster.followerMode) return []
   const { after = 0 } = cluster.repair
   const text = cluster.disableRepinning
-    ? 'repair is off: the replicas of a peer that is down are not replaced. To turn it on, set cluster.disable_repinning to false and cluster.repair.after to "10m"'
+    ? REPAIR_IS_OFF
     : `automatic repair starts ${after === 0 ? 'as soon as' : `${formatGoDuration(after)} after`} a peer goes down`
   return [ok('repair', text)]
+}
+
+function checkTrash({ config: { cluster } }: PeerConfig): Finding[] {
+  if (cluster.followerMode) return []
+  const { trashRetention = 0 } = cluster
+  const text = trashRetention === 0 ? TRASH_IS_OFF : `removed content stays for ${formatGoDuration(trashRetention)}`
+  return [ok('trash', text)]
 }
 
 function checkGateway({ config: { ipfsNode } }: PeerConfig): Finding[] {

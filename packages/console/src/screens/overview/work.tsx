@@ -66,7 +66,7 @@ export function Work({ overview }: { overview: Overview }): JSX.Element | null {
 
 /** Tells when repair replaces the replicas of each peer that has failed, or that it never will. */
 function pendingRepairs(
-  { peers, pins, erasure, repinning }: Overview,
+  { peers, pins, erasure, repinning, isTrashOff }: Overview,
   { startsAt = {} }: RepairProgressInfo
 ): string[] {
   // Repair leaves pins alone that have their minimum number of replicas.
@@ -74,8 +74,9 @@ function pendingRepairs(
   const failed = peers.filter(
     (peer) => peerTone(peer) === 'bad' && peer.allocated > 0 && peer.schedulingState !== 'drain'
   )
+  const trash = isTrashOff === true ? ['Trash is off (cluster.trash_retention): removals cannot be undone.'] : []
   if (failed.length > 0 && !repinning)
-    return ['Repair is off (cluster.disable_repinning): lost replicas are not replaced.']
+    return ['Repair is off (cluster.disable_repinning): lost replicas are not replaced.', ...trash]
   const usable = peers.filter(({ state, trust }) => state === 'up' && trust === 'trusted').length
   const [fewest = 0] = Object.keys(pins.byReplicas).map(Number)
   const caveat = pins.underReplicated > 0 && fewest >= usable ? ' No peer is free for new replicas, so add one.' : ''

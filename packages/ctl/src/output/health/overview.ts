@@ -42,6 +42,7 @@ function overviewView(overview: Overview, now: number): Block[] {
     ...sizeSummary('Pinned (before deduplication)', overview.size),
     ...volunteersSummary(overview),
     ...(repinning ? [] : ['Repair is off (cluster.disable_repinning): lost replicas are not replaced']),
+    ...(overview.isTrashOff === true ? ['Trash is off (cluster.trash_retention): removals cannot be undone'] : []),
     '',
     ...peerTables(overview, now),
     ...(overview.otherTrusted ?? []).map((id) => `Also trusted, although not a writing member: ${id}`),
