@@ -1,6 +1,8 @@
+import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
+import { CID } from 'multiformats/cid'
 import { needs } from '../../scripts/jest/needs.ts'
 import { storesIntact } from '../harness/stored-dag.ts'
 import { until } from '../harness/until.ts'
@@ -35,6 +37,34 @@ needs('kubo', 'garage').describe('a last replica with', () => {
       expect([code, stdout + stderr]).toEqual([2, expect.stringContaining('Kubo cannot pin an incomplete DAG')])
     }
   )
+})
+
+describe('the acceptance of a loss', () => {
+  it('is refused for a block that keeps the intact blocks of a shard pinned', async () => {
+    await using bed = await DamageBed.open('embedded')
+    const peer = await bed.addPeer('embedded')
+    const body = new FormData()
+    body.append('file', new Blob([randomBytes(2 << 20)]), 'large')
+    await (await fetch(`${peer.rest}/add?shard=true&shard-size=700000&replication=1`, { method: 'POST', body })).text()
+    const cidOf = async (type: string): Promise<string> =>
+      (await run(peer, 'pin', 'ls', '--filter', type)).split(' ')[0]!
+    const [root, shard] = await Promise.all([cidOf('meta-pin'), cidOf('shard-pin')])
+    await until(() => storesIntact(peer, CID.parse(shard)))
+    await bed.damage(peer, CID.parse(shard))
+    await run(peer, 'peers', 'upgrade')
+    const { code, stderr } = await peer.ctl('verify', '--accept-loss', root)
+    expect([code, stderr]).toEqual([2, expect.stringContaining('lists the blocks of sharded content')])
+  })
+
+  it('is not part of a backup', async () => {
+    await using bed = await DamageBed.open('embedded')
+    const peer = await bed.addPeer('embedded')
+    const root = await bed.upload(peer)
+    await bed.damage(peer, await blockAt(peer, root, [0, 0]))
+    await run(peer, 'peers', 'upgrade')
+    await run(peer, 'verify', '--accept-loss', String(root))
+    expect(await run(peer, 'backup', 'export')).not.toMatch(/lost-block|accepted-loss/)
+  })
 })
 
 needs('kubo', 'namespaces').describe('a damaged replica', () => {

@@ -82,17 +82,17 @@ export function createAllocation(
   )
   const exposedPeers = (): PeerId[] => livePeers().filter(isExposed)
   const skipRules: SkipRule[] = [
-    { peers: () => holdings.peersThatAre('collecting'), because: 'its IPFS node is collecting garbage' },
+    { peers: () => holdings.peersThatAre('collecting'), because: 'waiting for a garbage collection' },
     { peers: fullPeers, because: 'out of disk space', heading: 'Peers without disk space' },
     {
       peers: () => holdings.peersThatAre('failing'),
-      because: 'its IPFS node cannot change pins',
+      because: 'unable to change the pins of its IPFS node',
       heading: 'Peers whose IPFS nodes cannot change pins'
     },
     {
       peers: ({ cid }) =>
         holdings.latest().hasAcceptedLoss(pinKey(cid)) ? livePeers().filter((peer) => !hasEmbeddedNode(peer)) : [],
-      because: 'Kubo cannot pin a DAG that has lost blocks',
+      because: 'using Kubo, which cannot pin a DAG that has lost blocks',
       heading: 'The pin has lost blocks, and Kubo cannot pin an incomplete DAG. Peers with Kubo'
     }
   ]

@@ -81,6 +81,8 @@ export function acceptedLossController(components: AcceptedLossComponents): Cont
       const search = (): void => void (losses.size > 0 && queue.add(RETURNED, DELAY.returned + losses.size))
       const subscriptions = [
         losses.events.on('change', () => queue.add(APPLY, DELAY.apply)),
+        // This peer can have been away when the loss was accepted.
+        losses.events.on('change', search),
         damaged.events.on('returned', search),
         events.on('pin:put', search)
       ]

@@ -1,7 +1,7 @@
 /** Accepts the loss of blocks that no peer has (docs/dev/decisions/0068-verify.md). */
 import { ACCEPTED_LOSS_FEATURE, cidToText, ClusterError, MAX_LISTED_BLOCKS, Time } from '@ipfs-cluster/api'
 import type { LostBlocks, PeerId, Pin } from '@ipfs-cluster/api'
-import { IDENTITY } from '@ipfs-cluster/dag'
+import { DAG_CBOR, IDENTITY } from '@ipfs-cluster/dag'
 import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -62,6 +62,7 @@ export async function acceptLoss(
   if (pin === undefined) throw notPinned()
   const lost = [...new Map(blocks.map((block) => [blockId(block), block])).values()]
   checkBlocks(lost, losses)
+  await checkIsContent(consensus.state, pin, lost, { signal })
   const outdated = await removalGate.whyOutdated({ signal })
   if (outdated !== undefined) throw unproven(`${outdated}. Start the peers that are down, or use another peer`)
   const holders = await possibleHolders(components, pin, { signal })
@@ -90,8 +91,24 @@ function checkBlocks(blocks: readonly CID[], losses: AcceptLossComponents['losse
     )
   if (losses.size + blocks.filter((block) => !losses.has(block)).length <= MAX_ACCEPTED_LOSSES) return
   const problem = `cannot accept the loss of more than ${MAX_ACCEPTED_LOSSES} blocks`
-  const advice = 'Restore the intact files with "ipfs-cluster-ctl get", add them, and remove the damaged pin'
+  const advice = 'Restore the intact files with "ipfs-cluster-ctl get CID", add them, and remove the damaged pin'
   throw new ClusterError('ERR_BAD_REQUEST', `${problem}. ${advice}`)
+}
+
+/** The blocks that list shards keep the content pinned, so garbage collection would delete intact files without them. */
+async function checkIsContent(
+  state: Pick<PinState, 'get'>,
+  pin: Pin,
+  blocks: readonly CID[],
+  options: AbortOptions
+): Promise<void> {
+  for (const block of blocks.filter(({ code }) => code === DAG_CBOR)) {
+    const owner = pin.type === 'pin' ? await state.get(block, options) : pin
+    if (owner === undefined || owner.type === 'pin') continue
+    const problem = `cannot accept the loss of block ${cidToText(block)}: it lists the blocks of sharded content, which may be intact`
+    const advice = `Download the content with "ipfs-cluster-ctl get ${cidToText(pin.cid)}", and add it again with the same options`
+    throw new ClusterError('ERR_BAD_REQUEST', `${problem}. ${advice}`)
+  }
 }
 
 /**

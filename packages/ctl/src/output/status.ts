@@ -105,7 +105,7 @@ function statusRow(info: GlobalPinInfo, nameOf: NameOf, scope: StatusScope): Cel
     peerList(holders.map(({ name }) => name)),
     info.name,
     isUniform
-      ? ''
+      ? (holders.find(({ status }) => status === 'pinned')?.error ?? '')
       : {
           text: notesOf(others),
           ifRepeated: notesOf(others.map((each) => ({ ...each, error: each.error && 'as above' })))

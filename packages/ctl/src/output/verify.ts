@@ -47,13 +47,14 @@ export function acceptedLossPrinter({
     if (blocks.length === 0) return `The loss in ${pin} is already accepted.\n`
     const count = countOf(blocks.length + unlisted, 'block')
     const mayLink = unlisted > 0 || blocks.some(({ code }) => code !== RAW)
+    const isRootLost = blocks.some((block) => block.equals(cid))
     const lines = [
       ...blocks.map((block) => `lost block ${cidToText(block)}`),
       `${dryRun ? 'Would accept' : 'Accepted'} the loss of ${count}, in ${pin} and in every other pin that links one.`,
       ...(mayLink
         ? ['Garbage collection then deletes the intact blocks that are reachable only through a lost one.']
         : []),
-      `To restore the other files, run "ipfs-cluster-ctl get ${pin}".`
+      ...(isRootLost ? [] : [`To restore the other files, run "ipfs-cluster-ctl get ${pin}".`])
     ]
     return `${lines.join('\n')}\n`
   }

@@ -7,7 +7,7 @@ import { withExclusionReason, wrapAllocator } from './wrap.ts'
 /** A reason why peers get no new pins. Their metrics may still be valid. Pins that are allocated to them stay there. */
 export interface SkipRule {
   peers(pin: Pin): readonly PeerId[]
-  /** Explains the exclusion of one peer. */
+  /** Explains the exclusion of one peer, as the end of a sentence that begins with "it is". */
   readonly because: string
   /** Introduces the names of the peers in an error. Absent: they are chosen after all if the pin needs them. */
   readonly heading?: string

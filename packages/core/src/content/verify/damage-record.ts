@@ -68,6 +68,8 @@ export interface Damage {
   readonly state: 'partial' | 'complete' | 'accepted'
   /** Number of lost blocks in the state `accepted`, including those that are not listed. */
   readonly lost: number
+  /** True while a verification is due that is likely to end the damage. @default false */
+  readonly mayBeWhole?: boolean
 }
 
 /** A pin of the pinset that has an entry. */
@@ -81,6 +83,7 @@ interface Entry extends Damage {
   readonly blocks: Map<string, CID>
   state: Damage['state']
   lost: number
+  mayBeWhole?: boolean
   hasOmitted?: boolean
   /** Unix milliseconds since which the pin is neither allocated to this peer nor in its trash. */
   unusedSince?: number | undefined
@@ -169,6 +172,7 @@ export class DamageRecord {
     if (entry === undefined) return this.#overflow()
     const wasPartial = !isNew && entry.state === 'partial'
     entry.state = 'partial'
+    entry.mayBeWhole = false
     if (block !== undefined) this.#link(key, entry, block)
     else if (isNew) this.revision++
     if (isNew) this.events.emit('damage', key)
@@ -197,7 +201,12 @@ export class DamageRecord {
     if (entry === undefined) return this.add(pin)
     for (const block of accepted.blocks) this.#link(key, entry, block)
     const listsAll = entry.blocks.size > 0 && entry.blocks.size >= unrepaired + accepted.count
+    const blocks = [...entry.blocks.values()]
+    // The loss can have been accepted during the verification.
+    if (listsAll && blocks.every((block) => this.isAccepted(block)))
+      return this.accept(pin, { blocks, count: blocks.length })
     entry.state = listsAll ? 'complete' : 'partial'
+    entry.mayBeWhole = false
     this.events.emit('unrepaired', key)
     await this.#save(key, entry)
   }
@@ -254,7 +263,7 @@ export class DamageRecord {
       if (!listsAll || canLink(cid.code)) entry.state = 'partial'
       else if (state === 'accepted') entry.lost--
       const isExplained = entry.blocks.values().every((each) => this.isAccepted(each))
-      if (entry.state === 'partial' && isExplained) this.events.emit('recheck', key)
+      if (entry.state === 'partial' && isExplained) this.recheck(pinKeyToCid(key))
       if (entry.state !== 'partial' && isExplained)
         await this.accept(pinKeyToCid(key), { blocks: [...entry.blocks.values()], count: entry.blocks.size })
       else if (state !== 'partial') await this.#save(key, entry)
@@ -275,9 +284,12 @@ export class DamageRecord {
     this.#overflows -= overflows
   }
 
-  /** Requests the verification of a pin that the node has pinned again. */
+  /** Requests the verification of a pin that the node has pinned again, or whose known damage has ended. */
   recheck(pin: CID): void {
-    this.events.emit('recheck', pinKey(pin))
+    const key = pinKey(pin)
+    const entry = this.#pins.get(key)
+    if (entry !== undefined) entry.mayBeWhole = entry.blocks.values().every((block) => this.isAccepted(block))
+    this.events.emit('recheck', key)
   }
 
   /** Ends the entry of a pin whose blocks are verified. */

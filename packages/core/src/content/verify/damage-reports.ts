@@ -10,11 +10,10 @@ import { detailedEntry, infoOf, MAX_LISTED_HOLDINGS, mergeSorted, settledDetail 
 import type { Holdings, ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
 import type { Damage, DamageRecord } from './damage-record.ts'
 import { DAMAGE } from './defaults.ts'
+import { isIntact } from '../shards/stored-blocks.ts'
 
 /** Damaged blocks that one health report reads from Kubo. */
 const MAX_PROBES = 16
-
-const ADVICE = 'Run "ipfs-cluster-ctl verify" with this CID. "ipfs-cluster-ctl get" restores the intact files'
 
 export interface DamageReportsComponents {
   damaged: Pick<DamageRecord, 'entries' | 'isEmpty' | 'hasOverflowed' | 'list' | 'pinsInPinset' | 'findHeld'>
@@ -118,8 +117,9 @@ export class DamageReports {
     })
     if (data === undefined) return false
     try {
-      await decoding(cid, data, () => [...linksOf(cid, data)].length)
-      return true
+      const links = await decoding(cid, data, () => [...linksOf(cid, data)].length)
+      // Kubo also follows the links of a corrupt block, which can lead nowhere.
+      return links === 0 || isIntact({ cid, data })
     } catch {
       return false
     }
@@ -146,14 +146,18 @@ export class DamageReports {
 }
 
 /** The embedded node hides a damaged pin, so the tracker then tries to pin it again. */
-function withDamage(info: PinInfo, { state, blocks, lost }: Damage): PinInfo {
+function withDamage(info: PinInfo, { state, blocks, lost, mayBeWhole = false }: Damage): PinInfo {
   const isPinned = info.status === 'pinned'
   if (state === 'accepted')
     return isPinned ? { ...info, error: `the loss of ${countOfBlocks(lost)} is accepted` } : info
   if (!isPinned && !['pin_queued', 'pinning', 'pin_error'].includes(info.status)) return info
+  if (isPinned && mayBeWhole)
+    return { ...info, status: 'pinning', error: 'the replica was damaged, and is being verified again' }
   const isLowerBound = state === 'partial' || blocks.size === 0
   const extent = `${isLowerBound ? 'at least ' : ''}${countOfBlocks(Math.max(1, blocks.size))}`
-  const error = `the replica has corrupt or missing blocks (${extent}). ${ADVICE}`
+  const cid = cidToText(info.cid)
+  const advice = `Run "ipfs-cluster-ctl verify ${cid}". "ipfs-cluster-ctl get ${cid}" restores the intact files`
+  const error = `the replica has corrupt or missing blocks (${extent}). ${advice}`
   return { ...info, status: isPinned ? 'pin_error' : info.status, error }
 }
 

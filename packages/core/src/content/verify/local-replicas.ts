@@ -88,7 +88,10 @@ export class LocalReplicas implements ReplicaHolder {
     const pin = await this.#keptPin(cid, { signal })
     if (!(await this.#isPinned(pin, options))) {
       // Known damage stays on record, since pinning again does not replace corrupt blocks.
-      throw new ClusterError('ERR_NOT_PINNED', 'the IPFS node has not pinned it. Run "status --why" with this CID')
+      throw new ClusterError(
+        'ERR_NOT_PINNED',
+        `the IPFS node has not pinned it. Run "ipfs-cluster-ctl status --why ${cidToText(cid)}"`
+      )
     }
     const reading = await (isCodedShard(pin) ? this.#verifyShard(cid, options) : this.#verifyDag(pin, options))
     if (isCodedShard(pin) && reading.error === '') await this.#components.damaged.delete(cid)

@@ -1,5 +1,6 @@
 import { createHash, randomUUID } from 'node:crypto'
 import {
+  ACCEPTED_LOSS_FEATURE,
   BACKUP_FORMAT,
   BackupEntry,
   BackupFooter,
@@ -82,7 +83,9 @@ export class Backups {
     const omitted = [...(await records.unknownKinds()), ...table.names().filter((name) => table.rules.hasUnknown(name))]
     for (const name of omitted)
       warn(run, `${quote(name)} has data of a newer version than ${VERSION}, which is missing. Use an upgraded peer`)
-    const format = { backup: BACKUP_FORMAT, version: VERSION, requiredFeatures: facts.current.requiredFeatures }
+    // A backup has no accepted losses.
+    const { [ACCEPTED_LOSS_FEATURE]: _unused, ...requiredFeatures } = facts.current.requiredFeatures
+    const format = { backup: BACKUP_FORMAT, version: VERSION, requiredFeatures }
     const header = BackupHeader.toLine({ ...format, created: Time.now(), peer, heads: [...records.heads] })
     const hash = createHash('sha256').update(header)
     yield header

@@ -1,5 +1,4 @@
 import {
-  ACCEPTED_LOSSES,
   ASSIGNED_ROLES,
   DEFAULT_POLICIES,
   DENIALS,
@@ -30,7 +29,8 @@ export const IPNS_KINDS: readonly AnyKind[] = [SIGNED_NAMES, IPNS_KEYS]
 /**
  * The records of a backup, in the order of a restore. Access is withdrawn before it is granted, so that an interruption
  * cannot revive a token. Pin requests and sizes are stored with their pins, and rules with their aliases.
- * Releases and removed versions are left out, because they belong to the trash.
+ * Releases and removed versions are left out, because they belong to the trash. So are accepted losses, because their
+ * blocks can have returned.
  */
 export const BACKUP_KINDS: readonly AnyKind[] = [
   REMOVED_USERS,
@@ -39,7 +39,6 @@ export const BACKUP_KINDS: readonly AnyKind[] = [
   REVOKED_CREATORS,
   REVOKED_SHARES,
   DENIALS,
-  ACCEPTED_LOSSES,
   POLICIES,
   DEFAULT_POLICIES,
   USERS,

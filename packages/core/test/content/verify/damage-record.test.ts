@@ -155,3 +155,27 @@ it('doubts all replicas, and protects the missing ones, until every damaged pin 
   await restarted.withSearch(() => restarted.add(testCid(10_000), LEAF))
   expect((await open()).hasOverflowed).toBe(false)
 })
+
+it('keeps a loss that was accepted while a verification was running', async () => {
+  const record = await open()
+  await record.add(FIRST, LEAF)
+  accepted = [LEAF]
+  await record.complete(FIRST, 1)
+  expect(record.entries.get(pinKey(FIRST))).toMatchObject({ state: 'accepted', lost: 1 })
+})
+
+it('expects a pin to be whole from the return of its blocks until a verification finds further damage', async () => {
+  const record = await open()
+  await record.add(FIRST, INTERIOR)
+  await record.heal(INTERIOR)
+  expect([record.has(FIRST), record.entries.get(pinKey(FIRST))?.mayBeWhole]).toEqual([true, true])
+  await record.add(FIRST, LEAF)
+  expect(record.entries.get(pinKey(FIRST))?.mayBeWhole).toBe(false)
+})
+
+it('names a pin whose corrupt block still has links, which Kubo would follow', async () => {
+  const damaged = await open()
+  await damaged.add(FIRST, INTERIOR)
+  const reports = new DamageReports({ damaged, ipfs: { getBlock: async () => cborBlock([SECOND]).data } })
+  expect(await reports.gcBlockedBy({})).toBe(String(FIRST))
+})

@@ -26,8 +26,11 @@ Content in the trash stays pinned. To delete it too, first run "trash empty".
       // JSON is one document, as in the Go release. The other formats need no memory for the keys.
       const isJson = output.encoding === 'json'
       const parts: RepoGc[] = []
+      /** Kubo reports an aborted collection among the keys. */
+      const keyErrors = new Map<string, string>()
       for await (const part of client.repoGc(flags)) {
         if (!isJson) output.print(repoGcPrinter, { ...part, isContinued: part.peer === parts.at(-1)?.peer })
+        for (const { error } of part.keys) if (error !== '') keyErrors.set(part.peer, error)
         parts.push(isJson ? part : { ...part, keys: [] })
       }
       const result = joinRepoGc(parts)
@@ -36,8 +39,9 @@ Content in the trash stays pinned. To delete it too, first run "trash empty".
       const { stderr } = this.context
       for (const { peer, peername, error, trash } of Object.values(result.peerMap)) {
         const name = escapeControls(peername || peer)
-        if (error !== '')
-          stderr.write(`warning: ${name} has not collected its garbage: ${escapeControls(plainReason(error))}\n`)
+        const reason = error || keyErrors.get(peer)
+        if (reason !== undefined)
+          stderr.write(`warning: ${name} has not collected its garbage: ${escapeControls(plainReason(reason))}\n`)
         if (trash === undefined) continue
         stderr.write(
           `${name}: the trash still holds ${countOf(trash.pins)} (${sizeOf(trash.bytes)}). ` +
