@@ -12,7 +12,7 @@ const HEADING = `# Errors
 This reference explains each error code and how to fix the error. The codes are stable, and the TypeScript libraries
 expose them as \`ClusterError.code\`. The accompanying error message describes the specific cause.
 
-A REST API response contains an HTTP status and the message, but not the code.
+An error response has the code in the header \`X-Error-Code\`.
 The statuses below are defaults. Endpoints that are new in this project return
 [more specific statuses](rest-api.md#status-codes) for client errors.
 `

@@ -21,6 +21,16 @@ export const ERRORS = {
     status: 404,
     next: 'The peer may run the Go release, which lacks this feature. Select another peer with `--host`.'
   },
+  /** The API endpoint does not support the HTTP method. */
+  ERR_BAD_METHOD: { status: 405, next: 'Use a method from the `Allow` header of the response.' },
+  /** The requested range of bytes is outside the file. */
+  ERR_BAD_RANGE: { status: 416, next: 'Request a range within the size in the `Content-Range` header.' },
+  /** The peer is still starting, or is waiting for something that the error message names. */
+  ERR_NOT_READY: { status: 503, next: 'Retry later, or use another peer.' },
+  /** A plain HTTP request was sent to a port that requires TLS. */
+  ERR_TLS_REQUIRED: { status: 400, next: 'This port requires TLS. Use --https.' },
+  /** An OpenID Connect provider or its token did not establish the identity of the user. */
+  ERR_LOGIN_FAILED: { status: 401, next: 'Log in again. If that fails, check `access.oidc` on the peer.' },
   /** An IPFS path is malformed. */
   ERR_BAD_PATH: { status: 400, next: 'Use a path such as `/ipfs/bafy.../directory/file` or `/ipns/name`.' },
   /** A pin has inconsistent fields, or refers to shards that cannot be listed. */
@@ -29,7 +39,7 @@ export const ERRORS = {
     next: 'Pin the content again. If you imported the pin, correct it in the imported file.'
   },
   /** An alias does not have the expected version, has too many pending ones, or needs the pin that you tried to change. */
-  ERR_ALIAS_CONFLICT: { status: 409, next: 'List the versions with `ipfs-cluster-ctl alias show`.' },
+  ERR_ALIAS_CONFLICT: { status: 409, next: 'List the versions with `ipfs-cluster-ctl alias show NAME`.' },
   /** A placement policy has an unknown or invalid setting. */
   ERR_BAD_POLICY: { status: 400, next: 'Correct the setting that the error message names.' },
   /** The minimum and maximum replication factors are not a valid pair. */
@@ -61,7 +71,7 @@ export const ERRORS = {
     next: 'Nothing was changed. Correct the invalid line, or use a complete export.'
   },
   /** The input of a restore is not a complete backup. */
-  ERR_BAD_BACKUP: { status: 400, next: 'Use an intact file from `ipfs-cluster-ctl backup export`.' },
+  ERR_BAD_BACKUP: { status: 400, next: 'Use an intact file from `ipfs-cluster-ctl backup export FILE`.' },
   /** A multiaddress is malformed or uses an unsupported protocol. */
   ERR_BAD_MULTIADDR: { status: 400, next: 'Use a multiaddress such as `/ip4/10.1.2.3/tcp/4001/p2p/12D3KooW...`.' },
   /** A peer ID is malformed. */
@@ -110,7 +120,7 @@ export const ERRORS = {
     status: 500,
     next:
       'Check the disk, then start the peer. It recovers the intact data and fetches the rest from other peers. If ' +
-      'it reports lost pins, pin them again or restore an export with `ipfs-cluster-service state import`.'
+      'it reports lost pins, pin them again or restore an export with `ipfs-cluster-service state import FILE`.'
   },
   /** The disk that contains the datastore is full. */
   ERR_DATASTORE_FULL: {
@@ -264,7 +274,7 @@ export const ERRORS = {
   /** A peer rejected a call because it does not trust the calling peer. */
   ERR_NOT_TRUSTED: {
     status: 500,
-    next: 'On the peer that rejected the call, run `ipfs-cluster-ctl peers set --trust` with the ID of the calling peer.'
+    next: 'On the peer that rejected the call, run `ipfs-cluster-ctl peers set --trust PEER` with the ID of the calling peer.'
   },
   /** The requested content is not a UnixFS file or directory. */
   ERR_NOT_UNIXFS: {
@@ -279,7 +289,7 @@ export const ERRORS = {
   /** CRDT clusters have no fixed member list, so `peers rm` accepts only a peer that is down. */
   ERR_PEER_REMOVAL: {
     status: 500,
-    next: 'To remove a CRDT peer, move its pins with `ipfs-cluster-ctl peers drain`, then stop its daemon. You can remove it once `ipfs-cluster-ctl overview` lists it as down.'
+    next: 'To remove a CRDT peer, move its pins with `ipfs-cluster-ctl peers drain PEER`, then stop its daemon. You can remove it once `ipfs-cluster-ctl overview` lists it as down.'
   },
   /** The peer cannot connect to another peer. */
   ERR_PEER_UNREACHABLE: {
@@ -289,7 +299,7 @@ export const ERRORS = {
   /** The CID is already pinned with a type or mode that does not allow the change. */
   ERR_PIN_CONFLICT: { status: 500, next: 'Unpin the CID first, then pin it with the new options.' },
   /** The alias or the user accepts only encrypted content. */
-  ERR_PLAINTEXT: { status: 403, next: 'Upload the content with `ipfs-cluster-ctl add --encrypt`.' },
+  ERR_PLAINTEXT: { status: 403, next: 'Upload the content with `ipfs-cluster-ctl add --encrypt FILE`.' },
   /** The change conflicts with another owner of the CID: the operator, a user or an alias. */
   ERR_PIN_OWNED: { status: 409, next: 'Ask the owners that the message names to change or remove their pins.' },
   /** The content was never in the trash, or has been purged. */
@@ -418,6 +428,9 @@ export const ERRORS = {
     next: 'Set the same secret on all peers, in `cluster.secret` or `CLUSTER_SECRET`, then restart them.'
   }
 } as const satisfies Record<string, ErrorKind>
+
+/** The response header, or trailer, in which the HTTP APIs send the code of an error. */
+export const ERROR_CODE_HEADER = 'X-Error-Code'
 
 /** Code of a failure. */
 export type ErrorCode = keyof typeof ERRORS

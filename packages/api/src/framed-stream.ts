@@ -15,4 +15,6 @@ export const FRAME_PREFIX_SIZE = 4
 export interface ClosingRecord {
   /** Empty if the stream is complete. */
   readonly errors: readonly string[]
+  /** The error code of the first of them. Absent if there is none. */
+  readonly code?: string
 }

@@ -1,36 +1,49 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, ERRORS } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
+import { inferCode } from './go-errors.ts'
 
 interface AdviceOptions extends ErrorOptions {
   /** Suggested fix that overrides the general advice for the error code. */
   advice?: string
 }
 
+interface ApiErrorOptions extends AdviceOptions {
+  /** The code that the server has sent. @default inferred from the status and the message */
+  code?: string | undefined
+}
+
+/** The form of all codes, including those of later versions. */
+const CODE = /^ERR_[A-Z0-9_]{1,64}$/
+
 /** The server responded with an error, or ended a stream with one. */
 export class ApiError extends ClusterError {
+  /** A newer peer can send a code that this version does not know. It is passed on unchanged. */
+  override readonly code: ErrorCode
   /** HTTP status of the response; 500 for an error at the end of a stream. */
   override readonly status: number
   /** Suggested fix that overrides the general advice for the error code. */
   readonly advice: string | undefined
 
-  constructor(status: number, message: string, options: AdviceOptions = {}) {
-    super(codeOf(status), message, options)
+  constructor(status: number, message: string, { code = '', ...options }: ApiErrorOptions = {}) {
+    const inferred = inferCode(status, message)
+    super(inferred, message, options)
     this.name = 'ApiError'
+    this.code = CODE.test(code) ? (code as ErrorCode) : inferred
     this.status = status
     this.advice = options.advice
   }
 
   override get next(): string {
-    return this.advice ?? super.next
+    if (this.advice !== undefined) return this.advice
+    return Object.hasOwn(ERRORS, this.code)
+      ? super.next
+      : 'Look up the code in the documentation of the version that the peer runs.'
   }
 }
 
-function codeOf(status: number): ErrorCode {
-  if (status < 400) return 'ERR_BAD_RESPONSE'
-  if (status === 401 || status === 403) return 'ERR_UNAUTHORIZED'
-  if (status === 429) return 'ERR_RATE_LIMIT'
-  if (status === 404) return 'ERR_NOT_PINNED'
-  return status < 500 ? 'ERR_BAD_REQUEST' : 'ERR_INTERNAL'
+/** True for an error of the server that has one of some codes. */
+export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): boolean {
+  return error instanceof ApiError && codes.includes(error.code)
 }
 
 /** Why there was no response, or an incomplete one. */

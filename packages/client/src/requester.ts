@@ -1,5 +1,5 @@
-import { FRAMED_STREAM_TYPE, parseJSON, stringify, TOKEN_PREFIX } from '@ipfs-cluster/api'
-import type { JsonValue } from '@ipfs-cluster/api'
+import { ERROR_CODE_HEADER, FRAMED_STREAM_TYPE, parseJSON, stringify, TOKEN_PREFIX } from '@ipfs-cluster/api'
+import type { ClosingRecord, JsonValue } from '@ipfs-cluster/api'
 import type { Decoder } from './decoders.ts'
 import { ApiError, StallError, TransportError } from './errors.ts'
 import { describe, parseNdjson } from './ndjson.ts'
@@ -63,6 +63,7 @@ export interface RequestOptions {
 }
 
 const DEFAULT_MAX_ANSWER = 256 * 1024 * 1024
+const CODE_HEADER = ERROR_CODE_HEADER.toLowerCase()
 const encoder = new TextEncoder()
 
 /** Sends requests and decodes responses by the rules common to all routes (docs/dev/spec/rest.md#2-common-rules). */
@@ -96,7 +97,7 @@ export class Requester {
   ): Promise<T> {
     const response = await this.#send(method, path, options)
     const text = await this.#readAll(response)
-    if (response.status >= 400) throw errorOf(response.status, text)
+    if (response.status >= 400) throw errorOf(response, text)
     if (response.status === 202 || response.status === 204) return answer.fromJSON(null)
     return readAnswer(response.status, text, answer)
   }
@@ -118,7 +119,7 @@ export class Requester {
     answer: Decoder<T>,
     limit = this.#init.maxDocument
   ): AsyncGenerator<T, void, void> {
-    if (response.status >= 400) throw errorOf(response.status, await this.#readAll(response))
+    if (response.status >= 400) throw errorOf(response, await this.#readAll(response))
     if (response.status !== 200 && response.status !== 204) {
       await this.#readAll(response)
       throw new ApiError(response.status, 'expected streaming response with code 200/204')
@@ -142,7 +143,7 @@ export class Requester {
   /** Requests a stream of bytes. Throws the error of a failed stream after its last byte. */
   async *bytes(path: string, options: RequestOptions = {}): AsyncGenerator<Uint8Array, void, void> {
     const response = await this.#send('GET', path, framed(options))
-    if (response.status >= 400) throw errorOf(response.status, await this.#readAll(response))
+    if (response.status >= 400) throw errorOf(response, await this.#readAll(response))
     options.onAnswer?.((name) => response.header(name))
     yield* streamBody(response)
   }
@@ -202,13 +203,15 @@ function framed(options: RequestOptions): RequestOptions {
 
 /** @throws ApiError for an error in the closing record or the trailer, after all content */
 async function* streamBody(response: TransportResponse): AsyncGenerator<Uint8Array, void, void> {
-  let errors: readonly string[]
-  if (response.header('content-type')?.startsWith(FRAMED_STREAM_TYPE) === true) errors = yield* unframe(response.body)
-  else {
-    yield* response.body
-    errors = response.trailer('x-stream-error').filter((line) => line !== '')
-  }
-  if (errors.length > 0) throw new ApiError(500, errors.join('; '))
+  const isFramed = response.header('content-type')?.startsWith(FRAMED_STREAM_TYPE) === true
+  const { errors, code } = yield* isFramed ? unframe(response.body) : untilTrailers(response)
+  if (errors.length > 0) throw new ApiError(500, errors.join('; '), { code })
+}
+
+async function* untilTrailers(response: TransportResponse): AsyncGenerator<Uint8Array, ClosingRecord, void> {
+  yield* response.body
+  const [code] = response.trailer(CODE_HEADER)
+  return { errors: response.trailer('x-stream-error').filter((line) => line !== ''), ...(code && { code }) }
 }
 
 /** Decodes a document. Errors have the status of the response, as in the Go release. */
@@ -227,10 +230,13 @@ function readAnswer<T>(status: number, text: string, answer: Decoder<T>): T {
 }
 
 /** The error of a response. The body of another kind of server, which is not an error document, becomes the message. */
-function errorOf(status: number, text: string): ApiError {
+function errorOf(response: TransportResponse, text: string): ApiError {
+  const { status } = response
   try {
     const { code, message } = parseJSON(text) as { code?: unknown; message?: unknown }
-    return new ApiError(typeof code === 'number' ? code : status, typeof message === 'string' ? message : text)
+    return new ApiError(typeof code === 'number' ? code : status, typeof message === 'string' ? message : text, {
+      code: response.header(CODE_HEADER)
+    })
   } catch {
     const title = /<title>([^<]{1,200})<\/title>/i.exec(text)?.[1]?.trim()
     if (title === undefined) return new ApiError(status, text)

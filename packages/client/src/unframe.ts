@@ -8,10 +8,10 @@ const MAX_RECORD = 16 << 20
 /**
  * Yields the content of a framed stream as it arrives.
  *
- * @returns the errors of the closing record
+ * @returns the closing record
  * @throws TransportError `ERR_BAD_RESPONSE` if the stream has no complete closing record
  */
-export async function* unframe(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, readonly string[], void> {
+export async function* unframe(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, ClosingRecord, void> {
   const decoder = new TextDecoder()
   let prefixLeft = FRAME_PREFIX_SIZE
   let contentLeft = 0
@@ -41,9 +41,10 @@ export async function* unframe(body: AsyncIterable<Uint8Array>): AsyncGenerator<
   return parseRecord(record)
 }
 
-function parseRecord(text: string): readonly string[] {
+function parseRecord(text: string): ClosingRecord {
   try {
-    return (JSON.parse(text) as ClosingRecord).errors.map(String)
+    const { errors, code } = JSON.parse(text) as ClosingRecord
+    return { errors: errors.map(String), ...(typeof code === 'string' && { code }) }
   } catch (cause) {
     const advice = 'The response was cut off. Check the logs of the peer and of any proxy in front of it, then retry.'
     throw new TransportError('ERR_BAD_RESPONSE', 'unexpected EOF', { cause, answered: true, advice })

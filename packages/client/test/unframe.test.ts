@@ -21,7 +21,7 @@ it('returns content and errors, however the stream is split', async () => {
   await fc.assert(
     fc.asyncProperty(frames, errors, chunkSize, async (contents, messages, size) => {
       async function* read(): AsyncGenerator<Uint8Array> {
-        expect(yield* unframe(inChunks(encode(contents, messages), size))).toEqual(messages)
+        expect(yield* unframe(inChunks(encode(contents, messages), size))).toEqual({ errors: messages })
       }
       expect(Buffer.concat(await Array.fromAsync(read())).equals(Buffer.concat(contents))).toBe(true)
     })
@@ -40,6 +40,6 @@ it('accepts a reset of the connection only after the complete closing record', a
     yield Buffer.concat([Buffer.alloc(FRAME_PREFIX_SIZE), Buffer.from(record)])
     throw new TransportError('ERR_BAD_RESPONSE', 'unexpected EOF')
   }
-  expect(await unframe(resetAfter('{"errors":["full"]}')).next()).toEqual({ done: true, value: ['full'] })
+  expect(await unframe(resetAfter('{"errors":["full"]}')).next()).toEqual({ done: true, value: { errors: ['full'] } })
   await expect(unframe(resetAfter('{"errors":[')).next()).rejects.toThrow('unexpected EOF')
 })

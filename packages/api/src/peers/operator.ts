@@ -305,7 +305,9 @@ export const BatchResult = struct(
     pin: optional('pin', absentable(RemovedPin)),
     /** The previous version of the pin, if the change overwrote its options or its expiry. */
     replaced: optional('replaced', absentable(Pin)),
-    error: optional('error', absentable(ErrorBody))
+    error: optional('error', absentable(ErrorBody)),
+    /** Code of the error, such as `ERR_NOT_PINNED`. */
+    errorCode: optional('error_code', absentable(text))
   },
   { oneOf: [{ required: ['pin'] }, { required: ['error'] }] }
 )

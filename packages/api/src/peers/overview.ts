@@ -124,6 +124,8 @@ export const PeerOverview = struct('PeerOverview', {
   storageMax: optional('storage_max', absentable(bigInteger)),
   /** Bytes that the IPFS node has not yet uploaded to its S3 bucket. Omitted if it has no bucket. */
   bucketBacklog: optional('bucket_backlog', absentable(integer)),
+  /** True if the IPFS node cannot store further content. Omitted otherwise. */
+  isFull: optional('full', absentable(boolean)),
   /** Why the `bucket` health check fails: `unavailable`, `slow`, `denied`, `full`, `damaged`, `conflict` or `disk`. */
   bucketFault: optional('bucket_fault', absentable(text)),
   /** Why the peer defers automatic removals. Omitted if none is waiting. */

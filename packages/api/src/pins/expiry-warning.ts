@@ -11,7 +11,7 @@ export function expiryWarning(before: Pin | undefined, after: Pin | undefined): 
   const term = previous === Infinity ? 'without an expiry' : `until ${new Time(previous).toString()}`
   return (
     `${cidToText(after.cid)} was already pinned ${term}, and now expires at ${new Time(current).toString()}. ` +
-    'To keep it, run "ipfs-cluster-ctl pin set --expire-in never CID".'
+    `To keep it, run "ipfs-cluster-ctl pin set --expire-in never ${cidToText(after.cid)}".`
   )
 }
 

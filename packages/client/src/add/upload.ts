@@ -54,7 +54,8 @@ export class Upload {
     // A frozen peer can still pin the content when it recovers.
     if (error instanceof StallError) return error
     const options = { cause: error, advice: this.#advice(error) }
-    if (error instanceof ApiError && error.status >= 500) return new ApiError(error.status, error.message, options)
+    if (error instanceof ApiError && error.status >= 500)
+      return new ApiError(error.status, error.message, { ...options, code: error.code })
     if (!(error instanceof TransportError) || this.#bytes === 0) return error
     return new TransportError(error.code, error.message, { ...options, answered: error.answered })
   }

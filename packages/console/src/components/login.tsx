@@ -1,4 +1,4 @@
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { formText } from '../logic/form-text.ts'
@@ -39,7 +39,7 @@ function LoginForm(): JSX.Element {
   const attempt = (login: Promise<void>): void => {
     loginFailure.value = ''
     login.catch((error: unknown) => {
-      const isWrongPassword = error instanceof ApiError && /access denied|no auth provided/.test(error.message)
+      const isWrongPassword = hasCode(error, 'ERR_UNAUTHORIZED')
       loginFailure.value = isWrongPassword ? 'Incorrect username or password.' : messageOf(error)
     })
   }

@@ -40,7 +40,7 @@ export function PeerState({ peer, peers }: { peer: PeerOverview; peers: readonly
   const words = [
     state,
     share === undefined ? trust !== 'trusted' && trust : 'volunteer',
-    Object.hasOwn(peer.problems, 'capacity') && 'full',
+    peer.isFull === true && 'full',
     schedulingLabelOf(peer),
     state === 'down' && !lastSeen.isZero && `last seen ${ageInCluster(lastSeen.toMilliseconds())}`
   ]

@@ -1,6 +1,6 @@
 import { TOKEN_PREFIX } from '@ipfs-cluster/api'
 import type { Permission, WhoAmI } from '@ipfs-cluster/api'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { browserClient } from '@ipfs-cluster/client/browser'
 import { batch, computed, signal } from '@preact/signals'
@@ -109,7 +109,7 @@ function setSession(issued: string, loaded: WhoAmI | undefined): void {
 
 /** True if a request failed since it had no valid login. */
 export function isRefusal(error: unknown): boolean {
-  return error instanceof ApiError && error.status === 401
+  return hasCode(error, 'ERR_UNAUTHORIZED', 'ERR_LOGIN_FAILED')
 }
 
 /** Asks for a login if a request failed for the lack of one. @returns true if it did */

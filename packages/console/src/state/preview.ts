@@ -1,6 +1,6 @@
 import { AGE_VERSION_LINE, INDEX_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
 import type { FileInfo } from '@ipfs-cluster/api'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import { imageTypeOf, textOf } from '../logic/preview.ts'
 import { take } from '../logic/take.ts'
 import { client } from './api.ts'
@@ -67,7 +67,7 @@ async function readFile(
     }
   } catch (error) {
     // An empty file has no range.
-    if (!(error instanceof ApiError && error.status === 416)) throw error
+    if (!hasCode(error, 'ERR_BAD_RANGE')) throw error
   }
   return isFile ? new Uint8Array(await new Blob(chunks).arrayBuffer()) : undefined
 }

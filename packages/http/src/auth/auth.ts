@@ -7,6 +7,7 @@ import type { Logger } from '@ipfs-cluster/runtime'
 import type { HeaderList } from '../reply/reply.ts'
 import { abortRequest } from '../routing/request-memory.ts'
 import { LoginThrottle, TOO_MANY_LOGINS } from './login-throttle.ts'
+import type { Failure } from '../reply/failure.ts'
 import type { Exchange } from '../routing/exchange.ts'
 import type { RouteDoc } from '../routing/route.ts'
 import type { HttpRequest } from '../routing/request.ts'
@@ -15,9 +16,7 @@ import type { HttpRequest } from '../routing/request.ts'
 const REALM = 'Restricted IPFS Cluster API'
 
 /** Refusal of a request without valid credentials, or without the permission. */
-export interface Refusal {
-  readonly status: number
-  readonly message: string
+export interface Refusal extends Failure {
   readonly headers: HeaderList
 }
 
@@ -26,16 +25,19 @@ const BASIC = `Basic realm="${REALM}"`
 
 const NO_AUTH: Refusal = {
   status: 401,
+  code: 'ERR_UNAUTHORIZED',
   message: 'unauthorized: no auth provided',
   headers: ['Www-Authenticate', BEARER, 'Www-Authenticate', BASIC]
 }
 const WRONG_PASSWORD: Refusal = {
   status: 401,
+  code: 'ERR_UNAUTHORIZED',
   message: 'unauthorized: access denied',
   headers: ['Www-Authenticate', BASIC]
 }
 const WRONG_TOKEN: Refusal = {
   status: 401,
+  code: 'ERR_UNAUTHORIZED',
   message: 'unauthorized: invalid token',
   headers: ['Www-Authenticate', `${BEARER}, error="invalid_token"`]
 }
@@ -108,7 +110,7 @@ export class Auth {
     request.tokenUser = result.token?.user
     request.role = result.role
     const message = refusalOf(result, access)
-    return message === undefined ? result : refuse({ status: 403, message, headers: [] }, result)
+    return message === undefined ? result : refuse({ status: 403, code: 'ERR_FORBIDDEN', message, headers: [] }, result)
   }
 
   /** Ends a request, such as an upload or an event stream, when its token becomes invalid or its user's role changes. */
@@ -211,7 +213,7 @@ export class Auth {
       const message = isIncomplete
         ? err.message
         : 'cannot verify the token: this peer cannot read its records. Use another peer'
-      return { refusal: { status: 503, message, headers: [] }, isGuess: false }
+      return { refusal: { status: 503, code: 'ERR_RECORDS_INCOMPLETE', message, headers: [] }, isGuess: false }
     }
   }
 
@@ -219,7 +221,12 @@ export class Auth {
   #unsupported(): Refusal | undefined {
     const { unsupported } = this.#init.cluster.facts
     if (unsupported?.concernsAccess !== true || this.#init.isLocalSocket === true) return undefined
-    return { status: 503, message: `this peer refuses clients: ${unsupported.reason}`, headers: [] }
+    return {
+      status: 503,
+      code: 'ERR_PEER_EXCLUDED',
+      message: `this peer refuses clients: ${unsupported.reason}`,
+      headers: []
+    }
   }
 
   #anonymous({ socket }: IncomingMessage): Caller {

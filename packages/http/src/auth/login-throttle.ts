@@ -7,6 +7,7 @@ import type { Logger } from '@ipfs-cluster/runtime'
 /** Response to a failed login beyond the allowance, and to a login that finds the queue full. */
 export const TOO_MANY_LOGINS = {
   status: 429,
+  code: 'ERR_RATE_LIMIT',
   message: 'too many failed logins: check the credentials, then retry',
   headers: ['Retry-After', '1']
 } as const

@@ -9,7 +9,7 @@ export const pinsvcErrorBody: ErrorBody = (status, message) => errorText(reasonO
 /** The response that the specification defines for an exceeded quota; undefined for other errors. */
 export function quotaReply(error: unknown): DocumentReply | undefined {
   if (!(error instanceof ClusterError) || error.code !== 'ERR_QUOTA') return undefined
-  return { kind: 'document', status: 409, body: errorText('INSUFFICIENT_FUNDS', error.message) }
+  return { kind: 'document', status: 409, errorCode: error.code, body: errorText('INSUFFICIENT_FUNDS', error.message) }
 }
 
 function errorText(reason: string, details: string): string {

@@ -6,7 +6,7 @@ import type { HttpRequest } from '../routing/request.ts'
 import { proxyErrorBody } from './failure.ts'
 import type { ProxiedNode } from './proxied-node.ts'
 
-const THROTTLED = failure(proxyErrorBody, TOO_MANY_LOGINS.status, TOO_MANY_LOGINS.message, TOO_MANY_LOGINS.headers)
+const THROTTLED = failure(proxyErrorBody, TOO_MANY_LOGINS)
 
 /** Kubo allows this command with any valid credentials. */
 const ANY_USER = '/api/v0/version'
@@ -70,7 +70,7 @@ export class NodeAccess {
   #unverified(reason: string): Reply | undefined {
     if (!this.#requiresAuth) return undefined
     const message = `cannot verify credentials with the IPFS node: ${reason}; retry when the node is up`
-    return failure(proxyErrorBody, 502, message)
+    return failure(proxyErrorBody, { status: 502, code: 'ERR_IPFS_UNAVAILABLE', message })
   }
 }
 

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { Cors } from '../auth/cors.ts'
 import type { CorsInit } from '../auth/cors.ts'
-import { failure } from '../reply/failure.ts'
+import { failure, refused } from '../reply/failure.ts'
 import type { HeaderList, Reply } from '../reply/reply.ts'
 import { proxyErrorBody } from './failure.ts'
 
@@ -35,7 +35,7 @@ export class ProxyCors {
     if (preflight !== undefined) return preflight
     const { origin = '', authorization = '' } = request.headers
     const refuse = (advice: string): Reply =>
-      failure(proxyErrorBody, 403, `rejected a cross-origin request from ${origin}: ${advice}`)
+      failure(proxyErrorBody, refused('ERR_FORBIDDEN', `rejected a cross-origin request from ${origin}: ${advice}`))
     if (!this.#cors.accepts(request)) {
       return refuse(
         `ipfsproxy.cors_allowed_origins must list the origin, and ipfsproxy.cors_allowed_methods must allow ${request.method ?? ''}`

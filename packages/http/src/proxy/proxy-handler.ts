@@ -16,7 +16,7 @@ import { blockReader } from '../routing/block-reader.ts'
 import { redactTarget } from '../server/access-log.ts'
 import type { Exchange, RoutedExchange } from '../routing/exchange.ts'
 import type { HttpRequest } from '../routing/request.ts'
-import { failure, levelOf, messageFor, statusOf, streamStatusOf } from '../reply/failure.ts'
+import { describeFor, failure, levelOf, refused, statusOf, streamStatusOf } from '../reply/failure.ts'
 import { missingHost } from '../server/host-header.ts'
 import type { RequestHandler } from '../server/http-server.ts'
 import type { Reply } from '../reply/reply.ts'
@@ -135,7 +135,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
 
   #checkHost(request: IncomingMessage): Reply | undefined {
     const reason = this.#requiresAuth ? undefined : checkBrowserHost(request, this.name, this.#allowedHosts)
-    return reason === undefined ? undefined : failure(proxyErrorBody, 403, reason)
+    return reason === undefined ? undefined : failure(proxyErrorBody, refused('ERR_FORBIDDEN', reason))
   }
 
   /** A preflight has no credentials. A closed proxy must not relay it, because some paths of Kubo ignore the method. */
@@ -149,7 +149,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     const { request, response, redirect } = exchange
     const operation = operationOf(exchange)
     const auth = await this.#auth.check(request, operation)
-    if ('status' in auth) return this.#write(exchange, failure(proxyErrorBody, auth.status, auth.message, auth.headers))
+    if ('status' in auth) return this.#write(exchange, failure(proxyErrorBody, auth))
     const nodeLogin = auth.user === undefined ? this.#access : undefined
     const refusal = redirect ?? (await nodeLogin?.throttle(request))
     if (refusal !== undefined) return this.#write(exchange, refusal)
@@ -158,7 +158,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     try {
       await exchange.admit(auth, operation)
     } catch (err) {
-      return this.#write(exchange, failure(proxyErrorBody, statusOf(err), messageOf(err)))
+      return this.#write(exchange, failure(proxyErrorBody, { ...describeFor({}, err), status: statusOf(err) }))
     }
     const size = await this.#serve(exchange, auth, operation)
     // Without a response, the status is only the default of node:http.
@@ -267,7 +267,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     } catch (err) {
       const [status, error] = [statusOf(err), messageOf(err)]
       cluster.audit({ operation: name, target: pathOf(request), status, error })
-      return this.#write(exchange, failure(proxyErrorBody, status, messageFor(request, err)))
+      return this.#write(exchange, failure(proxyErrorBody, { ...describeFor(request, err), status }))
     }
     const { signal, memory } = request
     const open = (path: string): ContentSource => cluster.content.open(parsePath(path).root, { signal, memory })
@@ -289,7 +289,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       return await route.handle(context, request)
     } catch (err) {
       if (!request.signal.aborted) this.#logger[levelOf(err)](`sending error response: ${messageOf(err)}`)
-      return failure(proxyErrorBody, streamStatusOf(err), messageFor(request, err))
+      return failure(proxyErrorBody, { ...describeFor(request, err), status: streamStatusOf(err) })
     }
   }
 

@@ -58,7 +58,7 @@ export async function storeAndPin(context: ProxyContext, request: CommandRequest
 function uncheckedUpload(command: string): ClusterError {
   return new ClusterError(
     'ERR_PLAINTEXT',
-    `you must encrypt, and "${command}" cannot rule out plaintext. Upload the content with "ipfs-cluster-ctl add --encrypt"`
+    `you must encrypt, and "${command}" cannot rule out plaintext. Upload the content with "ipfs-cluster-ctl add --encrypt FILE"`
   )
 }
 

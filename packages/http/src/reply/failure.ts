@@ -1,4 +1,4 @@
-import { ClusterError, quote } from '@ipfs-cluster/api'
+import { ClusterError, ERRORS, quote } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
 import { isDiskFullMessage, isOverBudget, messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
@@ -64,9 +64,29 @@ export function streamStatusOf(error: unknown, route?: ReplyRoute): number {
   return route?.isExtension === true || isRefusal ? status : 500
 }
 
+/** A failed request, as its client may see it. */
+export interface Failure {
+  readonly status: number
+  readonly code: ErrorCode
+  readonly message: string
+  readonly headers?: HeaderList | undefined
+}
+
 /** Error response. */
-export function failure(body: ErrorBody, status: number, message: string, headers?: HeaderList): DocumentReply {
-  return { kind: 'document', status, body: body(status, message), headers }
+export function failure(body: ErrorBody, { status, code, message, headers }: Failure): DocumentReply {
+  return { kind: 'document', status, errorCode: code, body: body(status, message), headers }
+}
+
+/** A failure with the default status of its code. */
+export function refused(code: ErrorCode, message: string, headers?: HeaderList): Failure {
+  return { status: ERRORS[code].status, code, message, headers }
+}
+
+/** The code and the message of an error for a response. If the message hides a cause, so does the code. */
+export function describeFor(request: Pick<ReplyTarget['request'], 'role'>, error: unknown): Omit<Failure, 'status'> {
+  const message = messageFor(request, error)
+  const isHidden = message !== messageOf(error)
+  return { code: error instanceof ClusterError && !isHidden ? error.code : 'ERR_INTERNAL', message }
 }
 
 /** A list was sent without some of its items. Each error is the reason for one that could not be read. */

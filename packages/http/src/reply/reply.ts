@@ -1,3 +1,5 @@
+import type { ErrorCode } from '@ipfs-cluster/api'
+
 /** Header names and values in turn, the form that node:http writes fastest. */
 export type HeaderList = readonly string[]
 
@@ -6,6 +8,8 @@ export interface ReplyHead {
   readonly status: number
   /** Headers of this reply alone. */
   readonly headers?: HeaderList
+  /** Set for an error. It is sent in a header, because the clients of the Go release parse the body. */
+  readonly errorCode?: ErrorCode | undefined
   /** Leaves out the configured headers and the content type. */
   readonly bare?: boolean
   /** Leaves out the CORS headers: the request was refused before CORS was checked. */

@@ -1,11 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
+import { ERROR_CODE_HEADER, FRAMED_STREAM_TYPE } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { LINGER_TIMEOUT } from './defaults.ts'
 import { linger } from './linger.ts'
 import type { ReplyTarget } from './interface.ts'
-import { errorsOf, failure, ItemsLeftOutError, levelOf, messageFor, streamStatusOf } from './failure.ts'
-import type { ErrorBody } from './failure.ts'
+import { describeFor, errorsOf, failure, ItemsLeftOutError, levelOf, streamStatusOf } from './failure.ts'
+import type { ErrorBody, Failure } from './failure.ts'
 import { holdBehindProxy } from './hold-lines.ts'
 import { StreamWriter } from './stream-writer.ts'
 import type { BytesReply, DocumentReply, LinesReply, Reply } from './reply.ts'
@@ -65,8 +65,8 @@ function writeHead(defaults: ReplyDefaults, exchange: ReplyTarget, reply: Reply)
 }
 
 function headOf(defaults: ReplyDefaults, { request: { raw } }: ReplyTarget, reply: Reply): string[] {
-  const own = reply.headers ?? []
   const cors = reply.withoutCors === true ? [] : defaults.corsHeaders(raw)
+  const own = [...(reply.headers ?? []), ...codeHeaders(reply, cors)]
   if (reply.bare === true) return [...cors, ...own]
   const configured = reply.ownContentType === true ? withoutContentType(defaults.headers) : defaults.headers
   return [
@@ -78,6 +78,15 @@ function headOf(defaults: ReplyDefaults, { request: { raw } }: ReplyTarget, repl
     ...(defaults.stateHeaders?.(raw) ?? []),
     ...own
   ]
+}
+
+/** A script of another origin can read only the headers that the response exposes. */
+function codeHeaders({ errorCode }: Reply, cors: readonly string[]): string[] {
+  if (errorCode === undefined) return []
+  const exposed = cors.includes('Access-Control-Allow-Origin')
+    ? ['Access-Control-Expose-Headers', ERROR_CODE_HEADER]
+    : []
+  return [ERROR_CODE_HEADER, errorCode, ...exposed]
 }
 
 function withoutContentType(headers: readonly string[]): string[] {
@@ -106,7 +115,7 @@ async function writeStream(defaults: ReplyDefaults, exchange: ReplyTarget, reply
   const onOpen = (): void => void response.writeHead(reply.status, streamHead(defaults, exchange, reply, ending))
   const writer = new StreamWriter(response, onOpen, { isFramed: ending === 'record' })
   const isList = reply.kind === 'lines' && reply.eager !== true
-  let errors: readonly string[] = []
+  let failures: readonly Omit<Failure, 'status'>[] = []
   try {
     await writer.writeAll(
       reply.kind === 'lines' ? holdBehindProxy(request.raw, reply.lines, { memory: request.memory }) : reply.bytes,
@@ -115,17 +124,19 @@ async function writeStream(defaults: ReplyDefaults, exchange: ReplyTarget, reply
     if (!isList) writer.open()
   } catch (err) {
     if (isDisconnected(response)) return writer.bytes
-    errors = errorsOf(err).map((each) => messageFor(request, each))
+    failures = errorsOf(err).map((each) => describeFor(request, each))
     for (const each of errorsOf(err))
       defaults.onStreamError(messageOf(each), response.headersSent ? 'error' : levelOf(err))
     if (!response.headersSent) return writeFailure(defaults, exchange, reply, err)
     if (mustReset(reply, ending, err)) reset(request.raw, response)
   }
   if (isDisconnected(response)) return writer.bytes
+  const errors = failures.map(({ message }) => message)
+  const code = failures[0]?.code
   // A response without a body has no trailers (RFC 9110), and node:http refuses to announce them.
   if (!response.headersSent) response.writeHead(204, headOf(defaults, exchange, reply))
-  else if (ending === 'record') writer.writeClosingRecord({ errors })
-  else addTrailers(response, isList && errors.length === 0 ? [''] : errors)
+  else if (ending === 'record') writer.writeClosingRecord({ errors, ...(code && { code }) })
+  else addTrailers(response, isList && errors.length === 0 ? [''] : errors, code)
   await end(request.raw, response)
   return writer.bytes
 }
@@ -169,10 +180,11 @@ async function writeFailure(
 ): Promise<number> {
   const { request, response, route } = exchange
   const isExtension = route?.isExtension === true
-  const message = messageFor(request, errorsOf(err)[0] ?? err)
-  const error = failure(defaults.errorBody, streamStatusOf(err, route), message)
+  const described = describeFor(request, errorsOf(err)[0] ?? err)
+  const error = failure(defaults.errorBody, { ...described, status: streamStatusOf(err, route) })
   // The headers of bytes describe the content, and would let caches keep the error.
-  const source = reply.kind === 'lines' && !isExtension ? { ...reply, contentType: JSON_TYPE } : error
+  const source =
+    reply.kind === 'lines' && !isExtension ? { ...reply, contentType: JSON_TYPE, errorCode: error.errorCode } : error
   // With a length, the response is complete while the client is still uploading. A last chunk could be lost in the reset.
   const isFramedUpload = mustLinger(request.raw, response) && endingOf(request.raw, reply) === 'record'
   if (isFramedUpload || error.status === 401 || error.status === 403 || (!isExtension && error.status < 500)) {
@@ -189,8 +201,9 @@ function trailerHeader({ httpVersionMinor }: IncomingMessage): readonly string[]
   return httpVersionMinor === 0 ? [] : TRAILER_HEADER
 }
 
-function addTrailers(response: ServerResponse, errors: readonly string[]): void {
-  response.addTrailers(errors.map((text): [string, string] => [STREAM_ERROR, toHeaderValue(text)]))
+function addTrailers(response: ServerResponse, errors: readonly string[], code: string | undefined): void {
+  const trailers = errors.map((text): [string, string] => [STREAM_ERROR, toHeaderValue(text)])
+  response.addTrailers(code === undefined ? trailers : [...trailers, [ERROR_CODE_HEADER, code]])
 }
 
 async function end(request: IncomingMessage, response: ServerResponse): Promise<void> {

@@ -4,7 +4,7 @@ import type { Cluster } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'
-import { messageFor, statusOf } from '../reply/failure.ts'
+import { describeFor, statusOf } from '../reply/failure.ts'
 import type { HttpRequest } from '../routing/request.ts'
 import { parseArgument } from '../routing/parse-argument.ts'
 import { cidParameter } from './parameters.ts'
@@ -42,9 +42,11 @@ async function changeLine(cluster: BatchCluster, line: TextLine, request: HttpRe
     return BatchResult.toLine({ line: line.number, ...(await change(cluster, line, { signal })) })
   } catch (err) {
     signal.throwIfAborted()
+    const { code, message } = describeFor(request, err)
     return BatchResult.toLine({
       line: line.number,
-      error: { code: statusOf(err, { isExtension: true }), message: messageFor(request, err) }
+      error: { code: statusOf(err, { isExtension: true }), message },
+      errorCode: code
     })
   }
 }

@@ -18,7 +18,7 @@ import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, BytesReply, HeaderList } from '../reply/reply.ts'
 import { document, empty, lines } from '../reply/reply.ts'
 import { blockReader, OPENING_TIMEOUT } from '../routing/block-reader.ts'
-import { failure, restErrorBody } from '../reply/failure.ts'
+import { failure, refused, restErrorBody } from '../reply/failure.ts'
 import type { HttpRequest } from '../routing/request.ts'
 import { awaitFirst } from './add/peek.ts'
 import { contentCar } from './content-car.ts'
@@ -184,7 +184,7 @@ async function fileReply(
   const range = rangeOf(raw.headers, tag, size)
   if (range === 'unsatisfiable') {
     const message = `the requested range is outside the file, which has ${size} bytes`
-    return failure(restErrorBody, 416, message, ['Content-Range', `bytes */${size}`])
+    return failure(restErrorBody, refused('ERR_BAD_RANGE', message, ['Content-Range', `bytes */${size}`]))
   }
   const { first, last } = range ?? { first: 0, last: size - 1 }
   const length = last - first + 1

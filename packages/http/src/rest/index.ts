@@ -56,6 +56,7 @@ export function restApi(init: RestApiInit): (components: RestApiComponents) => H
       cluster,
       contextFor: (caller: Caller) => cluster.as(caller),
       errorBody: restErrorBody,
+      hasStrictQueries: true,
       homePage: consoleDirectory === undefined ? undefined : 'console/',
       stateHeaders: ({ method }: IncomingMessage) => (method === 'GET' ? outageHeaders(cluster) : []),
       onStop: () => feed.close()

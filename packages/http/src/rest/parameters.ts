@@ -8,7 +8,6 @@ import {
   parsePinTypeFilter,
   parseStatusFilter,
   pinOptionsFromQuery,
-  quote,
   REDUNDANCIES,
   REDUNDANCY_CODES,
   STATUS_FILTER_WORDS
@@ -16,7 +15,6 @@ import {
 import type { AddParams, PeerId, PinChanges, PinOptions, QueryParams, StatusFilter } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { parseArgument } from '../routing/parse-argument.ts'
-import type { HttpRequest } from '../routing/request.ts'
 import { flag } from '../routing/route.ts'
 import type { Parameter, PathParameter, QueryGroup } from '../routing/route.ts'
 import { importParameters } from './add/import-parameters.ts'
@@ -344,6 +342,12 @@ export const addParams: QueryGroup<AddParams> = {
   read: addParamsFromQuery
 }
 
+/** The pin options that an add ignores. Clients send the query of their add to `POST /add/missing`. */
+export const ignoredAddParams: QueryGroup<undefined> = {
+  parameters: pinOptionParameters.filter(({ name }) => !addParams.parameters.some((each) => each.name === name)),
+  read: () => undefined
+}
+
 function readCid(text: string): CID {
   return parseArgument('error decoding Cid', () => parseCid(text))
 }
@@ -367,15 +371,4 @@ export function readChoice<T extends string>(query: QueryParams, name: string, c
     throw new ClusterError('ERR_BAD_REQUEST', `parameter ${name} must be one of ${choices.join(', ')}`)
   }
   return choice
-}
-
-/** The queries of a route that has only a dry run. */
-export const DRY_RUN = ['dry-run=true', 'dry-run=false'] as const
-
-/** Most routes ignore unknown parameters. With a dry run, that would turn a misspelled one into a change. */
-export function checkQuery({ url }: HttpRequest, ...allowed: string[]): void {
-  const query = url.split('?').slice(1).join('?')
-  if (query === '' || allowed.includes(query)) return
-  const advice = allowed.length === 0 ? 'Omit it' : `Use ${allowed.join(' or ')}`
-  throw new ClusterError('ERR_BAD_REQUEST', `unknown query ${quote(query)}. ${advice}`)
 }

@@ -156,7 +156,7 @@ export function route<C>(): <
   }
 }
 
-/** A boolean query parameter. As in the Go release, only the exact text `true` sets it. */
+/** A boolean query parameter. Only the exact text `true` sets it, and `checkQuery` refuses any other unless the Go release accepts it. */
 export function flag(name: string, doc: string): QueryGroup<boolean> {
   return {
     parameters: [{ name, type: 'boolean', default: false, doc }],

@@ -12,7 +12,7 @@ import { healthRoute, tokenRoute } from './common-routes.ts'
 import { Cors } from '../auth/cors.ts'
 import { importFormToken } from '../auth/form-token.ts'
 import type { RoutedExchange } from '../routing/exchange.ts'
-import { failure, levelOf, messageFor, statusOf } from '../reply/failure.ts'
+import { describeFor, failure, levelOf, refused, statusOf } from '../reply/failure.ts'
 import type { ErrorBody } from '../reply/failure.ts'
 import { missingHost } from './host-header.ts'
 import type { RequestHandler } from './http-server.ts'
@@ -21,6 +21,7 @@ import { empty } from '../reply/reply.ts'
 import type { Reply } from '../reply/reply.ts'
 import type { Route } from '../routing/route.ts'
 import { Router } from '../routing/router.ts'
+import { checkQuery } from '../routing/strict-query.ts'
 import { writeReply } from '../reply/write-reply.ts'
 import type { ReplyDefaults } from '../reply/write-reply.ts'
 
@@ -37,6 +38,8 @@ export interface ApiDefinition<C> {
   /** Creates what the handlers of the routes receive for the requests of one caller. */
   readonly contextFor: (caller: Caller) => C
   readonly errorBody: ErrorBody
+  /** Refuses queries that a route would misread. @default false */
+  readonly hasStrictQueries?: boolean
   /** Response for an error that the API reports in its own way. @default the status of the error */
   errorReply?(error: unknown): Reply | undefined
   /** Relative URL to which browsers that request `/` are redirected, without a login. @default not found */
@@ -130,14 +133,14 @@ export class ApiHandler<C> implements RequestHandler<C> {
     const auth = await this.#auth.check(request, raw.method === 'OPTIONS' ? PREFLIGHT : route)
     if ('status' in auth) {
       return {
-        ...failure(this.#api.errorBody, auth.status, auth.message, auth.headers),
+        ...failure(this.#api.errorBody, auth),
         withoutCors: auth.status !== 403
       }
     }
     const preflight = this.#cors.preflight(raw)
     if (preflight !== undefined) return preflight
     const crossOrigin = this.#guard.check(raw, route)
-    if (crossOrigin !== undefined) return failure(this.#api.errorBody, 403, crossOrigin)
+    if (crossOrigin !== undefined) return failure(this.#api.errorBody, refused('ERR_FORBIDDEN', crossOrigin))
     if (auth.user !== undefined) await continueAs(`user ${encodeURIComponent(auth.user)}`, exchange.request)
     this.#auth.watch(exchange, auth)
     return redirect ?? this.#callRoute(exchange, auth)
@@ -147,19 +150,20 @@ export class ApiHandler<C> implements RequestHandler<C> {
     const { request, route } = exchange
     if (route === undefined) return this.#noRoute(request.url)
     try {
+      if (this.#api.hasStrictQueries === true) checkQuery(route, request.url)
       await exchange.admit(caller, route)
       return await route.handle(this.#contextOf(caller, request.raw), request)
     } catch (err) {
       const status = statusOf(err, route)
       if (!request.signal.aborted) this.#logger[levelOf(err)](`sending error response: ${status}: ${messageOf(err)}`)
-      return this.#api.errorReply?.(err) ?? failure(this.#api.errorBody, status, messageFor(request, err))
+      return this.#api.errorReply?.(err) ?? failure(this.#api.errorBody, { ...describeFor(request, err), status })
     }
   }
 
   #noRoute(url: string): Reply {
     const { errorBody } = this.#api
     const methods = this.router.methodsOf(url)
-    if (methods.length === 0) return failure(errorBody, 404, 'not found')
-    return failure(errorBody, 405, 'method not allowed', ['Allow', methods.join(', ')])
+    if (methods.length === 0) return failure(errorBody, refused('ERR_NO_ROUTE', 'not found'))
+    return failure(errorBody, refused('ERR_BAD_METHOD', 'method not allowed', ['Allow', methods.join(', ')]))
   }
 }

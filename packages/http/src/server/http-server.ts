@@ -114,9 +114,10 @@ export class HttpServer<C> implements HttpApi {
     const listeners = this.#libp2p === undefined ? this.#listeners : [...this.#listeners, this.#libp2p]
     const closed = Promise.all(listeners.map((listener) => listener.close()))
     for (const server of servers) server.closeIdleConnections()
-    this.#closing.abort(new Error('the peer is shutting down'))
+    const reason = new ClusterError('ERR_SHUTTING_DOWN', 'the peer is shutting down')
+    this.#closing.abort(reason)
     await this.#inFlight.idle(this.#init.stopGrace ?? DEFAULT_STOP_GRACE)
-    this.#inFlight.abortAll(new Error('the peer is shutting down'))
+    this.#inFlight.abortAll(reason)
     await this.#inFlight.idle(ABORT_GRACE)
     for (const listener of listeners) listener.dropConnections()
     await closed

@@ -143,7 +143,10 @@ describe('pin/ls', () => {
       throw new Error('the disk failed')
     })
     await expect(served.send('pin/ls')).rejects.toThrow('cut off')
-    expect((await served.send('pin/ls?stream=true')).trailers).toEqual([['X-Stream-Error', 'the disk failed']])
+    expect((await served.send('pin/ls?stream=true')).trailers).toEqual([
+      ['X-Stream-Error', 'the disk failed'],
+      ['X-Error-Code', 'ERR_INTERNAL']
+    ])
   })
 
   it('has an error status if it fails at the start', async () => {
@@ -216,11 +219,17 @@ describe('repo/gc', () => {
     const line = `{"Key":{"/":"${HELLO}"}}\n`
     expect(await served.send('repo/gc')).toMatchObject({
       body: `${line}{"Key":null}\n${line}`,
-      trailers: [['X-Stream-Error', 'no; never; peer n: down;']]
+      trailers: [
+        ['X-Stream-Error', 'no; never; peer n: down;'],
+        ['X-Error-Code', 'ERR_IPFS']
+      ]
     })
     expect(await served.send('repo/gc?stream-errors=true')).toMatchObject({
       body: `${line}{"Key":null,"Error":"no"}\n{"Key":{"/":"${HELLO}"},"Error":"never"}\n`,
-      trailers: [['X-Stream-Error', 'peer n: down;']]
+      trailers: [
+        ['X-Stream-Error', 'peer n: down;'],
+        ['X-Error-Code', 'ERR_IPFS']
+      ]
     })
   })
 })
@@ -254,7 +263,10 @@ describe('block/put and dag/put with pin=true', () => {
     const response = await served.send('block/put?pin=true', upload('x'))
     expect(response.body.split('\n')).toHaveLength(22)
     const expected = [...Array.from({ length: 16 }, () => 'no space'), 'and 4 more']
-    expect(response.trailers).toEqual(expected.map((text) => ['X-Stream-Error', text]))
+    expect(response.trailers).toEqual([
+      ...expected.map((text) => ['X-Stream-Error', text]),
+      ['X-Error-Code', 'ERR_IPFS']
+    ])
   })
 
   it('relay node errors and report when the node is down', async () => {
@@ -281,8 +293,7 @@ describe('block/put and dag/put with pin=true', () => {
       })
     })
     const { trailers } = await served.send('block/put?pin=true', upload('x'))
-    expect(trailers).toHaveLength(1)
-    expect(trailers?.[0]?.[0]).toBe('X-Stream-Error')
+    expect(trailers?.map(([name]) => name)).toEqual(['X-Stream-Error', 'X-Error-Code'])
   })
 })
 
@@ -306,7 +317,10 @@ describe('several arguments', () => {
     put(served, HELLO)
     expect(await served.send(`pin/ls?stream&arg=${HELLO}&arg=${OTHER}`)).toMatchObject({
       body: `{"Cid":"${HELLO}","Type":"recursive"}\n`,
-      trailers: [['X-Stream-Error', `Error: path '${OTHER}' is not pinned`]]
+      trailers: [
+        ['X-Stream-Error', `Error: path '${OTHER}' is not pinned`],
+        ['X-Error-Code', 'ERR_NOT_PINNED']
+      ]
     })
     const { status, body } = await served.send(`pin/rm?arg=${HELLO}&arg=${OTHER}`)
     expect([status, body]).toEqual([500, expect.stringContaining(`argument 2 of 2 (/ipfs/${OTHER})`)])

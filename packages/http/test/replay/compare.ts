@@ -1,3 +1,4 @@
+import { ERROR_CODE_HEADER } from '@ipfs-cluster/api'
 import type { RawResponse } from '../raw-client.ts'
 import type { Case, Recorded, Volatile } from './vectors.ts'
 
@@ -52,10 +53,16 @@ export function compare(
   ]
 }
 
+/** Only our peers send the code of an error, and expose it to browsers (docs/differences.md). */
+function isKnownToGo(header: [string, string]): boolean {
+  return !header.includes(ERROR_CODE_HEADER)
+}
+
 function compareHeaders(recorded: [string, string][], actual: [string, string][]): string[] {
   const list = (headers: [string, string][]): string[] =>
     headers
       .filter(([name]) => !TRANSFER_HEADERS.has(name.toLowerCase()))
+      .filter(isKnownToGo)
       .map(([name, value]) => `${name}: ${value}`)
       .sort()
   const left = list(actual)
@@ -77,7 +84,7 @@ function compareFraming(recorded: Recorded, actual: RawResponse): string[] {
 
 function compareTrailers(recorded: [string, string][], actual: [string, string][]): string[] {
   const text = (trailers: [string, string][]): string =>
-    JSON.stringify(trailers.map(([name, value]) => [name, withoutLibraryMessage(value)]))
+    JSON.stringify(trailers.filter(isKnownToGo).map(([name, value]) => [name, withoutLibraryMessage(value)]))
   return text(recorded) === text(actual)
     ? []
     : [`trailers: ${JSON.stringify(actual)} in place of ${JSON.stringify(recorded)}`]

@@ -85,7 +85,10 @@ describe('POST /add', () => {
     const body = `${part('1', 'one')}--XX--\r\n`
     expect(await add(body)).toMatchObject({
       status: 200,
-      trailers: [['X-Stream-Error', 'hash function name not known']]
+      trailers: [
+        ['X-Stream-Error', 'hash function name not known'],
+        ['X-Error-Code', 'ERR_BAD_REQUEST']
+      ]
     })
     expect(await add(body, '?stream-channels=false')).toMatchObject({
       status: 500,

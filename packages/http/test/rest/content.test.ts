@@ -198,7 +198,8 @@ describe('GET /content', () => {
     left = 8
     const framed = await get(`${root}/sub?format=tar`, { Accept: 'application/vnd.ipfs-cluster.stream' })
     expect(framed.status).toBe(200)
-    expect(framed.body.slice(-29)).toBe('\0\0\0\0{"errors":["it is gone"]}')
+    const closingRecord = '\0\0\0\0{"errors":["it is gone"],"code":"ERR_INTERNAL"}'
+    expect(framed.body.slice(-closingRecord.length)).toBe(closingRecord)
     left = 8
     await expect(get(`${root}/sub?format=tar`)).rejects.toThrow('cut off')
     served.cluster.source = whole

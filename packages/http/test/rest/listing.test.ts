@@ -187,7 +187,7 @@ describe.each(['/allocations', '/pins'])('pages of %s', (path) => {
   it.each([
     ['limit=0', 'parameter limit must be between 1 and 1000'],
     ['limit=1001', 'parameter limit must be between 1 and 1000'],
-    ['limit=x', 'parameter limit invalid'],
+    ['limit=x', 'parameter limit invalid: "x". Use an integer'],
     ['order=size&limit=1', 'parameter order must be one of key, newest, oldest'],
     ['order=newest', 'order=newest requires a limit'],
     [
@@ -231,7 +231,10 @@ it('lists the other pins if one is damaged', async () => {
   served.cluster.stored.set(cidOf(1).toString(), { ...damaged, value: Uint8Array.of(0x0f) })
   const response = await served.send({ path: '/allocations' })
   expect(items(response).map(({ name }) => name)).toEqual(['pin 0', 'pin 2'])
-  expect(response.trailers).toEqual([['X-Stream-Error', expect.stringContaining(cidOf(1).toString())]])
+  expect(response.trailers).toEqual([
+    ['X-Stream-Error', expect.stringContaining(cidOf(1).toString())],
+    ['X-Error-Code', 'ERR_PIN_UNREADABLE']
+  ])
 })
 
 function byKey(a: { cid: string }, b: { cid: string }): number {

@@ -280,10 +280,10 @@ describe('pins', () => {
     const paths = [`/pins/${HELLO}`, `/pins/${HELLO}?keep=true`, `/pins/ipfs/${DIR}`]
     for (const path of paths) await json('POST', path)
     for (const path of paths) await json('POST', `${path}${path.includes('?') ? '&' : '?'}fsync=false`)
-    await json('POST', `/pins/${HELLO}?fsync=0`)
+    expect(await served.send({ method: 'POST', path: `/pins/${HELLO}?fsync=0` })).toMatchObject({ status: 400 })
     await json('DELETE', `/pins/${HELLO}?fsync=false`)
     await json('DELETE', `/pins/ipfs/${DIR}`)
-    expect(served.cluster.syncs).toEqual([true, true, true, false, false, false, true, false, true])
+    expect(served.cluster.syncs).toEqual([true, true, true, false, false, false, false, true])
   })
 
   it('accepts only the exact text true for local', async () => {
@@ -365,7 +365,8 @@ describe('lists', () => {
     const { trailers } = await served.send({ path: '/pins' })
     expect(trailers).toEqual([
       ['X-Stream-Error', 'first line'],
-      ['X-Stream-Error', 'sécond']
+      ['X-Stream-Error', 'sécond'],
+      ['X-Error-Code', 'ERR_INTERNAL']
     ])
   })
 })

@@ -161,7 +161,13 @@ describe('a stream', () => {
     await until(() => served.cluster.calls.includes('statusAll 0'))
     await new Promise((resolve) => setImmediate(resolve))
     await served.api.stop()
-    expect(await response).toMatchObject({ status: 200, trailers: [['X-Stream-Error', 'the peer is shutting down']] })
+    expect(await response).toMatchObject({
+      status: 200,
+      trailers: [
+        ['X-Stream-Error', 'the peer is shutting down'],
+        ['X-Error-Code', 'ERR_SHUTTING_DOWN']
+      ]
+    })
   })
 
   it('may end within the grace period when the server stops', async () => {

@@ -1,6 +1,6 @@
 import { formatGoDuration } from '@ipfs-cluster/api'
 import type { Policy, PolicyInfo } from '@ipfs-cluster/api'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import { ShieldCheck } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
@@ -164,7 +164,7 @@ function PolicyEditor({ edited, onClose }: { edited: Edited; onClose: () => void
       const result = await client.value.policies.set(policy, { ifVersion, dryRun: dryRun === undefined })
       if (edits.current === startedAt) setDryRun(result)
     } catch (error) {
-      if (!(error instanceof ApiError && error.status === 412)) throw error
+      if (!hasCode(error, 'ERR_POLICY_CHANGED')) throw error
       if (edited.version === null)
         throw new Error('A policy with this name exists. Choose another name, or edit that policy.', { cause: error })
       const current = (await client.value.policies.list()).find(

@@ -30,7 +30,6 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   pins: { action: [RetryAll, 'cluster:write'] },
   queue: { action: [RetryAll, 'cluster:write'] },
   capacity: { action: [CollectGarbage, 'cluster:write'], screen: 'peers' },
-  storage: { action: [CollectGarbage, 'cluster:write'], screen: 'peers' },
   blocks: { action: [VerifyAll, 'cluster:write'] },
   sync: { action: [AcceptLoss, 'admin:write'] },
   policies: { screen: 'policies' },

@@ -1,6 +1,6 @@
 import { cidToText, clientMetadata, displayName, ownerLabels, tryParseCid } from '@ipfs-cluster/api'
 import type { ExplainedPinInfo, SizedPin } from '@ipfs-cluster/api'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import { Inbox } from 'lucide-preact'
 import type { CID } from 'multiformats/cid'
 import type { JSX } from 'preact'
@@ -128,7 +128,7 @@ async function loadPin(cid: CID, signal: AbortSignal): Promise<PinDetails> {
   const [info, pin] = await Promise.all([
     client.value.explain(cid, { signal }),
     client.value.allocation(cid, { signal, size: true, owners: true }).catch((error: unknown) => {
-      if (error instanceof ApiError && error.status === 404) return undefined
+      if (hasCode(error, 'ERR_NOT_PINNED')) return undefined
       throw error
     })
   ])

@@ -2,7 +2,7 @@ import { ACTIONS, cidToText, ClusterError, defaultPinOptions, getStoredText } fr
 import type { PinOptions } from '@ipfs-cluster/api'
 import type { ResolveOptions } from '@ipfs-cluster/core'
 import type { CID } from 'multiformats/cid'
-import { failure } from '../../reply/failure.ts'
+import { failure, refused } from '../../reply/failure.ts'
 import { document } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
 import type { Route } from '../../routing/route.ts'
@@ -116,7 +116,8 @@ async function update({ cluster, waitForPins }: ProxyContext, request: CommandRe
   const { args, query, signal } = request
   const [fromPath, toPath] = args
   const keepOld = query.bool('unpin') === false
-  if (args.length > 2) return failure(proxyErrorBody, 400, `expected 2 argument(s), got ${args.length}`)
+  if (args.length > 2)
+    return failure(proxyErrorBody, refused('ERR_BAD_REQUEST', `expected 2 argument(s), got ${args.length}`))
   if (fromPath === undefined) return missing('from-path')
   if (toPath === undefined) return missing('to-path')
   const paths = [
@@ -138,7 +139,7 @@ async function update({ cluster, waitForPins }: ProxyContext, request: CommandRe
 }
 
 function missing(argument: string): Reply {
-  return failure(proxyErrorBody, 400, `argument "${argument}" is required`)
+  return failure(proxyErrorBody, refused('ERR_BAD_REQUEST', `argument "${argument}" is required`))
 }
 
 function pinsText(cids: readonly CID[], { encodeCid }: CommandRequest): string {

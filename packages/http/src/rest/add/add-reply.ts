@@ -4,7 +4,7 @@ import type { AddEntry, Cluster } from '@ipfs-cluster/core'
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, HeaderList } from '../../reply/reply.ts'
-import { messageFor, restErrorBody, streamStatusOf } from '../../reply/failure.ts'
+import { describeFor, failure, restErrorBody, streamStatusOf } from '../../reply/failure.ts'
 import type { HttpRequest } from '../../routing/request.ts'
 import { charged, mapStream } from '../streams.ts'
 import { bodyBatches } from './body-batches.ts'
@@ -73,14 +73,12 @@ async function listReply(outputs: AsyncIterable<string>, request: HttpRequest): 
       body: await collect(charged(outputs, request.memory))
     }
   } catch (err) {
-    const status = streamStatusOf(err)
-    return {
-      kind: 'document',
-      status,
-      ownContentType: true,
-      headers: HEADERS,
-      body: restErrorBody(status, messageFor(request, err))
-    }
+    const reply = failure(restErrorBody, {
+      ...describeFor(request, err),
+      status: streamStatusOf(err),
+      headers: HEADERS
+    })
+    return { ...reply, ownContentType: true }
   }
 }
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import type { IncomingHttpHeaders } from 'node:http'
 import { join } from 'node:path'
-import { failure, restErrorBody } from '../../reply/failure.ts'
+import { failure, refused, restErrorBody } from '../../reply/failure.ts'
 import { empty } from '../../reply/reply.ts'
 import type { HeaderList, Reply } from '../../reply/reply.ts'
 
@@ -44,13 +44,13 @@ const IMMUTABLE = 'max-age=31536000, immutable'
 export async function pageFile(directory: string, name: string, headers: IncomingHttpHeaders): Promise<Reply> {
   const [, extension = ''] = /^[\w-]+\.(\w+)$/.exec(name) ?? []
   const contentType = TYPES.get(extension)
-  if (contentType === undefined) return failure(restErrorBody, 404, 'not found')
+  if (contentType === undefined) return failure(restErrorBody, refused('ERR_NO_ROUTE', 'not found'))
   const isCompressed = /\bbr\b/.test(String(headers['accept-encoding']))
   let bytes: Buffer
   try {
     bytes = await readFile(join(directory, isCompressed ? `${name}.br` : name))
   } catch {
-    return failure(restErrorBody, 404, 'not found')
+    return failure(restErrorBody, refused('ERR_NO_ROUTE', 'not found'))
   }
   const tag = `"${createHash('sha256').update(bytes).digest('base64url').slice(0, 22)}"`
   const own = [

@@ -314,5 +314,5 @@ function causeOf(error: unknown): string {
 }
 
 function unauthorized(reason: string): ClusterError {
-  return new ClusterError('ERR_UNAUTHORIZED', `unauthorized: ${reason}`)
+  return new ClusterError('ERR_LOGIN_FAILED', `unauthorized: ${reason}`)
 }

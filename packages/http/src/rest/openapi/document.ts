@@ -1,4 +1,4 @@
-import { ErrorBody, FRAMED_STREAM_TYPE, PERMISSIONS } from '@ipfs-cluster/api'
+import { ERROR_CODE_HEADER, ErrorBody, FRAMED_STREAM_TYPE, PERMISSIONS } from '@ipfs-cluster/api'
 import type { DefineSchema, JsonObject, JsonValue } from '@ipfs-cluster/api'
 import { NDJSON } from '../../routing/route.ts'
 import type { ResponseDoc, BodyDoc, Parameter, ParameterType, RouteDoc } from '../../routing/route.ts'
@@ -229,5 +229,6 @@ function schemaOf({ type, form }: ResponseDoc, define: DefineSchema): JsonObject
 }
 
 function failure(description: string, define: DefineSchema): JsonObject {
-  return { description, content: { [JSON_TYPE]: { schema: ErrorBody.schema(define) } } }
+  const headers = { [ERROR_CODE_HEADER]: { description: 'Stable code of the error', schema: { type: 'string' } } }
+  return { description, headers, content: { [JSON_TYPE]: { schema: ErrorBody.schema(define) } } }
 }

@@ -15,7 +15,7 @@ import { addReply } from '../add/add-reply.ts'
 import { withExpiryWarning } from '../add/expiry-warning.ts'
 import { awaitFirst } from '../add/peek.ts'
 import * as schemas from '../openapi/schemas.ts'
-import { addParams, cidParameter } from '../parameters.ts'
+import { addParams, cidParameter, ignoredAddParams } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED, OWNED } from '../route.ts'
 import { mapStream } from '../streams.ts'
 import { parseStrict, readText } from '../../routing/body.ts'
@@ -83,7 +83,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     summary:
       'Finds the blocks that an upload with `format=blocks` has to include. Without `holders`, it selects the peers ' +
       'for the upload first. Without `alias`, it also requires the permission `content:read`',
-    query: { params: addParams },
+    query: { params: addParams, ignored: ignoredAddParams },
     body: { contentType: 'application/json', doc: 'The blocks of the upload', type: BlockQuery },
     responses: [{ status: 200, doc: 'The missing blocks', type: MissingBlocks }],
     errors: {

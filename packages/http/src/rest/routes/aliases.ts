@@ -20,7 +20,7 @@ import { flag, optional } from '../../routing/route.ts'
 import type { PathParameter, QueryGroup, Route } from '../../routing/route.ts'
 import { entriesOf } from '../add/add-reply.ts'
 import * as schemas from '../openapi/schemas.ts'
-import { checkQuery, cidParameter, DRY_RUN } from '../parameters.ts'
+import { cidParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED } from '../route.ts'
 
 const params: { name: PathParameter<string> } = {
@@ -112,7 +112,6 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
       410: DENIED
     },
     async handle({ aliases }, { name, dryRun }, request) {
-      checkQuery(request, ...DRY_RUN)
       const version = await readStrict(request, NewAliasVersion)
       return document(Alias.toText(await aliases.set(name, version, { dryRun, signal: request.signal })))
     }
@@ -130,7 +129,6 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     responses,
     errors,
     async handle({ aliases }, { name, dryRun }, request) {
-      checkQuery(request, ...DRY_RUN)
       const settings = await readStrict(request, AliasSettings)
       return document(Alias.toText(await aliases.change(name, settings, { dryRun, signal: request.signal })))
     }
@@ -182,7 +180,6 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
       504: 'The content to link is not available'
     },
     async handle({ aliases }, { name }, request) {
-      checkQuery(request)
       const { signal, memory } = request
       return document(Alias.toText(await aliases.edit(name, await readStrict(request, AliasEdit), { signal, memory })))
     }
@@ -261,7 +258,6 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
       409: 'Another alias is published with the key, or this one with another key'
     },
     async handle({ aliases }, { name }, request) {
-      checkQuery(request)
       const { key } = await readStrict(request, IpnsSettings)
       return document(Alias.toText(await aliases.publish(name, { key, signal: request.signal })))
     }
@@ -277,7 +273,6 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     responses,
     errors,
     async handle({ aliases }, { name }, request) {
-      checkQuery(request)
       return document(Alias.toText(await aliases.unpublish(name, { signal: request.signal })))
     }
   }),
@@ -307,7 +302,6 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     responses: [{ status: 204, doc: 'The alias was removed' }],
     errors,
     async handle({ aliases }, { name }, request) {
-      checkQuery(request)
       await aliases.remove(name, { signal: request.signal })
       return empty()
     }
@@ -327,7 +321,6 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
       409: 'The version is current, or its number is ambiguous'
     },
     async handle({ aliases }, { name, version }, request) {
-      checkQuery(request)
       await aliases.removeVersion(name, version, { signal: request.signal })
       return empty()
     }

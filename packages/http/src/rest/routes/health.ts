@@ -12,7 +12,7 @@ import {
 } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
 import { document, empty } from '../../reply/reply.ts'
-import { failure, restErrorBody } from '../../reply/failure.ts'
+import { failure, refused, restErrorBody } from '../../reply/failure.ts'
 import type { Route } from '../../routing/route.ts'
 import { localFlag, metricNameParameter } from '../parameters.ts'
 import { clusterRoute, FAILED } from '../route.ts'
@@ -33,7 +33,9 @@ export const healthRoutes: readonly Route<Cluster>[] = [
     errors: { 503: 'The peer is not ready. The error message explains why' },
     handle: (cluster) => {
       const waitingFor = cluster.waitingFor()
-      return waitingFor === undefined ? empty() : failure(restErrorBody, 503, `not ready: waiting for ${waitingFor}`)
+      return waitingFor === undefined
+        ? empty()
+        : failure(restErrorBody, refused('ERR_NOT_READY', `not ready: waiting for ${waitingFor}`))
     }
   }),
   clusterRoute({

@@ -12,7 +12,8 @@ import type { OidcIssuerConfig } from '@ipfs-cluster/config'
 import type { Cluster } from '@ipfs-cluster/core'
 import { messageOf, nullLogger, plainLine } from '@ipfs-cluster/runtime'
 import { LoginThrottle } from '../../auth/login-throttle.ts'
-import { failure, restErrorBody, statusOf } from '../../reply/failure.ts'
+import { failure, refused, restErrorBody, statusOf } from '../../reply/failure.ts'
+import type { Failure } from '../../reply/failure.ts'
 import { document, empty } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
 import { readStrict } from '../../routing/body.ts'
@@ -138,14 +139,15 @@ function loginServer(
   let loaded: Promise<Issuers> | undefined
   return async (cluster, { raw, signal }, handle) => {
     let target: string | undefined
-    const refuse = (status: number, error: string, message = error): Reply => {
+    const refuse = ({ status, code, message }: Failure, error = message): Reply => {
       cluster.audit({ operation: OPERATION, target, status, error: plainLine(error) })
-      return failure(restErrorBody, status, message, status === 429 ? ['Retry-After', '1'] : [])
+      return failure(restErrorBody, { status, code, message, headers: status === 429 ? ['Retry-After', '1'] : [] })
     }
     // Valid JWTs also wait, because each one adds a replicated record.
-    if (!(await throttle.turn(raw, signal))) return refuse(429, 'too many logins are waiting. Retry later')
+    if (!(await throttle.turn(raw, signal)))
+      return refuse(refused('ERR_RATE_LIMIT', 'too many logins are waiting. Retry later'))
     if (configs.length === 0)
-      return refuse(400, 'OpenID Connect is disabled on this peer. Add an issuer to access.oidc')
+      return refuse(refused('ERR_BAD_REQUEST', 'OpenID Connect is disabled on this peer. Add an issuer to access.oidc'))
     const issuers = await (loaded ??= import('../oidc/issuers.ts').then((module) => new module.Issuers(configs)))
     const exchange = async (jwt: string): Promise<Reply> => {
       const issuer = issuers.of(jwt)
@@ -161,9 +163,17 @@ function loginServer(
     try {
       return await handle({ issuers, exchange })
     } catch (error) {
-      if (error instanceof ClusterError) return refuse(statusOf(error, LOGIN), error.message)
+      if (error instanceof ClusterError)
+        return refuse({ status: statusOf(error, LOGIN), code: error.code, message: error.message })
       // Errors of the datastore contain paths.
-      return refuse(503, messageOf(error), 'cannot log in: this peer has failed. Its audit log has the cause')
+      return refuse(
+        {
+          status: 503,
+          code: 'ERR_INTERNAL',
+          message: 'cannot log in: this peer has failed. Its audit log has the cause'
+        },
+        messageOf(error)
+      )
     }
   }
 }

@@ -20,7 +20,6 @@ import type { HttpRequest } from '../../routing/request.ts'
 import { flag } from '../../routing/route.ts'
 import type { PathParameter, Route } from '../../routing/route.ts'
 import { planInfo } from '../repair.ts'
-import { checkQuery, DRY_RUN } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 
 const params: { name: PathParameter<string> } = {
@@ -73,7 +72,6 @@ export const policyRoutes: readonly Route<Cluster>[] = [
     responses: [{ status: 200, doc: 'The policy and its state', type: PolicyInfo, headers: ETAG }],
     errors: { 400: 'The policy is invalid, or the request has an unknown parameter', 412: CHANGED, 500: FAILED },
     handle: async ({ policies }, { name, dryRun }, request) => {
-      checkQuery(request, ...DRY_RUN)
       const text = await readText(request)
       const policy = parseArgument('error decoding the request body', () => parsePolicy(parseJSON(text)))
       if (policy.name !== name) throw badPolicy(`name: use ${quote(name)}, as in the path`)
@@ -97,7 +95,6 @@ export const policyRoutes: readonly Route<Cluster>[] = [
     responses: [{ status: 204, doc: 'The policy was removed' }],
     errors: { 404: NOT_FOUND, 409: 'The policy is in use', 412: CHANGED, 500: FAILED },
     handle: ({ policies }, { name }, request) => {
-      checkQuery(request)
       return policies.remove(name, conditionOf(request)).then(() => empty(), notFound)
     }
   }),
@@ -112,7 +109,6 @@ export const policyRoutes: readonly Route<Cluster>[] = [
     responses: [{ status: 204, doc: 'The default was changed' }],
     errors: { 400: `${BAD_ARGUMENT}, or the policy does not exist`, 500: FAILED },
     handle: async ({ policies }, _values, request) => {
-      checkQuery(request)
       await policies.setDefault((await readStrict(request, DefaultPolicy)).name, { signal: request.signal })
       return empty()
     }
@@ -126,7 +122,7 @@ function tagged(text: string, version: string): Reply {
 /** An unknown policy has the status 400 in the options of a pin, but 404 in a path. */
 function notFound(error: unknown): Reply {
   if (error instanceof ClusterError && error.code === 'ERR_UNKNOWN_POLICY')
-    return failure(restErrorBody, 404, error.message)
+    return failure(restErrorBody, { status: 404, code: error.code, message: error.message })
   throw error
 }
 

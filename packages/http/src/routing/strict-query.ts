@@ -1,0 +1,86 @@
+/**
+ * Refuses a query that a route would misread (docs/reference/rest-api.md#data-formats). The Go release ignores unknown
+ * parameters and malformed values, which would turn a misspelled dry run into a change.
+ */
+import { ClusterError, META_PREFIX, parseQuery, quote } from '@ipfs-cluster/api'
+import type { Parameter, ParameterType, Route } from './route.ts'
+
+const DRY_RUN = /^dry[-_]?run$/i
+
+/** The query parameters of the Go release, which keep its lenient syntax on its routes. */
+const GO_PARAMETERS: ReadonlySet<string> = new Set(
+  `local filter cids name mode replication replication-min replication-max shard-size user-allocations expire-at expire-in
+  meta-<key> meta-policy pin-update origins stream-channels format layout chunker hash cid-version raw-leaves
+  wrap-with-directory recursive hidden progress shard nocopy no-pin`.split(/\s+/)
+)
+
+/** The syntax of the types whose readers would otherwise take a malformed value for an absent one. */
+const SYNTAX: Partial<Record<ParameterType, { pattern: RegExp; advice: string }>> = {
+  boolean: { pattern: /^(true|false)$/, advice: 'Use true or false' },
+  integer: { pattern: /^[+-]?\d+$/, advice: 'Use an integer' },
+  cid: { pattern: /./, advice: 'Use a CID' },
+  duration: { pattern: /./, advice: 'Use a duration, such as 1h' }
+}
+
+type QueriedRoute = Pick<Route<unknown>, 'method' | 'isExtension' | 'queryParameters'>
+
+/** A pair of a query, as the client has sent it. */
+interface Pair {
+  readonly name: string
+  /** Undefined if the parser of the Go release drops the pair. */
+  readonly value: string | undefined
+}
+
+/**
+ * @param url - the target of the request
+ * @throws ClusterError `ERR_BAD_REQUEST`
+ */
+export function checkQuery({ method, isExtension = false, queryParameters }: QueriedRoute, url: string): void {
+  const start = url.indexOf('?')
+  const isChange = method !== 'GET'
+  // A read of ours changes nothing, and proxies and browsers add their own parameters to it.
+  if (start < 0 || (isExtension && !isChange)) return
+  const seen = new Set<string>()
+  for (const { name, value } of pairsOf(url.slice(start + 1))) {
+    const parameter = queryParameters.find((each) => isNamed(each, name))
+    if (parameter === undefined) {
+      if (isChange && DRY_RUN.test(name) && (isExtension || value !== 'false'))
+        throw refusal(
+          `this endpoint has no parameter ${quote(name)}, so nothing was changed. Omit it to make the change`
+        )
+      if (isExtension) throw refusal(`unknown parameter ${quote(name)}. ${adviceFor(queryParameters)}`)
+    } else if (isExtension || !GO_PARAMETERS.has(parameter.name)) {
+      if (seen.has(name)) throw refusal(`the parameter ${name} is repeated. Pass it once`)
+      checkValue(parameter, name, value)
+    }
+    seen.add(name)
+  }
+}
+
+function checkValue({ type, list = false }: Parameter, name: string, value: string | undefined): void {
+  if (value === undefined) throw refusal(`the parameter ${quote(name)} is not encoded correctly. Escape "%" and ";"`)
+  const syntax = list ? undefined : SYNTAX[type]
+  if (syntax?.pattern.test(value) === false)
+    throw refusal(`parameter ${name} invalid: ${quote(value)}. ${syntax.advice}`)
+}
+
+function* pairsOf(query: string): Generator<Pair> {
+  for (const text of query.split('&').filter(Boolean)) {
+    const [parsed] = parseQuery(text)
+    if (parsed !== undefined) yield { name: parsed[0], value: parsed[1] }
+    // Some clients separate their pairs with semicolons.
+    else for (const part of text.split(';')) yield { name: part.replace(/=.*/s, ''), value: undefined }
+  }
+}
+
+function isNamed(parameter: Parameter, name: string): boolean {
+  return parameter.name === name || (parameter.name === `${META_PREFIX}<key>` && name.startsWith(META_PREFIX))
+}
+
+function adviceFor(parameters: readonly Parameter[]): string {
+  return parameters.length === 0 ? 'This endpoint takes none' : `Use ${parameters.map(({ name }) => name).join(', ')}`
+}
+
+function refusal(message: string): ClusterError {
+  return new ClusterError('ERR_BAD_REQUEST', message)
+}
