@@ -69,6 +69,6 @@ needs('linux', 'age', 'bash').describe('client-side encryption', () => {
     await expect(admin(`$CTL get -o - ${cid}`)).rejects.toThrow('not encrypted for any key')
     await expect(admin('$CTL key publish')).rejects.toThrow('token of a user')
     await expect(alice('$CTL add --encrypt --to bob letter')).rejects.toThrow('public keys of bob have changed')
-    await expect(alice('$CTL add --encrypt --to carol letter')).rejects.toThrow('Code: 404')
+    await expect(alice('$CTL add --encrypt --to carol letter')).rejects.toThrow(/error : .*carol/)
   })
 })

@@ -1,16 +1,18 @@
 /** The grammar that all commands share, except those of the Go release. */
-import { globSync, readFileSync } from 'node:fs'
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, it } from '@jest/globals'
+import { afterAll, describe, expect, it } from '@jest/globals'
 import { isGroup, runProgram } from '@ipfs-cluster/cli-kit'
 import type { FlagMap, Program } from '@ipfs-cluster/cli-kit'
 import { program as ctl } from 'ipfs-cluster-ctl'
 import { followProgram, runFollow } from 'ipfs-cluster-follow'
 import { program as service } from 'ipfs-cluster-service'
 import { ServedPeer } from '../../packages/http/test/access/served-peer.ts'
+import { PEER } from '../../packages/http/test/fake-cluster.ts'
 import { flagNames } from '../../packages/lib/cli-kit/src/parse.ts'
 import { findNode, walk } from '../../packages/lib/cli-kit/src/program.ts'
 import { inProcess } from '../../packages/lib/cli-kit/test-suites/replay/in-process.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 
@@ -62,13 +64,43 @@ const ours = commands.filter(({ program, id }) => !GO_COMMANDS[program.bin]?.tes
 /** Runs a program without a home directory, so that a command that did run would fail in another way. */
 function run(program: Program, line: string): ReturnType<ReturnType<typeof inProcess>> {
   const start = program.bin === follow.bin ? runFollow : runProgram.bind(undefined, withoutHooks(program))
-  return inProcess(start)(words(line), { HOME: '/nonexistent' })
+  return inProcess(start)(words(line), { HOME: '/dev/null/nonexistent' })
 }
 
 /** Some groups need a peer directory before their commands read their flags. */
 function withoutHooks<T extends Pick<Program, 'commands'>>(parent: T): T {
   const commands = parent.commands.map((node) => (isGroup(node) ? { ...withoutHooks(node), before: undefined } : node))
   return { ...parent, commands }
+}
+
+const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
+
+const home = temporaryDirectory()
+afterAll(() => home[Symbol.dispose]())
+const FILE = join(home.path, 'file')
+writeFileSync(FILE, 'content')
+
+/** Nothing listens there, as that needs privileges. */
+const CLOSED_PORT = '/ip4/127.0.0.1/tcp/1'
+
+/** The errors of a complete command line without a peer, a home directory and real inputs. */
+const AFTER_PARSING = /nothing is listening|connection refused|nonexistent|is not a backup|type of key|^$/
+
+/** Valid values for placeholders and names of arguments. The first match counts. */
+const SAMPLES: readonly (readonly [RegExp, string])[] = [
+  [/webhook/, 'some'],
+  [/version|^N$/i, '1'],
+  [/cid|pin|^path$/i, CID],
+  [/peer|\bid\b|_ID|others|ignored/i, PEER],
+  [/file|directory/i, FILE],
+  [/url/i, 'http://127.0.0.1:1'],
+  [/size/i, '1GB'],
+  [/action/, 'drain'],
+  [/state/, 'unavailable']
+]
+
+function sampleFor(placeholder: string): string {
+  return SAMPLES.find(([pattern]) => pattern.test(placeholder))?.[1] ?? 'some'
 }
 
 /** Swaps the first two letters. */
@@ -188,6 +220,50 @@ describe('our commands', () => {
   })
 })
 
+describe('a refused command', () => {
+  const served = new ServedPeer()
+
+  /** Arguments that take a command as far as its first request, if its declared ones do not. */
+  const ARGUMENTS: Record<string, string> = {
+    add: FILE,
+    'alias mv': 'some/old new',
+    'alias put': `some/file ${FILE}`,
+    'backup export': '-',
+    'peers set': `--trust ${PEER}`,
+    'pin import': `--from cluster=http://127.0.0.1:1`,
+    'pin set': `--name some ${CID}`,
+    'pin update': `${CID} ${CID}`,
+    'state accept-loss': '--force',
+    'trash empty': `--force ${CID}`,
+    'user set': '--role user some'
+  }
+  /** Commands that need no credentials, or an input that only a working cluster creates. */
+  const UNREFUSED = /^(key \w+|context \w+|completion|commands|peer-names|login|logout|health ready|backup restore)$/
+
+  const refuse = (line: string): ReturnType<typeof run> =>
+    inProcess(runProgram.bind(undefined, programs[0]!))(words(`--host ${served.restAddress} --force-http ${line}`), {
+      HOME: home.path
+    })
+
+  it.each(commands.filter(({ program, id }) => program.bin === ctl.bin && !UNREFUSED.test(id)))(
+    'gives its reason on standard error: $id',
+    async ({ id, node }) => {
+      const samples = Object.keys((await node.load()).args).map(sampleFor)
+      const { status, stdout, stderr } = await refuse(`${id} ${ARGUMENTS[id] ?? samples.join(' ')}`)
+      expect(stderr).toMatch(/^error : .*\nhint: Pass the API credentials/m)
+      expect(status).not.toBe(0)
+      expect(stdout).toMatch(node.isAddition === true ? /^$/ : /^An error occurred:\n/)
+    }
+  )
+
+  it.each([`pin add --policy some ${CID}`, `pin rm --force ${CID}`, `status --why ${CID}`, `add --alias some ${FILE}`])(
+    'leaves standard output empty with a flag of ours: %s',
+    async (line) => {
+      expect(await refuse(line)).toMatchObject({ status: 2, stdout: '', stderr: expect.stringMatching(/^error : /) })
+    }
+  )
+})
+
 describe('the sources', () => {
   const files = globSync(
     ['packages/{,lib/}*/src/**/*.{ts,tsx}', 'scripts/**/*.ts', 'deploy/**/*.{sh,ts,service,yaml,yml}'],
@@ -236,7 +312,27 @@ describe('the sources', () => {
     )
     expect(wrong.map(({ file, match }) => `${file}: ${match[0]}`)).toEqual([])
   })
+
+  it('recommend only commands that have all their arguments', async () => {
+    const mentions = matches(/["`]ipfs-cluster-ctl ([a-z](?:\$\{[^}]*\}|[^"`\n])*)["`]/g, /^packages/)
+    const advice = mentions.filter(({ file, match }) => !file.includes('.generated.') && !isDescription(match))
+    expect(advice.length).toBeGreaterThan(100)
+    const failures: string[] = []
+    for (const { file, match } of advice) {
+      const line = (match[1] ?? '').replaceAll(/\$\{.*?\}|\b[A-Z_]+\b(\.\.\.)?/g, sampleFor)
+      const { stderr } = await run(programs[0]!, `--host ${CLOSED_PORT} ${line}`)
+      if (!AFTER_PARSING.test(stderr)) failures.push(`${file}: ${line}: ${stderr}`)
+    }
+    expect(failures).toEqual([])
+  })
 })
+
+/** True for a match in a comment or in a help text, which may name a command without recommending to run it. */
+function isDescription({ input, index }: RegExpExecArray): boolean {
+  const before = input.slice(0, index)
+  const line = before.slice(before.lastIndexOf('\n') + 1)
+  return /^\s*(\/?\*|\/\/)/.test(line) || /description(:| =) `[^`]*$/.test(before)
+}
 
 /** True if a command line begins with a command or a group, and has only flags of that command. */
 function exists(program: Program, line: string): boolean {

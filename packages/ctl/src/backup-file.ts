@@ -40,7 +40,7 @@ export class BackupVerifier {
   end(): BackupFooter {
     if (this.size === 0) throw this.#refusal('is empty')
     if (this.#start !== START)
-      throw this.#refusal('is not a backup', 'To import an export, use "ipfs-cluster-service state import".')
+      throw this.#refusal('is not a backup', 'To import an export, use "ipfs-cluster-service state import FILE".')
     const footer = footerOf(this.#tail)
     if (footer === undefined) throw this.#refusal('is truncated: its last line has no checksum')
     if (footer.sha256 !== this.#hash.digest('hex')) throw this.#refusal('is corrupt: its checksum does not match')

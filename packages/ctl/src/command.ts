@@ -1,5 +1,7 @@
+import { escapeControls } from '@ipfs-cluster/api'
 import { GoCommand } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { EXIT } from './exit-status.ts'
 import type { Globals } from './globals.ts'
 import { reportFailure } from './output/failure.ts'
 import { openOutput } from './output/output.ts'
@@ -12,6 +14,13 @@ export abstract class CtlCommand extends GoCommand<Globals> {
   /** True if the Go release defines the default output. Otherwise the default is a table. */
   protected get hasGoOutput(): boolean {
     return !this.isAddition
+  }
+
+  /** Repeats the reason for a failure that the results show, unless both go to a terminal. A script may discard the results. @returns the exit status */
+  protected fail(reason: string, status: number = EXIT.refused): number {
+    const { stdout, stderr } = this.context
+    if (stdout.isTTY !== true || stderr.isTTY !== true) stderr.write(`error : ${escapeControls(reason)}\n`)
+    return status
   }
 
   /**
@@ -35,7 +44,9 @@ export abstract class CtlCommand extends GoCommand<Globals> {
     } catch (error) {
       output.end()
       stderr.write(String(output.reasons))
-      const report = reportFailure(error, encoding)
+      const { globals } = this.context
+      const hasPassword = globals['basic-auth'] !== '' && globals.token === ''
+      const report = reportFailure(error, { encoding, isGoSyntax: !this.usesAddition, hasPassword })
       if (report === undefined) throw error
       if (report.stdout !== '') stdout.write(report.stdout)
       if (report.stderr !== '') stderr.write(report.stderr)

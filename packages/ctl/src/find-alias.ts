@@ -1,6 +1,6 @@
 import type { Alias } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 
 /** Returns undefined if the alias does not exist yet. */
@@ -8,7 +8,7 @@ export async function findAlias(client: ClusterClient, name: string | undefined)
   try {
     return name === undefined ? undefined : checkName(await client.aliases.get(name), name)
   } catch (error) {
-    if (error instanceof ApiError && error.status === 404) return undefined
+    if (hasCode(error, 'ERR_UNKNOWN_ALIAS', 'ERR_NO_ROUTE')) return undefined
     throw error
   }
 }

@@ -1,5 +1,5 @@
 import type { Id, PeerId } from '@ipfs-cluster/api'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import type { AbortOptions, ClusterClient } from '@ipfs-cluster/client'
 import type { Output } from './output/output.ts'
 
@@ -52,7 +52,7 @@ export async function ifOffered<T>(request: Promise<T>): Promise<T | undefined> 
   try {
     return await request
   } catch (error) {
-    if (error instanceof ApiError && (error.status === 404 || error.status === 405)) return undefined
+    if (hasCode(error, 'ERR_NO_ROUTE', 'ERR_BAD_METHOD')) return undefined
     throw error
   }
 }

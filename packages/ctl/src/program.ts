@@ -10,6 +10,20 @@ function ours(node: CommandNode<Globals>): CommandNode<Globals> {
   return { ...node, isAddition: true, ...(isGroup(node) && { commands: node.commands.map(ours) }) }
 }
 
+const GO_WAIT_FLAGS = ['no-status', 'wait', 'wait-limit', 'wait-timeout']
+const GO_PIN_FLAGS = ['name', 'replication-min', 'replication-max', 'allocations', 'expire-in', 'metadata']
+
+/** The flags that commands have in the Go release (docs/dev/spec/ctl.md#3-commands). */
+const GO_FLAGS = {
+  pinAdd: [...GO_PIN_FLAGS, ...GO_WAIT_FLAGS, 'replication', 'mode'],
+  pinUpdate: [...GO_WAIT_FLAGS, 'name', 'expire-in'],
+  add: [
+    ...GO_PIN_FLAGS,
+    ...['recursive', 'hidden', 'quiet', 'quieter', 'no-stream', 'local', 'no-pin', 'wait', 'wait-timeout'],
+    ...['wrap-with-directory', 'format', 'layout', 'chunker', 'raw-leaves', 'cid-version', 'hash', 'nocopy']
+  ]
+}
+
 /** The program. The commands of the Go release keep its order, which `commands` prints. */
 export const program: Program<Globals> = {
   bin: 'ipfs-cluster-ctl',
@@ -47,10 +61,10 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       hiddenAliases: ['member'],
       summary: 'Inspect and manage cluster peers',
       commands: [
-        { name: 'ls', load: async () => (await import('./commands/peers/ls.ts')).PeersLsCommand },
+        { name: 'ls', goFlags: [], load: async () => (await import('./commands/peers/ls.ts')).PeersLsCommand },
         ours({ name: 'show', load: async () => (await import('./commands/peers/show.ts')).PeersShowCommand }),
         ours({ name: 'set', load: async () => (await import('./commands/peers/set.ts')).PeersSetCommand }),
-        { name: 'rm', load: async () => (await import('./commands/peers/rm.ts')).PeersRmCommand },
+        { name: 'rm', goFlags: [], load: async () => (await import('./commands/peers/rm.ts')).PeersRmCommand },
         ours({ name: 'invite', load: async () => (await import('./commands/peers/invite.ts')).PeersInviteCommand }),
         ours({ name: 'cordon', load: async () => (await import('./commands/peers/cordon.ts')).PeersCordonCommand }),
         ours({ name: 'drain', load: async () => (await import('./commands/peers/drain.ts')).PeersDrainCommand }),
@@ -67,7 +81,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     ours({ name: 'login', load: async () => (await import('./commands/login.ts')).LoginCommand }),
     ours({ name: 'logout', load: async () => (await import('./commands/logout.ts')).LogoutCommand }),
     ours({ name: 'safety', load: async () => (await import('./commands/safety.ts')).SafetyCommand }),
-    { name: 'add', load: async () => (await import('./commands/add.ts')).AddCommand },
+    { name: 'add', goFlags: GO_FLAGS.add, load: async () => (await import('./commands/add.ts')).AddCommand },
     ours({ name: 'get', load: async () => (await import('./commands/get.ts')).GetCommand }),
     ours({ name: 'ls', load: async () => (await import('./commands/ls.ts')).LsCommand }),
     ours({
@@ -84,11 +98,19 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       name: 'pin',
       summary: 'Add, change, remove and list pins',
       commands: [
-        { name: 'add', load: async () => (await import('./commands/pin/add.ts')).PinAddCommand },
-        { name: 'rm', load: async () => (await import('./commands/pin/rm.ts')).PinRmCommand },
+        {
+          name: 'add',
+          goFlags: GO_FLAGS.pinAdd,
+          load: async () => (await import('./commands/pin/add.ts')).PinAddCommand
+        },
+        { name: 'rm', goFlags: GO_WAIT_FLAGS, load: async () => (await import('./commands/pin/rm.ts')).PinRmCommand },
         ours({ name: 'set', load: async () => (await import('./commands/pin/set.ts')).PinSetCommand }),
-        { name: 'update', load: async () => (await import('./commands/pin/update.ts')).PinUpdateCommand },
-        { name: 'ls', load: async () => (await import('./commands/pin/ls.ts')).PinLsCommand },
+        {
+          name: 'update',
+          goFlags: GO_FLAGS.pinUpdate,
+          load: async () => (await import('./commands/pin/update.ts')).PinUpdateCommand
+        },
+        { name: 'ls', goFlags: ['filter'], load: async () => (await import('./commands/pin/ls.ts')).PinLsCommand },
         ours({ name: 'import', load: async () => (await import('./commands/pin/import.ts')).PinImportCommand }),
         ours({ name: 'measure', load: async () => (await import('./commands/pin/measure.ts')).PinMeasureCommand })
       ]
@@ -102,7 +124,11 @@ Add "--enc table" for tables, or "--enc json" for scripts.
         { name: 'empty', load: async () => (await import('./commands/trash/empty.ts')).TrashEmptyCommand }
       ]
     }),
-    { name: 'status', load: async () => (await import('./commands/status.ts')).StatusCommand },
+    {
+      name: 'status',
+      goFlags: ['local', 'filter'],
+      load: async () => (await import('./commands/status.ts')).StatusCommand
+    },
     {
       name: 'recover',
       hiddenAliases: ['sync'],
@@ -258,7 +284,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
     ours({ name: 'settings', load: async () => (await import('./commands/settings.ts')).SettingsCommand }),
     ours({ name: 'completion', load: async () => (await import('./commands/completion.ts')).CompletionCommand }),
     ours({ name: 'peer-names', load: async () => (await import('./commands/peer-names.ts')).PeerNamesCommand }),
-    { name: 'commands', load: async () => (await import('./commands/commands.ts')).CommandsCommand }
+    { name: 'commands', goFlags: [], load: async () => (await import('./commands/commands.ts')).CommandsCommand }
   ],
   defaults: userDefaults,
   hasOneLineErrors: true,

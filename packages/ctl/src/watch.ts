@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { cidToText, parseCid, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, StatusFilter } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient, EventsOptions, LocalOptions } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 
@@ -89,7 +89,7 @@ async function subscribe(
     }
     changes.fail(new ExitError('error : the peer closed the event stream'))
   } catch (error) {
-    const isUnknown = error instanceof ApiError && error.status === 404
+    const isUnknown = hasCode(error, 'ERR_NO_ROUTE')
     changes.fail(
       isUnknown ? new ExitError('error : this peer does not support event streams. Specify the CIDs to watch.') : error
     )

@@ -1,5 +1,6 @@
 import { createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
+import { nodeClient } from '@ipfs-cluster/client/node'
 import { describe, expect, it } from '@jest/globals'
 import { cannedPeer } from './canned-peer.ts'
 import { run } from './run.ts'
@@ -82,15 +83,24 @@ describe('error responses', () => {
     ['not enough peers to allocate CID. Needed at least: 9.', 500, /--replication-min/],
     ['cluster.replication_factor_min is larger than max', 500, /minimum/],
     ['cannot repin a CID which is already pinned in recursive mode', 500, /Unpin/],
-    ['unauthorized: access denied', 401, /rejected the credentials/],
+    ['unauthorized: access denied', 401, /Pass the API credentials/],
     ['Client sent an HTTP request to an HTTPS server.', 400, /--https/]
   ])('has a hint for: %s', async (message, code, next) => {
     await using peer = await cannedPeer(() => ({ document: { code, message }, status: code }))
     const { status, stdout, stderr } = await run(['--host', peer.host, 'pin', 'add', CID])
     expect(status).toBe(2)
     expect(stdout).toBe(`An error occurred:\n  Code: ${code}\n  Message: ${message}\n`)
-    expect(stderr).toMatch(/^hint: .*\n$/)
+    expect(stderr).toMatch(/^error : .*\nhint: .*\n$/)
     expect(stderr).toMatch(next)
+  })
+
+  it('passes on the unknown code of a newer peer, and gives its reason', async () => {
+    await using peer = await cannedPeer(() => (_request, response) => {
+      response.writeHead(409, { 'X-Error-Code': 'ERR_FROM_THE_FUTURE' }).end('{"code":409,"message":"not yet"}')
+    })
+    const client = nodeClient({ hosts: [peer.host] })
+    await expect(client.id().finally(() => client.close())).rejects.toMatchObject({ code: 'ERR_FROM_THE_FUTURE' })
+    expect(await run(['--host', peer.host, 'id'])).toMatchObject({ status: 2, stderr: 'error : not yet\n' })
   })
 
   it('explains that the IPFS node is down', async () => {
@@ -109,7 +119,7 @@ describe('error responses', () => {
     expect(status).toBe(2)
     expect(stdout).toBe(`added ${CID} one\nAn error occurred:\n  Code: 500\n  Message: disk is full\n`)
     expect(stderr).toMatch(
-      /^hint: Entries stored so far: 1, ending with "one"; nothing was pinned\. Fix the cause, then add the/
+      /^error : disk is full\nhint: Entries stored so far: 1, ending with "one"; nothing was pinned\. Fix the cause, then add the/
     )
   })
 

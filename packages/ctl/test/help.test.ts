@@ -1,5 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
+import { isGroup, walk } from '../../lib/cli-kit/src/program.ts'
 import { readTranscripts } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
+import { program } from '../src/program.ts'
 import { run } from './run.ts'
 
 const transcripts = readTranscripts(import.meta.dirname, 'help')
@@ -59,7 +61,16 @@ describe('help and usage errors', () => {
         [...text.matchAll(/^ {3}(-[^\n]*?)(?: {2}|\n|$)/gm)].flatMap(([, label = '']) =>
           label.replaceAll(' value', '').split(', ')
         )
-      expect(flags(stdout)).toEqual(expect.arrayContaining(flags(expected?.stdout ?? '')))
+      const goFlags = flags(expected?.stdout ?? '')
+      expect(flags(stdout)).toEqual(expect.arrayContaining(goFlags))
+
+      // The declared flags decide whether an error also goes to standard output.
+      const node = new Map(walk(program.commands)).get(argv.join(' '))
+      if (node === undefined || isGroup(node)) return
+      const names = Object.keys((await node.load()).flags)
+      expect((node.goFlags ?? names).toSorted()).toEqual(
+        names.filter((name) => goFlags.includes(`--${name}`)).toSorted()
+      )
     }
   )
 })

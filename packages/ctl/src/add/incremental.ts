@@ -4,16 +4,9 @@
  *
  * Import this module dynamically, so that small uploads do not load the importer.
  */
-import {
-  addParamsFromQuery,
-  addParamsToQuery,
-  cidToText,
-  ERRORS,
-  MAX_QUERIED_BLOCKS,
-  parseQuery
-} from '@ipfs-cluster/api'
+import { addParamsFromQuery, addParamsToQuery, cidToText, MAX_QUERIED_BLOCKS, parseQuery } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, MissingBlocks, PeerId } from '@ipfs-cluster/api'
-import { ApiError, StallError, TransportError } from '@ipfs-cluster/client'
+import { ApiError, hasCode, StallError, TransportError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { FingerprintSet, importProfile } from '@ipfs-cluster/dag'
 import type { ImportProfile } from '@ipfs-cluster/dag'
@@ -74,7 +67,7 @@ export class IncrementalUpload {
     } catch (error) {
       if (error instanceof TransportError) throw error
       // The peer runs the Go release, or the token cannot read content.
-      const isUnsupported = !isVersion && error instanceof ApiError && [403, 404].includes(error.status)
+      const isUnsupported = !isVersion && hasCode(error, 'ERR_FORBIDDEN', 'ERR_NO_ROUTE')
       return isUnsupported ? {} : { reason: messageOf(error), error: error as Error }
     }
   }
@@ -92,8 +85,7 @@ export class IncrementalUpload {
           if (reported.add(Buffer.concat([output.cid?.bytes ?? Buffer.of(), Buffer.from(output.name)]))) yield output
         return
       } catch (error) {
-        if (holders === 0 || !(error instanceof ApiError) || error.status !== ERRORS.ERR_BLOCKS_MISSING.status)
-          throw error
+        if (holders === 0 || !hasCode(error, 'ERR_BLOCKS_MISSING')) throw error
       }
     }
   }

@@ -44,7 +44,9 @@ export function readAliasVersion(text = ''): { name: string; version: string | u
   const [, alias = text, version] = /^(.+)@([^@:]*)$/.exec(text) ?? []
   const name = readAliasName(alias)
   if (version === undefined || isVersion(version)) return { name, version }
-  throw new ExitError(`error : invalid version ${JSON.stringify(version)}. Use a number or an ID from "alias show".`)
+  throw new ExitError(
+    `error : invalid version ${JSON.stringify(version)}. Use a number or an ID from "alias show ${name}".`
+  )
 }
 
 /** Reads `NAME/PATH` or `@NAME/PATH`. @throws ExitError if either part is missing or invalid */

@@ -99,7 +99,7 @@ async function apply(
   }
   if (edit.action === 'link')
     throw new ExitError(`error : cannot link a CID into the alias ${name}, because its content must be encrypted`, 1, {
-      hints: ['Download the content with "ipfs-cluster-ctl get", and put the local copy.']
+      hints: ['Download the content with "ipfs-cluster-ctl get CID", and put the local copy.']
     })
   const { editEncrypted } = await import('../encryption/index.ts')
   const { to, force } = flags

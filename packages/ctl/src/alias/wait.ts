@@ -21,7 +21,7 @@ const STILL_PENDING = 'The alias is unchanged, but it switches if the content ar
 
 const OVERTAKEN = 'a later run has become current, so this content is stored as a previous version'
 
-const FORKED = 'the newest version lacks this edit, because of a concurrent change. See "ipfs-cluster-ctl alias show"'
+const FORKED = 'the newest version lacks this edit, because of a concurrent change'
 
 interface WaitOptions {
   /** Milliseconds, or 0 for none. */
@@ -56,7 +56,7 @@ export async function waitForAlias(
       const { state, reason = '', version, isFork } = alias.versions.find((each) => each.cid.equals(cid)) ?? {}
       const hasWaited = performance.now() - start > GRACE
       if (state === 'failed') throw new Error(`the version has failed: ${reason}`)
-      if (isEdit && isFork === true) throw new Error(FORKED)
+      if (isEdit && isFork === true) throw new Error(`${FORKED}. See "ipfs-cluster-ctl alias show ${name}"`)
       if (state === 'current' && reason === '') return alias
       // Retention spares forks, so an edit that it has pruned is part of a later one.
       ownVersion = version ?? ownVersion ?? (hasWaited ? '0' : undefined)

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { text } from 'node:stream/consumers'
 import { escapeControls, isLoopback } from '@ipfs-cluster/api'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
 import { deviceFlow } from '../connection/device-flow.ts'
@@ -59,7 +59,7 @@ it in ~/.config/ipfs-cluster-ctl/logins.json. Later commands with the same
   async #selectIssuer(client: ClusterClient, issuer: string): Promise<string> {
     const providers = await client.access.oidcProviders().catch((error: unknown) => {
       // Go peers do not have this public route.
-      if (error instanceof ApiError && [401, 404].includes(error.status)) return []
+      if (hasCode(error, 'ERR_UNAUTHORIZED', 'ERR_NO_ROUTE')) return []
       throw error
     })
     if (providers.length === 0) {

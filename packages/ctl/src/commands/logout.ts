@@ -1,4 +1,4 @@
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
 import { savedLogin } from '../connection/session.ts'
 
@@ -24,7 +24,7 @@ try again.
         if (token !== undefined) await access.revokeToken(token.id)
       } catch (error) {
         // The token is already invalid, or a Go peer has taken over the address.
-        if (!(error instanceof ApiError && [401, 404].includes(error.status))) throw error
+        if (!hasCode(error, 'ERR_UNAUTHORIZED', 'ERR_UNKNOWN_TOKEN', 'ERR_NO_ROUTE')) throw error
       }
       await saved.remove(login.token)
       this.context.stderr.write('Logged out.\n')

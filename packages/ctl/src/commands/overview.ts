@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Overview } from '@ipfs-cluster/api'
 import { bool, ExitError, isAnsiTerminal, string, writeControl } from '@ipfs-cluster/cli-kit'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../command.ts'
 import { overviewPrinter } from '../output/health/overview.ts'
@@ -50,7 +50,7 @@ async function fetchOverview(client: ClusterClient, by: string | undefined): Pro
   try {
     return await client.overview({ by })
   } catch (error) {
-    if (!(error instanceof ApiError) || error.status !== 404) throw error
+    if (!hasCode(error, 'ERR_NO_ROUTE')) throw error
     throw new ExitError(
       'error : this peer runs a release that does not support "overview". Select another peer with --host, or use "peers ls", "status" and "health alerts".'
     )

@@ -1,7 +1,6 @@
 import { bool, LiveLine } from '@ipfs-cluster/cli-kit'
 import { refuseTogether, waitFlags } from '../arguments/flags.ts'
 import { CtlCommand } from '../command.ts'
-import { EXIT } from '../exit-status.ts'
 import { planPrinter, rebalancePrinter } from '../output/rebalance.ts'
 import { namesFor } from '../peer-names.ts'
 import { poll } from '../wait.ts'
@@ -44,7 +43,7 @@ if a move has failed or was canceled.
         ({ state, done, total }) => (state === 'idle' ? undefined : `waiting: ${done} of ${total} moves done`)
       )
       output.print(rebalancePrinter, last)
-      return last.done < last.total ? EXIT.refused : 0
+      return last.done < last.total ? this.fail(`only ${last.done} of ${last.total} moves are done`) : 0
     })
   }
 }

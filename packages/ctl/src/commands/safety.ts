@@ -1,9 +1,8 @@
 import { strings } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../command.ts'
-import { EXIT } from '../exit-status.ts'
 import { requireExtended } from '../connection/extended.ts'
 import { peers } from '../arguments/flags.ts'
-import { isUnsafe, safetyPrinter } from '../output/health/safety.ts'
+import { isUnsafe, safetyPrinter, verdicts } from '../output/health/safety.ts'
 import { resolvePeers } from '../arguments/peer-argument.ts'
 import { namesFor } from '../peer-names.ts'
 
@@ -36,7 +35,7 @@ Content that is already unavailable does not affect this result. For example:
       )
       const safety = await client.safety({ without })
       output.print(safetyPrinter(await namesFor(client, output)), safety)
-      return isUnsafe(safety) ? EXIT.refused : 0
+      return isUnsafe(safety) ? this.fail(verdicts(safety).join(' ')) : 0
     })
   }
 }

@@ -1,8 +1,9 @@
 import { cidToText, MAX_LISTED_BLOCKS } from '@ipfs-cluster/api'
 import type { ReplicaCheckInfo } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { readCid } from '../arguments/parse.ts'
 import { CtlCommand } from '../command.ts'
@@ -115,8 +116,8 @@ async function* checksOf(client: ClusterClient, cid: CID | undefined): AsyncIter
   try {
     yield* client.verify(cid)
   } catch (error) {
-    if (cid === undefined || !(error instanceof ApiError) || error.status !== 404) throw error
+    if (cid === undefined || !hasCode(error, 'ERR_NOT_PINNED')) throw error
     const unread = { blocks: 0, size: 0, found: 0, repaired: 0, accepted: 0, damaged: [] }
-    yield { cid, peer: '', peername: '', state: 'unchecked', ...unread, error: error.message }
+    yield { cid, peer: '', peername: '', state: 'unchecked', ...unread, error: messageOf(error) }
   }
 }

@@ -3,7 +3,7 @@ import { escapeControls } from '@ipfs-cluster/api'
 import type { CreatedToken } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 
 /** Seconds to add to the interval after a request to slow down (RFC 8628, section 3.5). */
@@ -27,7 +27,7 @@ export async function deviceFlow({ access }: ClusterClient, issuer: string, prom
       const created = await access.oidcDeviceRedeem(login)
       if (created !== undefined) return created
     } catch (error) {
-      if (!(error instanceof ApiError) || error.status !== 429) throw error
+      if (!hasCode(error, 'ERR_RATE_LIMIT')) throw error
       interval += BACKOFF
     }
   }

@@ -216,7 +216,7 @@ export function invalid(reason: string): ExitError {
 
 /** Gives the errors of decoding the form of those that a peer returns for the same content. */
 function explain(error: unknown): never {
-  if (error instanceof NoLinkError) throw new ApiError(404, error.message, { cause: error })
+  if (error instanceof NoLinkError) throw new ApiError(404, error.message, { code: 'ERR_NO_FILE', cause: error })
   if (error instanceof KuboError) throw new ApiError(400, error.message)
   if (error instanceof ClusterError && error.code === 'ERR_BAD_CAR')
     throw invalid(`the response is incomplete: ${error.message}`)

@@ -1,4 +1,5 @@
 import { escapeBytes, escapeControls, plainReason } from '@ipfs-cluster/api'
+import type { ErrorCode } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { ApiError, TransportError } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -7,7 +8,17 @@ import { NewerFormatError } from '../newer-format.ts'
 import { countOf } from '../output/text/humanize.ts'
 
 /** Errors that every further entry would have too. */
-const FATAL = { statuses: [401, 403, 429, 503], codes: ['ENOSPC', 'EDQUOT', 'EROFS'] }
+const FATAL_SYSTEM_CODES = ['ENOSPC', 'EDQUOT', 'EROFS']
+const FATAL_CODES: readonly ErrorCode[] = [
+  'ERR_UNAUTHORIZED',
+  'ERR_FORBIDDEN',
+  'ERR_RATE_LIMIT',
+  'ERR_OVERLOADED',
+  'ERR_NOT_READY',
+  'ERR_NOT_RUNNING',
+  'ERR_PEER_EXCLUDED',
+  'ERR_RECORDS_INCOMPLETE'
+]
 
 /** Reports the entries that a download cannot restore, so that it goes on with the others. */
 export class Failures {
@@ -40,9 +51,9 @@ export class Failures {
 /** True for an error that is not about one entry. */
 export function isFatal(error: unknown): boolean {
   if (error instanceof NewerFormatError) return true
-  if (error instanceof ApiError) return FATAL.statuses.includes(error.status)
+  if (error instanceof ApiError) return FATAL_CODES.includes(error.code)
   const { code = '', name } = ((error as Error).cause ?? error) as NodeJS.ErrnoException
-  return error instanceof TransportError || FATAL.codes.includes(code) || name === 'AbortError'
+  return error instanceof TransportError || FATAL_SYSTEM_CODES.includes(code) || name === 'AbortError'
 }
 
 /** The message of an error, for use in another one. */

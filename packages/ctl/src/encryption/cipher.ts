@@ -92,7 +92,10 @@ function decrypterOf(keyFile: KeyFile): Decrypter {
 
 function wrongKey({ path }: KeyFile): ExitError {
   return new ExitError(`error : the content is not encrypted for any key in ${path}`, 1, {
-    hints: ['Select another key with --key-file, or save the encrypted file with --no-decrypt.']
+    hints: [
+      'If the alias was shared with you, its owner must add a version first: earlier ones are not encrypted for you.',
+      'Otherwise, select another key with --key-file, or save the encrypted file with --no-decrypt.'
+    ]
   })
 }
 

@@ -4,13 +4,13 @@
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { addParamsFromQuery, cidToText, ERRORS, escapeControls, INDEX_NAME, parseQuery } from '@ipfs-cluster/api'
+import { addParamsFromQuery, cidToText, escapeControls, INDEX_NAME, parseQuery } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, Alias } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { ApiError, readContent } from '@ipfs-cluster/client'
+import { hasCode, readContent } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { DAG_PB } from '@ipfs-cluster/dag'
-import { backoff } from '@ipfs-cluster/runtime'
+import { backoff, messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { collectEntries, isStream } from '../add/entries.ts'
 import { IncrementalUpload } from '../add/incremental.ts'
@@ -97,7 +97,7 @@ class EncryptedEdit {
       try {
         return await this.#attempt(newest)
       } catch (error) {
-        const isConflict = error instanceof ApiError && error.status === ERRORS.ERR_ALIAS_CONFLICT.status
+        const isConflict = hasCode(error, 'ERR_ALIAS_CONFLICT')
         const isStuck = tried.filter((each) => each === root).length === MAX_ATTEMPTS.perVersion
         if (!isConflict || this.#init.ifCid !== undefined || isStuck || tried.length === MAX_ATTEMPTS.all) throw error
       }
@@ -113,7 +113,9 @@ class EncryptedEdit {
     const root = described?.versions.find(({ state }) => state !== 'failed')?.cid
     if (ifCid !== undefined && !ifCid.equals(root)) {
       const state = root === undefined ? 'has no content' : `points to ${cidToText(root)}`
-      throw invalid(`the alias ${state}, but --if expects ${cidToText(ifCid)}. List its versions with "alias show"`)
+      throw invalid(
+        `the alias ${state}, but --if expects ${cidToText(ifCid)}. List its versions with "alias show ${local.name}"`
+      )
     }
     const base = root && (await this.#open(root))
     const isOwn = base === undefined || (base.directory.isAuthentic && base.index.alias === local.name)
@@ -133,7 +135,7 @@ class EncryptedEdit {
     const problem = directory === undefined ? 'is not an encrypted directory' : 'has lost its index'
     throw new ExitError(`error : cannot edit the alias ${this.#init.local.name}: its newest version ${problem}`, 1, {
       hints: [
-        'Return to another version with "ipfs-cluster-ctl alias rollback", or add a whole directory with --encrypt.'
+        `Return to another version with "ipfs-cluster-ctl alias rollback ${this.#init.local.name}", or add a whole directory with --encrypt.`
       ]
     })
   }
@@ -229,7 +231,7 @@ function checkRecipients(stored: readonly Recipient[], wanted: readonly Recipien
   throw new ExitError(`error : an edit cannot change the recipients of the alias, but this one would ${change}`, 1, {
     hints: [
       ...(added.length > 0 ? [] : [confirm]),
-      'To change them, download the alias with "ipfs-cluster-ctl get", and add the whole directory.'
+      'To change them, download the alias with "ipfs-cluster-ctl get @NAME", and add the whole directory.'
     ]
   })
 }
@@ -247,8 +249,8 @@ function paramsOf(query: string): AddParams {
 }
 
 function explainMissingBlocks(error: unknown): never {
-  if (!(error instanceof ApiError) || error.status !== ERRORS.ERR_BLOCKS_MISSING.status) throw error
-  throw new ExitError(`error : the alias is unchanged: ${escapeControls(error.message)}`, EXIT.refused, {
+  if (!hasCode(error, 'ERR_BLOCKS_MISSING')) throw error
+  throw new ExitError(`error : the alias is unchanged: ${escapeControls(messageOf(error))}`, EXIT.refused, {
     hints: ['An edit needs a peer with all blocks of the newest version. If that is damaged, add the whole directory.']
   })
 }

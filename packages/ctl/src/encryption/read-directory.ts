@@ -119,7 +119,7 @@ export class EncryptedDirectory {
     if (found !== undefined) return found.row
     const path = JSON.stringify(steps.join('/'))
     throw new ExitError(`error : the encrypted directory has no entry ${path}`, EXIT.refused, {
-      hints: ['List its entries with "ipfs-cluster-ctl ls".']
+      hints: ['List its entries with "ipfs-cluster-ctl ls PATH".']
     })
   }
 

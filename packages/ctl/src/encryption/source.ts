@@ -3,7 +3,7 @@ import { basename, resolve } from 'node:path'
 import { cidToText, compareText, INDEX_NAME, parseCid } from '@ipfs-cluster/api'
 import type { AddedOutput } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { ApiError, readContent } from '@ipfs-cluster/client'
+import { ApiError, hasCode, readContent } from '@ipfs-cluster/client'
 import type { AddEntry, ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { collectEntries, isStream } from '../add/entries.ts'
@@ -172,7 +172,7 @@ export async function findPrevious(
     } catch (error) {
       // The upload replaces only the newest version.
       if (error instanceof NewerFormatError && position > 0) continue
-      if (error instanceof ApiError && error.status === 403)
+      if (hasCode(error, 'ERR_FORBIDDEN'))
         return { reason: 'this machine has no cache, and its token cannot read content' }
       if (isFatal(error)) throw error
       // A version that only has an unavailable block can take long, and so could all others.

@@ -114,5 +114,5 @@ export async function isAgeFile(download: Download): Promise<boolean> {
 }
 
 function onlyDenial(error: unknown): void {
-  if (!(error instanceof ApiError) || error.status === 410) throw error
+  if (!(error instanceof ApiError) || error.code === 'ERR_DENIED') throw error
 }

@@ -1,3 +1,4 @@
+import { cidToText } from '@ipfs-cluster/api'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import { EXIT } from '../exit-status.ts'
@@ -67,7 +68,9 @@ class Census {
       counts[state]++
       if (isFinal && state === 'missing')
         report.fail(
-          verdict.state === 'missing' ? verdict.reason : 'pinning failed and is being retried. Run "status --why CID"',
+          verdict.state === 'missing'
+            ? verdict.reason
+            : `pinning failed and is being retried. Run "status --why ${cidToText(cid)}"`,
           { cid }
         )
     }

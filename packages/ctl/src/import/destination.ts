@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { withPinChanges } from '@ipfs-cluster/api'
 import type { AddParams, BatchResult, GlobalPinInfo, PeerId, Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
-import { ApiError, TransportError } from '@ipfs-cluster/client'
+import { hasCode, TransportError } from '@ipfs-cluster/client'
 import type { AbortOptions, ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { isExtended } from '../connection/extended.ts'
@@ -50,7 +50,7 @@ export class Destination {
     try {
       return await this.#call((options) => this.#client.allocation(cid, options))
     } catch (error) {
-      if (error instanceof ApiError && error.status === 404) return undefined
+      if (hasCode(error, 'ERR_NOT_PINNED')) return undefined
       throw error
     }
   }
@@ -106,7 +106,7 @@ export class Destination {
       try {
         return await this.#call((options) => this.#client.healthReady(options))
       } catch (error) {
-        if (!(error instanceof ApiError) || error.status !== 503 || performance.now() > deadline) throw error
+        if (!hasCode(error, 'ERR_NOT_READY') || performance.now() > deadline) throw error
       }
     }
   }

@@ -44,7 +44,7 @@ export class Gateway {
       return response
     } catch (cause) {
       const reason = this.#remote.describe(cause)
-      const isOutage = cause instanceof ClusterError && (OUTAGE_CODES.includes(cause.code) || cause.status === 401)
+      const isOutage = cause instanceof ClusterError && [...OUTAGE_CODES, 'ERR_UNAUTHORIZED'].includes(cause.code)
       this.#outages = isOutage ? this.#outages + 1 : 0
       if (this.#outages < MAX_OUTAGES) throw new Error(`gateway: ${reason}`, { cause })
       throw new ExitError(`error : the gateway is unavailable: ${escapeControls(reason)}`, 1, {

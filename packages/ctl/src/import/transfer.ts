@@ -1,4 +1,4 @@
-import { plainReason } from '@ipfs-cluster/api'
+import { cidToText, plainReason } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { TransportError } from '@ipfs-cluster/client'
@@ -73,7 +73,7 @@ async function update(run: ImportRun, wanted: Pin, existing: Pin): Promise<void>
   if (!isImported(existing) && !covers(existing, wanted.mode)) {
     throw new Error(
       existing.type === 'pin'
-        ? 'the cluster has a direct pin that no import created. Make it recursive with "pin set --mode recursive CID"'
+        ? `the cluster has a direct pin that no import created. Make it recursive with "pin set --mode recursive ${cidToText(existing.cid)}"`
         : 'this CID is a shard or a cluster DAG in this cluster. Import the root of the content instead'
     )
   }

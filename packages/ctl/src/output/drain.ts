@@ -42,11 +42,11 @@ function delays({ moving, reasons, blocking, neverHeld, left }: DrainProgressInf
 }
 
 function nextStep({ peer, left, reasons, blocking }: DrainProgressInfo, nameOf: NameOf): string {
-  const name = wordFor({ id: peer, peername: nameOf(peer) })
-  const wait = `To wait for the drain, run "ipfs-cluster-ctl peers drain --status --wait ${name}".`
+  const peerWord = wordFor({ id: peer, peername: nameOf(peer) })
+  const wait = `To wait for the drain, run "ipfs-cluster-ctl peers drain --status --wait ${peerWord}".`
   if ([...reasons, ...blocking.map(({ reason }) => reason)].some((reason) => reason.includes('--to-minimum'))) {
-    return `If too few peers remain, run "ipfs-cluster-ctl peers drain --to-minimum ${name}". ${wait}`
+    return `If too few peers remain, run "ipfs-cluster-ctl peers drain --to-minimum ${peerWord}". ${wait}`
   }
   if (left > 0) return wait
-  return `The drain is complete. You can now stop ${name}. Then run "ipfs-cluster-ctl peers rm ${name}".`
+  return `The drain is complete. You can now stop ${peerWord}. Then run "ipfs-cluster-ctl peers rm ${peerWord}".`
 }

@@ -1,4 +1,4 @@
-import { ClusterError, ERRORS, escapeControls, plainReason } from '@ipfs-cluster/api'
+import { ClusterError, escapeControls, plainReason } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
 import { ApiError, TransportError } from '@ipfs-cluster/client'
 import { EXIT } from '../exit-status.ts'
@@ -12,62 +12,66 @@ export interface FailureReport {
   readonly status: number
 }
 
+/** How the user has invoked a command. */
+export interface Invocation {
+  readonly encoding: Encoding
+  /** True if the Go release accepts the command line, so that a script may parse its error block. */
+  readonly isGoSyntax: boolean
+  /** True if the user has passed a name and a password. */
+  readonly hasPassword: boolean
+}
+
 /**
- * Formats the error of a request (docs/dev/spec/ctl.md#6-errors-and-exit-codes). The formats of the Go release have a
- * block on standard output, which scripts parse. Tables have a line on standard error, like all other errors.
+ * Formats the error of a request (docs/dev/spec/ctl.md#6-errors-and-exit-codes). The reason always goes to standard error, which
+ * cron mails. A command line of the Go release also gets the block of that release on standard output.
  *
  * @returns undefined for other errors
  */
-export function reportFailure(error: unknown, encoding: Encoding): FailureReport | undefined {
+export function reportFailure(error: unknown, invocation: Invocation): FailureReport | undefined {
   if (!(error instanceof ClusterError)) return undefined
-  const block = (code: number, hint: string | undefined, status: number): FailureReport => {
-    const reason = plainReason(error.message)
-    if (encoding === 'table' || encoding === 'wide') return { stdout: '', stderr: lines(reason, hint), status }
-    // The block has the URL of the request, which hides the reason. A certificate error is clear without a repetition.
-    const isClear = reason === error.message || error.message.includes('tls: failed to verify certificate')
-    const stderr = lines(isClear ? undefined : reason, hint)
-    return { stdout: errorBlock(code, error.message, encoding), stderr, status }
-  }
-  if (error instanceof ApiError) return block(error.status, hintFor(error), EXIT.refused)
+  const { encoding, isGoSyntax } = invocation
+  const hasBlock = isGoSyntax && (encoding === 'text' || encoding === 'json')
+  const block = (code: number, hint: string | undefined, status: number): FailureReport => ({
+    stdout: hasBlock ? errorBlock(code, error.message, encoding) : '',
+    stderr: lines(plainReason(error.message), hint),
+    status
+  })
+  if (error instanceof ApiError) return block(error.status, hintFor(error, invocation), EXIT.refused)
   if (!(error instanceof TransportError)) return { stdout: '', stderr: lines(error.message), status: EXIT.failed }
   if (!error.answered) return block(0, error.next, EXIT.failed)
   const status = error.code === 'ERR_TIMEOUT' ? EXIT.timedOut : EXIT.failed
   return { stdout: '', stderr: lines(error.message, error.advice), status }
 }
 
-function lines(reason: string | undefined, hint?: string): string {
-  const first = reason === undefined ? '' : `error : ${escapeControls(reason.trimEnd())}\n`
+function lines(reason: string, hint?: string): string {
+  const first = `error : ${escapeControls(reason.trimEnd())}\n`
   return hint === undefined ? first : `${first}hint: ${escapeControls(hint)}\n`
 }
 
-/** Error codes by message, as the REST API does not send codes. */
-const CODES_BY_MESSAGE: readonly (readonly [message: RegExp, code: ErrorCode])[] = [
-  [/^pin is not part of the pinset/, 'ERR_NOT_PINNED'],
-  [/^not enough peers to allocate/, 'ERR_NOT_ENOUGH_PEERS'],
-  [/replication_factor_m(in|ax)/, 'ERR_BAD_REPLICATION_FACTOR'],
-  [/^cannot repin a CID/, 'ERR_PIN_CONFLICT'],
-  [/^the stored pin of \S+ cannot be read/, 'ERR_PIN_UNREADABLE'],
-  [/^block \S+ is not available/, 'ERR_CONTENT_UNAVAILABLE'],
-  [/^the user .* does not exist$/, 'ERR_UNKNOWN_USER'],
-  [/^there is no token with/, 'ERR_UNKNOWN_TOKEN'],
-  [/^not found$/, 'ERR_NO_ROUTE'],
-  [/in follower mode/, 'ERR_FOLLOWER_MODE'],
-  [/^crdt consensus component cannot remove peers/, 'ERR_PEER_REMOVAL'],
-  [/\/api\/v0\/.*: connect: /, 'ERR_IPFS_UNAVAILABLE']
+/** The codes whose messages give no next step, mostly because the Go release defines them. */
+const HINTED_CODES: readonly ErrorCode[] = [
+  'ERR_NOT_PINNED',
+  'ERR_NOT_ENOUGH_PEERS',
+  'ERR_BAD_REPLICATION_FACTOR',
+  'ERR_PIN_CONFLICT',
+  'ERR_PIN_UNREADABLE',
+  'ERR_CONTENT_UNAVAILABLE',
+  'ERR_UNKNOWN_USER',
+  'ERR_UNKNOWN_TOKEN',
+  'ERR_NO_ROUTE',
+  'ERR_FOLLOWER_MODE',
+  'ERR_PEER_REMOVAL',
+  'ERR_IPFS_UNAVAILABLE',
+  'ERR_TLS_REQUIRED',
+  'ERR_UNAUTHORIZED'
 ]
 
 /** Next step after an error response; undefined if the message is sufficient. */
-function hintFor(error: ApiError): string | undefined {
-  if (error.message === 'unauthorized: access denied') {
+function hintFor(error: ApiError, { hasPassword }: Invocation): string | undefined {
+  if (error.code === 'ERR_UNAUTHORIZED' && hasPassword)
     return 'The peer rejected the credentials. Check the user name and password in --basic-auth or CLUSTER_CREDENTIALS.'
-  }
-  if (error.message.includes('HTTP request to an HTTPS server')) return 'This port requires TLS. Use --https.'
-  // A failed login names its own fix, and the usual one is to log in.
-  if (/^unauthorized: the (provider|login|JWT) |the issuer .*of the JWT/.test(error.message)) return undefined
-  if (error.status === 401) return error.next
-  if (error.message.startsWith('no link named ')) return 'Check the path with "ipfs-cluster-ctl ls".'
-  const known = CODES_BY_MESSAGE.find(([message]) => message.test(error.message))
-  return known === undefined ? error.advice : ERRORS[known[1]].next
+  if (error.code === 'ERR_NO_FILE') return 'Check the path with "ipfs-cluster-ctl ls PATH".'
+  return HINTED_CODES.includes(error.code) ? error.next : error.advice
 }
 
 function errorBlock(code: number, message: string, encoding: Encoding): string {

@@ -165,6 +165,6 @@ async function changeOne(client: ClusterClient, { path, ...change }: Change, lin
     return { line, pin: await client.pinPath(target, options), replaced }
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
-    return { line, error: { code: error.status, message: error.message } }
+    return { line, error: { code: error.status, message: error.message }, errorCode: error.code }
   }
 }

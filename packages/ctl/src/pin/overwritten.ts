@@ -22,7 +22,8 @@ export class OverwrittenReport {
     const warning = expiryWarning(before, after)
     if (warning !== undefined) this.#stderr.write(`warning: ${warning}\n`)
     printWarning(this.#stderr, after)
-    if (this.#isExpiryOnly) return
+    // Cron would mail these lines, although a script that adds a pin again means to replace its options.
+    if (this.#isExpiryOnly || this.#stderr.isTTY !== true) return
     const lost = before === undefined || after === undefined ? [] : lostBetween(before, after)
     if (before === undefined || lost.length === 0) return
     this.#hasAny = true

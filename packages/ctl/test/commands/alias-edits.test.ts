@@ -140,7 +140,7 @@ describe.each(['', ' --encrypt'])('an alias with "%s"', (flag) => {
     await succeed('alias put --wait NAME/b ~/tree/a')
     for (const partial of ['get -o - @NAME/b', 'get --no-decrypt -o ~/raw @NAME', 'get -o ~/elsewhere @NAME'])
       await succeed(partial)
-    const refusal = { status: 2, stdout: expect.stringContaining('has edited a path') }
+    const refusal = { status: 2, stderr: expect.stringContaining('has edited a path') }
     expect(await run(upload)).toMatchObject(refusal)
     await succeed('get -o ~/tree @NAME')
     await succeed(upload)
@@ -157,7 +157,7 @@ describe.each(['', ' --encrypt'])('an alias with "%s"', (flag) => {
     await succeed('get -o ~/second @NAME', machine('other'))
     writeFileSync(at('second/c'), 'c')
     await succeed(upload.replace('~/tree', '~/second'), machine('other'))
-    expect(await run(upload)).toMatchObject({ status: 2, stdout: expect.stringContaining('has edited a path') })
+    expect(await run(upload)).toMatchObject({ status: 2, stderr: expect.stringContaining('has edited a path') })
   })
 
   it('loses no concurrent edit', async () => {

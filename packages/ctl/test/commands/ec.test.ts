@@ -93,7 +93,7 @@ it('ec repair shows where shards are rebuilt, and the transferred data', async (
   const path = `POST /erasure/${CID}/repair?dry-run=true`
   const failed = { ...repair, peer: '', peername: '', state: 'failed', error: 'no other peer can take it' }
   const { status, stdout, stderr } = await ask({ [path]: { stream: [repair, failed] } }, 'repair', '--dry-run', CID)
-  expect({ status, stderr }).toEqual({ status: 2, stderr: '' })
+  expect({ status, stderr }).toEqual({ status: 2, stderr: 'error : shards that could not be repaired: 1\n' })
   expect(rowsOf(stdout)).toEqual([
     'Plan: 1 shard to rebuild: 6.0 MB to read, 1.5 MB to write',
     'CID | SHARD | STATE | PEER | REASON | READ | WRITE | NOTES',

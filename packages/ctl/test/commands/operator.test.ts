@@ -176,7 +176,7 @@ describe('peers rm', () => {
       status: 2,
       stdout: `An error occurred:\n  Code: 500\n  Message: ${message}\n`
     })
-    expect(stderr).toMatch(/^hint: To remove a CRDT peer, .*peers drain.*stop its daemon/)
+    expect(stderr).toMatch(/^hint: To remove a CRDT peer, .*peers drain.*stop its daemon/m)
   })
 })
 

@@ -138,14 +138,14 @@ describe('pin set', () => {
 describe('pin add', () => {
   const before = { cid: A, name: 'film', metadata: { app: 'films' }, expire_at: '2099-01-01T00:00:00Z' }
 
-  it('reports overwritten options', async () => {
+  it('reports overwritten options, but only to a terminal', async () => {
     await using peer = await peerOf(undefined, (request) => {
       if (request === `GET /allocations/${A}`) return { document: before }
       return request.startsWith('POST') ? { document: { cid: A } } : undefined
     })
-    const { status, stderr } = await run(['--host', peer.host, 'pin', 'add', '--ns', A])
-    expect(status).toBe(0)
-    expect(stderr).toBe(
+    const argv = ['--host', peer.host, 'pin', 'add', '--ns', A]
+    expect(await run(argv)).toMatchObject({ status: 0, stderr: '' })
+    expect((await run(argv, {}, { isTTY: true })).stderr).toBe(
       `replaced: ${A} had the name "film", the metadata "app=films", the expiry 2099-01-01T00:00:00Z\n` +
         'hint: To keep the existing options of a pin, use "pin set".\n'
     )
@@ -156,8 +156,8 @@ describe('pin add', () => {
     await using peer = await peerOf(undefined, (request) =>
       request.endsWith('/batch') ? { stream: results } : undefined
     )
-    const { status, stderr } = await run(['--host', peer.host, 'pin', 'add', A, C])
+    const { status, stderr } = await run(['--host', peer.host, 'pin', 'add', A, C], {}, { isTTY: true })
     expect(status).toBe(0)
-    expect(stderr).toMatch(/^(replaced: .*\n){2}hint: .*\n$/)
+    expect(stderr.match(/replaced: |hint: /g)).toEqual(['replaced: ', 'replaced: ', 'hint: '])
   })
 })

@@ -30,7 +30,7 @@ async function metadataOf(cid: string): Promise<unknown> {
 it('does not pin with an unknown policy', async () => {
   expect(await ctl('pin add --policy absent bafkqaala')).toMatchObject({
     status: 2,
-    stdout: expect.stringContaining('"absent" does not exist')
+    stderr: expect.stringContaining('"absent" does not exist')
   })
   expect((await served.root.rest('GET /allocations/bafkqaala')).status).toBe(404)
 })
@@ -98,8 +98,9 @@ it('names the setting that no peer satisfies', async () => {
   const change = 'policy set moon --rmin 1 --require region=moon'
   expect(await outputOf(`${change} --dry-run`)).toContain(problem)
   expect(await outputOf('status --why bafkqaald')).toContain('moon (satisfied)')
-  for (const line of [change, 'policy ls', 'status --why bafkqaald', 'pin add --policy moon bafkqaale'])
+  for (const line of [change, 'policy ls', 'status --why bafkqaald'])
     expect((await ctl(line)).stdout).toContain(problem)
+  expect((await ctl('pin add --policy moon bafkqaale')).stderr).toContain(problem)
   expect(await outputOf('rebalance --dry-run')).toContain('1 policy violation cannot be corrected')
 })
 

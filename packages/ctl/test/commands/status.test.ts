@@ -177,11 +177,9 @@ describe('status --watch', () => {
         ? { document: { code: 500, message: 'over' }, status: 500 }
         : { stream: [pinInfo(status)] }
     })
-    const { stdout } = await run(['--host', peer.host, 'status', '--watch', CID])
-    expect(stdout).toBe(
-      ['PIN_QUEUED', 'PINNING', 'PINNED'].map((status) => `${CID}:\n${line(status)}`).join('') +
-        'An error occurred:\n  Code: 500\n  Message: over\n'
-    )
+    const { stdout, stderr } = await run(['--host', peer.host, 'status', '--watch', CID])
+    expect(stdout).toBe(['PIN_QUEUED', 'PINNING', 'PINNED'].map((status) => `${CID}:\n${line(status)}`).join(''))
+    expect(stderr).toBe('error : over\n')
   })
 
   it('prints rows of a table at once, under one header', async () => {

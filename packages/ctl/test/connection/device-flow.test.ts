@@ -1,3 +1,5 @@
+import { ERROR_CODE_HEADER } from '@ipfs-cluster/api'
+import type { ErrorCode } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
 import { cannedPeer } from '../canned-peer.ts'
 import type { CannedResponse } from '../canned-peer.ts'
@@ -15,7 +17,12 @@ async function logIn(expiresIn: number, ...attempts: CannedResponse[]): ReturnTy
   return await run(['--host', peer.host, 'login', '--print-only'])
 }
 
-const failure = (code: number, message: string): CannedResponse => ({ status: code, document: { code, message } })
+function failure(code: number, errorCode: ErrorCode, message: string): CannedResponse {
+  return (_request, response) => {
+    response.writeHead(code, { 'Content-Type': 'application/json', [ERROR_CODE_HEADER]: errorCode })
+    response.end(JSON.stringify({ code, message }))
+  }
+}
 
 it('polls until the person confirms, and escapes the text of the provider', async () => {
   const { status, stdout, stderr } = await logIn(60, { status: 202, document: null }, { document: { token: 'ict_a' } })
@@ -25,12 +32,15 @@ it('polls until the person confirms, and escapes the text of the provider', asyn
 })
 
 it('does not fail on a request to slow down, and ends when the code expires', async () => {
-  const { stderr } = await logIn(2, failure(429, 'slow down'), { status: 202, document: null })
+  const { stderr } = await logIn(2, failure(429, 'ERR_RATE_LIMIT', 'slow down'), { status: 202, document: null })
   expect(stderr).toContain('the code expired')
 })
 
 it('prints a refusal without the advice to pass credentials', async () => {
-  const { status, stderr } = await logIn(60, failure(401, 'unauthorized: the provider refused the login'))
+  const { status, stderr } = await logIn(
+    60,
+    failure(401, 'ERR_LOGIN_FAILED', 'unauthorized: the provider refused the login')
+  )
   expect([status, stderr]).toEqual([2, expect.stringContaining('the provider refused')])
   expect(stderr).not.toContain('hint')
 })

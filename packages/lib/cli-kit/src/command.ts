@@ -38,12 +38,19 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
   readonly context: CommandContext<G>
   /** True if the Go release does not have this command. */
   protected readonly isAddition: boolean
+  readonly #goFlags: readonly string[] | undefined
   #input: Parsed | undefined
 
   constructor(argv: string[], config: ProgramConfig<G>) {
     super(argv, config)
     this.context = config.context
     this.isAddition = config.isAddition
+    this.#goFlags = config.goFlags
+  }
+
+  /** True if the command line has a command or a flag that the Go release lacks. No script for that release depends on it. */
+  protected get usesAddition(): boolean {
+    return this.isAddition || [...(this.#input?.given ?? [])].some((name) => this.#goFlags?.includes(name) === false)
   }
 
   /**

@@ -27,7 +27,11 @@ export interface CommandClass<G extends FlagMap = FlagMap> {
   readonly strict: boolean
   new (
     argv: string[],
-    config: Config & { readonly context: CommandContext<G>; readonly isAddition: boolean }
+    config: Config & {
+      readonly context: CommandContext<G>
+      readonly isAddition: boolean
+      readonly goFlags: readonly string[] | undefined
+    }
   ): Pick<Command, 'run'>
 }
 
@@ -45,6 +49,8 @@ interface Named {
 
 /** A command, which is loaded on demand. */
 export interface Leaf<G extends FlagMap = FlagMap> extends Named {
+  /** For a command of the Go release: the flags that it has there, by their first names. @default all flags */
+  readonly goFlags?: readonly string[]
   load(): Promise<CommandClass<G>>
 }
 

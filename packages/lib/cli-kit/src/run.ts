@@ -3,6 +3,7 @@ import { ExitError, HelpRequest, UnknownFlagError, UsageError } from './errors.t
 import { bool } from './flags.ts'
 import { loadable, ProgramConfig } from './oclif/config.ts'
 import { parseGo } from './oclif/parse.ts'
+import { flagNames } from './parse.ts'
 import { findNode, idOf, isGroup } from './program.ts'
 import { splitGlobals } from './split-globals.ts'
 import { sanitize, sanitizeForTerminal } from './terminal.ts'
@@ -133,9 +134,11 @@ class Run<G extends FlagMap> {
     const { id, node } = place
     const Command = await node.load()
     try {
-      const config = new ProgramConfig(this.#program, context, node.isAddition === true)
+      const config = new ProgramConfig(this.#program, context, node)
       return (await config.runCommand<number | void>(id, argv, loadable(id, Command))) ?? 0
     } catch (err) {
+      if (err instanceof UsageError && namesAddedFlag(argv, Command.flags, node.goFlags))
+        return this.#usage(err, '', { id, node: { ...node, isAddition: true } })
       return this.#usage(err, 'Incorrect Usage: ', place)
     }
   }
@@ -219,6 +222,14 @@ function namesAddition<G extends FlagMap>(
 ): boolean {
   const node = findNode(nodes, name)
   return node !== undefined && (node.isAddition === true || (isGroup(node) && namesAddition(node.commands, rest)))
+}
+
+/** True if a command line names a flag that the Go release lacks. The line need not be valid. */
+function namesAddedFlag(argv: readonly string[], flags: FlagMap, goFlags: readonly string[] | undefined): boolean {
+  const added = Object.entries(flags).flatMap(([key, flag]) =>
+    goFlags?.includes(key) === false ? flagNames(key, flag) : []
+  )
+  return argv.some((word) => added.includes(/^--?([^=]+)/.exec(word)?.[1] ?? ''))
 }
 
 function isHelp(name: string): boolean {

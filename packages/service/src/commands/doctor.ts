@@ -27,7 +27,11 @@ The exit status is 1 if a check fails.
       this.context.stdout.write(flags.enc === 'text' ? lineOf(finding) : `${JSON.stringify(finding)}\n`)
     }
     if (flags.enc === 'text') this.context.stdout.write(summaryOf(findings))
-    return findings.some(({ level }) => level === 'fail') ? 1 : 0
+    const failed = findings.filter(({ level }) => level === 'fail')
+    // A script may discard the findings.
+    if (this.context.stdout.isTTY !== true)
+      for (const finding of failed) this.context.stderr.write(`error : ${escapeControls(finding.message)}\n`)
+    return failed.length > 0 ? 1 : 0
   }
 }
 

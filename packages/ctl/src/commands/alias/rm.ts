@@ -46,7 +46,7 @@ alias with its history and its IPNS name. Shares do not return.
     const name = readAliasName(text)
     if (version !== undefined && !/^\d+(-[0-9a-f]+)?$/.test(version))
       throw new ExitError(
-        `error : invalid version ${JSON.stringify(version)}. Use a number or an ID from "alias show".`
+        `error : invalid version ${JSON.stringify(version)}. Use a number or an ID from "alias show ${name}".`
       )
     return this.ask((client) =>
       version === undefined ? this.#removeAlias(client, name, flags.force) : this.#removeVersion(client, name, version)

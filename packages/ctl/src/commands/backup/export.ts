@@ -1,7 +1,6 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import type { BackupFooter } from '@ipfs-cluster/api'
 import { arg, ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
-import { ApiError } from '@ipfs-cluster/client'
 import { BackupVerifier, readFooter } from '../../backup-file.ts'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
@@ -38,10 +37,6 @@ so after it has written a backup that may be incomplete, and prints warnings.
             line.show(() => `Backing up: ${humanSize(BigInt(verifier.size))}`)
             yield chunk
           }
-        } catch (error) {
-          // Errors of the peer are usually printed to standard output, which can be the backup here.
-          if (!(error instanceof ApiError)) throw error
-          throw new ExitError(`error : ${escapeControls(error.message)}`, EXIT.refused, { cause: error })
         } finally {
           line.clear()
         }

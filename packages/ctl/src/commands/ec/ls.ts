@@ -1,6 +1,5 @@
 import { bool } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { EXIT } from '../../exit-status.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { codedPinPrinter } from '../../output/erasure.ts'
 
@@ -34,7 +33,7 @@ if it finds any.
         count++
       }
       if (count === 0 && output.isTable) output.printAll(codedPinPrinter, [])
-      return atRisk && count > 0 ? EXIT.refused : 0
+      return atRisk && count > 0 ? this.fail(`erasure-coded pins at risk: ${count}`) : 0
     })
   }
 }

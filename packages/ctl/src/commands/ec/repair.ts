@@ -5,7 +5,6 @@ import type { CID } from 'multiformats/cid'
 import { CtlCommand } from '../../command.ts'
 import { waitFlags } from '../../arguments/flags.ts'
 import { readCid } from '../../arguments/parse.ts'
-import { EXIT } from '../../exit-status.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { repairTotals, shardRepairPrinter } from '../../output/erasure.ts'
 import { poll } from '../../wait.ts'
@@ -68,7 +67,7 @@ remaining work. The exit status is 2 if a shard cannot be rebuilt.
           () => (cid === undefined ? countPins(client) : countShards(client, cid)),
           (left) => (left === 0 ? undefined : `${left} ${cid === undefined ? 'pins' : 'shards'} left to rebuild`)
         )
-      return failed > 0 ? EXIT.refused : 0
+      return failed > 0 ? this.fail(`shards that could not be repaired: ${failed}`) : 0
     })
   }
 }

@@ -1,6 +1,5 @@
 import { arg } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
-import { EXIT } from '../../exit-status.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { codedStatusPrinter } from '../../output/erasure.ts'
 import { readCid } from '../../arguments/parse.ts'
@@ -21,7 +20,7 @@ fail without data loss. The exit status is 2 if the pin is not healthy.
       await requireExtended(client, 'show erasure-coded pins')
       const status = await client.codedStatus(cid)
       output.print(codedStatusPrinter, status)
-      return status.state === 'healthy' ? 0 : EXIT.refused
+      return status.state === 'healthy' ? 0 : this.fail(`the state of the pin is ${status.state}`)
     })
   }
 }

@@ -50,7 +50,7 @@ catches up from the base of another peer.
         if (check === undefined || history === undefined)
           throw new ExitError('error : the peer cannot read its history. Check its disk and log', STATUSES.unknown)
         output.print(historyPrinter, { check, history })
-        status = STATUSES[worstOf([check])]
+        status = this.#statusOf([check])
         return
       }
       const names = all.map(({ name }) => name)
@@ -61,9 +61,15 @@ catches up from the base of another peer.
       }
       const checks = all.filter(({ name, disabled }) => !skipped.includes(name) && !disabled)
       output.print(checksPrinter(flags.all), checks)
-      status = STATUSES[worstOf(checks)]
+      status = this.#statusOf(checks)
     })
     return status
+  }
+
+  #statusOf(checks: readonly HealthCheck[]): number {
+    const worst = worstOf(checks)
+    const problems = checks.filter(({ state }) => state === worst).map(({ name, text }) => `${name}: ${text}`)
+    return worst === 'ok' ? STATUSES.ok : this.fail(`${worst}: ${problems.join('; ')}`, STATUSES[worst])
   }
 }
 

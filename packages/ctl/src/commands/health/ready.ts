@@ -1,4 +1,4 @@
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
 
@@ -18,7 +18,7 @@ exits with status 2. To wait for a peer to start:
         await client.healthReady()
       } catch (err) {
         // The version comes second, because it requires credentials and the probe does not.
-        if (err instanceof ApiError && err.status === 404) await requireExtended(client, 'report whether it is ready')
+        if (hasCode(err, 'ERR_NO_ROUTE')) await requireExtended(client, 'report whether it is ready')
         throw err
       }
       output.raw('ready\n')

@@ -96,7 +96,7 @@ remaining pins, and exits with status 2.
   async #wait(client: ClusterClient, pin: Pin, timeout: number): Promise<void> {
     if (pin.type === 'meta-pin')
       throw new ExitError(
-        'error : the pin was changed, but --wait does not support shards. Check them with "status --why CID".'
+        `error : the pin was changed, but --wait does not support shards. Check them with "status --why ${cidToText(pin.cid)}".`
       )
     const line = new LiveLine(this.context.stderr)
     await waitFor(client, pin.cid, { target: 'pinned', pin, limit: pin.replicationFactorMin, timeout, line })

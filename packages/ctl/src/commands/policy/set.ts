@@ -1,6 +1,6 @@
 import type { VersionedPolicy } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { requireExtended } from '../../connection/extended.ts'
 import { EXIT } from '../../exit-status.ts'
@@ -21,7 +21,7 @@ erasure coding start automatically.
   protected override async existing(client: ClusterClient, name: string): Promise<VersionedPolicy> {
     await requireExtended(client, 'apply a placement policy')
     return client.policies.get(name).catch((error: unknown) => {
-      if (!(error instanceof ApiError) || error.status !== 404) throw error
+      if (!hasCode(error, 'ERR_UNKNOWN_POLICY')) throw error
       throw new ExitError(
         `error : there is no policy "${name}". List them with "policy ls", or create it with "policy add ${name}"`,
         EXIT.refused

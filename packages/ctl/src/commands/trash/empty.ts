@@ -2,7 +2,6 @@ import { EmptiedTrash } from '@ipfs-cluster/api'
 import { arg, bool, ExitError } from '@ipfs-cluster/cli-kit'
 import { readCid } from '../../arguments/parse.ts'
 import { CtlCommand } from '../../command.ts'
-import { EXIT } from '../../exit-status.ts'
 import type { Columns, Printer } from '../../output/printer.ts'
 import { sizeOf } from '../../output/text/humanize.ts'
 
@@ -35,7 +34,11 @@ peer fails, the command exits with status 2.
     return this.ask(async (client, output) => {
       const results = await client.trash.empty(target)
       await output.printEach(printer, results)
-      return results.some(({ error }) => error !== '') ? EXIT.refused : 0
+      const failed = results.filter(({ error }) => error !== '')
+      const reasons = failed.map(
+        ({ peer, peername, error }) => `${peername || peer} has not emptied its trash: ${error}`
+      )
+      return failed.length > 0 ? this.fail(reasons.join('; ')) : 0
     })
   }
 }

@@ -1,5 +1,4 @@
 import { CtlCommand } from '../../command.ts'
-import { EXIT } from '../../exit-status.ts'
 import { readWebhook, webhookArg } from '../../arguments/webhook.ts'
 import { attemptPrinter } from '../../output/webhook.ts'
 
@@ -16,7 +15,7 @@ without retries. Exits with status 2 unless the receiver accepts it.
     return this.ask(async ({ webhooks }, output) => {
       const attempt = await webhooks.test(webhook)
       output.print(attemptPrinter, attempt)
-      return attempt.delivered ? 0 : EXIT.refused
+      return attempt.delivered ? 0 : this.fail(`the delivery has failed: ${attempt.error}`)
     })
   }
 }

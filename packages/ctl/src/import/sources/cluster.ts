@@ -29,7 +29,7 @@ export async function* listCluster(remote: Remote): Listing {
   try {
     await client.healthReady().catch(ignoreUnavailable)
   } catch (error) {
-    if (!(error instanceof ApiError) || error.status !== 503) throw error
+    if (!(error instanceof ApiError) || error.code !== 'ERR_NOT_READY') throw error
     // A peer that is still catching up lists a partial pinset without an error.
     yield error
   }

@@ -1,6 +1,6 @@
 import { FRAMED_STREAM_TYPE, isDefined, tryParseCid } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { ApiError } from '@ipfs-cluster/client'
+import { hasCode } from '@ipfs-cluster/client'
 import type { TransportResponse } from '@ipfs-cluster/client'
 import type { SourcePin } from './interface.ts'
 
@@ -38,6 +38,6 @@ export function* checkFraming(response: TransportResponse): Generator<Error> {
 
 /** Ignores the error of an optional route that the server lacks, or that the credentials do not cover. */
 export function ignoreUnavailable(error: unknown): undefined {
-  if (error instanceof ApiError && [401, 403, 404, 405].includes(error.status)) return undefined
+  if (hasCode(error, 'ERR_UNAUTHORIZED', 'ERR_FORBIDDEN', 'ERR_NO_ROUTE', 'ERR_BAD_METHOD')) return undefined
   throw error
 }

@@ -134,7 +134,7 @@ function notesOf(peer: PeerOverview, peers: readonly PeerOverview[]): string[] {
     peer.invitedBy !== undefined && (peer.state !== 'up' || trust === 'follower') ? `invited by ${peer.invitedBy}` : '',
     schedulingLabelOf(peer),
     share === undefined ? '' : `volunteer, stores about ${percent(share)}`,
-    Object.hasOwn(peer.problems, 'capacity') ? 'full' : '',
+    peer.isFull === true ? 'full' : '',
     retained === 0 ? '' : `retains ${countOf(retained)}`,
     distrusts.length === 0 ? '' : `does not trust ${distrusts.map(nameOf).join(', ')}`,
     error.replaceAll(id, nameOf(id)),
@@ -142,9 +142,9 @@ function notesOf(peer: PeerOverview, peers: readonly PeerOverview[]): string[] {
   ].filter((note) => note !== '')
 }
 
-function toneOf({ state, ipfsError, distrusts, problems }: PeerOverview): Tone {
+function toneOf({ state, ipfsError, distrusts, problems, isFull = false }: PeerOverview): Tone {
   if (state === 'unknown') return 'busy'
-  const isBlocked = ['capacity', 'pinning'].some((check) => Object.hasOwn(problems, check))
+  const isBlocked = isFull || Object.hasOwn(problems, 'pinning')
   if (state !== 'up' || ipfsError !== '' || isBlocked) return 'bad'
   return distrusts.length > 0 ? 'busy' : 'good'
 }

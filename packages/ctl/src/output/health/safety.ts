@@ -52,7 +52,7 @@ export async function warnOfOutage(client: ClusterClient, peer: PeerId, stderr: 
   for (const line of writeWarnings(safety)) stderr.write(`${escapeControls(line)}\n`)
 }
 
-function verdicts(safety: Safety): string[] {
+export function verdicts(safety: Safety): string[] {
   const { without, unavailable, alreadyUnavailable: already, possiblyUnavailable: possibly, erasure } = safety
   const isLoss = without.length > 0
   const lines = [

@@ -1,7 +1,7 @@
 import type { Command } from '@oclif/core'
 import { Config } from '@oclif/core/config'
 import type { FlagMap } from '../flags.ts'
-import type { CommandClass, CommandContext, Program } from '../program.ts'
+import type { CommandClass, CommandContext, Leaf, Program } from '../program.ts'
 
 /**
  * oclif's configuration of a program whose commands are part of its bundle.
@@ -14,12 +14,19 @@ export class ProgramConfig<G extends FlagMap = FlagMap> extends Config {
   readonly context: CommandContext<G>
   /** True if the Go release does not have the command that is run. */
   readonly isAddition: boolean
+  /** See `Leaf.goFlags`. */
+  readonly goFlags: readonly string[] | undefined
 
-  constructor(program: Program<G>, context: CommandContext<G>, isAddition: boolean) {
+  constructor(
+    program: Program<G>,
+    context: CommandContext<G>,
+    { isAddition = false, goFlags }: Pick<Leaf<G>, 'isAddition' | 'goFlags'>
+  ) {
     super({ root: '' })
     const { bin, version, summary, description } = program
     this.context = context
     this.isAddition = isAddition
+    this.goFlags = goFlags
     this.name = bin
     this.bin = bin
     this.version = version

@@ -13,7 +13,7 @@ import { StateCommand } from '../../state/state-command.ts'
 /** Exit status if some pins are missing from an otherwise valid file. */
 const INCOMPLETE = 2
 
-const WHILE_RUNNING = 'To back up a running peer, run "ipfs-cluster-ctl backup export".'
+const WHILE_RUNNING = 'To back up a running peer, run "ipfs-cluster-ctl backup export FILE".'
 
 export class StateExport extends StateCommand {
   static override summary = 'save the state to a JSON file'
@@ -30,7 +30,7 @@ If a pin is corrupt, the command skips the pin, logs its CID to standard
 error, and exits with status 2. You can still import the resulting file.
 
 Stop the peer before you run this command. To back up a running peer, with its
-users and aliases, use "ipfs-cluster-ctl backup export" instead.
+users and aliases, use "ipfs-cluster-ctl backup export FILE" instead.
 `
 
   /** Adds to the error of a running peer how to export its state without stopping it. */

@@ -91,7 +91,9 @@ To restore a running cluster, use "ipfs-cluster-ctl backup restore" instead.
         named.delete(loaded.identity.id)
         if (named.size === 0 || options.allocations.length > 0) return
         if (isOwn) {
-          log.info('peers that no longer exist keep their allocations until you run "ipfs-cluster-ctl peers drain"')
+          log.info(
+            'peers that no longer exist keep their allocations until you run "ipfs-cluster-ctl peers drain PEER"'
+          )
           return
         }
         await markLost(named, loaded.directory.facts)
