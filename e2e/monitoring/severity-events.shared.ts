@@ -33,6 +33,8 @@ export interface SeverityEvent {
   readonly severity: 'ok' | 'warning' | 'critical'
   /** The health check and the alert that report a harmful event. */
   readonly cause?: { readonly check: string; readonly alert: string }
+  /** True if the commands that the check recommends end the event. @default false */
+  readonly isClearedByAdvice?: boolean
   readonly produce: Produce
 }
 
@@ -54,6 +56,7 @@ const harmful =
   })
 const warning = harmful('warning')
 const critical = harmful('critical')
+const cleared = (event: SeverityEvent): SeverityEvent => ({ ...event, isClearedByAdvice: true })
 
 /** `severity.system.test.ts` produces these events, and `alert-scenarios.test.ts` compares them with the guide. */
 export const SEVERITY_GROUPS: readonly SeverityGroup[] = [
@@ -73,7 +76,6 @@ export const SEVERITY_GROUPS: readonly SeverityGroup[] = [
       ok('A peer is cordoned', cordonPeer),
       ok('A follower leaves', followAndLeave),
       ok('A peer is stopped for maintenance', stopForMaintenance),
-      warning('A peer is down', 'peers', 'PeerDown', killed(2)),
       warning('A pin is under-replicated', 'replicas', 'PinsUnderReplicated', loseReplica(2)),
       warning('One IPFS node is down', 'ipfs', 'CheckWarning', blockNode),
       warning('One IPFS node is full', 'capacity', 'StorageFull', fullNode(2)),
@@ -85,23 +87,28 @@ export const SEVERITY_GROUPS: readonly SeverityGroup[] = [
     ]
   },
   {
+    cluster: 'three peers that lose a machine',
+    start: startThreePeers,
+    events: [cleared(warning('A peer is down', 'peers', 'PeerDown', loseMachine))]
+  },
+  {
     cluster: 'a production peer with TLS',
     start: startProductionPeer,
     events: [
       ok('An upload exceeds its quota', exceedQuota),
       ok('A client sends a wrong token', sendWrongToken),
-      ok('An unused token expires soon', (testbed, undo) => addToken(testbed, undo, '48h')),
+      ok('An unused token expires soon', (testbed, undo) => addToken(testbed, undo, '4s')),
       ok('A token in use expires in a month', usedToken('720h')),
       ok('A certificate is renewed', (testbed) => serveCertificate(testbed, 365)),
       ok('An alias is within its maximum age', aliasWithMaxAge('1h')),
-      warning('An alias exceeds its maximum age', 'deadlines', 'AliasStale', aliasWithMaxAge('1s')),
-      warning('A token in use expires soon', 'deadlines', 'TokenExpiresSoon', usedToken('48h')),
+      cleared(warning('An alias exceeds its maximum age', 'deadlines', 'AliasStale', aliasWithMaxAge('1s'))),
+      cleared(warning('A token in use expires soon', 'deadlines', 'TokenExpiresSoon', expiringToken)),
       warning('A certificate expires soon', 'deadlines', 'CertificateExpiresSoon', shortLivedCertificate),
       warning('A renewed certificate is unreadable', 'deadlines', 'CertificateExpiresSoon', breakCertificate),
       critical('A certificate has expired', 'deadlines', 'CertificateExpired', expireCertificate),
       critical('All IPFS nodes are full', 'capacity', 'CheckCritical', fullNode(0)),
-      critical('A peer loses its users and tokens', 'tokens', 'RecordsIncomplete', loseRecords),
-      critical('A bad sector destroys part of the pinset', 'loss', 'PinsetLoss', zeroSector)
+      cleared(critical('A peer loses its users and tokens', 'records', 'RecordsIncomplete', loseRecords)),
+      cleared(critical('A bad sector destroys part of the pinset', 'loss', 'PinsetLoss', zeroSector))
     ]
   },
   {
@@ -244,8 +251,8 @@ async function untilOffline(testbed: SeverityTestbed, peer: Pick<Peer, 'id'>): P
 }
 
 async function askForTooManyReplicas(testbed: SeverityTestbed): Promise<void> {
-  const { stdout } = await testbed.tryCtl('pin', 'add', '--replication=4', rawCid(randomUUID()).toString())
-  expect(stdout).toContain('not enough peers')
+  const { stderr } = await testbed.tryCtl('pin', 'add', '--replication=4', rawCid(randomUUID()).toString())
+  expect(stderr).toContain('not enough peers')
 }
 
 async function cordonPeer(testbed: SeverityTestbed, undo: AsyncDisposableStack): Promise<void> {
@@ -267,6 +274,11 @@ async function drainAndStop(testbed: SeverityTestbed): Promise<void> {
   await testbed.ctl('peers', 'drain', '--to-minimum', '--wait', peer.id)
   await peer.stop()
   await untilOffline(testbed, peer)
+}
+
+/** The peer stays stopped. */
+async function loseMachine(testbed: SeverityTestbed): Promise<void> {
+  await killPeers(testbed, new AsyncDisposableStack(), 2)
 }
 
 function killed(...indexes: number[]): Produce {
@@ -345,7 +357,7 @@ async function sendWrongToken(testbed: SeverityTestbed): Promise<void> {
 
 async function addToken(testbed: SeverityTestbed, undo: AsyncDisposableStack, lifetime: string): Promise<string> {
   const token = await testbed.ctl('token', 'add', '--user=dana', `--expire-in=${lifetime}`)
-  undo.defer(async () => void (await testbed.ctl('token', 'rm', token)))
+  undo.defer(async () => void (await testbed.tryCtl('token', 'rm', token)))
   return token
 }
 
@@ -354,6 +366,19 @@ function usedToken(lifetime: string): Produce {
     const token = await addToken(testbed, undo, lifetime)
     expect(await ctlWithToken(testbed, token, 'pin', 'ls')).toMatchObject({ code: 0 })
   }
+}
+
+/** A client keeps presenting its token, also after the expiry. */
+async function expiringToken(testbed: SeverityTestbed, undo: AsyncDisposableStack): Promise<void> {
+  const token = await addToken(testbed, undo, '16s')
+  let isUsed = true
+  const client = (async () => {
+    while (isUsed) await ctlWithToken(testbed, token, 'pin', 'ls')
+  })()
+  undo.defer(() => {
+    isUsed = false
+    return client
+  })
 }
 
 function aliasWithMaxAge(age: string): Produce {

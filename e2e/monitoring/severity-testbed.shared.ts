@@ -39,7 +39,7 @@ const RULES = readAlertRules()
 export interface Report {
   readonly severities: Readonly<Record<'exitStatus' | 'checks' | 'console' | 'rules', string | undefined>>
   /** Problems as `health checks` prints them. */
-  readonly problems: readonly { readonly name: string; readonly state: string; readonly text: string }[]
+  readonly problems: readonly Readonly<Record<'name' | 'state' | 'text' | 'advice', string>>[]
   /** Rules whose expression is true. */
   readonly alerts: readonly string[]
 }
@@ -119,7 +119,7 @@ export class SeverityTestbed extends AlertTestbed {
         console: severityOf(verdictOf(await this.client.overview()), await this.client.healthChecks()),
         rules: worstOf(firing.map(({ labels }) => labels.severity))
       },
-      problems: problems.map(({ name, state, text }) => ({ name, state, text })),
+      problems: problems.map(({ name, state, text, advice }) => ({ name, state, text, advice })),
       alerts: firing.map(({ alert }) => alert)
     }
   }

@@ -40,6 +40,9 @@ needs('prometheus').describe('the severity in the health checks, the console and
           report = await testbed.report()
         } while (!matches(report, event) && ++rounds < ROUNDS[severity])
         expect(matches(report, event) ? severity : report).toEqual(severity)
+
+        await follow(testbed, report.problems.find(({ name }) => name === event.cause?.check)?.advice ?? '')
+        if (event.isClearedByAdvice === true) await untilHealthy(testbed)
       }
     )
   })
@@ -53,6 +56,15 @@ function matches(
   if (Object.values(severities).some((each) => each !== severity)) return false
   if (cause === undefined) return true
   return alerts.includes(cause.alert) && problems.some(({ name, state }) => name === cause.check && state === severity)
+}
+
+/** Runs the commands in a piece of advice. `CID` stands for the first pin that the previous command has listed. */
+async function follow(testbed: SeverityTestbed, advice: string): Promise<void> {
+  let listed = ''
+  for (const [, line = ''] of advice.matchAll(/"ipfs-cluster-ctl ([^"]*)"/g)) {
+    const output = await testbed.ctl(...line.replace(/\bCID\b/, listed).split(' '))
+    listed = output.split(/\s/)[0] ?? ''
+  }
 }
 
 async function untilHealthy(testbed: SeverityTestbed): Promise<void> {

@@ -254,7 +254,7 @@ groups:
           runbook: docs/how-to/runbook.md#ipfsclusteraliasstale
       # The last two rules cover the health checks that have no rule of their own.
       - alert: IpfsClusterCheckCritical
-        expr: max by (job, check) (ipfscluster_health_check{state="critical", check!~"replicas|shards|records|tokens|loss|history|deadlines"}) == 1
+        expr: max by (job, check) (ipfscluster_health_check{state="critical", check!~"replicas|shards|records|loss|history|deadlines"}) == 1
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -262,7 +262,7 @@ groups:
           action: 'Run "ipfs-cluster-ctl health checks", and follow its advice.'
           runbook: docs/how-to/runbook.md#ipfsclustercheckcritical
       - alert: IpfsClusterCheckWarning
-        expr: max by (job, check) (ipfscluster_health_check{state="warning", check!~"replicas|shards|repair|policies|pins|queue|capacity|disk|deadlines"}) == 1
+        expr: max by (job, check) (ipfscluster_health_check{state="warning", check!~"replicas|shards|repair|policies|pins|queue|disk|deadlines"}) == 1 unless on (job, check) label_replace(ipfscluster_ipfs_full == 1, "check", "capacity", "", "")
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -46,7 +46,8 @@ const rules = objectList({
       failure({ claims, user, userClaim, maxBytes }) {
         if ((user === '') === (userClaim === '')) return 'set either user or user_claim'
         if (user === '') return undefined
-        if (maxBytes > 0) return 'max_bytes requires user_claim. Set this quota with "ipfs-cluster-ctl user set"'
+        if (maxBytes > 0)
+          return 'max_bytes requires user_claim. Set this quota with "ipfs-cluster-ctl user set --max-bytes SIZE USER"'
         return claims?.sub === undefined
           ? 'a rule with user needs a condition on "sub", because people can often edit their other claims'
           : undefined

@@ -303,15 +303,16 @@ function areRevoked(peers: readonly PeerOverview[]): boolean {
   return peers.every(({ trust }) => trust === 'revoked')
 }
 
+/** A command gets the ID of a peer, because its name can be ambiguous, or unknown after its removal. */
 function restartOrDrain(peers: readonly PeerOverview[]): string {
-  const [name = ''] = peers.map(nameOf)
-  return `${restart(peers)}, or move the pins with "ipfs-cluster-ctl peers drain ${name}"`
+  const [id = ''] = idsOf(peers)
+  return `${restart(peers)}, or move the pins with "ipfs-cluster-ctl peers drain ${id}"`
 }
 
 function restartOrReplace(peers: readonly PeerOverview[]): string {
   if (areRevoked(peers)) return `wait until the pins have moved. If they cannot, ${restart(peers)}`
-  const [name = ''] = peers.map(nameOf)
-  return `${restart(peers)}. If the machine is lost, run "ipfs-cluster-ctl peers rm --revoke ${name}", and invite a new peer`
+  const [id = ''] = idsOf(peers)
+  return `${restart(peers)}. If the machine is lost, run "ipfs-cluster-ctl peers rm --revoke ${id}", and invite a new peer`
 }
 
 /** Number of pins by replicas, the fewest first. */

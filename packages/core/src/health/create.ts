@@ -62,7 +62,6 @@ export function createHealth(
   health.register({ ...checks.checksums, isFailing: () => disk.hasUnverifiedTables() })
   health.register({ ...checks.datastore, isFailing: () => disk.isDamaged() })
   health.register(checks.capacity)
-  health.register(checks.storage)
   health.register(checks.bucket)
   health.register(checks.gc)
   health.register(checks.gcBlocked)
@@ -110,8 +109,11 @@ export function createHealth(
     isDisabled: hasNoUsers,
     isFailing: () => records.hasUsers && consensus.quorum === undefined && consensus.isTrusted(EVERYBODY)
   })
-  health.register({ ...checks.records, isDisabled: hasNoUsers, isFailing: () => records.isStalled })
-  health.register({ ...checks.tokens, isDisabled: hasNoUsers, isFailing: () => records.hasLoss() })
+  health.register({
+    ...checks.records,
+    isDisabled: hasNoUsers,
+    isFailing: () => records.isStalled || records.hasLoss()
+  })
   return health
 }
 

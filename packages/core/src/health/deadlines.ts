@@ -8,8 +8,8 @@ import { counted, nameOf } from './names.ts'
 
 const DAY = 86_400_000
 
-/** Milliseconds between the warning and the expiry. */
-const NOTICE = 14 * DAY
+/** Maximum milliseconds between the warning and the expiry. */
+const MAX_NOTICE = 14 * DAY
 
 /** Deadlines in the report of a peer. */
 export const MAX_DEADLINES = 10
@@ -77,9 +77,14 @@ export const deadlinesCheck: PeerCheck = {
   }
 }
 
-/** Credentials for less than a day are renewed by a program, or are meant to end. Only their last quarter counts. */
+/** ACME clients renew a certificate when a third of its lifetime is left, so a quarter means that a renewal is late. */
 function noticeFor(lifetime: number): number {
-  return lifetime < DAY ? lifetime / 4 : NOTICE
+  return Math.min(lifetime / 4, MAX_NOTICE)
+}
+
+/** Milliseconds after its last use for which a token counts as in use. One that lasts days may serve a nightly job. */
+function idleLimitFor(lifetime: number): number {
+  return lifetime < DAY ? noticeFor(lifetime) : MAX_NOTICE
 }
 
 function certificateDeadline(api: string, { notBefore, notAfter, error }: ServedCertificate, now: number): Deadline {
@@ -96,10 +101,10 @@ function tokenDeadlines(used: readonly UsedToken[], now: number): Deadline[] {
   for (const { token } of used)
     newest.set(token.user, Math.max(newest.get(token.user) ?? 0, token.created.toMilliseconds()))
   return used.flatMap(({ token: { id, user, created, expires }, usedAt }) => {
-    const notice = noticeFor(expires.toMilliseconds() - created.toMilliseconds())
+    const lifetime = expires.toMilliseconds() - created.toMilliseconds()
     const isReplaced = (newest.get(user) ?? 0) > Math.max(usedAt, created.toMilliseconds())
-    if (expires.isZero || isReplaced || now - usedAt > notice) return []
-    return deadline('token', `${user}/${id}`, expires.toMilliseconds(), expires.toMilliseconds() - notice)
+    if (expires.isZero || isReplaced || now - usedAt > idleLimitFor(lifetime)) return []
+    return deadline('token', `${user}/${id}`, expires.toMilliseconds(), expires.toMilliseconds() - noticeFor(lifetime))
   })
 }
 

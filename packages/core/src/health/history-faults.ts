@@ -43,7 +43,7 @@ const FAULTS: readonly HistoryFault[] = [
     isPresent: ({ salvaged }) => salvaged > 0,
     text: (names) => `the history base on ${names} was damaged, and no other peer has confirmed the recovered pins`,
     advice: (names) =>
-      `start the peers that are down. If there are none, run "ipfs-cluster-ctl state accept-loss" on ${names}`
+      `start the peers that are down. If there are none, run "ipfs-cluster-ctl state accept-loss --force" on ${names}`
   },
   COMPACTION,
   {

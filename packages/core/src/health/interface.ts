@@ -128,7 +128,7 @@ export interface PeerCheck extends Omit<Check, 'find'> {
   readonly isFailing: (facts: PeerFacts) => boolean | Promise<boolean>
   /** @param names - peers that have the problem */
   readonly text: (names: string, peers: readonly PeerOverview[]) => string
-  readonly advice: (names: string, peers: readonly PeerOverview[]) => string
+  readonly advice: (names: string, peers: readonly PeerOverview[], state: ClusterState) => string
 }
 
 /** A check whose condition needs a component, and is added when it is registered. */

@@ -61,7 +61,7 @@ export async function queryMember(
   const up = { ...emptyReport({ id: peer, peername, state: 'up' }), version, ipfsError: ipfs.error }
   const facts: PeerReport = report.status === 'fulfilled' ? report.value : {}
   // Go peers do not report problems.
-  const found = [checks.ipfs, checks.storage].filter(
+  const found = [checks.ipfs, checks.capacity].filter(
     (check) => check.isFailing({ ipfsError: ipfs.error, ...facts.repoStat }) === true
   )
   const problems = facts.problems ?? Object.fromEntries(found.map(({ name }) => [name, Time.ZERO]))

@@ -5,8 +5,8 @@ import { LOSS_ADVICE } from '../consensus/records/index.ts'
 import { BUCKET_FAULTS, bucketAdvice, describeBacklog, describeBucketFaults } from './bucket-faults.ts'
 import { MIN_FREE_DISK } from './defaults.ts'
 import { describeHistoryFaults, hasCriticalHistoryFault } from './history-faults.ts'
-import type { CheckTexts, ClusterState, PeerCheck, Problem } from './interface.ts'
-import { namesOf } from './names.ts'
+import type { CheckTexts, ClusterState, PeerCheck, PeerFacts, Problem } from './interface.ts'
+import { nameOf, namesOf } from './names.ts'
 import { describeOpenApis, openApisAdvice } from './open-apis.ts'
 
 /** Share of free storage below which an IPFS node counts as nearly full. */
@@ -83,7 +83,7 @@ export const loss: CheckTexts = {
   ok: 'no peer has lost changes to the pinset',
   text: (names) => `the datastore on ${names} has lost changes to the pinset, and no other peer has supplied them`,
   advice: (names) =>
-    `start the peers that are down. If there are none, run "ipfs-cluster-ctl state accept-loss" on ${names}, and restore a backup`
+    `start the peers that are down. If there are none, run "ipfs-cluster-ctl state accept-loss --force" on ${names}, and restore a backup`
 }
 
 export const checksums: CheckTexts = {
@@ -105,25 +105,18 @@ export const datastore: CheckTexts = {
 export const capacity: PeerCheck = {
   name: 'capacity',
   needsNode: true,
-  severity: ifAllPeersFail,
-  ok: 'no IPFS node is full',
-  isFailing: ({ isFull = false }) => isFull,
-  text: (names) => `the IPFS node on ${names} is full, so writes are failing there`,
-  advice: (names) => `free disk space or raise limits.storage on ${names}, or add a peer`
-}
-
-export const storage: PeerCheck = {
-  name: 'storage',
-  needsNode: true,
-  severity: 'warning',
+  severity: (peers, state) => ifAllPeersFail(peers.filter(isFull), state),
   ok: 'all IPFS nodes have enough free storage',
-  isFailing: ({ repoSize = 0n, storageMax = 0n, isFull = false }) =>
-    !isFull && storageMax > 0n && 1 - Number(repoSize) / Number(storageMax) < MIN_FREE_STORAGE,
-  text: (names, peers) =>
-    peers.every(({ repoSize = 0n, storageMax }) => storageMax !== undefined && repoSize >= storageMax)
-      ? `the IPFS storage on ${names} is full, so no new pins are allocated there`
-      : `the IPFS storage on ${names} is nearly full`,
-  advice: (names) => `run "ipfs-cluster-ctl ipfs gc" to free space on ${names}, then run "ipfs-cluster-ctl rebalance"`
+  isFailing: (facts) => isFull(facts) || freeShareOf(facts) < MIN_FREE_STORAGE,
+  text(names, peers) {
+    const full = peers.filter(isFull)
+    if (full.length > 0) return `the IPFS node on ${namesOf(full)} is full, so writes are failing there`
+    if (peers.every((peer) => freeShareOf(peer) <= 0))
+      return `the IPFS storage on ${names} is full, so no new pins are allocated there`
+    return `the IPFS storage on ${names} is nearly full`
+  },
+  advice: (names) =>
+    `free space with "ipfs-cluster-ctl ipfs gc". If that is not enough, raise limits.storage or free disk space on ${names}, or add a peer and run "ipfs-cluster-ctl rebalance"`
 }
 
 export const bucket: PeerCheck = {
@@ -264,7 +257,7 @@ export const sites: PeerCheck = {
   isFailing: ({ ipfsNetwork }) => ipfsNetwork?.missingSite !== undefined,
   text: (names) => `a host in ipfs_node.gateway.hosts on ${names} refers to a missing alias or pin`,
   advice: (names) =>
-    `find the host in the log of ${names}, then deploy its site with "ipfs-cluster-ctl add -r --alias NAME" or pin its CID`
+    `find the host in the log of ${names}, then deploy its site with "ipfs-cluster-ctl add -r --alias NAME DIRECTORY" or pin its CID`
 }
 
 export const sync: CheckTexts = {
@@ -282,7 +275,7 @@ export const joined: CheckTexts = {
   ok: 'no peer is waiting for its first sync',
   text: (names) =>
     `${names} started with a new or outdated datastore and has reached no other member, so it can lack pins`,
-  advice: () => 'start the other peers, or check the network. Remove a lost peer with "ipfs-cluster-ctl peers rm PEER"'
+  advice: (_names, _peers, state) => `start the other peers, or check the network${lostPeerAdvice(state)}`
 }
 
 export const identity: CheckTexts = {
@@ -317,7 +310,7 @@ export const blocks: CheckTexts = {
   severity: 'warning',
   ok: 'no damaged blocks are waiting for repair',
   text: (names) => `pins on ${names} have corrupt or missing blocks that are not repaired`,
-  advice: (names) => `find the pins in the log of ${names}, then run "ipfs-cluster-ctl verify CID"`
+  advice: () => 'list the pins with "ipfs-cluster-ctl status --filter error", then run "ipfs-cluster-ctl verify CID"'
 }
 
 export const queue: CheckTexts = {
@@ -372,8 +365,7 @@ export const removals: PeerCheck = {
   isFailing: ({ removalObstacle }) => removalObstacle !== undefined,
   text: (names, [peer]) =>
     `automatic removals are waiting on ${names}: ${plainLine(peer?.removalObstacle ?? 'unknown reason')}`,
-  advice: () =>
-    'check the clocks, and start the peers that are down. Remove a lost peer with "ipfs-cluster-ctl peers rm PEER"'
+  advice: (_names, _peers, state) => `check the clocks, and start the peers that are down${lostPeerAdvice(state)}`
 }
 
 export const wildcard: CheckTexts = {
@@ -388,16 +380,23 @@ export const records: CheckTexts = {
   name: 'records',
   severity: 'critical',
   ok: 'no peer is missing changes to users and tokens',
-  text: (names) => `${names} cannot fetch or store changes to the records, so all tokens are rejected there`,
-  advice: missingChangesAdvice
+  text: (names) => `${names} lacks records, which may include revocations, so all tokens are rejected there`,
+  advice: (names) => `check the disk space and the log of ${names}, and ${LOSS_ADVICE}`
 }
 
-export const tokens: CheckTexts = {
-  name: 'tokens',
-  severity: 'critical',
-  ok: 'no token is rejected because of lost records',
-  text: (names) => `${names} lost records, which may include revocations, so all tokens are rejected there`,
-  advice: () => LOSS_ADVICE
+function isFull({ isFull = false }: PeerFacts): boolean {
+  return isFull
+}
+
+/** The free part of the storage of an IPFS node; 1 if it has no known limit. */
+function freeShareOf({ repoSize = 0n, storageMax = 0n }: PeerFacts): number {
+  return storageMax > 0n ? 1 - Number(repoSize) / Number(storageMax) : 1
+}
+
+/** The sentence that tells how to remove the first peer that is down; empty if all are up. */
+function lostPeerAdvice({ peers }: ClusterState): string {
+  const down = peers.find(({ state }) => state === 'down')
+  return down === undefined ? '' : `. If ${nameOf(down)} is lost, run "ipfs-cluster-ctl peers rm ${down.id}"`
 }
 
 function blockingPin(peers: readonly PeerOverview[]): string {
@@ -407,7 +406,7 @@ function blockingPin(peers: readonly PeerOverview[]): string {
 function missingChangesAdvice(names: string): string {
   return (
     `check the disk space and the log of ${names}, and start the peers that are down. ` +
-    'If they are permanently lost, skip their changes with "ipfs-cluster-ctl state accept-loss"'
+    'If they are permanently lost, skip their changes with "ipfs-cluster-ctl state accept-loss --force"'
   )
 }
 

@@ -28,7 +28,7 @@ export const policyCheck: ClusterCheck = {
       return {
         state: 'warning',
         text: `the policy ${quote(failing.policy.name)} cannot be satisfied: ${failing.problems.join('; ')}`,
-        advice: 'add eligible peers, or change the policy with "ipfs-cluster-ctl policy set"'
+        advice: `add eligible peers, or change the policy, which "ipfs-cluster-ctl policy show ${failing.policy.name}" prints`
       }
     }
     const usages = policies.flatMap(({ usage }) => usage ?? [])

@@ -64,7 +64,7 @@ function acrossPeers({ name, severity, needsNode = false, ok, detail, isDisabled
       return {
         state: typeof severity === 'string' ? severity : severity(failing, state),
         text: text(names, failing),
-        advice: advice(names, failing),
+        advice: advice(names, failing, state),
         peers: failing.map(({ id }) => id)
       }
     }

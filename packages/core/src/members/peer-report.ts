@@ -20,6 +20,8 @@ export interface PeerReport extends Partial<OperationTotals> {
   problems?: Record<string, Time> | undefined
   /** Advertised URL of the REST API. Absent while the peer is not ready. */
   apiUrl?: string | undefined
+  /** See `PeerOverview.isFull`. */
+  isFull?: boolean | undefined
   /** See `PeerOverview.bucketBacklog`. */
   bucketBacklog?: number | undefined
   /** See `PeerOverview.bucketFault`. */
@@ -62,6 +64,7 @@ export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerRe
   failedRepairs: optional('fr', absentable(int)),
   problems: optional('p', absentable(record(time))),
   apiUrl: optional('au', absentable(text)),
+  isFull: optional('fu', absentable(boolean)),
   bucketBacklog: optional('bb', absentable(int)),
   bucketFault: optional('bf', absentable(text)),
   gcBlockedBy: optional('gb', absentable(text)),

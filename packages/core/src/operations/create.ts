@@ -195,7 +195,7 @@ export function createOperations(
   const trashPeers = new TrashPeers({ ...dependencies, log, peers })
   const trash = new Trash(
     { ...stores, ipfs, trashPeers, denials, table, aliases, owners, removals },
-    unpinAfter + dependencies.localTrash.retention
+    { gracePeriod: unpinAfter, retention: dependencies.localTrash.retention }
   )
   const isMember = (peer: PeerId): boolean => peerTable.get(peer).liveness !== 'gone'
   const backups = new Backups({ ...dependencies, ...stores, peerId, denials, owners, table, aliases, isMember })

@@ -2,6 +2,7 @@ import type { PinDetail, TrackerStatus } from '@ipfs-cluster/api'
 import { Time } from '@ipfs-cluster/api'
 import type { Operation } from './queue/operation.ts'
 import type { Outage } from './queue/outage-breaker.ts'
+import { cidTextOfKey } from '../state/codec/index.ts'
 
 /** State around an operation that its explanation needs. */
 export interface OperationContext {
@@ -79,9 +80,9 @@ const REASONS: Readonly<Record<Operation['phase'], (operation: Operation, circum
       }
       return `fetched ${blocks} blocks, most recently ${seconds(progressAt, now)} s ago`
     },
-    error({ attempts }, { retryIn }) {
+    error({ key, attempts }, { retryIn }) {
       const tries = attempts === 1 ? 'failed once' : `failed ${attempts} times`
-      return `${tries}; next retry in ${Math.ceil(retryIn / 1000)} s. To retry now, run "ipfs-cluster-ctl recover CID"`
+      return `${tries}; next retry in ${Math.ceil(retryIn / 1000)} s. To retry now, run "ipfs-cluster-ctl recover ${cidTextOfKey(key)}"`
     }
   }
 

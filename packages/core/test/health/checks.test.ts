@@ -7,7 +7,7 @@ import { EMPTY_POLICY_REPORT, NO_FACTS, testHealth } from './support.ts'
 
 const NO_CODED_PINS = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
 const REPLACE =
-  'node2 is down. Restart node2. If the machine is lost, run "ipfs-cluster-ctl peers rm --revoke node2", and invite a new peer'
+  'node2 is down. Restart node2. If the machine is lost, run "ipfs-cluster-ctl peers rm --revoke 12D3KooWnode2", and invite a new peer'
 const LIST_AT_RISK =
   'List the pins with "ipfs-cluster-ctl ec ls --at-risk", and add a peer if several shards share one peer'
 
@@ -77,6 +77,8 @@ const node2 = peer('node2')
 const down = peer('node2', { state: 'down' })
 
 describe('nextSteps', () => {
+  const FREE_SPACE =
+    'Free space with "ipfs-cluster-ctl ipfs gc". If that is not enough, raise limits.storage or free disk space on node2, or add a peer and run "ipfs-cluster-ctl rebalance"'
   it.each<[string, ClusterState, string[]]>([
     ['nothing if there are no problems', state([node1, peer('node2')], { complete: 10 }), []],
     [
@@ -89,7 +91,7 @@ describe('nextSteps', () => {
       state([node1, down, peer('node3', { problems: { pins: since } })], { unavailable: 1, underReplicated: 3 }),
       [
         '1 pin has no replica. Restart node2. If that does not help, list the pins with "ipfs-cluster-ctl pin ls --replicas unavailable", then run "ipfs-cluster-ctl status --why CID"',
-        'node2 is down. Restart node2, or move the pins with "ipfs-cluster-ctl peers drain node2"',
+        'node2 is down. Restart node2, or move the pins with "ipfs-cluster-ctl peers drain 12D3KooWnode2"',
         'pins or unpins are failing on node3. List the failures with "ipfs-cluster-ctl status --filter error"'
       ]
     ],
@@ -153,10 +155,8 @@ describe('nextSteps', () => {
     ],
     [
       'an IPFS node that is full',
-      state([node1, peer('node2', { problems: { capacity: since } })]),
-      [
-        'the IPFS node on node2 is full, so writes are failing there. Free disk space or raise limits.storage on node2, or add a peer'
-      ]
+      state([node1, peer('node2', { problems: { capacity: since }, isFull: true })]),
+      [`the IPFS node on node2 is full, so writes are failing there. ${FREE_SPACE}`]
     ],
     [
       'nothing about a drained peer that still retains content',
@@ -202,17 +202,13 @@ describe('nextSteps', () => {
     ],
     [
       'disks that are nearly full',
-      state([node1, peer('node2', { problems: { storage: since } })]),
-      [
-        'the IPFS storage on node2 is nearly full. Run "ipfs-cluster-ctl ipfs gc" to free space on node2, then run "ipfs-cluster-ctl rebalance"'
-      ]
+      state([node1, peer('node2', { problems: { capacity: since } })]),
+      [`the IPFS storage on node2 is nearly full. ${FREE_SPACE}`]
     ],
     [
       'a disk that is full before any write has failed',
-      state([node1, peer('node2', { problems: { storage: since }, repoSize: 9n, storageMax: 9n })]),
-      [
-        'the IPFS storage on node2 is full, so no new pins are allocated there. Run "ipfs-cluster-ctl ipfs gc" to free space on node2, then run "ipfs-cluster-ctl rebalance"'
-      ]
+      state([node1, peer('node2', { problems: { capacity: since }, repoSize: 9n, storageMax: 9n })]),
+      [`the IPFS storage on node2 is full, so no new pins are allocated there. ${FREE_SPACE}`]
     ],
     [
       'a revoked Raft member that is still running',
@@ -279,7 +275,7 @@ describe('healthChecks', () => {
     ['shards unknown', { ...state([node1]), erasure: { ...NO_CODED_PINS, unknown: 1 } }],
     ['shards warning', { ...state([node1]), erasure: { ...NO_CODED_PINS, unknown: 1, reduced: 1 } }],
     ['shards critical', { ...state([node1]), erasure: { ...NO_CODED_PINS, unknown: 1, reduced: 1, lost: 1 } }],
-    ['capacity critical', state([peer('node1', { problems: { capacity: since } })])]
+    ['capacity critical', state([peer('node1', { problems: { capacity: since }, isFull: true })])]
   ])('reports the worst known state: %s', (expected, current) => {
     expect(failing(current).map(({ name, state: result }) => `${name} ${result}`)).toEqual([expected])
   })
@@ -299,7 +295,6 @@ describe('healthChecks', () => {
       ...[
         'pinning',
         'capacity',
-        'storage',
         'bucket',
         'gc',
         'gc_pin',

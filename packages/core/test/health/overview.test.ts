@@ -192,17 +192,17 @@ describe('an overview', () => {
     const replies = {
       [PEER_A]: {
         id: { peername: 'ours' },
-        report: { repoStat: full, height: 7, retained: 0, problems: { storage: since } }
+        report: { repoStat: full, height: 7, retained: 0, problems: { capacity: since } }
       },
       [PEER_B]: { id: { peername: 'of Go', ipfs }, report: { repoStat: full } }
     }
     const { peers, next } = await createOverview(componentsOf(replies))
     expect(peers).toMatchObject([
-      { peername: 'of Go', problems: { ipfs: Time.ZERO, storage: Time.ZERO } },
-      { peername: 'ours', height: 7, problems: { storage: since } },
+      { peername: 'of Go', problems: { ipfs: Time.ZERO, capacity: Time.ZERO } },
+      { peername: 'ours', height: 7, problems: { capacity: since } },
       { peername: 'self', problems: {} }
     ])
-    expect(next.map(({ reason }) => reason)).toEqual(['replicas', 'ipfs', 'storage', 'drained'])
+    expect(next.map(({ reason }) => reason)).toEqual(['replicas', 'ipfs', 'capacity', 'drained'])
   })
 
   it('queries no other peer for the local state', async () => {

@@ -17,15 +17,15 @@ describe('the checks of a peer', () => {
     [['ipfs'], { ipfsError: 'refused', pinning: 'failing' }],
     [['pinning'], { pinning: 'failing' }],
     [['slow_gc'], { pinning: 'collecting' }],
-    [['storage'], { repoSize: 96n, storageMax: 100n }],
-    [['storage'], { repoSize: 200n, storageMax: 100n }],
+    [['capacity'], { repoSize: 96n, storageMax: 100n }],
+    [['capacity'], { repoSize: 200n, storageMax: 100n }],
     [['capacity'], { isFull: true }],
     [['capacity'], { repoSize: 100n, storageMax: 100n, isFull: true }],
     [['disk', 'pins', 'api'], { diskFree: 1e9, operationTotals: () => ({ failed: 1 }), openApis: ['restapi'] }],
     [['discovery'], { isIsolated: () => true }],
     [['blocks'], { damaged: () => [testCid(1)] }],
     [['history'], { historyFaults: ['held'] }],
-    [['loss', 'wildcard', 'records', 'tokens'], { hasUsers: true, isStalled: true, hasLoss: () => true }],
+    [['loss', 'wildcard', 'records'], { hasUsers: true, isStalled: true, hasLoss: () => true }],
     [['queue'], { queuedSince: () => new Time(Time.now().seconds - 7 * 3600) }],
     [[], { queuedSince: () => new Time(Time.now().seconds - 5 * 3600) }]
   ])('find %j in %j', async (expected, state) => {

@@ -5,15 +5,15 @@ export const USE_SERVICE_JSON =
   'its settings are in service.json. List them with "ipfs-cluster-service config show", edit the file, and restart the peer'
 
 const NO_MFS =
-  'it has no mutable file system (MFS). To change NAME/PATH in an alias, use "ipfs-cluster-ctl alias put", ' +
-  '"ipfs-cluster-ctl alias mv" and "ipfs-cluster-ctl alias rm"'
-const NO_PUBLISHING = 'the cluster keeps the IPNS keys and publishes their names. Use "ipfs-cluster-ctl alias publish"'
+  'it has no mutable file system (MFS). To change the files of an alias, see "ipfs-cluster-ctl alias --help"'
+const NO_PUBLISHING =
+  'the cluster keeps the IPNS keys and publishes their names. Use "ipfs-cluster-ctl alias publish NAME"'
 const ANNOUNCES_ITSELF =
   'it announces its pins on its own schedule. Set ipfs_node.announce_strategy in service.json, and run ' +
   '"ipfs-cluster-ctl health checks" to see failures'
 const NO_QUERIES =
-  'it queries the DHT only for its own needs. To find out why a pin makes no progress, run "ipfs-cluster-ctl status --why"'
-const NO_PUBSUB = 'it has no pubsub. To be notified of changes in the cluster, use "ipfs-cluster-ctl webhook"'
+  'it queries the DHT only for its own needs. To find out why a pin makes no progress, run "ipfs-cluster-ctl status --why CID"'
+const NO_PUBSUB = 'it has no pubsub. To be notified of changes in the cluster, use "ipfs-cluster-ctl webhook add URL"'
 const FIXED_PEERS = 'its permanent peers are a setting. Edit ipfs_node.bootstrap in service.json, and restart the peer'
 const NO_PEER_STATS = 'it keeps no such statistics. Run "ipfs bitswap stat" for totals, or "ipfs swarm peers"'
 const CLIENT_SIDE = 'the command needs no node. Run it with the ipfs program, without --api'
@@ -41,7 +41,7 @@ const UNSUPPORTED: Readonly<Record<string, string>> = {
   filestore: 'it copies all content into its repository. List the blocks with "ipfs refs local"',
   init: MANAGED,
   key: `it has no keystore, because ${NO_PUBLISHING}`,
-  log: 'it writes to the log of the cluster peer. Use "ipfs-cluster-ctl log"',
+  log: 'it writes to the log of the cluster peer. Use "ipfs-cluster-ctl log tail"',
   mount: 'it cannot be mounted. Download content with "ipfs get"',
   multibase: CLIENT_SIDE,
   name: NO_PUBLISHING,
@@ -51,7 +51,7 @@ const UNSUPPORTED: Readonly<Record<string, string>> = {
   p2p: 'it does not forward streams. Use a tunnel, such as "ssh -L"',
   'pin/remote':
     'it is not a client of pinning services. Pin in the cluster with "ipfs pin add", or copy the pins of a service ' +
-    'with "ipfs-cluster-ctl pin import"',
+    'with "ipfs-cluster-ctl pin import --from pinning-service=URL"',
   ping: 'it does not ping on request. Run "ipfs swarm connect", then "ipfs swarm peers --latency"',
   provide: ANNOUNCES_ITSELF,
   pubsub: NO_PUBSUB,

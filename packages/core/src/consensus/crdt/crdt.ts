@@ -57,8 +57,9 @@ import { asKept, haveSamePlacement, isRevision } from './revision.ts'
 
 const LOG_TEXTS: LogTexts = {
   entries: 'pins',
-  restore: 'restore a backup with "ipfs-cluster-ctl backup restore"',
-  unavailable: 'Use GET /sync to count the missing changes, or "ipfs-cluster-ctl state accept-loss" to skip them',
+  restore: 'restore a backup with "ipfs-cluster-ctl backup restore FILE"',
+  unavailable:
+    'Use GET /sync to count the missing changes, or "ipfs-cluster-ctl state accept-loss --force" to skip them',
   pruned:
     'the datastore no longer has the full history, so the Go release cannot open it. ' +
     'To switch back, see "Return to the full history" in docs/how-to/capacity.md'

@@ -10,7 +10,7 @@ const MAX_HEADS = 64
 /** The fix for lost records, for the log and the health check. */
 export const LOSS_ADVICE: string =
   'start the peers that are down. If no peer has the records, restore a backup, repeat later revocations, ' +
-  'and accept the loss with "ipfs-cluster-ctl state accept-loss"'
+  'and accept the loss with "ipfs-cluster-ctl state accept-loss --force"'
 
 type WatchedSet = Pick<MerkleCrdt, 'heads' | 'isComplete' | 'isJoining' | 'filterMerged'>
 

@@ -112,9 +112,9 @@ export class Records implements Startable {
       detectsLoss: false,
       texts: {
         entries: 'records',
-        restore: 'restore a backup with "ipfs-cluster-ctl backup restore"',
+        restore: 'restore a backup with "ipfs-cluster-ctl backup restore FILE"',
         unavailable:
-          'Tokens are rejected meanwhile. To skip the missing changes, use "ipfs-cluster-ctl state accept-loss"'
+          'Tokens are rejected meanwhile. To skip the missing changes, use "ipfs-cluster-ctl state accept-loss --force"'
       }
     })({
       datastore,

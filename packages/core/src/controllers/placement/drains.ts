@@ -4,7 +4,7 @@
  * Controller `drains`: a drained peer counts as removed once it has been offline for a while. Invariant: only if no pin is
  * allocated to it, and it has no last replica. Restart: that time starts again.
  */
-import { ClusterError, peerIdToBytes } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, peerIdToBytes } from '@ipfs-cluster/api'
 import type { PeerId, Pin, SchedulingAction } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -20,10 +20,8 @@ import { whyBlocking } from './drain-reasons.ts'
 import type { DrainProgress, RepairComponents } from './interface.ts'
 import type { PeerStates } from './peer-states.ts'
 
-const RETAINED =
-  'retained until the allocated peers confirm their replicas. For details, run "ipfs-cluster-ctl status --why CID"'
-const UNCONFIRMED_ELSEWHERE =
-  'no remaining peer has confirmed a replica. For the cause, run "ipfs-cluster-ctl status --why CID"'
+const RETAINED = 'retained until the allocated peers confirm their replicas'
+const UNCONFIRMED_ELSEWHERE = 'no remaining peer has confirmed a replica'
 
 type Components = RepairComponents & { states: PeerStates; repairs: Pick<Queue, 'failures'> }
 
@@ -158,7 +156,10 @@ export class Drains implements Controller {
     const { consensus, holdings, label, schedulingStates } = this.#components
     if (schedulingStates.kindOf(peer) !== 'drain') return { left: 0, reasons: [], blocking: [] }
     const named = (keys: Iterable<string>, reason: string): DrainProgress['blocking'] =>
-      Array.from(Iterator.from(keys).take(MAX_NAMED_PINS), (key) => ({ cid: pinKeyToCid(key), reason }))
+      Array.from(Iterator.from(keys).take(MAX_NAMED_PINS), (key) => {
+        const cid = pinKeyToCid(key)
+        return { cid, reason: `${reason}. For the cause, run "ipfs-cluster-ctl status --why ${cidToText(cid)}"` }
+      })
     const holders = await holdings.refresh(options)
     const state = this.#components.states.isOnline(peer) ? holders.peers.get(peer) : undefined
     if (state?.node === 'unknown') {
@@ -173,7 +174,7 @@ export class Drains implements Controller {
     const next =
       state?.node === 'up'
         ? 'Keep it running until another peer has fetched them'
-        : 'Start it and its IPFS node. If it is lost, run "ipfs-cluster-ctl peers rm --revoke", and add the content again'
+        : `Start it and its IPFS node. If it is lost, run "ipfs-cluster-ctl peers rm --revoke ${peer}", and add the content again`
     const reason =
       verifying.length > 0
         ? `the pins for every peer are still being verified on ${verifying.map(label).join(', ')}. For errors, run "ipfs-cluster-ctl health workers" there`

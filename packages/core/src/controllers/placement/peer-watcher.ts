@@ -87,9 +87,6 @@ export class PeerWatcher {
   }
 
   async #checkDownPeers(options: AbortOptions): Promise<void> {
-    const consequence = this.#placement.rules.isRepinning
-      ? 'reallocating its under-replicated pins'
-      : 'repinning is disabled, so its pins are not reallocated. If it does not return, run "ipfs-cluster-ctl peers drain"'
     const down = this.#states.down(performance.now())
     const newlyDown = down.filter((peer) => !this.#down.includes(peer))
     const recovered = this.#down.filter((peer) => this.#states.isOnline(peer))
@@ -97,6 +94,9 @@ export class PeerWatcher {
     const lost = newlyDown.filter((peer) => this.#components.schedulingStates.kindOf(peer) === 'lost')
     for (const peer of newlyDown) {
       const subject = this.#components.holdings.nodeDownFor(peer) > 0 ? `the IPFS node of ${peer}` : peer
+      const consequence = this.#placement.rules.isRepinning
+        ? 'reallocating its under-replicated pins'
+        : `repinning is disabled, so its pins are not reallocated. If it does not return, run "ipfs-cluster-ctl peers drain ${peer}"`
       // Followers come and go, and a revoked peer was removed on purpose.
       const level = this.#components.isTrustedToStore(peer) ? 'warn' : 'debug'
       if (!lost.includes(peer)) this.#log[level](`${subject} is down: ${consequence}`)

@@ -163,9 +163,9 @@ export class Dispatcher {
   #warn(kind: 'failed' | 'dropped', problem: string): void {
     if (performance.now() - this.#warnedAt[kind] < RETRY.max) return
     this.#warnedAt[kind] = performance.now()
-    const { id } = this.webhook
+    const { webhook } = this
     this.#components.log.warn(
-      `webhook ${id}: ${problem}. Check the receiver with "ipfs-cluster-ctl webhook test ${id}"`
+      `webhook ${webhook.id}: ${problem}. Check the receiver with "ipfs-cluster-ctl webhook test ${webhook.id}"`
     )
   }
 }

@@ -1,8 +1,10 @@
-import { compareText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
+import { cidToText, compareText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
 import type { StatusEntry } from '../../tracker/index.ts'
 import { mergeSorted } from '../../tracker/listing/status-entry.ts'
 import type { Assessment } from '../../content/shards/index.ts'
+import { pinKeyToCid } from '../../state/codec/index.ts'
 
 /** Statuses that an erasure-coded pin can have. */
 const CODED_STATUSES = TrackerStatusBits.pinned | TrackerStatusBits.pin_error | TrackerStatusBits.cluster_error
@@ -13,17 +15,14 @@ export type CodedStatus = Pick<PinInfo, 'status' | 'error'>
  * The status of an erasure-coded pin, which is the same on all peers. Between peers it stays `sharded`, as in the Go
  * release: `pinned` would confirm a replica.
  */
-export function codedStatusOf({ state, margin, toleratedPeers }: Assessment): CodedStatus {
+export function codedStatusOf(cid: CID, { state, margin, toleratedPeers }: Assessment): CodedStatus {
+  const advice = `Run "ipfs-cluster-ctl ec show ${cidToText(cid)}"`
   if (state === 'healthy') return { status: 'pinned', error: '' }
-  if (state === 'lost')
-    return { status: 'pin_error', error: 'unreadable: too many shards are lost. Run "ipfs-cluster-ctl ec show CID"' }
+  if (state === 'lost') return { status: 'pin_error', error: `unreadable: too many shards are lost. ${advice}` }
   if (margin < 0)
-    return {
-      status: 'cluster_error',
-      error: 'cannot determine whether enough shards are available. Run "ipfs-cluster-ctl ec show CID"'
-    }
+    return { status: 'cluster_error', error: `cannot determine whether enough shards are available. ${advice}` }
   const peers = toleratedPeers === 1 ? '1 peer' : `${toleratedPeers} peers`
-  return { status: 'pinned', error: `degraded: tolerates the loss of ${peers}. Run "ipfs-cluster-ctl ec show CID"` }
+  return { status: 'pinned', error: `degraded: tolerates the loss of ${peers}. ${advice}` }
 }
 
 /** True if a listing with this filter has to include or leave out erasure-coded pins by their status. */
@@ -50,9 +49,10 @@ export function withCodedPins(
     }
   }
   async function* coded(): AsyncGenerator<StatusEntry, void, undefined> {
-    const matching = [...codedPins].filter(([, codedPin]) => matchesFilter(codedStatusOf(codedPin).status, filter))
-    for (const [key, codedPin] of matching.sort(([a], [b]) => compareText(a, b))) {
-      const entry = await entryOf(key, codedStatusOf(codedPin))
+    for (const [key, assessment] of [...codedPins].sort(([a], [b]) => compareText(a, b))) {
+      const status = codedStatusOf(pinKeyToCid(key), assessment)
+      if (!matchesFilter(status.status, filter)) continue
+      const entry = await entryOf(key, status)
       if (entry !== undefined) yield entry
     }
   }

@@ -28,7 +28,7 @@ export function explainStatuses(info: GlobalPinInfo, ids: readonly Id[], consens
 export function neverStoredReason(isPrivate: boolean): string {
   const problem = 'no peer has fetched this content yet'
   return isPrivate
-    ? `${problem}, and this cluster is private, so it does not search the public IPFS network. Upload the content with "ipfs-cluster-ctl add", or remove the pin`
+    ? `${problem}, and this cluster is private, so it does not search the public IPFS network. Upload the content with "ipfs-cluster-ctl add FILE", or remove the pin`
     : `${problem}. If the pin makes no progress, check the CID, and that a reachable IPFS node provides it`
 }
 

@@ -144,7 +144,7 @@ export class Statuses {
   /** @returns undefined for other pins than erasure-coded pins, and on a follower, which may not ask the holders */
   async #codedStatus(pin: Pin, options: AbortOptions): Promise<GlobalPinInfo | undefined> {
     if (this.#followerMode || !isCodedPin(pin)) return undefined
-    const status = codedStatusOf(await this.#components.erasure.conditionOf(pin, options))
+    const status = codedStatusOf(pin.cid, await this.#components.erasure.conditionOf(pin, options))
     const reason = status.error || 'healthy: all shards are available'
     const global = emptyGlobalPinInfo(pin.cid, pin.name)
     for (const info of this.#codedInfos(pin, await this.#members(options), status)) {

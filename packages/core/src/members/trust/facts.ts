@@ -433,7 +433,7 @@ export class Facts implements Startable {
     if (this.#current.epoch === 0 || ignored.length === 0) return
     this.#components.log.warn(
       `the configuration names ${ignored.length} peers that epoch ${this.#current.epoch} does not trust, such as ${ignored[0]}. ` +
-        'To trust one, run "ipfs-cluster-ctl peers set --trust ID"'
+        `To trust it, run "ipfs-cluster-ctl peers set --trust ${ignored[0]}"`
     )
   }
 

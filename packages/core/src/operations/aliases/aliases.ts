@@ -157,7 +157,7 @@ export class Aliases {
     const { table, policies, pinning } = this.#components
     checkSettings(alias, deployment)
     const history = await this.#latest(alias, abort)
-    checkConditions(history, deployment)
+    checkConditions(alias, history, deployment)
     checkSeen(alias, history, deployment, table.shares.describe(fullName(alias)).writers.length > 0)
     checkKept(history, deployment)
     checkCapacity(alias, history, deployment)
@@ -179,7 +179,7 @@ export class Aliases {
     const refusal = (rule: string, fix: string): ClusterError =>
       new ClusterError(
         'ERR_PLAINTEXT',
-        `the content is plaintext, but ${rule}. Upload it with "ipfs-cluster-ctl add --encrypt", or ${fix}`
+        `the content is plaintext, but ${rule}. Upload it with "ipfs-cluster-ctl add --encrypt FILE", or ${fix}`
       )
     for (const name of new Set([author, alias?.owner]))
       if (name !== undefined && (await users.find(name))?.encrypt === true)
@@ -213,7 +213,7 @@ export class Aliases {
     if (!isEncrypted) return intended
     throw new ClusterError(
       'ERR_PLAINTEXT',
-      `the peer cannot edit the alias ${name} or link a CID into it, because its content must be encrypted. Use "ipfs-cluster-ctl alias put" with a local file`
+      `the peer cannot edit the alias ${name} or link a CID into it, because its content must be encrypted. Use "ipfs-cluster-ctl alias put ${name}/PATH FILE" with a local file`
     )
   }
 
@@ -351,9 +351,9 @@ export class Aliases {
     const history = await this.#existing(alias, abort)
     const target = history.rollbackTarget(to)
     if (target === undefined)
-      throw conflict(to === undefined ? 'has no previous version' : `has no replicated version ${quote(to)}`)
+      throw conflict(alias, to === undefined ? 'has no previous version' : `has no replicated version ${quote(to)}`)
     const rivals = history.named(to ?? '').filter((each) => isReady(each) && !each.cid.equals(target.cid))
-    if (rivals.length > 0) throw ambiguous([target, ...rivals])
+    if (rivals.length > 0) throw ambiguous(alias, [target, ...rivals])
     return { cid: target.cid, options: optionsOf(target), ifNewest: history.newest, isRollback: true }
   }
 
@@ -388,7 +388,7 @@ export class Aliases {
           'ERR_UNKNOWN_ALIAS',
           `the alias has no version ${quote(text)}. List its versions with "ipfs-cluster-ctl alias show ${name}"`
         )
-      if (others.length > 0) throw ambiguous([version, ...others])
+      if (others.length > 0) throw ambiguous(alias, [version, ...others])
       if (version === history.published)
         throw new ClusterError(
           'ERR_ALIAS_CONFLICT',
@@ -655,8 +655,9 @@ function labelsOfVersion({
   return { name, metadata: metadata ?? {}, origins: origins ?? [], expireAt: Time.ZERO }
 }
 
-function ambiguous(versions: readonly Version[]): ClusterError {
+function ambiguous(alias: AliasName, versions: readonly Version[]): ClusterError {
   return conflict(
+    alias,
     `has several versions ${versions[0]?.alias.number}, so use an ID: ${versions.map(versionId).join(', ')}`
   )
 }

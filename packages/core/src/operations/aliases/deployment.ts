@@ -156,13 +156,18 @@ export function checkSettings(alias: AliasName, { options, retention, follow }: 
 }
 
 /** @throws ClusterError `ERR_ALIAS_CONFLICT` */
-export function checkConditions({ intended, current, newest }: History, { ifCid, ifNewest, isEdit }: Deployment): void {
-  if (ifNewest !== undefined && ifNewest.id !== newest?.id) throw conflict('was changed by another request')
-  if (isEdit === true && ifCid === undefined && intended !== undefined) throw conflict('was created by another request')
+export function checkConditions(
+  alias: AliasName,
+  { intended, current, newest }: History,
+  { ifCid, ifNewest, isEdit }: Deployment
+): void {
+  if (ifNewest !== undefined && ifNewest.id !== newest?.id) throw conflict(alias, 'was changed by another request')
+  if (isEdit === true && ifCid === undefined && intended !== undefined)
+    throw conflict(alias, 'was created by another request')
   if (ifCid === undefined || ifCid.equals(intended?.cid)) return
-  if (intended === undefined) throw conflict(`has no content, but the request expects ${cidToText(ifCid)}`)
+  if (intended === undefined) throw conflict(alias, `has no content, but the request expects ${cidToText(ifCid)}`)
   const verb = intended === current ? 'points' : 'is switching'
-  throw conflict(`${verb} to ${cidToText(intended.cid)}, but the request expects ${cidToText(ifCid)}`)
+  throw conflict(alias, `${verb} to ${cidToText(intended.cid)}, but the request expects ${cidToText(ifCid)}`)
 }
 
 /**
@@ -229,10 +234,10 @@ export function checkAliasCount(alias: AliasName, existing: number): void {
     throw new ClusterError('ERR_QUOTA', `the maximum of ${aliases} aliases is in use. Remove an alias`)
 }
 
-export function conflict(problem: string): ClusterError {
+export function conflict(alias: AliasName, problem: string): ClusterError {
   return new ClusterError(
     'ERR_ALIAS_CONFLICT',
-    `the alias ${problem}. List its versions with "ipfs-cluster-ctl alias show"`
+    `the alias ${problem}. List its versions with "ipfs-cluster-ctl alias show ${fullName(alias)}"`
   )
 }
 

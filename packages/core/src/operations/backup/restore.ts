@@ -68,7 +68,7 @@ const UNKNOWN_CHANGES =
   'are unknown. Repeat them'
 
 const NOT_PUBLISHED =
-  'the cluster already has an unpublished alias of that name. To publish it with this key, run "ipfs-cluster-ctl alias publish"'
+  'the cluster already has an unpublished alias of that name. To publish it with this key, run "ipfs-cluster-ctl alias publish NAME"'
 
 type CreatedKind = Pick<RecordKind<Creator>, 'prefix' | 'idOf' | 'decode' | 'put'>
 
@@ -377,5 +377,5 @@ function parseHeader(text: string): BackupHeader {
 }
 
 function badBackup(problem: string): ClusterError {
-  return new ClusterError('ERR_BAD_BACKUP', `${problem}. Use a file from "ipfs-cluster-ctl backup export"`)
+  return new ClusterError('ERR_BAD_BACKUP', `${problem}. Use a file from "ipfs-cluster-ctl backup export FILE"`)
 }

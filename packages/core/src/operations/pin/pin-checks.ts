@@ -1,5 +1,5 @@
 import type { Pin, PinChanges, PinOptions, Time } from '@ipfs-cluster/api'
-import { ClusterError } from '@ipfs-cluster/api'
+import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import { isBefore } from '../../state/index.ts'
 
 /** Replication factors of pins that do not specify them. */
@@ -72,13 +72,13 @@ export function checkRepin(pin: Pin, existing: Pin): void {
  *
  * @throws ClusterError `ERR_BAD_REQUEST`
  */
-export function checkCodedRepin({ replicationFactorMin, replicationFactorMax, userAllocations, mode }: Pin): void {
+export function checkCodedRepin({ cid, replicationFactorMin, replicationFactorMax, userAllocations, mode }: Pin): void {
   const hasReplication = replicationFactorMin !== 0 || replicationFactorMax !== 0 || (userAllocations ?? []).length > 0
   if (!hasReplication && mode === 'recursive') return
   throw new ClusterError(
     'ERR_BAD_REQUEST',
     'this CID is erasure-coded, so replication options and the pin mode do not apply. Omit them, or ' +
-      'convert it to replicas with "ipfs-cluster-ctl ec convert --redundancy none CID"'
+      `convert it to replicas with "ipfs-cluster-ctl ec convert --redundancy none ${cidToText(cid)}"`
   )
 }
 
@@ -111,7 +111,7 @@ export function preferenceWarning(pin: Pin, preference: Preference): string | un
   if (isPreferenceApplied(pin, preference)) return undefined
   return (
     `the preferred peers were ignored for the existing pin: ${PREFERENCE_RULE}. ` +
-    'Use "ipfs-cluster-ctl pin set" with --replication and --allocations, or with --policy'
+    `Use "ipfs-cluster-ctl pin set --replication N --allocations PEERS ${cidToText(pin.cid)}", or a policy`
   )
 }
 
@@ -120,7 +120,7 @@ export function preferenceWarning(pin: Pin, preference: Preference): string | un
  *
  * @throws ClusterError `ERR_BAD_REQUEST`
  */
-export function checkChange({ type }: Pin, changes: PinChanges): void {
+export function checkChange({ cid, type }: Pin, changes: PinChanges): void {
   if (type === 'shard-pin' || type === 'clusterdag-pin') {
     throw new ClusterError(
       'ERR_BAD_REQUEST',
@@ -131,7 +131,7 @@ export function checkChange({ type }: Pin, changes: PinChanges): void {
     throw new ClusterError(
       'ERR_BAD_REQUEST',
       'cannot change the replication of sharded content. Add it again, or convert it to ' +
-        'replicas with "ipfs-cluster-ctl ec convert --redundancy none CID"'
+        `replicas with "ipfs-cluster-ctl ec convert --redundancy none ${cidToText(cid)}"`
     )
   }
 }

@@ -70,7 +70,7 @@ export class Removals {
   async unpin(cid: CID, { force = false, dryRun = false, ...options }: UnpinCidOptions = {}): Promise<RemovedPin> {
     const { pinning, requests, replacements, state } = this.#components
     pinning.checkWritable()
-    if (!force) await this.#awaitRecords(options)
+    if (!force) await this.#awaitRecords(cid, options)
     const key = pinKey(cid)
     return requests.exclusively(key, async () => {
       for (;;) {
@@ -160,14 +160,14 @@ export class Removals {
   }
 
   /** Fetches the pin requests that other peers have just accepted. Needs no majority. */
-  async #awaitRecords(options: AbortOptions): Promise<void> {
+  async #awaitRecords(cid: CID, options: AbortOptions): Promise<void> {
     const { records, removalGate } = this.#components
     if (!records.tracksRequests) return
     await removalGate.sync(options)
     if ((await records.waitUntilComplete(options)) && !(await records.hasLoss())) return
     throw new ClusterError(
       'ERR_RECORDS_INCOMPLETE',
-      'cannot check the pin for other owners: the records of this peer are incomplete. Use another peer. "pin rm --force CID" skips the check, but also removes the pin for all users and aliases'
+      `cannot check the pin for other owners: the records of this peer are incomplete. Use another peer. "pin rm --force ${cidToText(cid)}" skips the check, but also removes the pin for all users and aliases`
     )
   }
 }

@@ -72,14 +72,17 @@ type Listed =
  */
 export class Trash {
   readonly #components: TrashComponents
+  readonly #retention: number
+  /** Milliseconds for which the grace period and the trash keep removed content together. */
   readonly #period: number
   readonly #content: TrashedContent
   readonly #versions: TrashedVersions
 
-  /** @param period - milliseconds for which the grace period and the trash keep removed content together */
-  constructor(components: TrashComponents, period: number) {
+  /** The periods are in milliseconds. The retention of the trash follows the grace period. */
+  constructor(components: TrashComponents, { gracePeriod, retention }: { gracePeriod: number; retention: number }) {
     this.#components = components
-    this.#period = period
+    this.#retention = retention
+    this.#period = gracePeriod + retention
     this.#content = new TrashedContent(components)
     this.#versions = new TrashedVersions({ ...components, content: this.#content })
   }
@@ -128,8 +131,9 @@ export class Trash {
     }
     // The content of a removed version can stay for other owners.
     const at = ((isEnding && release) || versions.at(-1))?.at ?? Time.now()
-    const end = isEnding ? removals.graceEnd() : timeOf(at.toMilliseconds() + this.#period)
-    return { cid, name, owners, removed: at.truncate(), due: isReleased(pin) ? pin.expireAt : end, size: 0, peers: [] }
+    const graceEnd = isReleased(pin) ? pin.expireAt : removals.graceEnd()
+    const due = isEnding ? graceEnd.toMilliseconds() + this.#retention : at.toMilliseconds() + this.#period
+    return { cid, name, owners, removed: at.truncate(), due: timeOf(due), size: 0, peers: [] }
   }
 
   async restore(cid: CID, { user, ...options }: TrashOptions = {}): Promise<PinResult> {

@@ -118,7 +118,7 @@ export class TrashedContent {
 export function alreadyPinned(cid: CID): ClusterError {
   return new ClusterError(
     'ERR_NOT_IN_TRASH',
-    `cannot restore ${cidToText(cid)}: it is pinned, and has no earlier pin in the trash. Change its options with "ipfs-cluster-ctl pin set"`
+    `cannot restore ${cidToText(cid)}: it is pinned, and has no earlier pin in the trash. See its options with "ipfs-cluster-ctl pin ls ${cidToText(cid)}"`
   )
 }
 

@@ -327,12 +327,13 @@ export class LocalMember implements Member, LocalPeer {
     const gcBlockedBy =
       ipfsNetwork?.gcBlockedBy ?? (await this.#components.damageReports.gcBlockedBy(bounded).catch(() => undefined))
     const removalObstacle = this.#components.removalGate.obstacle
+    const isFull = this.isFull()
     const problems = await health.evaluate({
       ...bucket,
       ...(repoStat && { ...repoStat, repoSize: this.#components.capacity.withoutTrash(repoStat.repoSize) }),
       ipfsError: repoStat === undefined ? 'no response' : '',
       pinning: this.#components.nodeWatch.state.pinning,
-      isFull: this.isFull(),
+      isFull,
       ipfsNetwork,
       diskFree: disk?.free,
       historyFaults,
@@ -353,6 +354,7 @@ export class LocalMember implements Member, LocalPeer {
       apiUrl: this.#components.apiUrl(),
       settings: this.#components.settings,
       stalled: stalled?.slice(),
+      ...(isFull && { isFull }),
       ...(historyFaults.length > 0 && { historyFaults }),
       ...(gcBlockedBy !== undefined && { gcBlockedBy }),
       ...(removalObstacle !== undefined && { removalObstacle }),

@@ -182,7 +182,7 @@ export class Members implements ClusterMembers, Startable {
     const { schedulingStates, repair } = this.#components
     if (schedulingStates.kindOf(peer) !== 'drain' || this.#isUp(peer)) return
     if ((await repair.drains.progress(peer, options)).left === 0) return
-    const next = 'For the cause, run "peers drain --status". If the peer is lost, use --revoke'
+    const next = `For the cause, run "ipfs-cluster-ctl peers drain --status ${peer}". If the peer is lost, use --revoke`
     throw new ClusterError('ERR_BAD_REQUEST', `the peer was not removed: its drain is incomplete. ${next}`)
   }
 
@@ -240,7 +240,7 @@ export class Members implements ClusterMembers, Startable {
     if (outdated !== undefined)
       throw new ClusterError('ERR_BAD_REQUEST', `the peer was not removed: ${outdated}. Retry, or use another peer`)
     if (unavailable === alreadyUnavailable) return
-    const next = 'Run "peers drain --wait" first. If the peer is compromised, use --revoke'
+    const next = `Run "ipfs-cluster-ctl peers drain --wait ${peer}" first. If the peer is compromised, use --revoke`
     throw new ClusterError('ERR_BAD_REQUEST', `the peer was not removed: content would become unavailable. ${next}`)
   }
 

@@ -14,7 +14,7 @@ export function policiesView(
   async function findUse(name: string, options?: AbortOptions): Promise<string | undefined> {
     for await (const user of users.list(options)) {
       if (user.policy === name || user.allowedPolicies?.includes(name) === true)
-        return `the user ${quote(user.name)} has it. Change that with "ipfs-cluster-ctl user set"`
+        return `the user ${quote(user.name)} has it. Change that with "ipfs-cluster-ctl user set --policy NAME ${user.name}"`
     }
     const { pins } = await policySurvey.usageOf(policies.get(name), options)
     if (pins === 0) return undefined

@@ -10,7 +10,7 @@
  */
 import type { PeerId, Pin, TrashUsage } from '@ipfs-cluster/api'
 import { emptyPin, parseCid, peerIdToBytes } from '@ipfs-cluster/api'
-import { encodePin, isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
+import { cidTextOfKey, encodePin, isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import type { IpfsConnector } from '../../ipfs/index.ts'
 import type { PinState } from '../../state/index.ts'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
@@ -297,7 +297,8 @@ export class LocalTrash implements Startable {
       for (const { key } of await storedWithoutPin(this.#components.ipfs, held, options)) {
         // A purge unpins before it deletes the entry.
         if ((await this.#locks.run(key, () => this.get(key))) === undefined) continue
-        const next = 'Pin it with "ipfs-cluster-ctl pin add", or run "ipfs-cluster-ctl trash empty --force"'
+        const cid = cidTextOfKey(key)
+        const next = `Pin it with "ipfs-cluster-ctl pin add ${cid}", or run "ipfs-cluster-ctl trash empty --force ${cid}"`
         throw gcRefusal(key, `which is in the trash, but no longer pinned in the IPFS node. ${next}`)
       }
     }

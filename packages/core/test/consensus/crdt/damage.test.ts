@@ -87,7 +87,7 @@ describe('a datastore that the disk has damaged', () => {
     others.bytes.clear()
     const replica = await start(20)
     await until(async () =>
-      lines.some((line) => line.includes('restore a backup with "ipfs-cluster-ctl backup restore"'))
+      lines.some((line) => line.includes('restore a backup with "ipfs-cluster-ctl backup restore FILE"'))
     )
     await replica.consensus.logPin(pinOf(someCid('another')))
     expect(await replica.consensus.state.count()).toBe(41)

@@ -93,12 +93,12 @@ it.each<[string, (logSize: number) => void]>([
   await expect(logIn('mallory')).rejects.toMatchObject(INCOMPLETE)
   await expect(peer.cluster.access.authenticate(token)).rejects.toMatchObject(INCOMPLETE)
   await expect(Array.fromAsync(peer.cluster.backup.create())).rejects.toMatchObject({ code: 'ERR_NOT_SYNCED' })
-  expect(await stateOf('tokens')).toBe('critical')
+  expect(await stateOf('records')).toBe('critical')
   expect(errors.join()).toContain('has lost records')
   expect(peer.cluster.waitingFor()).toContain('records')
 
   await peer.cluster.consensus.giveUpUnavailable?.()
-  expect(await stateOf('tokens')).toBe('ok')
+  expect(await stateOf('records')).toBe('ok')
   expect(peer.cluster.waitingFor()).not.toContain('records')
   await restart()
   expect(await peer.cluster.access.authenticate((await logIn('alice')).token)).toMatchObject({ role: 'user' })
@@ -149,7 +149,7 @@ it.each([
   await offline((records) => records.change([{ type: 'put', key: `${prefix}A`, value: Uint8Array.of(1) }]))
   await start()
   await restart(remove)
-  expect(await stateOf('tokens')).toBe(state)
+  expect(await stateOf('records')).toBe(state)
 })
 
 it.each(['root', 'base/0/r/a/'])('moves a pruned database aside if its history base lacks %s', async (part) => {
@@ -167,7 +167,7 @@ it.each(['root', 'base/0/r/a/'])('moves a pruned database aside if its history b
     await expect(peer.cluster.access.authenticate(token)).rejects.toMatchObject(INCOMPLETE)
     await restart()
   }
-  expect([await stateOf('records'), await stateOf('tokens')]).toEqual(['ok', 'critical'])
+  expect(await stateOf('records')).toBe('critical')
   await restart()
   expect(globSync(`${location}.damaged-*`)).toHaveLength(1)
 })
