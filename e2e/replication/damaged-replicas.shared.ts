@@ -86,9 +86,7 @@ export class DamageBed implements AsyncDisposable {
   /** @param flags - by default, those for one replica */
   async upload(peer: Peer, flags: readonly string[] = ['--rmin=1', '--rmax=1']): Promise<CID> {
     const layout = ['--raw-leaves', '--chunker=size-1000']
-    const outcome = await peer.ctl('add', '-r', '--quieter', '--wait', ...layout, ...flags, this.source)
-    expect(outcome).toMatchObject({ code: 0 })
-    return CID.parse(outcome.stdout.trim())
+    return CID.parse((await run(peer, 'add', '-r', '--quieter', '--wait', ...layout, ...flags, this.source)).trim())
   }
 
   /** Stores a block of the next upload in an object of its own, so that a bucket can lose it alone. */
@@ -247,11 +245,7 @@ export async function damageLastReplica(
 /** Runs a command that must succeed. @returns its output */
 export async function run(peer: Peer, ...args: string[]): Promise<string> {
   const outcome = await peer.ctl(...args)
-  expect({ args, ...outcome }).toMatchObject({
-    code: 0,
-    stderr: expect.any(String),
-    stdout: outcome.code === 0 ? outcome.stdout : ''
-  })
+  if (outcome.code !== 0) throw new Error(`${args.join(' ')} exited with ${outcome.code}: ${outcome.stderr}`)
   return outcome.stdout
 }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { needs } from '../../scripts/jest/needs.ts'
+import type { Peer } from '../harness/peer.ts'
 import { storesIntact } from '../harness/stored-dag.ts'
 import { until } from '../harness/until.ts'
 import {
@@ -33,13 +34,17 @@ needs('kubo', 'garage').describe('a last replica with', () => {
       await until(async () => (await unavailable(old)) === 0)
       await untilHealth(old, new RegExp(`the pin ${String(root)} has lost a block with links`))
       await bed.addPeer('kubo')
-      const { code, stdout, stderr } = await old.ctl('pin', 'add', '--rmin=2', '--rmax=2', String(root))
-      expect([code, stdout + stderr]).toEqual([2, expect.stringContaining('Kubo cannot pin an incomplete DAG')])
+      await run(old, 'policy', 'add', 'twice', '--rmin=2', '--rmax=2')
+      const { code, stderr } = await old.ctl('pin', 'set', '--policy=twice', String(root))
+      expect([code, stderr]).toEqual([2, expect.stringContaining('Kubo cannot pin an incomplete DAG')])
     }
   )
 })
 
 describe('the acceptance of a loss', () => {
+  /** A peer that has just started refuses this. */
+  const upgrade = (peer: Peer): Promise<void> => until(async () => (await peer.ctl('peers', 'upgrade')).code === 0)
+
   it('is refused for a block that keeps the intact blocks of a shard pinned', async () => {
     await using bed = await DamageBed.open('embedded')
     const peer = await bed.addPeer('embedded')
@@ -51,7 +56,7 @@ describe('the acceptance of a loss', () => {
     const [root, shard] = await Promise.all([cidOf('meta-pin'), cidOf('shard-pin')])
     await until(() => storesIntact(peer, CID.parse(shard)))
     await bed.damage(peer, CID.parse(shard))
-    await run(peer, 'peers', 'upgrade')
+    await upgrade(peer)
     const { code, stderr } = await peer.ctl('verify', '--accept-loss', root)
     expect([code, stderr]).toEqual([2, expect.stringContaining('lists the blocks of sharded content')])
   })
@@ -61,9 +66,9 @@ describe('the acceptance of a loss', () => {
     const peer = await bed.addPeer('embedded')
     const root = await bed.upload(peer)
     await bed.damage(peer, await blockAt(peer, root, [0, 0]))
-    await run(peer, 'peers', 'upgrade')
+    await upgrade(peer)
     await run(peer, 'verify', '--accept-loss', String(root))
-    expect(await run(peer, 'backup', 'export')).not.toMatch(/lost-block|accepted-loss/)
+    expect(await run(peer, 'backup', 'export', '-')).not.toMatch(/lost-block|accepted-loss/)
   })
 })
 

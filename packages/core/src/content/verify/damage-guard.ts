@@ -180,10 +180,15 @@ export class DamageGuard {
  */
 export function distrustUnknownDamage(ipfs: IpfsConnector, isOnRecord: (block: CID) => boolean): IpfsConnector {
   if (ipfs.bucketStat === undefined) return ipfs
+  /** The listed blocks that are or were on record. The node still lists a repaired block until its next audit. */
+  let known = new Set<string>()
   return overrideConnector(ipfs, {
     bucketStat: () => {
       const stat = ipfs.bucketStat?.()
-      return stat?.damaged?.every(isOnRecord) === false ? { ...stat, isUnreadable: true } : stat
+      if (stat?.damaged === undefined) return stat
+      const explained = stat.damaged.filter((block) => known.has(blockKey(block)) || isOnRecord(block))
+      known = new Set(explained.map(blockKey))
+      return explained.length < stat.damaged.length ? { ...stat, isUnreadable: true } : stat
     }
   })
 }
