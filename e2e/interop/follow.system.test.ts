@@ -61,12 +61,16 @@ needs('kubo').describe('a follower that uses Kubo', () => {
   it("unpins only the cluster's content from Kubo when it leaves", async () => {
     const own = await add('something of its user', '')
     const shared = await add('something of its user and of the cluster', '')
-    await pin(trusted, shared)
-    await until(async () => (await follower.pinned()).includes(shared))
+    const direct = await add('something that its user has pinned directly', '&pin=false')
+    await rpc(`pin/add?arg=${direct}&recursive=false`)
+    for (const cid of [shared, direct]) {
+      await pin(trusted, cid)
+      await pinnedInKubo(cid)
+    }
     await follower.stop()
     const left = await follower.command('leave', '--unpin', '--force')
     expect(left).toMatchObject({ code: 0, stderr: '' })
-    expect(await pinsOfKubo()).toEqual([...before, own, shared].sort())
+    expect(await pinsOfKubo()).toEqual([...before, own, shared, direct].sort())
     await runAdvice(left.stdout)
     expect(await pinsOfKubo()).toEqual([...before, own].sort())
   })

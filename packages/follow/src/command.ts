@@ -32,13 +32,16 @@ export abstract class FollowCommand extends GoCommand<Globals> {
     this.context.stdout.write(`${text}\n`)
   }
 
-  /** @throws ExitError if there is no directory for the cluster, after printing how to create it */
+  /** @throws ExitError if there is no directory for the cluster */
   protected async requireInitialized(): Promise<void> {
     if (await exists(this.directory.path)) return
-    this.print(
-      `\nThis cluster peer has not been initialized.\n\nTry running "${PROGRAM} ${this.cluster} init <config-url>" first.`
-    )
-    throw new ExitError('', 1)
+    if (!this.usesAddition)
+      this.print(
+        `\nThis cluster peer has not been initialized.\n\nTry running "${PROGRAM} ${this.cluster} init <config-url>" first.`
+      )
+    throw new ExitError(`error : the follower is not initialized: ${this.directory.path} does not exist`, 1, {
+      hints: [`Check the name, or run "${this.commandLine} init CONFIG_URL".`]
+    })
   }
 
   /** Runs a step that reads the configuration, and adds advice to its errors. */

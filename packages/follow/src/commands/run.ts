@@ -263,7 +263,10 @@ your own.
       void startAll(tasks)
     }
     const wrapConnector = (connector: IpfsConnector): IpfsConnector =>
-      protectFormerPins(node === undefined ? withPinName(connector, pinNameOf(identity.id)) : connector, directory)
+      protectFormerPins(
+        node === undefined ? withPinName(connector, pinNameOf(identity.id), volunteer !== undefined) : connector,
+        directory
+      )
     try {
       const peer = { config, identity, directory, source: redactUrl(source) }
       return await runDaemon({ ...peer, logger, stop, io: this.context, volunteer, node, wrapConnector, onReady })

@@ -1,12 +1,26 @@
-import { emptyPin } from '@ipfs-cluster/api'
+import { cidToText, emptyPin } from '@ipfs-cluster/api'
 import { overrideConnector } from '@ipfs-cluster/core/ipfs'
 import type { Block, IpfsConnector } from '@ipfs-cluster/core/ipfs'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 
-/** Names each pin that a follower creates, which tells it from those that the owner of the node has created. */
-export function withPinName(ipfs: IpfsConnector, name: string): IpfsConnector {
+/**
+ * Names each pin that a follower creates, which tells it from those that the owner of the node has created.
+ *
+ * @param hasLedger - true if the follower records the direct pins that it replaces, and restores them. Otherwise, the
+ *   recursive pin keeps the name of the owner's pin, so that leaving does not remove it
+ */
+export function withPinName(ipfs: IpfsConnector, name: string, hasLedger: boolean): IpfsConnector {
+  async function nameFor(cid: CID, options: AbortOptions): Promise<string | undefined> {
+    const isReplacement = !hasLedger && (await ipfs.findPins('direct', [cidToText(cid)], options)).size > 0
+    return isReplacement ? ipfs.pinName?.(cid, options) : name
+  }
+
   return overrideConnector(ipfs, {
-    pin: (pin, options) => ipfs.pin(pin, { ...options, name }),
+    async pin(pin, options) {
+      const chosen = await nameFor(pin.cid, { signal: options?.signal })
+      return ipfs.pin(pin, { ...options, ...(chosen && { name: chosen }) })
+    },
     async putBlocks(blocks, options) {
       const roots: CID[] = []
       async function* withRootsNoted(): AsyncGenerator<Block, void, undefined> {
