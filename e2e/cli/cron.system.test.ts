@@ -35,7 +35,7 @@ needs('linux', 'bash').describe('the mail of cron', () => {
   /** @returns the output of a command that has to succeed */
   async function prepare(script: string, env?: Record<string, string>): Promise<string> {
     const outcome = await run(script, env)
-    expect(outcome).toMatchObject({ code: 0 })
+    if (outcome.code !== 0) throw new Error(`${script} exited with ${outcome.code}: ${outcome.stderr}`)
     return outcome.stdout.trim()
   }
 
@@ -66,7 +66,7 @@ needs('linux', 'bash').describe('the mail of cron', () => {
     const env = { CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: ADMINISTRATOR.CLUSTER_CREDENTIALS }
     peer = await cluster.add(OUR_BINS, { ipfsPort: undefined, env })
     for (const name of ['bin', 'documents', 'photos']) mkdirSync(join(peer.directory, name))
-    const wrapper = `#!/bin/sh\nexec ${peer.bins}/ipfs-cluster-ctl --host ${peer.rest} "$@"\n`
+    const wrapper = `#!/bin/sh\nexec ${peer.bins}/ipfs-cluster-ctl --force-http --host /ip4/127.0.0.1/tcp/${peer.restPort} "$@"\n`
     writeFileSync(join(peer.directory, 'bin/ipfs-cluster-ctl'), wrapper, { mode: 0o755 })
   })
   afterAll(() => cluster[Symbol.asyncDispose]())

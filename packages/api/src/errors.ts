@@ -261,7 +261,7 @@ export const ERRORS = {
   ERR_NOT_ENOUGH_PEERS: {
     status: 500,
     next:
-      'Lower `--replication-min`, or start more peers. To see which peers can accept pins, run `ipfs-cluster-ctl ' +
+      'Lower `--replication-min` or the number of shards, or start more peers. To see which peers can accept pins, run `ipfs-cluster-ctl ' +
       'health metrics freespace`.'
   },
   /** The request needs a component that is not running. */

@@ -10,6 +10,7 @@ import { parseArgument } from '../routing/parse-argument.ts'
 import { cidParameter } from './parameters.ts'
 import { textLines } from './text-lines.ts'
 import type { TextLine } from './text-lines.ts'
+import { DRY_RUN } from '../routing/strict-query.ts'
 
 /** Largest line in bytes. */
 const MAX_LINE = 64 * 1024
@@ -59,7 +60,8 @@ async function change(
   if (text === undefined) throw new ClusterError('ERR_BAD_REQUEST', `the line is longer than ${MAX_LINE} bytes`)
   const document = readObject(text)
   const { op = 'add', keep = false, cid, ...changes } = document
-  if (op !== 'rm' && 'dry_run' in changes) throw new ClusterError('ERR_BAD_REQUEST', 'dry_run requires the op "rm"')
+  if (op !== 'rm' && Object.keys(changes).some((key) => DRY_RUN.test(key)))
+    throw new ClusterError('ERR_BAD_REQUEST', 'dry_run requires the op "rm"')
   switch (op) {
     case 'add': {
       if (keep === true) {

@@ -206,20 +206,34 @@ export const addParams: QueryGroup<AddParams> = {
       preset: false,
       doc: 'Stream results as files are added, instead of returning one array at the end'
     },
-    { name: 'alias', type: 'string', doc: 'Make the root a new version of this alias' },
-    { name: 'keep', type: 'integer', doc: 'Number of newest versions that the alias keeps, from 1 to 400' },
-    { name: 'keep-daily', type: 'integer', doc: 'Number of days whose newest version it keeps, or 0 for none' },
-    { name: 'keep-weekly', type: 'integer', doc: 'The same for weeks' },
-    { name: 'keep-monthly', type: 'integer', doc: 'The same for months' },
-    { name: 'keep-yearly', type: 'integer', doc: 'The same for years' },
+    { name: 'alias', type: 'string', isNonEmpty: true, doc: 'Make the root a new version of this alias' },
+    {
+      name: 'keep',
+      type: 'integer',
+      requires: 'alias',
+      doc: 'Number of newest versions that the alias keeps, from 1 to 400'
+    },
+    {
+      name: 'keep-daily',
+      type: 'integer',
+      requires: 'alias',
+      doc: 'Number of days whose newest version it keeps, or 0 for none'
+    },
+    { name: 'keep-weekly', type: 'integer', requires: 'alias', doc: 'The same for weeks' },
+    { name: 'keep-monthly', type: 'integer', requires: 'alias', doc: 'The same for months' },
+    { name: 'keep-yearly', type: 'integer', requires: 'alias', doc: 'The same for years' },
     {
       name: 'run',
       type: 'string',
+      requires: 'alias',
+      isNonEmpty: true,
       doc: 'The value from `POST /aliases/{name}/runs`. By default, the run starts with this request'
     },
     {
       name: 'if-seen',
       type: 'string',
+      requires: 'alias',
+      isNonEmpty: true,
       doc: 'ID of a version, or `none`. Fail if the alias was edited since, or is shared for writing and has a later version of another user'
     },
     {
@@ -231,6 +245,8 @@ export const addParams: QueryGroup<AddParams> = {
     {
       name: 'if-cid',
       type: 'string',
+      requires: 'alias',
+      isNonEmpty: true,
       doc: 'Fail unless the alias points to this CID, and no other content is pending'
     },
     {

@@ -21,6 +21,10 @@ export interface Parameter {
   readonly preset?: boolean
   /** True if a request without the parameter fails. @default false */
   readonly isRequired?: boolean
+  /** Another parameter, without which this one has no effect, and is refused. @default none */
+  readonly requires?: string
+  /** True if an empty value is refused, because it would turn a safeguard off. @default false */
+  readonly isNonEmpty?: boolean
   /** Allowed values. @default any */
   readonly choices?: readonly string[]
   /** True for several values separated by commas. */

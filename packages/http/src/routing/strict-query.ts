@@ -5,7 +5,8 @@
 import { ClusterError, META_PREFIX, parseQuery, quote } from '@ipfs-cluster/api'
 import type { Parameter, ParameterType, Route } from './route.ts'
 
-const DRY_RUN = /^dry[-_]?run$/i
+/** Matches the spellings of the name of a dry run. */
+export const DRY_RUN = /^dry[-_]?run\b/i
 
 /** The query parameters of the Go release, which keep its lenient syntax on its routes. */
 const GO_PARAMETERS: ReadonlySet<string> = new Set(
@@ -41,7 +42,8 @@ export function checkQuery({ method, isExtension = false, queryParameters }: Que
   // A read of ours changes nothing, and proxies and browsers add their own parameters to it.
   if (start < 0 || (isExtension && !isChange)) return
   const seen = new Set<string>()
-  for (const { name, value } of pairsOf(url.slice(start + 1))) {
+  const pairs = [...pairsOf(url.slice(start + 1))]
+  for (const { name, value } of pairs) {
     const parameter = queryParameters.find((each) => isNamed(each, name))
     if (parameter === undefined) {
       if (isChange && DRY_RUN.test(name) && (isExtension || value !== 'false'))
@@ -52,13 +54,21 @@ export function checkQuery({ method, isExtension = false, queryParameters }: Que
     } else if (isExtension || !GO_PARAMETERS.has(parameter.name)) {
       if (seen.has(name)) throw refusal(`the parameter ${name} is repeated. Pass it once`)
       checkValue(parameter, name, value)
+      const { requires } = parameter
+      if (requires !== undefined && !pairs.some((pair) => pair.name === requires))
+        throw refusal(`the parameter ${name} requires ${requires}. Add that, or omit both`)
     }
     seen.add(name)
   }
 }
 
-function checkValue({ type, list = false }: Parameter, name: string, value: string | undefined): void {
+function checkValue(
+  { type, list = false, isNonEmpty = false }: Parameter,
+  name: string,
+  value: string | undefined
+): void {
   if (value === undefined) throw refusal(`the parameter ${quote(name)} is not encoded correctly. Escape "%" and ";"`)
+  if (isNonEmpty && value === '') throw refusal(`the parameter ${name} is empty. Give it a value, or omit it`)
   const syntax = list ? undefined : SYNTAX[type]
   if (syntax?.pattern.test(value) === false)
     throw refusal(`parameter ${name} invalid: ${quote(value)}. ${syntax.advice}`)
@@ -69,8 +79,15 @@ function* pairsOf(query: string): Generator<Pair> {
     const [parsed] = parseQuery(text)
     if (parsed !== undefined) yield { name: parsed[0], value: parsed[1] }
     // Some clients separate their pairs with semicolons.
-    else for (const part of text.split(';')) yield { name: part.replace(/=.*/s, ''), value: undefined }
+    else for (const part of text.split(';')) yield { name: nameOf(part), value: undefined }
   }
+}
+
+/** The decoded name of a pair whose value may be malformed. */
+function nameOf(pair: string): string {
+  const encoded = pair.replace(/=.*/s, '')
+  const [name = encoded] = parseQuery(encoded).keys()
+  return name
 }
 
 function isNamed(parameter: Parameter, name: string): boolean {

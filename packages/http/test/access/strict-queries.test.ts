@@ -29,7 +29,15 @@ async function expectRefusal(request: string, subject: string): Promise<void> {
 
 describe.each(CHANGING_ROUTES)('$method $path', (route) => {
   it('refuses a dry run that it would not recognize', async () => {
-    for (const query of ['dry-run=True', 'dry-run=1', 'dry-run=', 'dry-run', 'dry_run=true', 'a=b;dry-run=true'])
+    for (const query of [
+      'dry-run=True',
+      'dry-run=1',
+      'dry-run=',
+      'dry-run',
+      'dry_run=true',
+      'dry%2Drun=%zz',
+      'a=b;dry-run=true'
+    ])
       await expectRefusal(requestFor(route, query), route.isExtension === true && query.startsWith('a') ? 'a' : 'dry')
   })
 
@@ -54,7 +62,19 @@ describe('a route of the Go release', () => {
     expect(await served.root.rest(`DELETE /pins/${lines[0].cid}?unheard-of=1`)).toMatchObject({ status: 200 })
   })
 
+  it.each(['alias=', 'alias=site&if-cid=', 'alias=site&if-seen=', 'keep=2', 'if-cid=bafkqaalb'])(
+    'refuses an upload with %s, which would lose a safeguard',
+    async (query) => {
+      expect(await served.root.add('content', query)).toMatchObject({ status: 400 })
+    }
+  )
+
   it('refuses a malformed value of our parameter', () => expectRefusal('DELETE /pins/bafkqaalb?force=yes', 'force'))
+})
+
+it.each(['dry_run', 'dry-run', 'dryRun'])('refuses a line of a batch that would ignore %s', async (key) => {
+  const { lines } = await served.root.rest('POST /pins/batch', JSON.stringify({ cid: 'bafkqaalb', [key]: true }))
+  expect(lines).toMatchObject([{ error_code: 'ERR_BAD_REQUEST' }])
 })
 
 describe('the code of an error', () => {

@@ -285,6 +285,6 @@ function changeable(request: PinRequest): PinRequest {
   if (!isVersion(request)) return request
   throw new ClusterError(
     'ERR_ALIAS_CONFLICT',
-    `the pin is a version of the alias ${quote(request.alias.name)}. Remove it with "ipfs-cluster-ctl alias rm ${request.alias.name}@${versionId(request)}"`
+    `the pin is a version of the alias ${quote(request.alias.name)}. Unless it is current, remove it with "ipfs-cluster-ctl alias rm ${request.alias.name}@${versionId(request)}"`
   )
 }

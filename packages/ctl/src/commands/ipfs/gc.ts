@@ -45,7 +45,7 @@ Content in the trash stays pinned. To delete it too, first run "trash empty".
         if (trash === undefined) continue
         stderr.write(
           `${name}: the trash still holds ${countOf(trash.pins)} (${sizeOf(trash.bytes)}). ` +
-            'To free the space, run "trash empty".\n'
+            'To free the space, run "ipfs-cluster-ctl trash empty --force", which cannot be undone.\n'
         )
       }
     })
