@@ -106,9 +106,9 @@ export class Survey {
 
   /** The promised content that has replicas, and all shards. The pinset can raise a promised minimum, but not lower it. */
   #replicated(): Replicated[] {
-    const roots = this.#kept().flatMap(({ cid, label, minReplicas }) => {
+    const roots = this.#kept().flatMap(({ cid, label, minReplicas, isIncomplete = false }) => {
       const pin = this.#pinset.get(cid.toString())
-      if (pin?.type === 'meta-pin') return []
+      if (isIncomplete || pin?.type === 'meta-pin') return []
       return { cid, label, minReplicas: Math.max(minReplicas, pin?.replicationFactorMin ?? 0) }
     })
     const shards = [...this.#pinset.values()]

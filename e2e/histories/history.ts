@@ -30,6 +30,8 @@ export interface KeptContent {
   readonly isCertain: boolean
   /** The lowest minimum of replicas that the requests allow. */
   readonly minReplicas: number
+  /** True if its loss of blocks is accepted, so that no replica is whole. @default false */
+  readonly isIncomplete?: boolean
   /** Reads it through a host. Resolves to true if it has the bytes that the client sent. */
   matches(host: Host): Promise<boolean>
 }

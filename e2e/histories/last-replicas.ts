@@ -66,7 +66,8 @@ export class LastReplicas implements Workload {
       cid,
       label: name,
       isCertain: true,
-      minReplicas: remedy === 'add-again' ? 1 : 0,
+      minReplicas: 1,
+      isIncomplete: remedy === 'accept-loss',
       matches: async ({ client }: Host) => {
         const chunks = client.content(`${String(cid)}/intact`, { signal: AbortSignal.timeout(60_000) })
         return this.#bytesOf(name, 'intact').equals(Buffer.concat(await Array.fromAsync(chunks)))

@@ -48,8 +48,8 @@ export function followProgram(cluster: string = ANY_CLUSTER): Program<Globals> {
         summary: `Follower peer management for "${cluster}"`,
         commands: [
           { name: 'info', goFlags: [], load: async () => (await import('./commands/info.ts')).Information },
-          { name: 'init', goFlags: [], load: async () => (await import('./commands/init.ts')).Init },
-          { name: 'run', goFlags: ['init'], load: async () => (await import('./commands/run.ts')).Run },
+          { name: 'init', goFlags: ['gateway'], load: async () => (await import('./commands/init.ts')).Init },
+          { name: 'run', goFlags: ['init', 'gateway'], load: async () => (await import('./commands/run.ts')).Run },
           { name: 'list', goFlags: [], load: async () => (await import('./commands/list.ts')).List },
           { name: 'leave', isAddition: true, load: async () => (await import('./commands/leave.ts')).Leave }
         ]

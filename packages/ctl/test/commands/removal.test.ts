@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseCid, Time, TrashEntry } from '@ipfs-cluster/api'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { DEFAULT_GRACE_PERIOD } from '../../../core/src/operations/pin/defaults.ts'
 import { ServedPeer } from '../../../http/test/access/served-peer.ts'
 import type { Session } from '../../../http/test/access/served-peer.ts'
 import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
@@ -10,7 +11,8 @@ import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { cannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
-const served = new ServedPeer({}, { trashRetention: 3_600_000 })
+const TRASH_RETENTION = 3_600_000
+const served = new ServedPeer({}, { trashRetention: TRASH_RETENTION })
 const VERSION = { document: { version: '1.1.6+ts.0.1.0' } }
 
 const ctl = (line: string, credentials = '--basic-auth root:secret'): ReturnType<typeof run> =>
@@ -159,6 +161,14 @@ describe('trash', () => {
       stdout: expect.stringContaining('report')
     })
     expect([await isPinned(kept), await isPinned(purged)]).toEqual([true, false])
+  })
+
+  it('lists the versions of a removed alias until the end of the trash, not of the grace period', async () => {
+    const owner = await served.user()
+    await add(owner, 'alias=nightly')
+    expect(await ctl('alias rm --force nightly', `--token ${owner.token}`)).toMatchObject({ status: 0 })
+    const [{ removed, due }] = (await owner.rest('GET /trash')).lines
+    expect(Date.parse(due) - Date.parse(removed)).toBeGreaterThanOrEqual(DEFAULT_GRACE_PERIOD + TRASH_RETENTION - 1000)
   })
 
   it('lets users list and restore only their own pins', async () => {
