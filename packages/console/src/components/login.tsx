@@ -1,3 +1,4 @@
+import { TOKEN_PREFIX } from '@ipfs-cluster/api'
 import { hasCode } from '@ipfs-cluster/client'
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
@@ -36,10 +37,10 @@ export function LoginAgain(): JSX.Element {
 
 function LoginForm(): JSX.Element {
   const { value: providers = [] } = useLoaded((signal) => client.value.access.oidcProviders({ signal }), [])
-  const attempt = (login: Promise<void>): void => {
+  const attempt = (login: Promise<void>, hasPassword = false): void => {
     loginFailure.value = ''
     login.catch((error: unknown) => {
-      const isWrongPassword = hasCode(error, 'ERR_UNAUTHORIZED')
+      const isWrongPassword = hasPassword && hasCode(error, 'ERR_UNAUTHORIZED')
       loginFailure.value = isWrongPassword ? 'Incorrect username or password.' : messageOf(error)
     })
   }
@@ -47,7 +48,9 @@ function LoginForm(): JSX.Element {
     event.preventDefault()
     if (!(event.target instanceof HTMLFormElement)) return
     const form = new FormData(event.target)
-    attempt(logIn(formText(form, 'username'), formText(form, 'password')))
+    const secret = formText(form, 'password')
+    // The peer explains why it refuses a token.
+    attempt(logIn(formText(form, 'username'), secret), !secret.trim().startsWith(TOKEN_PREFIX))
   }
   return (
     <form class="login" onSubmit={submit}>
