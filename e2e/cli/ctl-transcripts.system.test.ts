@@ -19,7 +19,7 @@ const EXPIRING = rawCid('expires in a day').toString()
 
 /** A peer declares its role and features. With the embedded node, it also reports its network. */
 const ADDED_TO_PING =
-  '"ipfs_network":"private","role":"writer","features":["rebuild-shards","safe-release","trash","webhooks"]'
+  '"ipfs_network":"private","role":"writer","features":["rebuild-shards","safe-release","trash","webhooks","accepted-loss"]'
 
 const CHANGED: ReplayOptions['changed'] = {
   'host-refused-status-cid': withoutEmptyStatus,

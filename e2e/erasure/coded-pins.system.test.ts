@@ -647,7 +647,8 @@ describe('the status of an erasure-coded pin', () => {
     [1, 'pinned degraded: tolerates the loss of 1 peer. Run "ipfs-cluster-ctl ec show CID"', pinned],
     [2, 'pinned degraded: tolerates the loss of 0 peers. Run "ipfs-cluster-ctl ec show CID"', pinned],
     [3, 'pin_error unreadable: too many shards are lost. Run "ipfs-cluster-ctl ec show CID"', pinError]
-  ])('without %i shards is the same on all members, and selects it in listings', async (lost, expected, filter) => {
+  ])('without %i shards is the same on all members, and selects it in listings', async (lost, text, filter) => {
+    const expected = text.replace('CID', String(root))
     await lose(lost)
     expect(statusesOf(await peer.cluster.status(root))).toEqual([expected])
     expect(statusesOf(await peer.cluster.recover(root))).toEqual([expected])

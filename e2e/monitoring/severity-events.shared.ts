@@ -276,8 +276,9 @@ async function drainAndStop(testbed: SeverityTestbed): Promise<void> {
   await untilOffline(testbed, peer)
 }
 
-/** The peer stays stopped. */
-async function loseMachine(testbed: SeverityTestbed): Promise<void> {
+/** The peer stays stopped, and leaves the targets of Prometheus, as the runbook says. */
+async function loseMachine(testbed: SeverityTestbed, undo: AsyncDisposableStack): Promise<void> {
+  undo.defer(() => testbed.startPrometheus())
   await killPeers(testbed, new AsyncDisposableStack(), 2)
 }
 

@@ -59,8 +59,11 @@ export class SeverityTestbed extends AlertTestbed {
     while (this.cluster.peers.length < count) await this.makePeer({ ...options, ipfsPort: undefined, env })
   }
 
+  /** Scrapes the peers that are running, and replaces an earlier Prometheus. */
   async startPrometheus(): Promise<void> {
-    const peers = Object.fromEntries(this.cluster.peers.map((peer, i) => [`peer${i}`, peer]))
+    await this.#prometheus?.[Symbol.asyncDispose]()
+    const running = this.cluster.peers.filter((peer) => peer.running)
+    const peers = Object.fromEntries(running.map((peer, i) => [`peer${i}`, peer]))
     this.#prometheus = await Prometheus.start(peers, SCRAPE_INTERVAL_MS)
   }
 

@@ -42,7 +42,7 @@ needs('prometheus').describe('the severity in the health checks, the console and
         expect(matches(report, event) ? severity : report).toEqual(severity)
 
         await follow(testbed, report.problems.find(({ name }) => name === event.cause?.check)?.advice ?? '')
-        if (event.isClearedByAdvice === true) await untilHealthy(testbed)
+        if (event.isClearedByAdvice === true) await untilChecksPass(testbed)
       }
     )
   })
@@ -65,6 +65,13 @@ async function follow(testbed: SeverityTestbed, advice: string): Promise<void> {
     const output = await testbed.ctl(...line.replace(/\bCID\b/, listed).split(' '))
     listed = output.split(/\s/)[0] ?? ''
   }
+}
+
+async function untilChecksPass(testbed: SeverityTestbed): Promise<void> {
+  await poll(async () => (await testbed.tryCtl('health', 'checks')).code === 0, {
+    timeout: RECOVERY_TIMEOUT,
+    describe: () => 'the advice has cleared the event'
+  })
 }
 
 async function untilHealthy(testbed: SeverityTestbed): Promise<void> {

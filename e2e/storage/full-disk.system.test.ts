@@ -55,7 +55,7 @@ needs('root').describe('a peer whose disk fills up', () => {
 
     const acknowledged = await pinUntilRefused(peer)
     const refused = await peer.ctl('pin', 'add', rawCid(`pin ${number++}`).toString())
-    expect(refused).toMatchObject({ code: 2, stderr: '' })
+    expect(refused).toMatchObject({ code: 2, stderr: expect.stringMatching(/^error : no disk space left/) })
     expect(refused.stdout).toMatch(
       /Code: 507\n {2}Message: no disk space left for the datastore .*No space left on device/
     )
