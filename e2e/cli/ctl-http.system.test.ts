@@ -52,7 +52,7 @@ needs('bun', 'linux').describe('HTTP in ipfs-cluster-ctl', () => {
       const args = ['--host', '/ip4/192.0.2.1/tcp/9094', '--https', 'version']
       const { stdout, stderr } = await ctl(args, env)
       expect(stdout).toContain('tls: failed to verify certificate')
-      expect(stderr).toMatch(/^hint: .*\n$/)
+      expect(stderr).toMatch(/^error : .*\nhint: .*\n$/)
       expect(await ctl(['--no-check-certificate', ...args], env)).toMatchObject({ code: 0, stdout: '9.9.9\n' })
     })
 
