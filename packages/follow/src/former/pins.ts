@@ -93,7 +93,7 @@ export interface Removal {
 }
 
 interface RemovalOptions extends AbortOptions {
-  /** That of the follower if it shares the node, and absent for its embedded node. */
+  /** The ID of the follower, which names its pins in a shared node. Undefined for an embedded node. */
   readonly peerId: PeerId | undefined
 }
 
