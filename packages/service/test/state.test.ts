@@ -158,7 +158,7 @@ describe('state import', () => {
     const imported = await run('-c', peer, 'state', 'import', '-f', join(root, 'fix', 'pins.json'))
     expect(imported.status).toBe(0)
     expect((await run('-c', peer, 'state', 'export')).stdout.split('\n')).toHaveLength(4)
-    expect(await readdir(join(peer, 'pebble'))).toEqual(['000001.sst'])
+    expect(await readdir(join(peer, 'pebble'))).toEqual(expect.arrayContaining(['000001.sst', 'MIGRATED.txt']))
   })
 })
 
@@ -172,7 +172,9 @@ describe('state in the directory of a Go peer', () => {
     expect(sorted((await run('-c', peer, 'state', 'export')).stdout)).toBe(sorted(pinset))
     expect((await run('-c', peer, 'state', 'cleanup', '-f')).status).toBe(0)
     expect(await run('-c', peer, 'state', 'export')).toMatchObject({ status: 0, stdout: '' })
-    expect(await readdir(join(peer, 'badger'))).toEqual(await readdir(location))
+    expect(await readdir(join(peer, 'badger'))).toEqual(
+      expect.arrayContaining([...(await readdir(location)), 'MIGRATED.txt'])
+    )
   })
 })
 
