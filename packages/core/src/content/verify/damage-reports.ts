@@ -100,13 +100,25 @@ export class DamageReports {
    * does not change that. The embedded node reports such a pin itself.
    */
   async gcBlockedBy(options: AbortOptions): Promise<string | undefined> {
-    const { entries } = this.#damaged
-    if (entries.size === 0 || (await this.#ipfs.isEmbedded?.(options)) === true) return undefined
+    const suspects = new Map<string, CID[]>()
+    for (const [key, { blocks }] of this.#damaged.entries) {
+      const linking = [...blocks.values()].filter(({ code }) => canLink(code))
+      if (linking.length > 0) suspects.set(key, linking)
+    }
+    const [first] = suspects.keys()
+    if (first === undefined) return undefined
+    // If the node does not respond, the recorded damage is the only evidence.
+    const key = await this.#findBlocking(suspects, options).catch(() => first)
+    return key === undefined ? undefined : cidToText(pinKeyToCid(key))
+  }
+
+  /** @param suspects - the damaged blocks that can have links, by the keys of their pins */
+  async #findBlocking(suspects: ReadonlyMap<string, CID[]>, options: AbortOptions): Promise<string | undefined> {
+    if ((await this.#ipfs.isEmbedded?.(options)) === true) return undefined
     let probes = 0
-    for (const key of await this.#damaged.findHeld(Array.from(entries.keys(), pinKeyToCid), options)) {
-      const blocks = [...(entries.get(key)?.blocks.values() ?? [])].filter(({ code }) => canLink(code))
-      for (const block of blocks)
-        if (++probes > MAX_PROBES || !(await this.#hasReadableLinks(block, options))) return cidToText(pinKeyToCid(key))
+    for (const key of await this.#damaged.findHeld(Array.from(suspects.keys(), pinKeyToCid), options)) {
+      for (const block of suspects.get(key) ?? [])
+        if (++probes > MAX_PROBES || !(await this.#hasReadableLinks(block, options))) return key
     }
     return undefined
   }

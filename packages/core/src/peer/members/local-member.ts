@@ -324,8 +324,7 @@ export class LocalMember implements Member, LocalPeer {
       .filter(({ name }) => name === 'ipfs_node' || !this.#components.facts.requiresCredentials)
       .filter(({ isExposed }) => isExposed || records.hasUsers)
       .map(({ name }) => name)
-    const gcBlockedBy =
-      ipfsNetwork?.gcBlockedBy ?? (await this.#components.damageReports.gcBlockedBy(bounded).catch(() => undefined))
+    const gcBlockedBy = ipfsNetwork?.gcBlockedBy ?? (await this.#components.damageReports.gcBlockedBy(bounded))
     const removalObstacle = this.#components.removalGate.obstacle
     const isFull = this.isFull()
     const problems = await health.evaluate({

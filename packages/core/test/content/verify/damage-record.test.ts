@@ -179,3 +179,10 @@ it('names a pin whose corrupt block still has links, which Kubo would follow', a
   const reports = new DamageReports({ damaged, ipfs: { getBlock: async () => cborBlock([SECOND]).data } })
   expect(await reports.gcBlockedBy({})).toBe(String(FIRST))
 })
+
+it('names a pin with a damaged interior block while Kubo does not respond', async () => {
+  const damaged = await open()
+  await damaged.add(FIRST, INTERIOR)
+  const reports = new DamageReports({ damaged, ipfs: { getBlock: () => Promise.reject(new Error('timed out')) } })
+  expect(await reports.gcBlockedBy({})).toBe(String(FIRST))
+})
