@@ -115,7 +115,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     expect([(await carol.usage()).pins, (await bob.usage()).pins]).toEqual([0, 3])
     await expect(bob.run(add(`docs --if ${String(before)}`))).rejects.toThrow('but the request expects')
     for (const command of [add('bob:docs --keep 1'), '$CTL alias rm --force bob:docs', '$CTL alias share bob:docs ann'])
-      await expect(carol.run(command)).rejects.toThrow(/only the owner|read-only|cannot/)
+      await expect(carol.run(command)).rejects.toThrow('only the owner of the alias can do that')
     await clientOf(peer).access.changeUser('carol', { encrypt: false })
     await expect(carol.run(add('bob:docs --encrypt=false --force'))).rejects.toThrow(/is encrypted|plaintext/)
     // The default of the owner applies to an administrator too.

@@ -106,7 +106,7 @@ async function checkIsContent(
     const owner = pin.type === 'pin' ? await state.get(block, options) : pin
     if (owner === undefined || owner.type === 'pin') continue
     const problem = `cannot accept the loss of block ${cidToText(block)}: it lists the blocks of sharded content, which may be intact`
-    const advice = `Download the content with "ipfs-cluster-ctl get ${cidToText(pin.cid)}", and add it again with the same options`
+    const advice = 'Add the source again with the same options, which restores that block'
     throw new ClusterError('ERR_BAD_REQUEST', `${problem}. ${advice}`)
   }
 }

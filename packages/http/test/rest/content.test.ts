@@ -198,8 +198,8 @@ describe('GET /content', () => {
     left = 8
     const framed = await get(`${root}/sub?format=tar`, { Accept: 'application/vnd.ipfs-cluster.stream' })
     expect(framed.status).toBe(200)
-    const closingRecord = '\0\0\0\0{"errors":["it is gone"],"code":"ERR_INTERNAL"}'
-    expect(framed.body.slice(-closingRecord.length)).toBe(closingRecord)
+    const lastFrame = '\0\0\0\0{"errors":["it is gone"],"code":"ERR_INTERNAL"}'
+    expect(framed.body.slice(-lastFrame.length)).toBe(lastFrame)
     left = 8
     await expect(get(`${root}/sub?format=tar`)).rejects.toThrow('cut off')
     served.cluster.source = whole

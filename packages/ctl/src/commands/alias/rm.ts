@@ -2,7 +2,7 @@ import { cidToText } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, Prompt } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { readAliasName, readAliasPath } from '../../alias/arguments.ts'
+import { readAliasPath, readAliasVersion } from '../../alias/arguments.ts'
 import { editAlias, editFlags } from '../../alias/edit.ts'
 import { CtlCommand } from '../../command.ts'
 import { countOf } from '../../output/text/humanize.ts'
@@ -41,13 +41,7 @@ alias with its history and its IPNS name. Shares do not return.
     }
     const needless = Object.keys(editFlags).find((flag) => flag !== 'force' && given.has(flag))
     if (needless !== undefined) throw new ExitError(`error : --${needless} needs a path, as in NAME/PATH`)
-    // The name of a user can contain @.
-    const [, text = args.alias, version] = /^(.+)@([^@:]*)$/.exec(args.alias ?? '') ?? []
-    const name = readAliasName(text)
-    if (version !== undefined && !/^\d+(-[0-9a-f]+)?$/.test(version))
-      throw new ExitError(
-        `error : invalid version ${JSON.stringify(version)}. Use a number or an ID from "alias show ${name}".`
-      )
+    const { name, version } = readAliasVersion(args.alias)
     return this.ask((client) =>
       version === undefined ? this.#removeAlias(client, name, flags.force) : this.#removeVersion(client, name, version)
     )
