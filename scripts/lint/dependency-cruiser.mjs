@@ -17,21 +17,8 @@ const DIRECTORIES = {
     'peer'
   ],
   http: ['reply', 'routing', 'auth', 'server', 'pinset', 'rest', 'pinsvc', 'proxy'],
-  ctl: [
-    'output',
-    'connection',
-    'arguments',
-    'cache',
-    'pin',
-    'import',
-    'add',
-    'download',
-    'encryption',
-    'get',
-    'alias',
-    'webdav',
-    'commands'
-  ]
+  snapshots: ['cache', 'files', 'format', 'tree', 'restorer', 'writer'],
+  ctl: ['output', 'connection', 'arguments', 'pin', 'import', 'add', 'get', 'alias', 'webdav', 'commands']
 }
 
 /** What each package may import of the others. */
@@ -71,7 +58,8 @@ const PACKAGES = {
   'ipfs-node': ['api', 'dag', 'denylist', 'leveldb-verify', 'multipart', 'p2p', 'runtime'],
   helia: ['api', 'core', 'dag', 'runtime'],
   http: ['api', 'config', 'core', 'dag', 'ipfs-node', 'multipart', 'p2p', 'runtime'],
-  ctl: ['api', 'cli-kit', 'client', 'dag', 'runtime'],
+  snapshots: ['api', 'client', 'dag', 'runtime'],
+  ctl: ['api', 'cli-kit', 'client', 'dag', 'runtime', 'snapshots'],
   daemon: ['api', 'cli-kit', 'config', 'core', 'datastore', 'go-datastores', 'http', 'ipfs-node', 'metrics', 'runtime'],
   service: ['api', 'cli-kit', 'client', 'config', 'core', 'daemon', 'datastore', 'gorpc', 'p2p', 'runtime'],
   follow: ['api', 'cli-kit', 'client', 'config', 'core', 'daemon', 'datastore', 'runtime'],

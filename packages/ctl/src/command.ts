@@ -1,13 +1,14 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import { GoCommand } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { addressOf } from './connection/logins.ts'
+import { openClient, readSettings } from './connection/session.ts'
 import { EXIT } from './exit-status.ts'
 import type { Globals } from './globals.ts'
 import { reportFailure } from './output/failure.ts'
 import { openOutput } from './output/output.ts'
 import type { Output } from './output/output.ts'
-import { addressOf } from './connection/logins.ts'
-import { openClient, readSettings } from './connection/session.ts'
+import { presented } from './snapshot-errors.ts'
 
 /** A command that sends requests to a peer. */
 export abstract class CtlCommand extends GoCommand<Globals> {
@@ -47,7 +48,7 @@ export abstract class CtlCommand extends GoCommand<Globals> {
       const { globals } = this.context
       const hasPassword = globals['basic-auth'] !== '' && globals.token === ''
       const report = reportFailure(error, { encoding, isGoSyntax: !this.usesAddition, hasPassword })
-      if (report === undefined) throw error
+      if (report === undefined) throw presented(error)
       if (report.stdout !== '') stdout.write(report.stdout)
       if (report.stderr !== '') stderr.write(report.stderr)
       return report.status

@@ -1,7 +1,7 @@
 import { isatty } from 'node:tty'
 import type { Io, TextSink } from '@ipfs-cluster/cli-kit'
 import { EXIT } from './exit-status.ts'
-import { explainSystemError } from './system-error.ts'
+import { explainSystemError } from '@ipfs-cluster/api'
 
 const STDOUT = 1
 const STDERR = 2

@@ -7,16 +7,10 @@ import { existsSync } from 'node:fs'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { messageOf } from '@ipfs-cluster/runtime'
+import type { Recipient } from '@ipfs-cluster/snapshots/encryption'
 import { openDefaults, userFile, withUserFile } from './user-defaults.ts'
 
 const FILE = 'aliases.json'
-
-/** A public key, and why it can decrypt a version. */
-export interface Recipient {
-  readonly key: string
-  /** `writer` for a key of the machine that wrote it, `named` for one from `--to`, and `user:NAME` for an owner or a member. */
-  readonly role: string
-}
 
 export interface AliasRecord {
   readonly isEncrypted: boolean

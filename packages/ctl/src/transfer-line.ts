@@ -1,17 +1,9 @@
 import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
+import type { TransferProgress } from '@ipfs-cluster/snapshots/writer'
 import { sizeOf } from './output/text/humanize.ts'
 
 const BAR_WIDTH = 20
-
-export interface TransferProgress {
-  /** The current file. */
-  readonly name: string
-  /** Bytes of all files that were transferred so far. */
-  readonly bytes: number
-  /** Bytes that the destination had already. Absent if the transfer skips nothing. */
-  readonly skipped?: number
-}
 
 /** Shows the progress of an upload or download, as a percentage if the total size is known. */
 export class TransferLine {

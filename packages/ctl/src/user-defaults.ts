@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs'
-import { basename, dirname } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import type Conf from 'conf'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { FlagDefaults, Io } from '@ipfs-cluster/cli-kit'
 import { importWithHome } from '@ipfs-cluster/cli-kit/home'
 import { NewerFormatError } from './newer-format.ts'
-import { explainSystemError } from './system-error.ts'
+import { explainSystemError } from '@ipfs-cluster/api'
 
 /** The highest format of the JSON files in the user's configuration directory that this version reads. */
 export const USER_FILE_FORMAT = 1
@@ -19,6 +19,12 @@ export type Defaults<T = string> = Conf<Record<string, T>>
 /** File with the user's defaults of the global options; undefined for a user without a home. */
 export function defaultsFile(io: Pick<Io, 'env'>): string | undefined {
   return userFile(io, 'config.json')
+}
+
+/** The directory of the caches; undefined for a user without a home. */
+export function cacheDirectory({ env }: Pick<Io, 'env'>): string | undefined {
+  const base = env.XDG_CACHE_HOME || (env.HOME ? `${env.HOME}/.cache` : undefined)
+  return base === undefined ? undefined : resolve(base, 'ipfs-cluster-ctl')
 }
 
 /** Path of a file in the user's configuration directory; undefined for a user without a home. */

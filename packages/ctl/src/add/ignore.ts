@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { explainSystemError } from '../system-error.ts'
-import type { WalkOptions } from './local.ts'
+import { explainSystemError } from '@ipfs-cluster/api'
+import type { WalkOptions } from '@ipfs-cluster/snapshots/files'
 
 /**
  * Compiles rules in the format of `.gitignore`.

@@ -5,23 +5,30 @@ import type { Alias } from '@ipfs-cluster/api'
 import { bool, ExitError, LiveLine, strings } from '@ipfs-cluster/cli-kit'
 import type { CommandContext, FlagValues } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { collectEntries, isStream } from '../add/entries.ts'
-import type { EntryOptions } from '../add/entries.ts'
-import { followedPath, isDirectoryPath } from '../add/local.ts'
-import { Snapshot } from '../add/snapshot.ts'
-import { refusalOf } from '../add/upload.ts'
-import { cacheDirectory } from '../cache/location.ts'
+import {
+  ARCHIVE_WALK,
+  checkNotEmpty,
+  collectEntries,
+  followedPath,
+  isDirectoryPath,
+  isStream,
+  LiveFiles
+} from '@ipfs-cluster/snapshots/files'
+import type { EntryOptions } from '@ipfs-cluster/snapshots/files'
+import type { Edit, EditSource } from '@ipfs-cluster/snapshots/writer'
+import { sourceOf } from '../add/sources.ts'
 import { requireExtended } from '../connection/extended.ts'
-import type { Globals } from '../globals.ts'
-import type { Output } from '../output/output.ts'
-import { TransferLine } from '../transfer-line.ts'
-import { ifFlag, readIf, switchFlags } from './arguments.ts'
-import { checkNotEmpty } from '../add/empty-version.ts'
-import { encryptsByDefault } from './encryption-default.ts'
 import { findAlias } from '../find-alias.ts'
-import type { Edit, EditContext, LocalSource } from '../add/alias-edit.ts'
+import type { Globals } from '../globals.ts'
 import { LocalAlias } from '../local-alias.ts'
 import { aliasPrinter } from '../output/alias.ts'
+import type { Output } from '../output/output.ts'
+import { refusalOf } from '../snapshot-errors.ts'
+import { TransferLine } from '../transfer-line.ts'
+import { cacheDirectory } from '../user-defaults.ts'
+import { ifFlag, readIf, switchFlags } from './arguments.ts'
+import type { EditContext } from './encrypted-edit.ts'
+import { encryptsByDefault } from './encryption-default.ts'
 import { waitForAlias } from './wait.ts'
 
 export const editFlags = {
@@ -32,10 +39,15 @@ export const editFlags = {
   ...switchFlags
 }
 
+/** The source of `link` is the IPFS path of stored content, which replaces an entry as `put` does. */
+export type AliasEdit<Content = EditSource> =
+  | Edit<Content>
+  | { readonly action: 'link'; readonly path: readonly string[]; readonly source: string }
+
 export interface EditRequest {
   readonly name: string
   /** The source of `put` is an argument, as for `add`. */
-  readonly edit: Edit<string>
+  readonly edit: AliasEdit<string>
   readonly flags: FlagValues<typeof editFlags>
   readonly given: ReadonlySet<string>
   readonly output: Output
@@ -54,7 +66,7 @@ export async function editAlias(client: ClusterClient, io: Context, request: Edi
     line.clear()
     io.stderr.write(`warning: ${escapeControls(escapeBytes(text))}\n`)
   }
-  const snapshot = new Snapshot(warn)
+  const live = new LiveFiles(warn)
   const context: EditContext = {
     io,
     local: new LocalAlias(io, hosts, name),
@@ -65,11 +77,11 @@ export async function editAlias(client: ClusterClient, io: Context, request: Edi
   const { edit } = request
   const checked =
     edit.action === 'put'
-      ? { ...edit, source: await openSource(io, edit.source, { snapshot, needsContent: !flags.force }) }
+      ? { ...edit, source: await openSource(io, edit.source, { live, needsContent: !flags.force }) }
       : edit
   const alias = await apply(client, checked, context, { ...request, io })
     .catch((error: unknown) => {
-      snapshot.check()
+      live.check()
       throw refusalOf(error) ?? error
     })
     .finally(() => line.clear())
@@ -80,7 +92,7 @@ export async function editAlias(client: ClusterClient, io: Context, request: Edi
 
 async function apply(
   client: ClusterClient,
-  edit: Edit,
+  edit: AliasEdit,
   context: EditContext,
   { io, name, flags, given }: EditRequest & { io: Context }
 ): Promise<Alias> {
@@ -101,15 +113,19 @@ async function apply(
     throw new ExitError(`error : cannot link a CID into the alias ${name}, because its content must be encrypted`, 1, {
       hints: ['Download the content with "ipfs-cluster-ctl get CID", and put the local copy.']
     })
-  const { editEncrypted } = await import('../encryption/index.ts')
+  const { editEncrypted } = await import('./encrypted-edit.ts')
   const { to, force } = flags
   return editEncrypted(client, edit, { ...context, to, force, self: caller?.name, keyFile: io.globals['key-file'] })
 }
 
-async function editPlain(client: ClusterClient, edit: Edit, { local, ifCid, onProgress }: EditContext): Promise<Alias> {
+async function editPlain(
+  client: ClusterClient,
+  edit: AliasEdit,
+  { local, ifCid, onProgress }: EditContext
+): Promise<Alias> {
   const path = edit.path.join('/')
   if (edit.action === 'put') {
-    const entries = await collectEntries([edit.source.path], edit.source.walk)
+    const entries = await collectEntries([edit.source.source], edit.source.walk)
     return client.aliases.put(local.name, path, entries, { ifCid, onProgress })
   }
   const source = edit.action === 'remove' ? undefined : [edit.source].flat().join('/')
@@ -120,21 +136,13 @@ async function editPlain(client: ClusterClient, edit: Edit, { local, ifCid, onPr
 async function openSource(
   io: Context,
   argument: string,
-  checks: Pick<EntryOptions, 'snapshot' | 'needsContent'>
-): Promise<LocalSource> {
-  const walk: EntryOptions = {
-    ...checks,
-    io,
-    recursive: true,
-    hidden: true,
-    preserveMode: true,
-    preserveMtime: true,
-    noCopy: false,
-    omitted: cacheDirectory(io)
-  }
-  if (isStream(argument)) return { path: argument, walk, isDirectory: false }
-  const path = resolve(await followedPath(argument))
+  checks: Pick<EntryOptions, 'live' | 'needsContent'>
+): Promise<EditSource> {
+  const walk: EntryOptions = { ...ARCHIVE_WALK, ...checks, omitted: cacheDirectory(io) }
+  const source = sourceOf(io, argument)
+  if (isStream(source)) return { source, walk, isDirectory: false }
+  const path = resolve(await followedPath(source))
   await collectEntries([path], walk)
   if (walk.needsContent === true) checkNotEmpty([path], walk)
-  return { path, walk, isDirectory: await isDirectoryPath(path) }
+  return { source: path, walk, isDirectory: await isDirectoryPath(path) }
 }

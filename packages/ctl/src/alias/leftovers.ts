@@ -4,11 +4,10 @@ import { join } from 'node:path'
 import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { findAlias } from '../find-alias.ts'
 import { locate } from '../get/locate.ts'
 import type { LocateOptions, Location } from '../get/locate.ts'
-import { differences } from './diff.ts'
-import { findAlias } from '../find-alias.ts'
+import { explain } from '../snapshot-errors.ts'
 import { seenVersion } from './seen.ts'
 import type { Copy } from './seen.ts'
 
@@ -31,7 +30,7 @@ export async function checkLeftovers(
     if (position < 0 || !versions.slice(0, position).some(({ isEdit }) => isEdit)) return true
     const before = await locate(client, io, `@${copy.local.name}@${seen}`, { ...options, onWarning: () => {} })
     let count = 0
-    for await (const { change, path } of differences(before, downloaded)) {
+    for await (const { change, path } of downloaded.tree.changesSince(before.tree)) {
       const local = join(copy.paths[0] ?? '', path)
       if (change !== 'removed' || (await lstat(local).catch(() => undefined)) === undefined) continue
       warn(`an edit has removed ${local} from the alias`)
@@ -40,7 +39,7 @@ export async function checkLeftovers(
     if (count > 0) io.stderr.write('Before the next "add", delete these paths, and repeat this command.\n')
     return count === 0
   } catch (error) {
-    warn(`cannot list the paths that edits have removed, so the next "add" needs --force: ${messageOf(error)}`)
+    warn(`cannot list the paths that edits have removed, so the next "add" needs --force: ${explain(error)}`)
     return false
   }
 }

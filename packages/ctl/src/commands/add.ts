@@ -13,26 +13,22 @@ import type { AddedOutput, AddParams, Alias, AliasTarget, PeerId } from '@ipfs-c
 import { arg, bool, ExitError, helpGroup, int, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues, GoFlag } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { isStream, STDIN } from '../add/entries.ts'
+import { checkNotEmpty, followedPath, LiveFiles, surveyOf } from '@ipfs-cluster/snapshots/files'
+import { sourceOf, STDIN } from '../add/sources.ts'
 import { ignoreRules } from '../add/ignore.ts'
 import { importFlags, readImportFlags } from '../add/import-flags.ts'
-import type { UploadSource } from '../add/interface.ts'
-import { followedPath } from '../add/local.ts'
+import type { SourceInit, UploadSource } from '@ipfs-cluster/snapshots/writer'
 import { AddReport, reportChanges } from '../add/report.ts'
-import { Snapshot } from '../add/snapshot.ts'
-import { plainSource } from '../add/source.ts'
-import type { SourceInit } from '../add/source.ts'
-import { surveyOf } from '../add/survey.ts'
-import { changedFiles, refusalOf, upload } from '../add/upload.ts'
+import { changedFiles, plainSource, upload } from '@ipfs-cluster/snapshots/writer'
+import { refusalOf } from '../snapshot-errors.ts'
 import { ifFlag, readAliasName, readIf, readRetention, retentionFlags } from '../alias/arguments.ts'
-import { checkNotEmpty } from '../add/empty-version.ts'
 import { encryptsByDefault } from '../alias/encryption-default.ts'
 import { findAlias } from '../find-alias.ts'
 import { LocalAlias } from '../local-alias.ts'
 import { recordSeen, seenVersion } from '../alias/seen.ts'
 import type { Copy } from '../alias/seen.ts'
 import { waitForAlias } from '../alias/wait.ts'
-import { cacheDirectory } from '../cache/location.ts'
+import { cacheDirectory } from '../user-defaults.ts'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
 import {
@@ -189,9 +185,10 @@ name and metadata of the pin are not encrypted.
       }
       const init = await this.#prepare(client, argv, { flags, given, local, warn })
       const { to, force } = flags
-      const encryption = { to, force, hosts, warn, self: caller?.name, keyFile: this.context.globals['key-file'] }
+      const io = this.context
+      const encryption = { io, local, to, force, hosts, warn, self: caller?.name, keyFile: io.globals['key-file'] }
       using source = flags.encrypt
-        ? await (await import('../encryption/index.ts')).encryptedSource(client, { ...encryption, ...init })
+        ? await (await import('../alias/encrypted-add.ts')).encryptedUpload(client, { ...encryption, ...init })
         : await plainSource(init)
       if (init.isDryRun)
         return await reportChanges(output, this.context.stderr, changedFiles(client, source, init.params))
@@ -218,6 +215,7 @@ name and metadata of the pin are not encrypted.
     const io = this.context
     const isSnapshot = flags.archive || flags.encrypt
     const paths = isSnapshot ? await Promise.all(argv.map(followedPath)) : argv
+    const sources = paths.map((path) => sourceOf(io, path))
     const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
     if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
     const run =
@@ -225,38 +223,33 @@ name and metadata of the pin are not encrypted.
     if (run !== undefined) params.alias = run.target
     const walk = {
       ...params,
-      io,
-      snapshot: isSnapshot ? new Snapshot(warn) : undefined,
+      live: isSnapshot ? new LiveFiles(warn) : undefined,
       ignores: await ignoreRules(flags.ignore, flags['ignore-rules-path']),
       // The cache changes while it is read.
       omitted: isSnapshot || local !== undefined ? cacheDirectory(io) : undefined,
       needsContent: local !== undefined && !flags.force
     }
-    if (walk.needsContent)
-      checkNotEmpty(
-        paths.filter((path) => !isStream(path)),
-        walk
-      )
+    if (walk.needsContent) checkNotEmpty(sources, walk)
     // The pages have the wrapping directory, the modes and the times.
     if (flags.encrypt) Object.assign(params, { wrap: false, preserveMode: false, preserveMtime: false })
     const extensions = importOptionsToParams(params).map(([name]) => name)
     if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
     params.userAllocations = await this.#allocations(client, flags.allocations)
-    const survey = surveyOf(paths, walk, run?.described !== undefined)
+    const survey = surveyOf(sources, walk, run?.described !== undefined)
     params.sizeHint =
       flags['size-hint'] === '' ? Number(survey.isLarge) * survey.bytes : readSizeHint(flags['size-hint'])
-    const alias = local && { local, described: run?.described }
+    const alias = local && { id: local.id, described: run?.described }
     return {
-      io,
-      paths,
+      sources,
       walk,
       params,
       survey,
       alias,
       wrap: walk.wrap,
+      cacheDirectory: cacheDirectory(io),
       ignoresCache: flags['no-cache'],
       isDryRun: flags['dry-run'],
-      printsOnlyRoot: flags.quieter
+      needsOnlyRoot: flags.quieter
     }
   }
 
@@ -264,7 +257,7 @@ name and metadata of the pin are not encrypted.
   async #upload(
     client: ClusterClient,
     source: UploadSource,
-    { params, survey, walk: { snapshot } }: SourceInit,
+    { params, survey, walk: { live } }: SourceInit,
     { flags, output, line, warn }: { flags: Flags; output: Output; line: LiveLine; warn: Warn }
   ): Promise<{ root: AddedOutput | undefined; hasWarning: boolean }> {
     const report = new AddReport(output, { ...flags, noStream: flags['no-stream'] })
@@ -291,12 +284,12 @@ name and metadata of the pin are not encrypted.
       isComplete = true
       return { root: report.last, hasWarning }
     } catch (error) {
-      snapshot?.check()
+      live?.check()
       throw refusalOf(error) ?? error
     } finally {
       line.clear()
       // A script must not take the last file for the snapshot or the version.
-      if (isComplete || !flags.quieter || (snapshot === undefined && !params.alias)) report.finish()
+      if (isComplete || !flags.quieter || (live === undefined && !params.alias)) report.finish()
       output.end()
     }
   }

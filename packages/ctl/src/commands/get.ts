@@ -56,7 +56,7 @@ download.
         const keyFile = flags.tar || flags['no-decrypt'] ? undefined : this.context.globals['key-file']
         const options = { ...flags, hosts, keyFile, signal: stop.signal }
         const location = await locate(client, this.context, path, options)
-        const { download, steps, alias } = location
+        const { tree, steps, alias } = location
         const saved = await save(this.context, location, {
           ...options,
           name: steps.at(-1) ?? rootName(path)
@@ -66,7 +66,7 @@ download.
         const copy = { local: alias, paths: [saved] }
         const { checkLeftovers } = await import('../alias/leftovers.ts')
         if (await checkLeftovers(client, this.context, copy, { ...options, downloaded: location }))
-          await recordSeen(client, this.context, copy, cidToText(download.root))
+          await recordSeen(client, this.context, copy, cidToText(tree.root))
       } catch (error) {
         // Ctrl-C takes precedence over the error that it causes.
         stop.signal.throwIfAborted()

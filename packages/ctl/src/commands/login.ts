@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { text } from 'node:stream/consumers'
-import { escapeControls, isLoopback } from '@ipfs-cluster/api'
+import { escapeControls, explainSystemError, isLoopback } from '@ipfs-cluster/api'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -8,7 +8,6 @@ import { CtlCommand } from '../command.ts'
 import { deviceFlow } from '../connection/device-flow.ts'
 import { readSettings, savedLogin } from '../connection/session.ts'
 import type { Host } from '../connection/session.ts'
-import { explainSystemError } from '../system-error.ts'
 
 export class LoginCommand extends CtlCommand {
   static override summary = 'Log in with OpenID Connect'

@@ -38,12 +38,8 @@ To include CIDs, use "--enc wide". To list pins, use "pin ls".
     const { locate } = await import('../get/locate.ts')
     return this.ask(async (client, output, hosts) => {
       const options = { ...flags, hosts, keyFile: this.context.globals['key-file'] }
-      const { download, steps, encrypted } = await locate(client, this.context, path, options)
-      if (encrypted !== undefined) return output.printEach(filePrinter, encrypted.list(await encrypted.find(steps)))
-      const resolved = [cidToText(download.root), ...steps].join('/')
-      const info = await client.contentStat(resolved)
-      if (info.type === 'directory') await output.printEach(filePrinter, client.contentDetails(resolved))
-      else output.print(filePrinter, info)
+      const { tree, steps } = await locate(client, this.context, path, options)
+      await output.printEach(filePrinter, tree.list(steps))
     })
   }
 }

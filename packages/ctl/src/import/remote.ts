@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { authorizationOf, plainReason } from '@ipfs-cluster/api'
+import { authorizationOf, explainSystemError, plainReason } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { ApiError, endpointOf } from '@ipfs-cluster/client'
@@ -8,7 +8,6 @@ import type { Transport, TransportRequest, TransportResponse } from '@ipfs-clust
 import { backoff, messageOf } from '@ipfs-cluster/runtime'
 import { openTransport } from '../connection/proxy.ts'
 import { trustedAuthorities } from '../connection/session.ts'
-import { explainSystemError } from '../system-error.ts'
 import { StallTimer } from './stall.ts'
 
 const RETRIED_STATUSES = new Set([429, 502, 503])

@@ -3,7 +3,7 @@ import { Pin, stringify } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { parseNdjson } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
-import { openUnlinked } from '../write-file.ts'
+import { openUnlinked } from '@ipfs-cluster/snapshots/files'
 
 const CHUNK = 256 * 1024
 

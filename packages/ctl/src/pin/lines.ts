@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
-import { explainSystemError } from '../system-error.ts'
+import { explainSystemError } from '@ipfs-cluster/api'
 
 /** Longest line in characters. */
 const MAX_LINE = 64 * 1024

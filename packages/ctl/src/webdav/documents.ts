@@ -1,8 +1,8 @@
 /** The XML and the HTML of directories. Both are streams, because a directory can have any number of entries. */
 import { encodeName, escapeBytes, escapeControls } from '@ipfs-cluster/api'
-import mime from 'mime'
 import { sizeOf } from '../output/text/humanize.ts'
-import type { Collection, Properties, Resource } from './interface.ts'
+import type { Collection, Properties, Resource } from '@ipfs-cluster/snapshots/tree'
+import mime from 'mime'
 
 const XML_DECLARATION = '<?xml version="1.0" encoding="utf-8"?>\n'
 

@@ -3,9 +3,9 @@ import { hash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import { nameFromBytes } from '@ipfs-cluster/api'
 import { parse } from 'range-parser'
-import { isFileName } from '../system-path.ts'
+import { isFileName } from '@ipfs-cluster/snapshots/files'
 import { FINITE_DEPTH } from './documents.ts'
-import type { ByteRange } from './interface.ts'
+import type { ByteRange } from '@ipfs-cluster/snapshots/tree'
 
 export const METHODS = ['OPTIONS', 'GET', 'HEAD', 'PROPFIND']
 

@@ -5,10 +5,11 @@ import { createServer } from 'node:http'
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { limitConnections } from '@ipfs-cluster/runtime'
-import { invalid } from '../download/download.ts'
-import { reasonOf } from '../download/failures.ts'
+import { invalid } from '@ipfs-cluster/snapshots/errors'
+import type { FileResource } from '@ipfs-cluster/snapshots/tree'
+import { explain } from '../snapshot-errors.ts'
 import { contentType, httpDate, indexPage, multistatus } from './documents.ts'
-import type { FileResource, Tree, Warn } from './interface.ts'
+import type { Served, Warn } from './interface.ts'
 import { admit, depthOf, METHODS, rangeOf, Refusal, stepsOf } from './request.ts'
 
 const USER = 'ipfs'
@@ -44,7 +45,7 @@ interface Reply {
 }
 
 /** Listens on a free port. Disposal aborts the open responses. */
-export async function serve(tree: Tree, warn: Warn): Promise<Login & Disposable> {
+export async function serve(tree: Served, warn: Warn): Promise<Login & Disposable> {
   const server = createServer()
   limitConnections(server, CONNECTIONS)
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -61,7 +62,7 @@ export async function serve(tree: Tree, warn: Warn): Promise<Login & Disposable>
       await send(response, request.method === 'HEAD' || body === undefined ? head : { ...head, body }, closed.signal)
     } catch (error) {
       if (closed.signal.aborted) return
-      const refusal = error instanceof Refusal ? error : new Refusal(502, reasonOf(error))
+      const refusal = error instanceof Refusal ? error : new Refusal(502, explain(error))
       if (refusal !== error) warn(`cannot serve ${request.url}: ${refusal.message}`)
       // Only a broken connection shows a client that the response is incomplete.
       if (response.headersSent) return void response.destroy()
@@ -82,7 +83,7 @@ export async function serve(tree: Tree, warn: Warn): Promise<Login & Disposable>
   }
 }
 
-async function replyTo(request: IncomingMessage, tree: Tree, signal: AbortSignal): Promise<Reply> {
+async function replyTo(request: IncomingMessage, tree: Served, signal: AbortSignal): Promise<Reply> {
   if (request.method === 'OPTIONS')
     return { status: 200, headers: { dav: '1', allow: METHODS.join(', '), 'content-length': 0 } }
   const steps = stepsOf(request)

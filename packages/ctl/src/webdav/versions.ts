@@ -2,18 +2,15 @@ import type { AliasVersion } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { isFatal } from '@ipfs-cluster/snapshots/errors'
+import type { Resource } from '@ipfs-cluster/snapshots/tree'
 import { LRUCache } from 'lru-cache'
 import { isVersion } from '../alias/arguments.ts'
-import { requireKeyFile } from '../encryption/key-file.ts'
 import { EXIT } from '../exit-status.ts'
-import { Download } from '../download/download.ts'
-import { isFatal, reasonOf } from '../download/failures.ts'
-import { isAgeFile, locate } from '../get/locate.ts'
+import { locate } from '../get/locate.ts'
 import type { LocateOptions } from '../get/locate.ts'
-import { openAgeFile } from './age-file.ts'
-import { EncryptedTree } from './encrypted.ts'
-import type { FileResource, Resource, Tree, Warn } from './interface.ts'
-import { findPlain, plainFile } from './plain.ts'
+import { explain, presented } from '../snapshot-errors.ts'
+import type { Served, Warn } from './interface.ts'
 
 /** Versions in memory. Each has its index and one page. */
 const MAX_OPEN = 16
@@ -36,41 +33,27 @@ export interface AliasSource extends LocateOptions {
  * @param version - a number or an ID. Defaults to the version that is current now
  * @throws like `locate`
  */
-export async function openVersion(source: AliasSource, version?: string): Promise<Tree> {
-  const { client, io, name, onWarning } = source
-  const path = version === undefined ? `@${name}` : `@${name}@${version}`
-  const { download, encrypted } = await locate(client, io, path, source)
-  const { root } = download
-  if (encrypted !== undefined) {
-    const keyFile = await requireKeyFile(io, source.keyFile, path)
-    return new EncryptedTree({ client, root, directory: encrypted, keyFile, signal: source.signal })
-  }
-  const place = { steps: [], cid: root }
-  const node = await download.node(place)
-  if (node.type !== 'file')
-    return { find: (steps, signal) => findPlain(new Download(client, root, signal), steps, onWarning) }
-
-  const keyFile = (await isAgeFile(download)) ? await requireKeyFile(io, source.keyFile, path) : undefined
-  const open = async (signal: AbortSignal): Promise<FileResource> => {
-    const file = plainFile(new Download(client, root, signal), place, node)
-    return keyFile === undefined ? file : openAgeFile(file, keyFile)
-  }
-  const { size, tag, modified } = await open(source.signal)
+export async function openVersion(source: AliasSource, version?: string): Promise<Served> {
+  const { client, io, name } = source
+  const { tree } = await locate(client, io, version === undefined ? `@${name}` : `@${name}@${version}`, source)
+  const top = await tree.find([], source.signal)
+  if (top?.type !== 'file') return tree
+  const { size, tag, modified } = top
   const member = { name: name.slice(name.indexOf(':') + 1), type: 'file', size, tag, modified } as const
   return {
     async find(steps, signal) {
       if (steps.length === 0) return { type: 'directory', members: () => [member] }
-      return steps.join('/') === member.name ? open(signal) : undefined
+      return steps.join('/') === member.name ? tree.find([], signal) : undefined
     }
   }
 }
 
 /** A directory for each version that has reached its replicas, such as `2026-01-05T023000Z_7-3f9a1c`. */
-export class AllVersions implements Tree {
+export class AllVersions implements Served {
   readonly #source: AliasSource
   /** By the names of their directories. */
   #versions = new Map<string, AliasVersion>()
-  readonly #open = new LRUCache<string, Promise<Tree>>({ max: MAX_OPEN })
+  readonly #open = new LRUCache<string, Promise<Served>>({ max: MAX_OPEN })
 
   private constructor(source: AliasSource) {
     this.#source = source
@@ -82,8 +65,9 @@ export class AllVersions implements Tree {
     await all.#refresh()
     // Only the current version reveals a replay. If it is damaged, the others are needed most.
     await openVersion(source).catch((error: unknown) => {
-      if (isFatal(error) || (error instanceof ExitError && error.exitCode !== EXIT.refused)) throw error
-      source.onWarning(`cannot read the current version: ${reasonOf(error)}`)
+      const shown = presented(error)
+      if (isFatal(error) || (shown instanceof ExitError && shown.exitCode !== EXIT.refused)) throw error
+      source.onWarning(`cannot read the current version: ${explain(error)}`)
     })
     return all
   }
@@ -106,7 +90,7 @@ export class AllVersions implements Tree {
     this.#versions = new Map(ready.map((each) => [directoryOf(each), each]))
   }
 
-  #treeOf(version: string): Promise<Tree> {
+  #treeOf(version: string): Promise<Served> {
     let tree = this.#open.get(version)
     if (tree === undefined) {
       const onWarning: Warn = (text) => this.#source.onWarning(`version ${version}: ${text}`)

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals
 import { Decrypter } from 'age-encryption'
 import fc from 'fast-check'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { PAGE_LIMITS, parseIndex } from '../../src/encryption/pages.ts'
+import { PAGE_LIMITS, parseIndex } from '../../../snapshots/src/format/pages.ts'
 import { ServedContent } from '../served-content.ts'
 
 const served = new ServedContent()

@@ -21,9 +21,9 @@ import { INDEX_NAME, parseCid } from '@ipfs-cluster/api'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { Decrypter, Encrypter, generateIdentity, identityToRecipient } from 'age-encryption'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { isRacy } from '../../src/cache/location.ts'
-import { formatIndex, formatPage, formatRow, PAGE_NAME, parseIndex } from '../../src/encryption/pages.ts'
-import type { Index, Row } from '../../src/encryption/pages.ts'
+import { isRacy } from '../../../snapshots/src/cache/stamp.ts'
+import { formatIndex, formatPage, formatRow, PAGE_NAME, parseIndex } from '../../../snapshots/src/format/pages.ts'
+import type { Index, Row } from '../../../snapshots/src/format/pages.ts'
 import { corrupting, ServedContent } from '../served-content.ts'
 
 const served = new ServedContent()
@@ -329,7 +329,7 @@ describe('an encrypted alias', () => {
     }
   })
 
-  it('reuses the object of another writer only for the file that get has restored', async () => {
+  it('links no object of another writer, even for a file that get has restored', async () => {
     await createTree()
     const other = await outputOf(['key', 'add'], { HOME: at('other') })
     await outputOf(job('--encrypt', '--to', publicKey), { HOME: at('other') })
@@ -337,7 +337,7 @@ describe('an encrypted alias', () => {
     await outputOf(['get', '-o', at('tree'), `@${alias}`])
     renameSync(at('tree/a'), at('tree/copy'))
     await outputOf(job('--encrypt', '--to', other))
-    expect(Math.round(served.traffic.up / SIZE)).toBe(1)
+    expect(Math.round(served.traffic.up / SIZE)).toBe(4)
     await expectRestorable()
   })
 })

@@ -5,7 +5,13 @@ import { INDEX_NAME, parseCid, VERSION } from '@ipfs-cluster/api'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { Decrypter, Encrypter } from 'age-encryption'
 import { testReleaseFixtures } from '../../../lib/runtime/test/helpers/release-fixtures.ts'
-import { ENCRYPTION_FORMAT, formatIndex, formatPage, formatRow, PAGE_NAME } from '../../src/encryption/pages.ts'
+import {
+  ENCRYPTION_FORMAT,
+  formatIndex,
+  formatPage,
+  formatRow,
+  PAGE_NAME
+} from '../../../snapshots/src/format/pages.ts'
 import { ServedContent } from '../served-content.ts'
 
 const served = new ServedContent()

@@ -7,10 +7,10 @@ import { describe, expect, it } from '@jest/globals'
 import { testReleaseFixtures } from '../../../lib/runtime/test/helpers/release-fixtures.ts'
 import { LocalAlias } from '../../src/local-alias.ts'
 import { recordSeen, seenVersion } from '../../src/alias/seen.ts'
-import { CacheStore } from '../../src/cache/store.ts'
+import { CacheStore } from '../../../snapshots/src/cache/store.ts'
 import { SavedContexts } from '../../src/connection/contexts.ts'
 import { SavedLogin } from '../../src/connection/logins.ts'
-import { resolveRecipients } from '../../src/encryption/recipients.ts'
+import { resolveRecipients } from '../../src/alias/recipients.ts'
 import { USER_FILE_FORMAT } from '../../src/user-defaults.ts'
 import { rowsOf, run } from '../run.ts'
 import { ServedContent } from '../served-content.ts'
@@ -181,9 +181,9 @@ it('keeps the unknown keys of each file, and the unknown fields of the records t
 })
 
 it('neither reads nor changes a cache of another format', () => {
-  const [io, directory] = [{ env: { HOME: served.home } }, at('.cache/ipfs-cluster-ctl')]
+  const directory = at('.cache/ipfs-cluster-ctl')
   {
-    using cache = new CacheStore(io, 'name')
+    using cache = new CacheStore(directory, 'name')
     cache.set('key', 'value')
   }
   const [name = ''] = readdirSync(directory)
@@ -195,7 +195,7 @@ it('neither reads nor changes a cache of another format', () => {
   // Unused caches are removed, and the clock of the file system can differ from that of the test.
   utimesSync(newer, new Date(), new Date())
   const before = readFileSync(newer)
-  using cache = new CacheStore(io, 'name')
+  using cache = new CacheStore(directory, 'name')
   expect(cache.get('key')).toBeUndefined()
   cache.set('key', 'other')
   expect(readFileSync(newer)).toEqual(before)

@@ -6,7 +6,7 @@ import { LiveLine } from '@ipfs-cluster/cli-kit'
 import { TransferLine } from '../../src/transfer-line.ts'
 import { cannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
-import { surveyOf } from '../../src/add/survey.ts'
+import { surveyOf } from '../../../snapshots/src/files/survey.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 const CLEAR = '\r\u001b[K'

@@ -2,7 +2,7 @@ import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
 import { arg, ExitError } from '@ipfs-cluster/cli-kit'
 import { aliasArg, readAliasName } from '../../alias/arguments.ts'
-import type { Difference } from '../../alias/diff.ts'
+import type { Difference } from '@ipfs-cluster/snapshots/tree'
 import { CtlCommand } from '../../command.ts'
 import type { Printer } from '../../output/printer.ts'
 
@@ -30,10 +30,7 @@ with the one before it.
   async run(): Promise<number> {
     const { args } = this.input(AliasDiffCommand)
     const name = readAliasName(args.alias)
-    const [{ locate }, { differences }] = await Promise.all([
-      import('../../get/locate.ts'),
-      import('../../alias/diff.ts')
-    ])
+    const { locate } = await import('../../get/locate.ts')
     return this.ask(async (client, output, hosts) => {
       const from = args.from ?? previousOf(await client.aliases.get(name))
       const open = (version: string | undefined): ReturnType<typeof locate> =>
@@ -41,7 +38,9 @@ with the one before it.
           hosts,
           keyFile: this.context.globals['key-file']
         })
-      await output.printEach(differencePrinter, differences(await open(from), await open(args.to)))
+      const before = await open(from)
+      const after = await open(args.to)
+      await output.printEach(differencePrinter, after.tree.changesSince(before.tree))
     })
   }
 }

@@ -1,12 +1,11 @@
 import { readFile, writeFile } from 'node:fs/promises'
-import { cidToText } from '@ipfs-cluster/api'
+import { cidToText, explainSystemError } from '@ipfs-cluster/api'
 import type { ExportedIpnsKey } from '@ipfs-cluster/api'
-import { ExitError, bool, shellWord, string } from '@ipfs-cluster/cli-kit'
+import { bool, ExitError, shellWord, string } from '@ipfs-cluster/cli-kit'
 import { aliasArg, readAliasName } from '../../alias/arguments.ts'
 import { ipnsPrinter } from '../../output/alias.ts'
 import { refuseTogether } from '../../arguments/flags.ts'
 import { CtlCommand } from '../../command.ts'
-import { explainSystemError } from '../../system-error.ts'
 
 export class AliasPublishCommand extends CtlCommand {
   static override summary = 'Publish an alias under an IPNS name'

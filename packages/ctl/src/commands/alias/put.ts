@@ -1,7 +1,7 @@
 import { arg, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { readAliasPath } from '../../alias/arguments.ts'
 import { editAlias, editFlags } from '../../alias/edit.ts'
-import type { Edit } from '../../add/alias-edit.ts'
+import type { AliasEdit } from '../../alias/edit.ts'
 import { readPath } from '../../arguments/parse.ts'
 import { CtlCommand } from '../../command.ts'
 
@@ -41,7 +41,7 @@ version before it.
     const { source = '' } = args
     if (given.has('cid') ? args.source !== undefined : source === '')
       throw new ExitError('error : specify either a source or --cid')
-    const edit: Edit<string> = given.has('cid')
+    const edit: AliasEdit<string> = given.has('cid')
       ? { action: 'link', path, source: readPath(flags.cid) }
       : { action: 'put', path, source }
     return this.ask((client, output, hosts) =>

@@ -1,6 +1,6 @@
 import { open, stat } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
-import { escapeControls, RestoreResult } from '@ipfs-cluster/api'
+import { escapeControls, explainSystemError, RestoreResult } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, LiveLine, strings } from '@ipfs-cluster/cli-kit'
 import { readCid } from '../../arguments/parse.ts'
 import { BackupVerifier } from '../../backup-file.ts'
@@ -8,7 +8,6 @@ import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { EXIT } from '../../exit-status.ts'
 import type { Columns, Printer } from '../../output/printer.ts'
-import { explainSystemError } from '../../system-error.ts'
 
 const CHUNK = 256 * 1024
 

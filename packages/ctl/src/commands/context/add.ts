@@ -6,7 +6,7 @@ import { contextArg, readContextName } from '../../arguments/context.ts'
 import { SavedContexts } from '../../connection/contexts.ts'
 import type { SavedContext } from '../../connection/contexts.ts'
 import { parseSettings } from '../../connection/session.ts'
-import { explainSystemError } from '../../system-error.ts'
+import { explainSystemError } from '@ipfs-cluster/api'
 
 export class ContextAddCommand extends GoCommand<Globals> {
   static override summary = 'Save how to reach a cluster'

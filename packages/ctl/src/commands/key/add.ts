@@ -1,4 +1,5 @@
 import { GoCommand } from '@ipfs-cluster/cli-kit'
+import { createKeys } from '../../get/keys.ts'
 import type { Globals } from '../../globals.ts'
 import { printPublicKeys } from '../../output/keys.ts'
 
@@ -14,8 +15,7 @@ because the cluster cannot recover a lost key.
 `
 
   async run(): Promise<void> {
-    const { createKeyFile } = await import('../../encryption/index.ts')
-    const { path, publicKeys } = await createKeyFile(this.context, this.context.globals['key-file'])
+    const { path, publicKeys } = await createKeys(this.context, this.context.globals['key-file'])
     printPublicKeys(this.context, publicKeys)
     this.context.stderr.write(`Saved the private key in ${path}. Back it up: a lost key cannot be recovered.\n`)
   }

@@ -1,6 +1,7 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
+import { readKeys } from '../../get/keys.ts'
 import { printPublicKeys } from '../../output/keys.ts'
 
 export class KeyPublishCommand extends CtlCommand {
@@ -12,8 +13,7 @@ content for you with "add --encrypt --to USER".
 `
 
   async run(): Promise<number> {
-    const { readKeyFile } = await import('../../encryption/index.ts')
-    const { publicKeys } = await readKeyFile(this.context, this.context.globals['key-file'])
+    const { publicKeys } = await readKeys(this.context, this.context.globals['key-file'])
     return this.ask(async (client) => {
       await requireExtended(client, 'store public keys')
       const { token } = await client.access.whoami()

@@ -1,4 +1,5 @@
 import { GoCommand } from '@ipfs-cluster/cli-kit'
+import { readKeys } from '../../get/keys.ts'
 import type { Globals } from '../../globals.ts'
 import { printPublicKeys } from '../../output/keys.ts'
 
@@ -10,8 +11,7 @@ for you, other users pass a public key to "add --encrypt --to".
 `
 
   async run(): Promise<void> {
-    const { readKeyFile } = await import('../../encryption/index.ts')
-    const { publicKeys } = await readKeyFile(this.context, this.context.globals['key-file'])
+    const { publicKeys } = await readKeys(this.context, this.context.globals['key-file'])
     printPublicKeys(this.context, publicKeys)
   }
 }

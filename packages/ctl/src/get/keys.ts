@@ -1,0 +1,45 @@
+/** Finds the key file of the user. Each `flag` is the value of `--key-file`, which is empty for the default path. */
+import { existsSync } from 'node:fs'
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import type { Io } from '@ipfs-cluster/cli-kit'
+import type { KeyFile } from '@ipfs-cluster/snapshots/encryption'
+import { presented } from '../snapshot-errors.ts'
+import { userFile } from '../user-defaults.ts'
+
+const DEFAULT_NAME = 'key.txt'
+
+/** Generates a key. @throws ExitError if the file exists or cannot be written */
+export async function createKeys(io: Io, flag: string): Promise<KeyFile> {
+  const { createKeyFile } = await import('@ipfs-cluster/snapshots/encryption')
+  return createKeyFile(pathOf(io, flag)).catch(rethrow)
+}
+
+/** @throws ExitError if the file cannot be read, is empty, or has an invalid line */
+export async function readKeys(io: Io, flag: string): Promise<KeyFile> {
+  const { readKeyFile } = await import('@ipfs-cluster/snapshots/encryption')
+  return readKeyFile(pathOf(io, flag)).catch(rethrow)
+}
+
+/** Like {@link readKeys}. @returns undefined if the user has neither selected a key file nor has one at the default path */
+export async function optionalKeys(io: Io, flag: string): Promise<KeyFile | undefined> {
+  return flag !== '' || existsSync(userFile(io, DEFAULT_NAME) ?? '') ? readKeys(io, flag) : undefined
+}
+
+/** Reads the key file for content that is known to be encrypted. @throws ExitError if there is none */
+export async function requireKeys(io: Io, flag: string, content: string): Promise<KeyFile> {
+  const keyFile = await optionalKeys(io, flag)
+  if (keyFile !== undefined) return keyFile
+  throw new ExitError(`error : ${content} is encrypted, but you have no key file`, 1, {
+    hints: ['Select a key with --key-file, or save the encrypted file with --no-decrypt.']
+  })
+}
+
+function pathOf(io: Io, flag: string): string {
+  const path = flag || userFile(io, DEFAULT_NAME)
+  if (path === undefined) throw new ExitError('error : cannot locate the key file. Set HOME, or use --key-file.')
+  return path
+}
+
+function rethrow(error: unknown): never {
+  throw presented(error)
+}

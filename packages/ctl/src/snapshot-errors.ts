@@ -1,0 +1,78 @@
+/** Gives the errors of the snapshot engine their exit statuses, and the advice that names flags and commands. */
+import { ExitError } from '@ipfs-cluster/cli-kit'
+import { reasonOf, SnapshotError } from '@ipfs-cluster/snapshots/errors'
+import type { SnapshotErrorCode } from '@ipfs-cluster/snapshots/errors'
+import { EXIT } from './exit-status.ts'
+
+interface Presentation {
+  readonly status: number
+  /** Ends the message, because warnings and WebDAV responses have no hints. */
+  readonly ending?: string
+  /** The first hint continues the advice of the error. */
+  readonly hints?: readonly string[]
+}
+
+const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
+  ERR_BAD_SOURCE: { status: EXIT.failed },
+  ERR_NOT_RECURSIVE: { status: EXIT.failed, hints: ['To add a directory, use -r.'] },
+  ERR_EMPTY_SOURCE: {
+    status: EXIT.unreadable,
+    hints: ['For standard input, use "-". If it is empty on purpose, add --force.']
+  },
+  ERR_UNREADABLE_SOURCE: {
+    status: EXIT.unreadable,
+    hints: ['Fix the paths in the warnings, or leave them out with --ignore.']
+  },
+  ERR_KEY_NOT_CREATED: {
+    status: EXIT.failed,
+    hints: ['Choose another path with --key-file. An existing key file is never overwritten.']
+  },
+  ERR_BAD_KEY_FILE: {
+    status: EXIT.failed,
+    hints: ['Select a key with --key-file, or create one with "ipfs-cluster-ctl key add".']
+  },
+  ERR_WRONG_KEY: {
+    status: EXIT.failed,
+    hints: [
+      'If the alias was shared with you, its owner must add a version first: earlier ones are not encrypted for you.',
+      'Otherwise, select another key with --key-file, or save the encrypted file with --no-decrypt.'
+    ]
+  },
+  ERR_NOT_AUTHENTIC: { status: EXIT.failed },
+  ERR_CORRUPT: {
+    status: EXIT.failed,
+    hints: ['Try another peer with --host, or save the encrypted file with --no-decrypt.']
+  },
+  ERR_INVALID_CONTENT: { status: EXIT.refused },
+  ERR_NEWER_FORMAT: { status: EXIT.failed, ending: 'Upgrade ipfs-cluster-ctl.' },
+  ERR_NO_ENTRY: { status: EXIT.refused, hints: ['List its entries with "ipfs-cluster-ctl ls PATH".'] },
+  ERR_NO_EDITED_PATH: { status: EXIT.refused, ending: 'Check the path with "ls"' },
+  ERR_BAD_EDIT: { status: EXIT.refused },
+  ERR_FILE_DIFFERS: { status: EXIT.failed, ending: 'To replace it, add --force' },
+  ERR_TAR_NAME: { status: EXIT.refused, ending: 'Download it without --tar' },
+  ERR_INCOMPLETE_RESTORE: {
+    status: EXIT.incomplete,
+    hints: ['All other files are restored. Repeat the command to retry these, or get them from an earlier version.']
+  },
+  ERR_FAILED: { status: EXIT.failed }
+}
+
+/** Converts an error of the engine. Returns any other error unchanged. */
+export function presented(error: unknown): unknown {
+  if (!(error instanceof SnapshotError)) return error
+  const { status, ending, hints: [first, ...others] = [] } = PRESENTATIONS[error.code]
+  const message = ending === undefined ? error.message : `${error.message}. ${ending}`
+  const hints = [[error.advice, first].join(' ').trim(), ...others].filter((hint) => hint !== '')
+  return new ExitError(`error : ${message}`, status, { hints, cause: error })
+}
+
+/** The message of an error, for use in a warning or a response. */
+export function explain(error: unknown): string {
+  return reasonOf(presented(error)).replace(/^error ?\w*: /, '')
+}
+
+/** Finds the error of the content of an upload, which the client reports as one of its request. */
+export function refusalOf(error: unknown): Error | undefined {
+  if (error instanceof ExitError || error instanceof SnapshotError) return error
+  return error instanceof Error ? refusalOf(error.cause) : undefined
+}

@@ -1,0 +1,20 @@
+import type { BigIntStats } from 'node:fs'
+
+/** Changes with every write to a file, because no program can set its ctime. The device number can change at a reboot. */
+export function stampOf({ ino, size, mtimeNs, ctimeNs }: BigIntStats): string {
+  return `${ino}:${size}:${mtimeNs}:${ctimeNs}`
+}
+
+/** Milliseconds that a timestamp can lag behind a write: a few ticks of the kernel, or the two seconds of FAT. */
+const RESOLUTION = { fine: 50, coarse: 2050 }
+
+/**
+ * True if a further write could have left the stamp of a file unchanged, as in https://git-scm.com/docs/racy-git.
+ *
+ * @param readAt - Unix milliseconds before the file was read
+ */
+export function isRacy({ mtimeMs, ctimeMs, mtimeNs, ctimeNs }: BigIntStats, readAt: number): boolean {
+  const resolutionOf = (time: bigint): number => (time % 1_000_000_000n === 0n ? RESOLUTION.coarse : RESOLUTION.fine)
+  // On FAT, the ctime is that of the creation.
+  return Number(ctimeMs) > readAt - resolutionOf(ctimeNs) || Math.abs(Number(mtimeMs) - readAt) < resolutionOf(mtimeNs)
+}

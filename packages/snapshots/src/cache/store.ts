@@ -1,0 +1,198 @@
+/**
+ * Text by key in an SQLite file, for results that can be computed again. No method throws: after any error, the store goes on
+ * with an empty temporary database. Each write is a transaction, so it survives a kill, and processes can share a file.
+ */
+import { hash } from 'node:crypto'
+import { closeSync, lstatSync, mkdirSync, openSync, readdirSync, rmSync, utimesSync } from 'node:fs'
+import { join } from 'node:path'
+import process from 'node:process'
+import { DatabaseSync } from 'node:sqlite'
+import type { SQLInputValue, StatementSync } from 'node:sqlite'
+import { crc32 } from 'node:zlib'
+import { escapeBytes } from '@ipfs-cluster/api'
+
+/** Format of the tables, keys and values of all caches. It is in the names of the files, so each format has its own. */
+const CACHE_FORMAT = 1
+
+/** Milliseconds after which an unused file is removed. */
+const MAX_AGE = 100 * 86_400_000
+
+/** Milliseconds to wait for the write of another process. */
+const BUSY_TIMEOUT = 5000
+
+/** The result code of SQLite for a database that another process has locked. */
+const SQLITE_BUSY = 5
+
+/** Rows that are in memory at once. */
+const PAGE_SIZE = 1000
+
+/** SQLite has no checksums of its own. A row is *flagged* until its owner has confirmed it. */
+const SCHEMA = `
+  PRAGMA journal_mode = WAL;
+  PRAGMA synchronous = NORMAL;
+  CREATE TABLE IF NOT EXISTS rows (key TEXT PRIMARY KEY, value TEXT, checksum INTEGER, flag INTEGER) WITHOUT ROWID`
+
+interface Row {
+  key: string
+  value: string
+  checksum: number
+}
+
+export class CacheStore implements Disposable {
+  #path: string | undefined
+  #database: DatabaseSync
+  readonly #statements = new Map<string, StatementSync>()
+
+  /**
+   * @param directory - absolute path of the directory of all caches; undefined for a temporary store
+   * @param name - any text that identifies the file
+   */
+  constructor(directory: string | undefined, name: string) {
+    try {
+      this.#path = prepareFile(directory, name)
+      this.#database = openDatabase(this.#path)
+    } catch (error) {
+      this.#database = this.#giveUp(error)
+    }
+  }
+
+  get(key: string): string | undefined {
+    const [row] = this.#run('SELECT key, value, checksum FROM rows WHERE key = ?', storedKey(key))
+    return row !== undefined && isIntact(row) ? row.value : undefined
+  }
+
+  hasPrefix(prefix: string): boolean {
+    const [row] = this.#run('SELECT key, value, checksum FROM rows WHERE key >= ? LIMIT 1', prefix)
+    return row !== undefined && row.key.startsWith(prefix) && isIntact(row)
+  }
+
+  set(key: string, value: string, isFlagged = false): void {
+    const stored = storedKey(key)
+    this.#run('REPLACE INTO rows VALUES (?, ?, ?, ?)', stored, value, crc32(stored + value), Number(isFlagged))
+  }
+
+  delete(key: string): void {
+    this.#run('DELETE FROM rows WHERE key = ?', storedKey(key))
+  }
+
+  clear(): void {
+    this.#run('DELETE FROM rows')
+  }
+
+  /** Sets or clears the flags of all rows. */
+  flagAll(isFlagged: boolean): void {
+    this.#run('UPDATE rows SET flag = ?1 WHERE flag != ?1', Number(isFlagged))
+  }
+
+  /** Some random values. */
+  sample(count: number): string[] {
+    const rows = this.#run('SELECT key, value, checksum FROM rows ORDER BY random() LIMIT ?', count)
+    return rows.filter(isIntact).map(({ value }) => value)
+  }
+
+  /** The flagged rows, in batches. They can be changed meanwhile. */
+  *flagged(): Generator<Pick<Row, 'key' | 'value'>[], void, void> {
+    for (const rows of this.#pages('key, value, checksum', 'flag = 1')) yield rows.filter(isIntact)
+  }
+
+  /** Deletes the rows that a predicate does not keep. It gets the keys of {@link storedKey}. */
+  retain(keeps: (key: string) => boolean): void {
+    for (const rows of this.#pages('key', 'true'))
+      this.batch(() => rows.forEach(({ key }) => keeps(key) || this.delete(key)))
+  }
+
+  /** Makes the writes of a function in one transaction, which is faster. */
+  batch(write: () => void): void {
+    this.#run('BEGIN IMMEDIATE')
+    try {
+      write()
+    } finally {
+      if (this.#database.isTransaction) this.#run('COMMIT')
+    }
+  }
+
+  [Symbol.dispose](): void {
+    close(this.#database)
+  }
+
+  *#pages(columns: string, condition: string): Generator<Row[], void, void> {
+    const query = `SELECT ${columns} FROM rows WHERE key > ? AND ${condition} ORDER BY key LIMIT ${PAGE_SIZE}`
+    for (let after = '', rows; (rows = this.#run(query, after)).length > 0;) {
+      yield rows
+      const last = rows.at(-1)?.key ?? ''
+      // A damaged file can have any order.
+      if (last === after) return
+      after = last
+    }
+  }
+
+  #run(query: string, ...values: SQLInputValue[]): Row[] {
+    try {
+      const statement = this.#statements.get(query) ?? this.#database.prepare(query)
+      this.#statements.set(query, statement)
+      return (statement.all(...values) as unknown as Row[]).filter(({ key }) => typeof key === 'string')
+    } catch (error) {
+      close(this.#database)
+      this.#database = this.#giveUp(error)
+      return []
+    }
+  }
+
+  /** Removes a file that may be damaged. @returns its temporary replacement */
+  #giveUp(error: unknown): DatabaseSync {
+    const isBusy = ((error as { errcode?: number }).errcode ?? 0) % 256 === SQLITE_BUSY
+    if (this.#path !== undefined && !isBusy) removeDatabase(this.#path)
+    this.#path = undefined
+    this.#statements.clear()
+    return openDatabase('')
+  }
+}
+
+/** SQLite would replace the bytes of a name that are not UTF-8. No normalized path has the notation. */
+export function storedKey(key: string): string {
+  return key.isWellFormed() ? key : escapeBytes(key, '//')
+}
+
+function isIntact({ key, value, checksum }: Row): boolean {
+  return crc32(key + value) === checksum
+}
+
+/** @param path - empty for a temporary database, which SQLite keeps in memory until it grows */
+function openDatabase(path: string): DatabaseSync {
+  const database = new DatabaseSync(path, { timeout: BUSY_TIMEOUT })
+  database.exec(SCHEMA)
+  return database
+}
+
+/** @throws if the directory is unusable, or another account could read it or write to it */
+function prepareFile(directory: string | undefined, name: string): string {
+  if (directory === undefined) throw new Error('there is no cache directory')
+  mkdirSync(directory, { recursive: true, mode: 0o700 })
+  const { uid, mode } = lstatSync(directory)
+  if (uid !== process.geteuid?.() || (mode & 0o077) !== 0) throw new Error(`${directory} is not private`)
+  const path = join(directory, `${hash('sha256', name).slice(0, 32)}.v${CACHE_FORMAT}.db`)
+  // Closing any descriptor of a database ends the locks of the process, so an existing file is not opened.
+  if (lstatSync(path, { throwIfNoEntry: false }) === undefined) closeSync(openSync(path, 'a', 0o600))
+  utimesSync(path, new Date(), new Date())
+  for (const other of readdirSync(directory).filter((each) => each.endsWith('.db'))) {
+    const { mtimeMs = Infinity } = lstatSync(join(directory, other), { throwIfNoEntry: false }) ?? {}
+    if (mtimeMs < Date.now() - MAX_AGE) removeDatabase(join(directory, other))
+  }
+  return path
+}
+
+function removeDatabase(path: string): void {
+  try {
+    for (const suffix of ['-wal', '-shm', '']) rmSync(path + suffix, { force: true })
+  } catch {
+    // The next run tries again.
+  }
+}
+
+function close(database: DatabaseSync): void {
+  try {
+    database.close()
+  } catch {
+    // Each write is complete already.
+  }
+}

@@ -1,0 +1,98 @@
+import { plainReason } from '@ipfs-cluster/api'
+import type { ErrorCode } from '@ipfs-cluster/api'
+import { ApiError, TransportError } from '@ipfs-cluster/client'
+import { messageOf } from '@ipfs-cluster/runtime'
+
+/** The kinds of {@link SnapshotError}. */
+export type SnapshotErrorCode =
+  /** A source does not exist, or cannot be added with these options. */
+  | 'ERR_BAD_SOURCE'
+  /** A source is a directory, but the walk is not recursive. */
+  | 'ERR_NOT_RECURSIVE'
+  /** A source has no content, as with an unmounted volume. */
+  | 'ERR_EMPTY_SOURCE'
+  /** Some files of a source cannot be read, so nothing was pinned. */
+  | 'ERR_UNREADABLE_SOURCE'
+  /** A key file cannot be created. */
+  | 'ERR_KEY_NOT_CREATED'
+  /** A key file cannot be read, or has an invalid line. */
+  | 'ERR_BAD_KEY_FILE'
+  /** No key of the reader decrypts the content. */
+  | 'ERR_WRONG_KEY'
+  /** No key of the reader has authenticated the version for its alias. */
+  | 'ERR_NOT_AUTHENTIC'
+  /** An age file is truncated or corrupt. */
+  | 'ERR_CORRUPT'
+  /** A block, an index, a page or a response is not valid. */
+  | 'ERR_INVALID_CONTENT'
+  /** A later version of this package has written the snapshot. */
+  | 'ERR_NEWER_FORMAT'
+  /** An encrypted snapshot has no such path. */
+  | 'ERR_NO_ENTRY'
+  /** An edit names a path that does not exist. */
+  | 'ERR_NO_EDITED_PATH'
+  /** An edit would replace or move an entry in a way that is not allowed. */
+  | 'ERR_BAD_EDIT'
+  /** A restore would replace a file that has other content. */
+  | 'ERR_FILE_DIFFERS'
+  /** A name cannot be stored in a TAR archive. */
+  | 'ERR_TAR_NAME'
+  /** A restore has saved all paths except those that it has reported. */
+  | 'ERR_INCOMPLETE_RESTORE'
+  /** The operation cannot be done, for the reason in the message. */
+  | 'ERR_FAILED'
+
+/** A failure of this package. The errors of the client pass through unchanged. */
+export class SnapshotError extends Error {
+  override name = 'SnapshotError'
+  readonly code: SnapshotErrorCode
+  /** A next step, as a sentence. Absent if the message or the code is sufficient. */
+  readonly advice: string | undefined
+
+  constructor(code: SnapshotErrorCode, message: string, options?: ErrorOptions & { advice?: string }) {
+    super(message, options)
+    this.code = code
+    this.advice = options?.advice
+  }
+}
+
+/** Errors that every further entry would have too. */
+const FATAL_SYSTEM_CODES = ['ENOSPC', 'EDQUOT', 'EROFS']
+const FATAL_CODES: readonly ErrorCode[] = [
+  'ERR_UNAUTHORIZED',
+  'ERR_FORBIDDEN',
+  'ERR_RATE_LIMIT',
+  'ERR_OVERLOADED',
+  'ERR_NOT_READY',
+  'ERR_NOT_RUNNING',
+  'ERR_PEER_EXCLUDED',
+  'ERR_RECORDS_INCOMPLETE'
+]
+
+export function invalid(reason: string): SnapshotError {
+  return new SnapshotError('ERR_INVALID_CONTENT', reason)
+}
+
+/** True if another version of this package has written the content. Never handle that like damage. */
+export function isOtherFormat(error: unknown): error is SnapshotError {
+  return error instanceof SnapshotError && error.code === 'ERR_NEWER_FORMAT'
+}
+
+/** True for an error that is not about one entry. */
+export function isFatal(error: unknown): boolean {
+  if (isOtherFormat(error)) return true
+  if (error instanceof ApiError) return FATAL_CODES.includes(error.code)
+  const { code = '', name } = ((error as Error).cause ?? error) as NodeJS.ErrnoException
+  return error instanceof TransportError || FATAL_SYSTEM_CODES.includes(code) || name === 'AbortError'
+}
+
+/** The message of an error, for use in another one. */
+export function reasonOf(error: unknown): string {
+  return plainReason(messageOf(error))
+}
+
+/** Finds the error of the content of an upload, which the client reports as one of its request. */
+export function causeOf(error: unknown): SnapshotError | undefined {
+  if (error instanceof SnapshotError) return error
+  return error instanceof Error ? causeOf(error.cause) : undefined
+}

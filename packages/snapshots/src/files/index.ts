@@ -1,0 +1,11 @@
+/** Reads local files and streams. */
+export { isFileName } from '../system-path.ts'
+export { checkNotEmpty } from './empty-source.ts'
+export { collectEntries, isStream } from './entries.ts'
+export type { EntryOptions } from './entries.ts'
+export type { Source, Stream } from './interface.ts'
+export { LiveFiles } from './live-files.ts'
+export { openUnlinked } from './spool.ts'
+export { surveyOf } from './survey.ts'
+export { ARCHIVE_WALK, followedPath, isDirectoryPath } from './walk.ts'
+export type { WalkOptions } from './walk.ts'

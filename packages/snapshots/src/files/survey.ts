@@ -1,0 +1,66 @@
+import { lstatSync } from 'node:fs'
+import type { Source } from './interface.ts'
+import { childrenOf } from './walk.ts'
+import type { Child, Filters } from './walk.ts'
+
+/** Bytes below which neither a size hint nor an incremental upload saves time. */
+const MIN_LARGE = 1 << 20
+
+/** Paths that are measured, so that a large tree does not delay its upload. A later version has its holders already. */
+const MAX_PATHS = { first: 20_000, later: 2000 }
+
+/** Files of a sample, and blocks of all of them together. */
+export const SAMPLE_SIZE = 32
+
+/** A first look at the arguments of an add. */
+export interface Survey {
+  /** A lower bound of the size of the files. */
+  readonly bytes: number
+  /** True if `bytes` includes all arguments. */
+  readonly isComplete: boolean
+  readonly isLarge: boolean
+  /** Paths of files at equal distances in bytes. */
+  readonly sample: readonly string[]
+}
+
+export function surveyOf(sources: readonly Source[], filters: Filters, hasPrevious = false): Survey {
+  const paths = sources.filter((source) => typeof source === 'string')
+  const limit = hasPrevious ? MAX_PATHS.later : MAX_PATHS.first
+  const files: { path: string; end: number }[] = []
+  let bytes = 0
+  let count = 0
+  let isComplete = paths.length === sources.length
+  for (const { path, stats } of entriesOf(paths, filters, () => (isComplete = false)).take(limit)) {
+    count++
+    if (stats.isFile()) files.push({ path, end: (bytes += Number(stats.size)) })
+  }
+  const isCutOff = count === limit
+  const positions = Array.from({ length: SAMPLE_SIZE }, (_, i) => (bytes * i) / SAMPLE_SIZE)
+  const sample = new Set(positions.flatMap((position) => files.find(({ end }) => end > position)?.path ?? []))
+  return { bytes, isComplete: isComplete && !isCutOff, isLarge: isCutOff || bytes >= MIN_LARGE, sample: [...sample] }
+}
+
+/**
+ * Some arguments and all entries below them, level by level.
+ *
+ * @param onError - is called for a path whose error the upload will report
+ */
+export function* entriesOf(
+  paths: readonly string[],
+  filters: Filters,
+  onError: (path: string) => void
+): Generator<Child, undefined, void> {
+  const directories: Omit<Child, 'stats'>[] = []
+  function* visit(path: string, list: () => Iterable<Child>): Generator<Child, void, void> {
+    try {
+      for (const child of list()) {
+        if (child.stats.isDirectory()) directories.push({ path: child.path, below: child.below })
+        yield child
+      }
+    } catch {
+      onError(path)
+    }
+  }
+  for (const path of paths) yield* visit(path, () => [{ path, below: '', stats: lstatSync(path, { bigint: true }) }])
+  for (const directory of directories) yield* visit(directory.path, () => childrenOf(directory, filters, onError))
+}

@@ -1,0 +1,2 @@
+/** Writes downloaded content to the file system. */
+export { asArchive, restore } from './restore.ts'

@@ -1,0 +1,116 @@
+/** A snapshot and its restore in one call each. They keep no record of the alias, so they cannot detect a rollback. */
+import { resolve } from 'node:path'
+import { compareText, defaultAddParams } from '@ipfs-cluster/api'
+import type { AddParams, AliasTarget } from '@ipfs-cluster/api'
+import { hasCode } from '@ipfs-cluster/client'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import type { CID } from 'multiformats/cid'
+import { causeOf, invalid, SnapshotError } from './errors.ts'
+import { checkNotEmpty } from './files/empty-source.ts'
+import { isStream } from './files/entries.ts'
+import type { Source } from './files/interface.ts'
+import { LiveFiles } from './files/live-files.ts'
+import { surveyOf } from './files/survey.ts'
+import { ARCHIVE_WALK, followedPath } from './files/walk.ts'
+import type { KeyFile } from './format/key-file.ts'
+import type { Recipient } from './format/pages.ts'
+import { restore } from './restorer/restore.ts'
+import type { RestoreOptions } from './restorer/restore.ts'
+import { openTree } from './tree/open.ts'
+import { encryptedSource } from './writer/encrypted-source.ts'
+import { findPrevious } from './writer/previous.ts'
+import { upload } from './writer/upload.ts'
+
+export interface WriteSnapshotInit {
+  /** `NAME` or `OWNER:NAME`. */
+  readonly alias: string
+  /** A directory or a file, with its modes, owners and times, or a stream. */
+  readonly source: Source
+  /** Its keys decrypt and authenticate the snapshot. */
+  readonly keyFile: KeyFile
+  /** Further age public keys that can decrypt it. @default none */
+  readonly recipients?: readonly string[]
+  /** Retention rules and conditions. @default those of the alias, and the peer refuses to replace an edit */
+  readonly target?: Omit<AliasTarget, 'name' | 'run'>
+  /** Options of the pin, such as its replication factors. @default those of the cluster */
+  readonly params?: Partial<AddParams>
+  /** True for a relative path to leave out. That of a directory ends with a slash. @default none */
+  readonly ignores?: (path: string) => boolean
+  /** A private directory for the cache, for one cluster. @default each run reads all files, and uploads only the changes */
+  readonly cacheDirectory?: string
+  /** Receives warnings, such as that a file has changed while it was read. */
+  readonly onWarning?: (text: string) => void
+}
+
+export interface RestoreSnapshotInit extends Omit<RestoreOptions, 'root'> {
+  /** The name that the writer has used. */
+  readonly alias: string
+  /** The root of a version. @default that of the current version */
+  readonly cid?: CID
+  /** The path to write to. Its parent must exist. */
+  readonly target: string
+  /** One of its keys must have written the version. To read that of another writer, use `openTree`. */
+  readonly keyFile: KeyFile
+}
+
+/**
+ * Adds an encrypted snapshot as a version of an alias. An unchanged source adds none.
+ *
+ * @returns the root of the version, which becomes current once it has its replicas
+ * @throws SnapshotError for a source that is empty or not readable, and the errors of the client
+ */
+export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotInit): Promise<CID> {
+  const { alias: name, keyFile, onWarning: warn = () => {} } = init
+  const sources = [isStream(init.source) ? init.source : await followedPath(init.source)]
+  const cacheDirectory = init.cacheDirectory && resolve(init.cacheDirectory)
+  const live = new LiveFiles(warn)
+  const walk = { ...ARCHIVE_WALK, live, ignores: init.ignores, omitted: cacheDirectory, needsContent: true }
+  checkNotEmpty(sources, walk)
+  const run = await client.aliases.startRun(name)
+  const described = await client.aliases.get(name).catch((error: unknown) => {
+    if (!hasCode(error, 'ERR_UNKNOWN_ALIAS')) throw error
+  })
+  const alias = { id: name, described: described ?? undefined }
+  const previous = await findPrevious(client, { name, described: alias.described, keyFile })
+  const header = { alias: name, counter: previous.index?.counter ?? 0, recipients: recipientsOf(init) }
+  const params = { ...defaultAddParams(), ...init.params, alias: { ifSeen: 'none', ...init.target, name, run } }
+  const survey = surveyOf(sources, walk)
+  const common = { sources, walk, params, survey, alias, cacheDirectory, wrap: false, cluster: '' }
+  using source = await encryptedSource({ ...common, header, keyFile, previous, warn })
+  let root: CID | null | undefined
+  try {
+    for await (const output of upload(client, source, params, { onProgress() {}, warn })) {
+      if (output.warning !== undefined) warn(output.warning)
+      root = output.cid
+    }
+  } catch (error) {
+    live.check()
+    throw causeOf(error) ?? error
+  }
+  if (!root) throw invalid('the peer has not confirmed the upload')
+  await source.onAdded?.(root)
+  return root
+}
+
+/**
+ * Restores a version that a key of the reader has authenticated for the alias.
+ *
+ * @throws SnapshotError `ERR_NOT_AUTHENTIC` for any other content, `ERR_INCOMPLETE_RESTORE` if some entries have failed, and
+ *   the errors of the client
+ */
+export async function restoreSnapshot(client: ClusterClient, init: RestoreSnapshotInit): Promise<void> {
+  const { alias, keyFile, signal, archive = false } = init
+  const root = init.cid ?? (await client.contentStat(`@${alias}`, { signal })).cid
+  if (root === undefined) throw invalid(`the peer has not resolved the alias ${alias}`)
+  const tree = await openTree(client, root, { keys: async () => keyFile, signal })
+  const protection = await tree.protection()
+  if (protection.type !== 'snapshot' || !protection.isAuthentic || protection.index?.alias !== alias)
+    throw new SnapshotError('ERR_NOT_AUTHENTIC', `no key in ${keyFile.path} has written this version of ${alias}`)
+  await restore(await tree.select([], { archive }), { ...init, root: resolve(init.target) })
+}
+
+function recipientsOf({ keyFile, recipients = [] }: WriteSnapshotInit): Recipient[] {
+  const roles = new Map(recipients.map((key) => [key, 'named']))
+  for (const key of keyFile.publicKeys) roles.set(key, 'writer')
+  return Array.from(roles, ([key, role]) => ({ key, role })).sort((a, b) => compareText(a.key, b.key))
+}

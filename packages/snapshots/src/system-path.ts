@@ -1,0 +1,43 @@
+import { readdirSync, readlinkSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { nameFromBytes, nameToBytes } from '@ipfs-cluster/api'
+
+const NON_ASCII = /[^\0-\x7f]/
+
+/** A path for the functions of `node:fs`, with the bytes that it has on the disk. See `nameFromBytes`. */
+export function systemPath(path: string): string | Buffer {
+  return path.isWellFormed() ? path : Buffer.from(nameToBytes(path))
+}
+
+/** Like `resolve`. In Bun, the functions of `node:path` replace the bytes that are not UTF-8. */
+export function absolutePath(path: string): string {
+  if (path.isWellFormed()) return resolve(path)
+  const end = path.lastIndexOf('/') + 1
+  return `${absolutePath(end === 0 ? '.' : path.slice(0, end - 1) || '/').replace(/\/$/, '')}/${path.slice(end)}`
+}
+
+/** The names in a directory, sorted by their bytes. */
+export function readNames(directory: string): string[] {
+  const names = readdirSync(systemPath(directory), 'latin1').sort()
+  return names.map((name) => (NON_ASCII.test(name) ? nameFromBytes(Buffer.from(name, 'latin1')) : name))
+}
+
+/** The target of a symbolic link. */
+export function readTarget(path: string): string {
+  return nameFromBytes(readlinkSync(systemPath(path), 'buffer'))
+}
+
+/** Text that sorts like the bytes of a name. */
+export function sortableName(name: string): string {
+  return NON_ASCII.test(name) ? Buffer.from(nameToBytes(name)).toString('latin1') : name
+}
+
+/** True for the name of an entry in a directory. Any other text could lead out of it. */
+export function isFileName(name: string): boolean {
+  return !['', '.', '..'].includes(name) && !/[/\0]/.test(name)
+}
+
+/** Such as `1 path` or `2 paths`. */
+export function countOfPaths(count: number): string {
+  return count === 1 ? '1 path' : `${count} paths`
+}

@@ -1,0 +1,219 @@
+/**
+ * Verified downloads (docs/dev/spec/rest.md#verified-downloads). The reader knows which block comes next, so it checks each one
+ * against its own CID, and keeps none.
+ */
+import { cidToText, ClusterError, MAX_CAR_ENTRIES, nameToBytes } from '@ipfs-cluster/api'
+import type { CarSelection } from '@ipfs-cluster/api'
+import { ApiError } from '@ipfs-cluster/client'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { assertDigestLimit, blockKey, IDENTITY, parseCar, verifyBlock } from '@ipfs-cluster/dag'
+import type { Block } from '@ipfs-cluster/dag'
+import { KuboError, listDirectory, NoLinkError, parseNode, resolve } from '@ipfs-cluster/dag/read'
+import type { BlockLink, BlockReader, UnixfsNode } from '@ipfs-cluster/dag/read'
+import type { CID } from 'multiformats/cid'
+import { invalid } from '../errors.ts'
+
+/** Bytes of the names in one request. Encoded, they fit into the default limit of a peer for all headers. */
+const MAX_NAME_BYTES = 2400
+
+/** Nodes above the current block of a file. */
+const MAX_FILE_DEPTH = 100_000
+
+export type FileNode = UnixfsNode & { type: 'file' }
+
+/** An entry of a directory. For its name, see `nameFromBytes`. */
+export type Entry = Omit<BlockLink, 'exactName'>
+
+/** A node below the root of a download. */
+export interface Place {
+  readonly steps: readonly string[]
+  readonly cid: CID
+}
+
+/** The blocks below one root. Its methods throw the errors of the client, and SnapshotError for content that is not valid. */
+export class Download {
+  readonly root: CID
+  readonly #client: ClusterClient
+  readonly #signal: AbortSignal | undefined
+
+  constructor(client: ClusterClient, root: CID, signal?: AbortSignal) {
+    this.root = root
+    this.#client = client
+    this.#signal = signal
+  }
+
+  open(selection: Partial<CarSelection>): BlockStream {
+    const request = (signal: AbortSignal): AsyncIterable<Uint8Array> =>
+      this.#client.contentBlocks(cidToText(this.root), selection, { signal })
+    return new BlockStream(request, this.#signal)
+  }
+
+  /** @throws ApiError with the status 404 if the blocks prove that the path does not exist */
+  async resolve(steps: readonly string[]): Promise<Place> {
+    if (steps.length === 0) return { steps, cid: this.root }
+    using stream = this.open({ scope: 'path', below: steps })
+    const { cid, remainder } = await resolve(stream, {
+      namespace: 'ipfs',
+      root: this.root,
+      segments: [...steps]
+    }).catch(explain)
+    if (remainder.length > 0) throw invalid(`${remainder.join('/')} is a value in ${cidToText(cid)}, not a file`)
+    return { steps, cid }
+  }
+
+  /** Like {@link resolve}. @returns undefined if the blocks prove that the path does not exist */
+  async find(steps: readonly string[]): Promise<Place | undefined> {
+    return this.resolve(steps).catch((error: unknown) => {
+      if (!((error as Error).cause instanceof NoLinkError)) throw error
+      return undefined
+    })
+  }
+
+  /** The first block of an entry. */
+  async node({ steps, cid }: Place): Promise<UnixfsNode> {
+    using stream = this.open({ scope: 'listing', below: steps })
+    return await stream.node(cid)
+  }
+
+  /** @param onMissing - see `ListOptions` */
+  async list(
+    { steps, cid }: Place,
+    onMissing?: (error: unknown) => void
+  ): Promise<{ node: UnixfsNode; entries: Entry[] }> {
+    using stream = this.open({ scope: 'listing', below: steps })
+    const node = await stream.node(cid)
+    return { node, entries: await Array.fromAsync(stream.entries(node, onMissing)) }
+  }
+
+  async *read({ steps, cid }: Place): AsyncGenerator<Uint8Array, void, void> {
+    using stream = this.open({ below: steps })
+    yield* stream.file(cid)
+  }
+
+  /**
+   * Yields entries of one directory, each with a stream whose next blocks are its own. Unless you read all of them, close the
+   * stream. The remaining entries then get another one.
+   */
+  *each<T extends { name: string }>(
+    below: readonly string[],
+    entries: readonly T[],
+    scope: CarSelection['scope'] = 'all'
+  ): Generator<[T, BlockStream], void, void> {
+    for (let start = 0; start < entries.length;) {
+      let bytes = nameToBytes(below.join('/')).length
+      const fits = ({ name }: T, i: number): boolean =>
+        (bytes += nameToBytes(name).length + 1) <= MAX_NAME_BYTES || i === 0
+      const batch = entries.slice(start, start + MAX_CAR_ENTRIES).filter(fits)
+      using stream = this.open({ scope, below, entries: batch.map(({ name }) => name) })
+      for (const entry of batch) {
+        start++
+        yield [entry, stream]
+        if (stream.isClosed) break
+      }
+    }
+  }
+}
+
+/** The blocks of one request, which is sent when the first one is needed. */
+export class BlockStream implements BlockReader, Disposable {
+  readonly #closed = new AbortController()
+  readonly #blocks: AsyncGenerator<Block, undefined, void>
+  #next: Promise<IteratorResult<Block, undefined>> | undefined
+
+  constructor(request: (signal: AbortSignal) => AsyncIterable<Uint8Array>, signal: AbortSignal | undefined) {
+    const end = signal === undefined ? this.#closed.signal : AbortSignal.any([signal, this.#closed.signal])
+    this.#blocks = (async function* (): AsyncGenerator<Block, undefined, void> {
+      yield* (await parseCar(request(end))).blocks
+      return undefined
+    })()
+  }
+
+  get isClosed(): boolean {
+    return this.#closed.signal.aborted
+  }
+
+  /** Takes the next block, which must have this CID. */
+  async get(cid: CID): Promise<Uint8Array> {
+    assertDigestLimit(cid)
+    if (cid.multihash.code === IDENTITY) return cid.multihash.digest
+    const { value: block } = await (this.#next ??= this.#blocks.next()).catch(explain)
+    if (block === undefined || blockKey(block.cid) !== blockKey(cid))
+      throw invalid(`the peer has not sent the block ${cidToText(cid)}`)
+    this.#next = undefined
+    try {
+      verifyBlock({ cid, data: block.data })
+    } catch {
+      throw invalid(`the bytes that the peer has sent for the block ${cidToText(cid)} do not match its hash`)
+    }
+    return block.data
+  }
+
+  async node(cid: CID): Promise<UnixfsNode> {
+    const bytes = await this.get(cid)
+    try {
+      return parseNode(cid, bytes)
+    } catch (error) {
+      return explain(error)
+    }
+  }
+
+  /** The entries of a directory, and none for another node. With the scope `all`, read each before the next one. */
+  async *entries(node: UnixfsNode, onMissing?: (error: unknown) => void): AsyncGenerator<Entry, void, void> {
+    if (node.type !== 'directory') return
+    try {
+      for await (const { name, exactName = name, cid, size } of listDirectory(this, node, onMissing && { onMissing }))
+        yield { name: exactName, cid, size }
+    } catch (error) {
+      explain(error)
+    }
+  }
+
+  async *file(cid: CID): AsyncGenerator<Uint8Array, void, void> {
+    const node = await this.node(cid)
+    if (node.type !== 'file') throw invalid(`${cidToText(cid)} is not a file`)
+    yield* this.content(node)
+  }
+
+  /** The bytes below the first block of a file. @param offset - that of the request */
+  async *content(root: FileNode, offset = 0): AsyncGenerator<Uint8Array, void, void> {
+    const stack: { links: Iterator<BlockLink>; sizes: number[] }[] = []
+    let position = 0
+    for (let file: FileNode | undefined = root; file !== undefined;) {
+      const { data, links, partSizes }: FileNode = file
+      if (data.length > 0 && position + data.length > offset) yield data.subarray(Math.max(0, offset - position))
+      position += data.length
+      if (partSizes.length > 0) stack.push({ links: links[Symbol.iterator](), sizes: partSizes.toReversed() })
+      if (stack.length > MAX_FILE_DEPTH) throw invalid('the file is too deep')
+      file = undefined
+      for (let top = stack.at(-1); top !== undefined && file === undefined; top = stack.at(-1)) {
+        const [{ cid }, size = 0] = [top.links.next().value as BlockLink, top.sizes.pop()]
+        if (top.sizes.length === 0) stack.pop()
+        if (position < offset && position + size <= offset) position += size
+        else file = await this.#part(cid, size)
+      }
+    }
+  }
+
+  close(): void {
+    this.#closed.abort()
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
+
+  async #part(cid: CID, size: number): Promise<FileNode> {
+    const node = await this.node(cid)
+    if (node.type === 'file' && node.size === size) return node
+    throw invalid(`malformed file: ${cidToText(cid)} is not a part of ${size} bytes`)
+  }
+}
+
+/** Gives the errors of decoding the form of those that a peer returns for the same content. */
+function explain(error: unknown): never {
+  if (error instanceof NoLinkError) throw new ApiError(404, error.message, { code: 'ERR_NO_FILE', cause: error })
+  if (error instanceof KuboError) throw new ApiError(400, error.message)
+  if (error instanceof ClusterError && error.code === 'ERR_BAD_CAR')
+    throw invalid(`the response is incomplete: ${error.message}`)
+  throw error
+}

@@ -1,0 +1,100 @@
+import { FileInfo } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
+import type { KeyFile } from '../format/key-file.ts'
+import type { Index } from '../format/pages.ts'
+import type { Sink } from './sink.ts'
+
+/** Positions in a file. Both are included. */
+export interface ByteRange {
+  readonly first: number
+  readonly last: number
+}
+
+/** The description of a file, a directory or a symbolic link. */
+export interface Properties {
+  readonly type: 'file' | 'directory' | 'symlink'
+  /** Bytes of a file. Absent if its first block cannot be read. */
+  readonly size?: number | undefined
+  /** Absent if no time is stored. */
+  readonly modified?: Date | undefined
+  /** Identifies the bytes of a file. Letters and digits only. */
+  readonly tag?: string | undefined
+  /** Of a symbolic link. */
+  readonly target?: string | undefined
+}
+
+export interface Member extends Properties {
+  /** Has passed `isFileName`. See `nameFromBytes`. */
+  readonly name: string
+}
+
+export interface Collection extends Properties {
+  readonly type: 'directory'
+  members(): AsyncIterable<Member> | Iterable<Member>
+}
+
+export interface FileResource extends Properties {
+  readonly type: 'file'
+  readonly size: number
+  readonly tag: string
+  /** The bytes are verified only if the stream ends without an error. @param range - within the file. Defaults to all of it */
+  read(range?: ByteRange): AsyncGenerator<Uint8Array, void, void>
+}
+
+export type Resource = Collection | FileResource
+
+/** An entry with all entries below it, before it is known where they go. */
+export interface Selection {
+  readonly type: Properties['type']
+  /** Bytes of a file. */
+  readonly size?: number | undefined
+  /** True if a restore is faster to resume with a record of its files. */
+  readonly needsJournal?: boolean
+  restore(sink: Sink): Promise<void>
+}
+
+export interface Difference {
+  readonly change: 'added' | 'removed' | 'modified'
+  /** Ends with a slash for a directory. It is `.` if the versions are single files. */
+  readonly path: string
+}
+
+/** How the root of a tree is stored. Only a snapshot has a writer that can be verified. */
+export type Protection =
+  | { readonly type: 'plain' | 'age-file' }
+  /** The index is undefined if its blocks are lost. */
+  | { readonly type: 'snapshot'; readonly index: Index | undefined; readonly isAuthentic: boolean }
+
+/**
+ * The files below one root, whether they are plain or encrypted. A path is a list of names, and is empty for the root. The
+ * methods throw the errors of the client, and SnapshotError for content that is not valid or has no matching key.
+ */
+export interface Tree {
+  readonly root: CID
+  /** True for an encrypted snapshot that was opened with keys. */
+  readonly isSnapshot: boolean
+  /** Reads the start of the root, unless it is such a snapshot. */
+  protection(): Promise<Protection>
+  /**
+   * Opens an entry for random access.
+   *
+   * @param signal - also ends the work of the resource
+   * @returns undefined if the path does not exist, and for a symbolic link
+   */
+  find(steps: readonly string[], signal: AbortSignal): Promise<Resource | undefined>
+  /** Describes the entries of a directory, or else the entry itself. */
+  list(steps: readonly string[]): AsyncIterable<FileInfo>
+  /** @param options - with `archive`, an entry that is taken out of a private root keeps its mode */
+  select(steps: readonly string[], options: { archive: boolean }): Promise<Selection>
+  /** Reads only the parts in which two versions differ. The time of a directory does not count. Both must be plain or encrypted. */
+  changesSince(before: Tree): AsyncIterable<Difference>
+}
+
+export interface TreeOptions {
+  /** Supplies the keys once they are needed. Without it, encrypted content is read as it is stored. */
+  readonly keys?: ((subject: string) => Promise<KeyFile>) | undefined
+  /** Receives the problems of a listing that goes on. The text can be untrusted. */
+  readonly onWarning?: ((text: string) => void) | undefined
+  /** Ends all work of the tree. */
+  readonly signal?: AbortSignal | undefined
+}

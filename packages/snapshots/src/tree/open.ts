@@ -1,0 +1,30 @@
+import { cidToText, INDEX_NAME } from '@ipfs-cluster/api'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { DAG_PB } from '@ipfs-cluster/dag'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import { isFatal } from '../errors.ts'
+import { Download } from './download.ts'
+import type { Tree, TreeOptions } from './interface.ts'
+import { PlainTree } from './plain-tree.ts'
+
+/**
+ * Opens plain or encrypted content. It loads the ciphers only for the latter.
+ *
+ * @throws SnapshotError without a matching key, and for an index that is malformed or has another format
+ */
+export async function openTree(client: ClusterClient, root: CID, options: TreeOptions = {}): Promise<Tree> {
+  const { keys, signal } = options
+  const download = new Download(client, root, signal)
+  // The other shards of the root can still be restored.
+  const onLostShard = (error: unknown): undefined => {
+    if (isFatal(error) || messageOf(error).includes(cidToText(root))) throw error
+  }
+  const place = keys && root.code === DAG_PB ? await download.find([INDEX_NAME]).catch(onLostShard) : undefined
+  if (keys !== undefined && place !== undefined) {
+    const { EncryptedDirectory, EncryptedTree } = await import('./encrypted.ts')
+    const directory = await EncryptedDirectory.open(download, place, () => keys(cidToText(root)))
+    if (directory !== undefined) return new EncryptedTree({ client, root, directory, signal })
+  }
+  return new PlainTree(client, root, options)
+}

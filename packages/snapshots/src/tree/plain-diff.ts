@@ -1,0 +1,59 @@
+/** Compares two plain versions, and reads only the directories in which they differ. */
+import { compareText } from '@ipfs-cluster/api'
+import type { UnixfsNode } from '@ipfs-cluster/dag/read'
+import { isFileName, sortableName } from '../system-path.ts'
+import type { Download, Entry } from './download.ts'
+import type { Difference } from './interface.ts'
+
+/** An entry of a plain version, with its own entries. */
+interface Listed extends Pick<UnixfsNode, 'type' | 'mode'> {
+  readonly entries: readonly Entry[]
+}
+
+type Pair<T> = readonly [before: T, after: T]
+
+export async function* plainDifferences(before: Download, after: Download): AsyncGenerator<Difference, void, void> {
+  if (before.root.equals(after.root)) return
+  const top = async (download: Download): Promise<Listed> => {
+    const { node, entries } = await download.list({ steps: [], cid: download.root })
+    return { ...node, entries }
+  }
+  yield* differencesAt([before, after], [], [await top(before), await top(after)])
+}
+
+/** @param listed - an entry whose CIDs differ; undefined in the version that lacks it */
+async function* differencesAt(
+  downloads: Pair<Download>,
+  steps: readonly string[],
+  [before, after]: Pair<Listed | undefined>
+): AsyncGenerator<Difference, void, void> {
+  const isDirectory = (after ?? before)?.type === 'directory'
+  const path = (steps.join('/') || '.') + (isDirectory ? '/' : '')
+  const isSameDirectory = isDirectory && before?.type === 'directory' && before.mode === after?.mode
+  if (!isSameDirectory)
+    yield { change: before === undefined ? 'added' : after === undefined ? 'removed' : 'modified', path }
+  const [oldEntries, newEntries] = [
+    await listChanged(downloads[0], steps, before, after),
+    await listChanged(downloads[1], steps, after, before)
+  ]
+  const names = [...new Set([...oldEntries.keys(), ...newEntries.keys()])]
+  for (const name of names.sort((a, b) => compareText(sortableName(a), sortableName(b))))
+    yield* differencesAt(downloads, [...steps, name], [oldEntries.get(name), newEntries.get(name)])
+}
+
+/** Lists the entries of a directory that the other one lacks, or has with another CID. */
+async function listChanged(
+  download: Download,
+  steps: readonly string[],
+  own: Listed | undefined,
+  other: Listed | undefined
+): Promise<Map<string, Listed>> {
+  const others = new Map(other?.entries.map(({ name, cid }) => [name, cid]))
+  const changed = own?.entries.filter(({ name, cid }) => isFileName(name) && !cid.equals(others.get(name))) ?? []
+  const listed = new Map<string, Listed>()
+  for (const [{ name, cid }, stream] of download.each(steps, changed, 'listing')) {
+    const node = await stream.node(cid)
+    listed.set(name, { type: node.type, mode: node.mode, entries: await Array.fromAsync(stream.entries(node)) })
+  }
+  return listed
+}

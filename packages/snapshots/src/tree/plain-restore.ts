@@ -1,0 +1,131 @@
+/**
+ * Restores unencrypted content. A directory that the sink lacks takes one request. After a failure, and in a directory that
+ * exists already, the remaining entries are requested by name.
+ */
+import { cidToText } from '@ipfs-cluster/api'
+import type { UnixfsNode } from '@ipfs-cluster/dag/read'
+import { invalid } from '../errors.ts'
+import { isFileName } from '../system-path.ts'
+import type { BlockStream, Download, Entry, Place } from './download.ts'
+import type { Item, Plan, Sink } from './sink.ts'
+
+/** A place, with its path in the sink. */
+interface Node extends Place {
+  readonly path: string
+}
+
+export class PlainRestore {
+  readonly #download: Download
+  readonly #sink: Sink
+  /** True once an entry has had a mode. */
+  #hasModes = false
+
+  constructor(download: Download, sink: Sink) {
+    this.#download = download
+    this.#sink = sink
+  }
+
+  async restore(place: Place): Promise<void> {
+    const node = { ...place, path: '' }
+    await this.#alone(node, this.#plan(node))
+  }
+
+  #plan({ path, cid }: Node): Plan {
+    return this.#sink.plan(path, { cid: cidToText(cid) })
+  }
+
+  /** Restores an entry with requests of its own. */
+  async #alone(node: Node, plan: Plan): Promise<void> {
+    if (plan === 'merge') return this.#merge(node)
+    if (plan === 'skip') return
+    using stream = this.#download.open({ below: node.steps, offset: plan })
+    await this.#fromStream(node, stream, plan)
+  }
+
+  /** Closes the stream unless it has read all blocks of the entry. */
+  async #fromStream(node: Node, stream: BlockStream, offset = 0): Promise<void> {
+    const sink = this.#sink
+    try {
+      const found = await stream.node(node.cid)
+      const item = await this.#itemOf(node, found)
+      if (found.type === 'symlink') return await sink.symlink({ ...item, target: found.exactTarget })
+      if (found.type === 'file')
+        return await sink.file({
+          ...item,
+          size: found.size,
+          cid: cidToText(node.cid),
+          offset,
+          content: stream.content(found, offset)
+        })
+      await sink.directory(item)
+      await this.#streamEntries(node, found, stream)
+    } catch (error) {
+      stream.close()
+      sink.fail(node.path, error)
+    }
+  }
+
+  async #streamEntries(directory: Node, found: UnixfsNode, stream: BlockStream): Promise<void> {
+    const entries = stream.entries(found)
+    let done = 0
+    while (!stream.isClosed) {
+      // The listing below has the error of a missing shard again.
+      const next = await entries.next().catch(() => undefined)
+      if (next?.done === true) return
+      const child = next && this.#childOf(directory, next.value)
+      if (next !== undefined) done++
+      if (child === undefined) stream.close()
+      else await this.#fromStream(child, stream)
+    }
+    await this.#byName(directory, (await this.#list(directory)).entries.slice(done))
+  }
+
+  async #merge(node: Node): Promise<void> {
+    try {
+      const { node: found, entries } = await this.#list(node)
+      if (found.type !== 'directory') return await this.#alone(node, 0)
+      await this.#sink.directory(await this.#itemOf(node, found))
+      await this.#byName(node, entries)
+    } catch (error) {
+      this.#sink.fail(node.path, error)
+    }
+  }
+
+  #list(directory: Node): ReturnType<Download['list']> {
+    let isReported = false
+    return this.#download.list(directory, (error) => {
+      if (!isReported) this.#sink.fail(`${directory.path || '.'}/*`, error)
+      isReported = true
+    })
+  }
+
+  async #byName(directory: Node, entries: readonly Entry[]): Promise<void> {
+    const absent: { name: string; node: Node }[] = []
+    for (const entry of entries) {
+      const node = this.#childOf(directory, entry)
+      if (node === undefined) continue
+      const plan = this.#plan(node)
+      if (plan === 0) absent.push({ name: entry.name, node })
+      else await this.#alone(node, plan)
+    }
+    for (const [{ node }, stream] of this.#download.each(directory.steps, absent)) await this.#fromStream(node, stream)
+  }
+
+  /** UnixFS omits the mode 0. In a tree with modes, an entry that has only a time must not become readable. */
+  async #itemOf({ path, steps }: Node, { mode, mtime }: UnixfsNode): Promise<Item> {
+    const isOmitted = mode === undefined && mtime !== undefined
+    if (isOmitted && path === '' && steps.length > 0)
+      this.#hasModes = (await this.#download.node(await this.#download.resolve(steps.slice(0, -1)))).mode !== undefined
+    this.#hasModes ||= mode !== undefined
+    const mtimeNs = mtime && mtime.secs * 1_000_000_000n + BigInt((mtime.nsecs ?? 0) % 1e9)
+    return { path, mode: isOmitted && this.#hasModes ? 0 : mode, mtimeNs }
+  }
+
+  /** @returns undefined after reporting a name that no file can have */
+  #childOf({ path, steps }: Node, { name, cid }: Entry): Node | undefined {
+    const child = { path: path === '' ? name : `${path}/${name}`, steps: [...steps, name], cid }
+    if (isFileName(name)) return child
+    this.#sink.fail(`${path || '.'}/${name}`, invalid(`invalid file name: ${JSON.stringify(name)}`))
+    return undefined
+  }
+}

@@ -1,0 +1,178 @@
+import { cidToText, FileInfo, MAX_CAR_ENTRIES } from '@ipfs-cluster/api'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import type { UnixfsNode } from '@ipfs-cluster/dag/read'
+import type { CID } from 'multiformats/cid'
+import { isFatal, reasonOf, SnapshotError } from '../errors.ts'
+import type { KeyFile } from '../format/key-file.ts'
+import { isEncrypted, peek } from '../format/signature.ts'
+import { isFileName } from '../system-path.ts'
+import { Download } from './download.ts'
+import type { Entry, FileNode, Place } from './download.ts'
+import type {
+  Difference,
+  FileResource,
+  Member,
+  Properties,
+  Protection,
+  Resource,
+  Selection,
+  Tree,
+  TreeOptions
+} from './interface.ts'
+import { plainDifferences } from './plain-diff.ts'
+import { PlainRestore } from './plain-restore.ts'
+import type { FileItem, Sink } from './sink.ts'
+
+/** Permissions of a decrypted file that has none stored. */
+const PRIVATE_FILE = 0o600
+
+/** Bytes below which a single file is downloaded again, instead of loading the journal. */
+const MIN_JOURNALED = 1 << 20
+
+type Warn = TreeOptions['onWarning']
+
+/** UnixFS content. With keys, it decrypts a single age file. */
+export class PlainTree implements Tree {
+  readonly root: CID
+  readonly isSnapshot = false
+  readonly #client: ClusterClient
+  readonly #download: Download
+  readonly #options: TreeOptions
+  #protection: Protection | undefined
+
+  constructor(client: ClusterClient, root: CID, options: TreeOptions) {
+    this.root = root
+    this.#client = client
+    this.#download = new Download(client, root, options.signal)
+    this.#options = options
+  }
+
+  async protection(): Promise<Protection> {
+    if (this.#protection !== undefined) return this.#protection
+    using stream = this.#download.open({})
+    const node = await stream.node(this.root)
+    const isAgeFile = node.type === 'file' && isEncrypted(await peek(stream.content(node)))
+    this.#protection = { type: isAgeFile ? 'age-file' : 'plain' }
+    return this.#protection
+  }
+
+  async find(steps: readonly string[], signal: AbortSignal): Promise<Resource | undefined> {
+    const { keys, onWarning } = this.#options
+    const download = new Download(this.#client, this.root, signal)
+    const place = await download.find(steps)
+    if (place === undefined) return undefined
+    const node = await download.node(place)
+    if (node.type === 'symlink') return undefined
+    if (node.type !== 'file')
+      return { ...propertiesOf(node), type: 'directory', members: () => membersOf(download, place, onWarning) }
+    const file = plainFile(download, place, node)
+    if (keys === undefined || steps.length > 0 || (await this.protection()).type === 'plain') return file
+    const { openAgeFile } = await import('./encrypted.ts')
+    return openAgeFile(file, await keys(cidToText(this.root)))
+  }
+
+  /** The peer describes the entries, which takes one request for a directory of any size. */
+  async *list(steps: readonly string[]): AsyncGenerator<FileInfo, void, void> {
+    const path = [cidToText(this.root), ...steps].join('/')
+    const info = await this.#client.contentStat(path)
+    yield* info.type === 'directory' ? this.#client.contentDetails(path) : [info]
+  }
+
+  async select(steps: readonly string[]): Promise<Selection> {
+    const { keys } = this.#options
+    const place = await this.#download.resolve(steps)
+    const node = await this.#download.node(place)
+    const size = node.type === 'file' ? node.size : undefined
+    const name = steps.at(-1) ?? cidToText(this.root)
+    const wrapped = (sink: Sink): Sink => (node.type === 'file' && keys ? decrypting(sink, () => keys(name)) : sink)
+    return {
+      type: node.type,
+      size,
+      needsJournal: node.type === 'directory' || (size ?? 0) >= MIN_JOURNALED,
+      restore: (sink) => new PlainRestore(this.#download, wrapped(sink)).restore(place)
+    }
+  }
+
+  changesSince(before: Tree): AsyncIterable<Difference> {
+    if (!(before instanceof PlainTree)) throw incomparable()
+    return plainDifferences(before.#download, this.#download)
+  }
+}
+
+export function incomparable(): SnapshotError {
+  const problem = 'cannot compare an encrypted directory with other content'
+  return new SnapshotError('ERR_FAILED', `${problem}. Download both, and use diff.`)
+}
+
+/** Decrypts a single file if it is an age file. Its bytes then have another identity in the journal. */
+function decrypting(sink: Sink, keys: () => Promise<KeyFile>): Sink {
+  const marked = (cid: string | undefined): string => `plaintext:${cid}`
+  async function file(item: FileItem): Promise<void> {
+    const content = await peek(item.content)
+    if (item.offset || !isEncrypted(content)) return sink.file({ ...item, cid: marked(item.cid), content })
+    const { decrypt } = await import('./encrypted.ts')
+    const plaintext = await peek(decrypt(content, await keys()))
+    return sink.file({ path: item.path, mode: PRIVATE_FILE, content: plaintext })
+  }
+  return {
+    plan: (path, expected) => sink.plan(path, 'cid' in expected ? { cid: marked(expected.cid) } : expected),
+    directory: (item) => sink.directory(item),
+    symlink: (item) => sink.symlink(item),
+    fail: (path, error) => sink.fail(path, error),
+    file
+  }
+}
+
+export function plainFile(download: Download, { steps, cid }: Place, node: FileNode): FileResource {
+  return {
+    ...propertiesOf(node),
+    type: 'file',
+    size: node.size,
+    tag: cidToText(cid),
+    async *read({ first, last } = { first: 0, last: Infinity }) {
+      using stream = download.open({ below: steps, offset: first })
+      // The response repeats the first block.
+      await stream.get(cid)
+      let left = last + 1 - first
+      for await (const bytes of stream.content(node, first)) {
+        yield bytes.subarray(0, left)
+        if ((left -= bytes.length) <= 0) return
+      }
+    }
+  }
+}
+
+async function* membersOf(download: Download, { steps, cid }: Place, warn: Warn): AsyncGenerator<Member, void, void> {
+  using stream = download.open({ scope: 'listing', below: steps })
+  const batch: Entry[] = []
+  for await (const entry of stream.entries(await stream.node(cid))) {
+    if (isFileName(entry.name)) batch.push(entry)
+    else warn?.(`omitted the invalid file name ${JSON.stringify(entry.name)}`)
+    if (batch.length === MAX_CAR_ENTRIES) yield* describe(download, steps, batch.splice(0), warn)
+  }
+  yield* describe(download, steps, batch, warn)
+}
+
+async function* describe(
+  download: Download,
+  steps: readonly string[],
+  entries: readonly Entry[],
+  warn: Warn
+): AsyncGenerator<Member, void, void> {
+  for (const [{ name, cid }, stream] of download.each(steps, entries, 'listing')) {
+    const node = await stream.node(cid).catch((error: unknown) => {
+      if (isFatal(error)) throw error
+      warn?.(`cannot read ${[...steps, name].join('/')}: ${reasonOf(error)}`)
+    })
+    // The shards of a directory would come next.
+    if (node === undefined || (node.type === 'directory' && node.fanout !== undefined)) stream.close()
+    // A client fails to read a damaged entry. If it were omitted, a copy would seem complete.
+    yield node === undefined ? { name, type: 'file' } : { name, ...propertiesOf(node) }
+  }
+}
+
+function propertiesOf(node: UnixfsNode): Properties {
+  const modified = node.mtime && new Date(1000 * Number(node.mtime.secs))
+  if (node.type === 'file') return { type: 'file', modified, size: node.size, tag: cidToText(node.cid) }
+  return { type: node.type, modified, target: node.type === 'symlink' ? node.exactTarget : undefined }
+}

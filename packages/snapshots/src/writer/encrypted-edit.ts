@@ -1,0 +1,160 @@
+/** Uploads the change of one path of an encrypted alias (docs/dev/spec/encryption.md#8-edits). */
+import { randomBytes } from 'node:crypto'
+import { addParamsFromQuery, INDEX_NAME, parseQuery } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
+import { readContent } from '@ipfs-cluster/client'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { DAG_PB } from '@ipfs-cluster/dag'
+import type { CID } from 'multiformats/cid'
+import { UploadCache } from '../cache/upload-cache.ts'
+import { invalid } from '../errors.ts'
+import { collectEntries, isStream } from '../files/entries.ts'
+import { StreamSpool } from '../files/spool.ts'
+import { DagBuilder } from '../format/dag-builder.ts'
+import type { KeyFile } from '../format/key-file.ts'
+import type { Index } from '../format/pages.ts'
+import { Download } from '../tree/download.ts'
+import { EncryptedDirectory } from '../tree/encrypted-directory.ts'
+import { DirectoryEditor, newMetadata } from './directory-editor.ts'
+import type { DirectoryEdit, LocalTree } from './directory-editor.ts'
+import { DirectoryWriter } from './directory-writer.ts'
+import type { WrittenDirectory } from './directory-writer.ts'
+import { DIRECTORY_NAME } from './encrypted-source.ts'
+import { IncrementalUpload } from './incremental.ts'
+import type { Edit, EditSource, IncrementalSource, UploadListeners } from './interface.ts'
+import { importQuery } from './source.ts'
+
+/** The mode of a file from a stream. */
+const PRIVATE_FILE = 0o600
+
+/** A version that an edit can build on. */
+export interface EditBase {
+  readonly root: CID
+  readonly directory: EncryptedDirectory
+  readonly index: Index
+}
+
+export interface EditAttempt extends UploadListeners {
+  /** The `counter` is that of the previous version. */
+  readonly header: Pick<Index, 'alias' | 'counter' | 'recipients'>
+  /** The private keys that authenticate the new version. */
+  readonly identities: readonly string[]
+  /** True if a key of the user has authenticated the base for this alias, or there is none. */
+  readonly isOwn: boolean
+}
+
+/** Uploads an edit on the condition that its base is still the newest version. @throws ApiError `ERR_ALIAS_CONFLICT` if not */
+export type EditUpload = (attempt: EditAttempt) => Promise<{ output: AddedOutput; index: Index }>
+
+/** @returns the base, or why the version cannot be one */
+export async function openBase(
+  client: ClusterClient,
+  root: CID,
+  keys: () => Promise<KeyFile>
+): Promise<EditBase | { readonly problem: string }> {
+  const download = new Download(client, root)
+  const place = root.code === DAG_PB ? await download.find([INDEX_NAME]) : undefined
+  const directory = place && (await EncryptedDirectory.open(download, place, keys))
+  if (directory === undefined) return { problem: 'is not an encrypted directory' }
+  if (directory.index === undefined) return { problem: 'has lost its index' }
+  return { root, directory, index: directory.index }
+}
+
+/** One edit. After a conflict, apply it to the new base: it then links the objects that earlier attempts have stored. */
+export class EncryptedEdit implements AsyncDisposable {
+  readonly #client: ClusterClient
+  readonly #edit: Edit
+  /** The cache is temporary, because an acknowledged edit would empty the one that whole uploads use. */
+  readonly #cache = new UploadCache({ directory: undefined, name: 'edit', scope: '' })
+  readonly #spool = new StreamSpool()
+  #prepared: DirectoryEdit | undefined
+  /** The import options of the cached objects. */
+  #options: string | undefined
+
+  constructor(client: ClusterClient, edit: Edit) {
+    this.#client = client
+    this.#edit = edit
+  }
+
+  /** Saves a stream to its end, because a conflict can end an upload at any point. */
+  async prepare(): Promise<DirectoryEdit> {
+    const edit = this.#edit
+    this.#prepared ??= edit.action === 'put' ? { ...edit, source: await this.#treeOf(edit.source) } : edit
+    return this.#prepared
+  }
+
+  /**
+   * Checks the edit against a version.
+   *
+   * @param base - undefined for an alias without content
+   * @throws SnapshotError if a path does not exist, leads through a file or link, or cannot be replaced
+   */
+  async applyTo(base: EditBase | undefined): Promise<EditUpload> {
+    const editor = await DirectoryEditor.open(base, await this.prepare())
+    return (attempt) => this.#upload(editor, base, attempt)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#cache[Symbol.dispose]()
+    await this.#spool[Symbol.asyncDispose]()
+  }
+
+  async #upload(editor: DirectoryEditor, base: EditBase | undefined, attempt: EditAttempt): ReturnType<EditUpload> {
+    const cache = this.#cache
+    // Another writer can have put any parameter there.
+    const options = importQuery(paramsOf(base?.index.options ?? ''))
+    if (options !== this.#options) cache.commit(undefined)
+    this.#options = options
+    const header = {
+      ...attempt.header,
+      key: base?.index.key ?? randomBytes(32).toString('hex'),
+      // The index keeps the parameters of later versions.
+      options: base?.index.options ?? options
+    }
+    const writer = { header, identities: attempt.identities, hasForeignKey: !attempt.isOwn, cache }
+    const params = { ...paramsOf(options), alias: { name: header.alias, isEdit: true, ifCid: base?.root } }
+    let written: WrittenDirectory | undefined
+    const source: IncrementalSource = {
+      cache,
+      isUnique: true,
+      sample: async () => (base === undefined ? [] : [base.root]),
+      async *build({ target, profile, signal, onEntry }) {
+        const builder = new DagBuilder(profile, target)
+        async function* files(): ReturnType<DirectoryWriter['addRow']> {
+          written = yield* editor.write(new DirectoryWriter({ ...writer, builder, onEntry }))
+        }
+        for await (const { content } of files()) for await (const _ of content) signal.throwIfAborted()
+        const root = written?.root
+        if (root !== undefined)
+          yield { name: DIRECTORY_NAME, cid: root.cid, size: root.size, bytes: 0, allocations: [] }
+      }
+    }
+    const planned = await IncrementalUpload.plan(this.#client, source, params)
+    if (!('run' in planned))
+      throw planned.error ?? invalid(`cannot upload the edit: ${planned.reason}. Use another peer`)
+    const output = (await Array.fromAsync(planned.run(attempt))).at(-1)
+    if (output === undefined || written === undefined) throw invalid('the peer has not confirmed the edit')
+    return { output, index: written.index }
+  }
+
+  async #treeOf({ source, walk, isDirectory }: EditSource): Promise<LocalTree> {
+    const options = { ...walk, cache: this.#cache, isByParent: true }
+    const entries = (): ReturnType<typeof collectEntries> => collectEntries([source], options)
+    if (!isStream(source)) return { isDirectory, entries }
+    const spool = this.#spool
+    for await (const { content = '' } of await entries())
+      for await (const bytes of readContent(content)) await spool.append(bytes)
+    const file = {
+      type: 'file',
+      name: 'stream',
+      ...newMetadata(PRIVATE_FILE),
+      size: spool.size,
+      content: spool
+    } as const
+    return { isDirectory, entries: async () => [file] }
+  }
+}
+
+function paramsOf(query: string): AddParams {
+  return addParamsFromQuery(parseQuery(query))
+}

@@ -1,0 +1,78 @@
+import type { AddedOutput } from '@ipfs-cluster/api'
+import type { AddEntry } from '@ipfs-cluster/client'
+import type { BlockTarget, ImportProfile } from '@ipfs-cluster/dag'
+import type { CID } from 'multiformats/cid'
+import type { UploadCache } from '../cache/upload-cache.ts'
+import type { EntryOptions } from '../files/entries.ts'
+import type { LocalEntry, Source } from '../files/interface.ts'
+
+/** Returns true for each block that a holder of the upload has. With `recursive`, it needs all blocks below it too. */
+export type BlockQuery = (cids: CID[], options?: { recursive: boolean }) => Promise<boolean[]>
+
+/** The content of an add. Each call reads it again. */
+export interface UploadSource extends Disposable {
+  /** All entries, for a regular upload. They are read lazily. @throws SnapshotError for an argument that cannot be added */
+  entries(): Promise<AsyncIterable<AddEntry>>
+  /** The files behind those entries, if they are encrypted. */
+  files?(): Promise<AsyncIterable<LocalEntry>>
+  /** Absent if the content needs a regular upload. */
+  readonly incremental?: IncrementalSource | undefined
+  /** Called once the peer has acknowledged the upload. @throws SnapshotError if the root is not the expected one */
+  onAdded?(root: CID): Promise<void>
+}
+
+/** Content whose DAG the client builds. */
+export interface IncrementalSource {
+  readonly cache?: UploadCache | undefined
+  /** True if no peer can have the blocks that it builds, so that they need no query. */
+  readonly isUnique?: boolean
+  /** Blocks from all over the content, which show the peers that have it. */
+  sample(profile: ImportProfile): Promise<CID[]>
+  /** Puts the blocks of all files that are not cached. Yields the outputs of a regular upload, the root last. */
+  build(context: BuildContext): AsyncIterable<AddedOutput>
+  /** The files that an upload would send. Changes neither the cluster nor the links in the cache. Absent without dry runs. */
+  changes?(profile: ImportProfile, isStored: BlockQuery): AsyncIterable<ChangedFile>
+}
+
+export interface BuildContext {
+  readonly target: BlockTarget
+  readonly profile: ImportProfile
+  readonly signal: AbortSignal
+  /** Called before each entry. @param skipped - bytes that need not be built */
+  readonly onEntry: (name: string, skipped?: number) => void
+}
+
+export interface TransferProgress {
+  /** The current file. */
+  readonly name: string
+  /** Bytes of all files that were transferred so far. */
+  readonly bytes: number
+  /** Bytes that the destination had already. Absent if the transfer skips nothing. */
+  readonly skipped?: number
+}
+
+export interface UploadListeners {
+  readonly onProgress: (progress: TransferProgress) => void
+  readonly warn: (text: string) => void
+}
+
+export interface ChangedFile {
+  readonly name: string
+  /** Bytes to send, without encryption. */
+  readonly bytes: number
+}
+
+/** A file, a directory or a stream, with the options for reading it. */
+export interface EditSource {
+  readonly source: Source
+  readonly walk: EntryOptions
+  readonly isDirectory: boolean
+}
+
+/** A change of one path of an alias. Paths are lists of names, and are not empty. */
+export type Edit<Content = EditSource> =
+  /** Replaces a directory only with a directory, and a file or link only with a file. */
+  | { readonly action: 'put'; readonly path: readonly string[]; readonly source: Content }
+  /** Replaces nothing. */
+  | { readonly action: 'move'; readonly path: readonly string[]; readonly source: readonly string[] }
+  | { readonly action: 'remove'; readonly path: readonly string[] }

@@ -1,0 +1,77 @@
+import { hash } from 'node:crypto'
+import { cidToText, importOptionsToParams } from '@ipfs-cluster/api'
+import type { AddParams, Alias } from '@ipfs-cluster/api'
+import type { UploadCache } from '../cache/upload-cache.ts'
+import { collectEntries, isStream } from '../files/entries.ts'
+import type { EntryOptions } from '../files/entries.ts'
+import type { Source } from '../files/interface.ts'
+import type { Survey } from '../files/survey.ts'
+import { localEntries } from '../files/walk.ts'
+import type { UploadSource } from './interface.ts'
+
+/** What an add reads, and where it stores that. */
+export interface SourceInit {
+  readonly sources: readonly Source[]
+  readonly walk: EntryOptions
+  readonly params: AddParams
+  readonly survey: Survey
+  /** Absent without an alias. `id` identifies the cluster and the alias. `described` is absent before its first version. */
+  readonly alias?: { readonly id: string; readonly described: Alias | undefined } | undefined
+  /** Absolute path of a private directory for the caches; undefined to keep none. */
+  readonly cacheDirectory: string | undefined
+  /** Reads every file, even if the cache has it. @default false */
+  readonly ignoresCache?: boolean
+  /** True if the source only has to list its changes. @default false */
+  readonly isDryRun?: boolean
+  /** Allows omitting the outputs of unchanged directories. @default false */
+  readonly needsOnlyRoot?: boolean
+}
+
+/** The unencrypted content of the sources. It is uploaded incrementally unless it is small, or has a stream. */
+export async function plainSource(init: SourceInit): Promise<UploadSource> {
+  const { sources, walk, params, survey, alias } = init
+  const entries = (): ReturnType<UploadSource['entries']> => collectEntries(sources, walk)
+  if (!(survey.isLarge || init.isDryRun) || walk.noCopy || sources.some(isStream))
+    return { entries, [Symbol.dispose]() {} }
+  const { PlainDag } = await import('./plain-dag.ts')
+  const cache = alias && (await openCache(init, alias.id, hash('sha256', importQuery(params))))
+  const sample = survey.sample.map((path) => () => localEntries(path, { ...walk, live: undefined }))
+  return {
+    entries,
+    incremental: new PlainDag({
+      entries: () => collectEntries(sources, { ...walk, cache }),
+      sample,
+      wrap: params.wrap,
+      needsOnlyRoot: init.needsOnlyRoot === true && sources.length === 1,
+      cache
+    }),
+    [Symbol.dispose]: () => cache?.[Symbol.dispose]()
+  }
+}
+
+/** See `UploadCacheInit`. */
+export async function openCache(
+  { cacheDirectory: directory, alias, ignoresCache = false }: SourceInit,
+  name: string,
+  scope: string
+): Promise<UploadCache> {
+  const { UploadCache } = await import('../cache/upload-cache.ts')
+  return new UploadCache({ directory, name, scope, roots: liveRoots(alias?.described), isIgnored: ignoresCache })
+}
+
+/** The CIDs of the versions that have content, newest first. */
+export function liveRoots(alias: Alias | undefined): string[] {
+  return (alias?.versions ?? []).filter(({ state }) => state !== 'failed').map(({ cid }) => cidToText(cid))
+}
+
+/** The options that decide the DAG of a file, as a query of `POST /add`. */
+export function importQuery(params: AddParams): string {
+  return new URLSearchParams([
+    ['chunker', params.chunker],
+    ['cid-version', String(params.cidVersion)],
+    ['hash', params.hash],
+    ['layout', params.layout || 'balanced'],
+    ['raw-leaves', String(params.rawLeaves)],
+    ...importOptionsToParams(params)
+  ]).toString()
+}
