@@ -12,7 +12,6 @@ import { OUR_BINS } from '../../e2e/harness/peer.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
 import { childrenOf, cpuSeconds, memory } from './process-cost.ts'
 import type { Figure, ScenarioContext } from './scenario.ts'
-import { runProgram } from '../../e2e/harness/process.ts'
 
 const KUBO_BIN = process.env.IPFS_KUBO_BIN
 
@@ -88,21 +87,6 @@ export class Stack implements AsyncDisposable {
   memory(): number {
     const peers = this.cluster.peers.filter(({ running }) => running)
     return Math.max(...peers.map((peer) => memory(peer.daemon.pid) + memory(this.#kubos.get(peer)?.pid)))
-  }
-
-  /** Bytes that have passed the open connections of peers and nodes, except those between a peer and its own node. */
-  async bytesBetweenHosts(): Promise<number> {
-    const hosts = this.#hosts()
-    const { stdout } = await runProgram('ss', ['-tinpHO'])
-    const sockets = stdout.split('\n').map((line) => {
-      const [, , , local, remote] = line.split(/\s+/)
-      const host = hosts.findIndex((pids) => pids.includes(Number(/pid=(\d+)/.exec(line)?.[1])))
-      return { local, remote, host, bytes: Number(/bytes_received:(\d+)/.exec(line)?.[1] ?? 0) }
-    })
-    const hostOf = new Map(sockets.map(({ local, remote, host }) => [`${remote} ${local}`, host]))
-    const isBetween = ({ local, remote, host }: (typeof sockets)[number]): boolean =>
-      host >= 0 && ![-1, host].includes(hostOf.get(`${local} ${remote}`) ?? -1)
-    return sum(sockets.filter(isBetween).map(({ bytes }) => bytes))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

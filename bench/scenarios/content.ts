@@ -104,7 +104,7 @@ class Steps {
 }
 
 /** Polls less often as time passes, which keeps both the error and the load near 3%. */
-export async function untilPinned(peer: Peer, cid: string): Promise<void> {
+async function untilPinned(peer: Peer, cid: string): Promise<void> {
   const start = performance.now()
   while ((await ipfs(peer, `pin/ls?type=recursive&arg=${cid}`).catch(() => undefined)) === undefined) {
     if (!peer.running) throw new Error(`the peer has exited:\n${peer.daemon.stderr}`)

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { defaultAddParams } from '@ipfs-cluster/api'
+import type { AddEntry } from '@ipfs-cluster/client'
 import { clientOf } from '../../e2e/harness/client.ts'
 import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { Link } from '../../e2e/harness/link.ts'
@@ -9,7 +10,9 @@ import { OUR_BINS } from '../../e2e/harness/peer.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
 import { profileOf } from '../../packages/snapshots/src/writer/incremental.ts'
 import type { LocalEntry } from '../../packages/snapshots/src/files/interface.ts'
-import { DagBuilder } from '../../packages/snapshots/src/format/dag-builder.ts'
+import { DagBuilder } from '../../packages/snapshots/src/writer/dag-builder.ts'
+import { ObjectCache } from '../../packages/snapshots/src/writer/object-cache.ts'
+import { encryptingStore, randomId } from '../../packages/snapshots/src/writer/objects.ts'
 import { DirectoryWriter } from '../../packages/snapshots/src/writer/directory-writer.ts'
 import { hasRestic, runClient } from '../lib/client-run.ts'
 import type { ClientRun } from '../lib/client-run.ts'
@@ -138,13 +141,19 @@ async function addSyntheticTree(peer: Peer, count: number, publicKey: string): P
   }
   const params = defaultAddParams()
   const recipients = [{ key: publicKey, role: 'writer' }]
-  const header = { alias: '', counter: 0, key: randomBytes(32).toString('hex'), options: '', recipients }
-  const builder = new DagBuilder(profileOf(params))
-  async function* entries(): AsyncGenerator<LocalEntry, void, void> {
-    for await (const file of new DirectoryWriter({ header, identities: [], keepsRootMode: false, builder }).write(
-      tree()
-    ))
-      yield { ...file, name: `encrypted/${file.name}` }
+  const header = {
+    alias: '',
+    owner: '',
+    history: randomId(),
+    counter: 0,
+    key: randomId() + randomId(),
+    options: '',
+    recipients
   }
-  return String((await Array.fromAsync(clientOf(peer).add(entries(), params))).at(-1)?.cid)
+  const entries: AddEntry[] = []
+  const onFile = (path: string, content: Uint8Array): void =>
+    void entries.push({ type: 'file', name: `encrypted/${path}`, content })
+  const store = encryptingStore(recipients, new DagBuilder(profileOf(params)), onFile)
+  await new DirectoryWriter({ header, identities: [], store, cache: new ObjectCache() }).write(tree())
+  return String((await Array.fromAsync(clientOf(peer).add(entries, params))).at(-1)?.cid)
 }

@@ -1,138 +1,140 @@
-import { appendFileSync, cpSync, globSync, lstatSync } from 'node:fs'
+import { rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { temporaryDirectory } from '../../e2e/harness/directory.ts'
-import { Link } from '../../e2e/harness/link.ts'
 import { OUR_BINS } from '../../e2e/harness/peer.ts'
-import { root } from '../../scripts/lib/project.ts'
+import { runProgram } from '../../e2e/harness/process.ts'
 import { hasRestic, runClient } from '../lib/client-run.ts'
 import type { ClientRun } from '../lib/client-run.ts'
+import { sizeOf } from '../lib/disk.ts'
+import { RealContent } from '../lib/real-content.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
 import { Stack } from '../lib/stack.ts'
-import { untilPinned } from './content.ts'
 
-/** Of the link of the client, in bytes per second: 100 Mbit/s. */
-const CLIENT_RATE = 12_500_000
+const CTL = join(OUR_BINS, 'ipfs-cluster-ctl')
+const FILES = { small: 300, full: 20_000, large: 20_000 }
+const MIB = 1 << 20
 
-const SIZES = { small: { bytes: 4e6, files: 100 }, full: { bytes: 500e6, files: 10_000 } }
+/** A program that saves and restores snapshots. Each source has its own history. */
+interface Tool {
+  readonly name: string
+  save(history: string, source: string): Promise<ClientRun>
+  /** @returns the run, and the path of the restored source */
+  restore(history: string, source: string, target: string): Promise<[ClientRun, string]>
+  /** Bytes on the disk of one replica. */
+  stored(): number
+}
 
 /**
- * A client with a slow link adds a real tree with three replicas, and again after one small file has changed. Each step ends when
- * all three IPFS nodes have the pin. Needs GNU time and `ss`. If restic is installed, it saves the tree in one local repository.
+ * Snapshots and full restores of real content, plain and encrypted, with three replicas. Needs GNU time and tar. If restic is
+ * installed, it does the same with one local repository.
  */
 export const snapshot: Scenario = {
   name: 'snapshot',
   async run(context) {
-    if (!Stack.supports(context)) return []
+    if (context.bins !== OUR_BINS) return []
     using directory = temporaryDirectory()
-    const client = new Client(context, directory.path)
-    await client.add(['first add', 'second add'], ['--rmin', '3', '--rmax', '3'])
-    if (context.bins !== OUR_BINS) return client.figures
-    await client.add(['multipart add'], ['--rmin', '3', '--rmax', '3'], true)
-    await client.ctl('key', 'add')
-    await client.add(
-      ['first encrypted add', 'second encrypted add'],
-      ['--rmin', '3', '--rmax', '3', '--encrypt', '--alias', 'tree']
-    )
-    if (await hasRestic()) await client.restic()
-    return client.figures
+    const home = directory.path
+    const content = new RealContent(home, FILES[context.scale])
+    await runClient(home, CTL, ['key', 'add'])
+    await using stack = new Stack(context)
+    const tools = await clusterTools(stack, home)
+    if (await hasRestic()) tools.push(await restic(home))
+    const bench = new Measurements(tools, content, join(home, 'restored'))
+    await bench.run(context)
+    return bench.figures
   }
 }
 
-class Client {
+class Measurements {
   readonly figures: Figure[] = []
-  readonly #context: ScenarioContext
-  readonly #home: string
-  readonly #tree: string
+  readonly #tools: readonly Tool[]
+  readonly #content: RealContent
+  readonly #target: string
 
-  constructor(context: ScenarioContext, home: string) {
-    this.#context = context
-    this.#home = home
-    this.#tree = join(home, 'tree')
-    const { bytes, files } = copyTree(this.#tree, SIZES[context.scale === 'small' ? 'small' : 'full'])
+  constructor(tools: readonly Tool[], content: RealContent, target: string) {
+    this.#tools = tools
+    this.#content = content
+    this.#target = target
+  }
+
+  async run({ scale }: ScenarioContext): Promise<void> {
+    const content = this.#content
     this.figures.push(
-      { name: 'tree', value: bytes / 1e6, unit: 'MB' },
-      { name: 'tree: files', value: files, unit: 'files' }
+      { name: 'tree', value: sizeOf(content.paths.tree) / MIB, unit: 'MiB' },
+      { name: 'file', value: statSync(content.paths.file).size / MIB, unit: 'MiB' }
     )
+    await this.#save('tree', 'first run')
+    await this.#restore('tree')
+    content.changeFiles(1)
+    await this.#save('tree', 'one changed')
+    content.changeFiles(100)
+    await this.#save('tree', 'a hundred changed')
+    await this.#save('database', 'first run')
+    content.changeDatabase()
+    await this.#save('database', 'second run')
+    await content.writeTar()
+    await this.#save('tar', 'first run')
+    content.changeFiles(1)
+    await content.writeTar()
+    await this.#save('tar', 'second run')
+    if (scale === 'small') return
+    await this.#save('file', 'first run')
+    await this.#restore('file')
   }
 
-  ctl(...words: string[]): Promise<ClientRun> {
-    return runClient(this.#home, join(this.#context.bins, 'ipfs-cluster-ctl'), words)
-  }
-
-  /** Adds the tree to a new cluster, once for each name. */
-  async add(names: readonly string[], flags: readonly string[], isMultipart = false): Promise<void> {
-    await using stack = new Stack(this.#context)
-    for (let i = 0; i < 3; i++) await stack.add()
-    await stack.cluster.settled()
-    using link = await Link.open(stack.cluster.at(0).restPort, CLIENT_RATE)
-    if (isMultipart) link.onRequest = hideIncrementalUploads
-    const traffic = async (): Promise<number> => link.bytes.up + link.bytes.down + (await stack.bytesBetweenHosts())
-    for (const name of names) {
-      this.#change()
-      const [before, sent, start] = [await traffic(), link.bytes.up, performance.now()]
-      const { stdout, peak } = await this.ctl('--host', link.host, 'add', '-r', '-H', '-Q', ...flags, this.#tree)
-      for (const peer of stack.cluster.peers) await untilPinned(peer, stdout.trim())
-      this.#report(name, start, link.bytes.up - sent, peak)
-      this.figures.push({ name: `${name}: between machines`, value: ((await traffic()) - before) / 1e6, unit: 'MB' })
+  async #save(kind: keyof RealContent['paths'], step: string): Promise<void> {
+    for (const tool of this.#tools) {
+      const before = tool.stored()
+      const name = `${kind}, ${step}, ${tool.name}`
+      this.#report(name, await tool.save(kind, this.#content.paths[kind]))
+      this.figures.push({ name: `${name}: stored`, value: (tool.stored() - before) / MIB, unit: 'MiB' })
     }
   }
 
-  async restic(): Promise<void> {
-    await runClient(this.#home, 'restic', ['init'])
-    for (const name of ['first restic backup', 'second restic backup']) {
-      this.#change()
-      const [before, start] = [sizeOf(join(this.#home, 'restic')), performance.now()]
-      const { peak } = await runClient(this.#home, 'restic', [
-        'backup',
-        '--limit-upload',
-        String(Math.round(CLIENT_RATE / 1024)),
-        this.#tree
-      ])
-      this.#report(name, start, sizeOf(join(this.#home, 'restic')) - before, peak)
+  async #restore(kind: keyof RealContent['paths']): Promise<void> {
+    const source = this.#content.paths[kind]
+    for (const tool of this.#tools) {
+      const [run, restored] = await tool.restore(kind, source, this.#target)
+      const { code, stdout } = await runProgram('diff', ['-rq', source, restored])
+      if (code !== 0) throw new Error(`${tool.name} has restored other content: ${stdout}`)
+      rmSync(this.#target, { recursive: true })
+      this.#report(`${kind}, restore, ${tool.name}`, run)
     }
   }
 
-  #change(): void {
-    appendFileSync(join(this.#tree, 'notes.txt'), 'changed\n')
-  }
-
-  #report(name: string, start: number, sent: number, peak: number): void {
-    this.figures.push(
-      { name, value: (performance.now() - start) / 1000, unit: 's' },
-      { name: `${name}: sent by the client`, value: sent / 1e6, unit: 'MB' },
-      { name: `${name}: peak memory of the client`, value: peak, unit: 'MiB' }
-    )
+  #report(name: string, { seconds, peak }: ClientRun): void {
+    this.figures.push({ name, value: seconds, unit: 's' }, { name: `${name}: peak memory`, value: peak, unit: 'MiB' })
   }
 }
 
-/** The peer then responds like a Go peer, and the client falls back. */
-function hideIncrementalUploads(chunk: Buffer): void {
-  if (chunk.toString('latin1', 0, 17) === 'POST /add/missing') chunk.write('POST /add/unknown')
+async function clusterTools(stack: Stack, home: string): Promise<Tool[]> {
+  for (let i = 0; i < 3; i++) await stack.add()
+  await stack.cluster.settled()
+  const peer = stack.cluster.at(0)
+  const ctl = (...words: string[]): Promise<ClientRun> =>
+    runClient(home, CTL, ['--host', `/ip4/127.0.0.1/tcp/${peer.restPort}`, ...words])
+  const job = ['add', '--archive', '--rmin', '3', '--rmax', '3', '--wait', '-Q']
+  return ['plain', 'encrypted'].map((name) => ({
+    name,
+    save: (history, source) =>
+      ctl(...job, `--encrypt=${name === 'encrypted'}`, '--alias', `${name}-${history}`, source),
+    restore: async (history, _, target) => [await ctl('get', '--archive', '-o', target, `@${name}-${history}`), target],
+    stored: () => sizeOf(join(peer.directory, 'peer/ipfs/blocks'))
+  }))
 }
 
-function filesBelow(directory: string): { path: string; size: number }[] {
-  const all = globSync('**', { cwd: directory }).map((path) => ({ path, stats: lstatSync(join(directory, path)) }))
-  return all.flatMap(({ path, stats }) => (stats.isFile() ? { path, size: stats.size } : []))
-}
-
-function sizeOf(directory: string): number {
-  return filesBelow(directory).reduce((sum, { size }) => sum + size, 0)
-}
-
-/** Copies files of the installed dependencies: evenly spaced ones, and then the largest that fit. */
-function copyTree(target: string, limit: { bytes: number; files: number }): typeof limit {
-  const source = join(root, 'node_modules')
-  const all = filesBelow(source).sort((a, b) => b.size - a.size || (a.path < b.path ? -1 : 1))
-  const spaced = Array.from(
-    { length: limit.files },
-    (_, i) => all[Math.floor(((i + 0.5) * all.length) / limit.files)] ?? []
-  )
-  const copied = { bytes: 0, files: 0 }
-  for (const { path, size } of new Set([...spaced.flat(), ...all.slice(0, limit.files / 100)])) {
-    if (copied.bytes + size > limit.bytes) continue
-    cpSync(join(source, path), join(target, path))
-    copied.bytes += size
-    copied.files++
+/** Each history has its own repository, because the cluster shares no encrypted content between aliases either. */
+async function restic(home: string): Promise<Tool> {
+  const run = (history: string, ...words: string[]): Promise<ClientRun> =>
+    runClient(home, 'restic', ['--repo', join(home, 'restic', history), '--quiet', ...words])
+  for (const history of ['tree', 'file', 'database', 'tar']) await run(history, 'init')
+  return {
+    name: 'restic',
+    save: (history, source) => run(history, 'backup', source),
+    restore: async (history, source, target) => [
+      await run(history, 'restore', 'latest', '--target', target),
+      target + source
+    ],
+    stored: () => sizeOf(join(home, 'restic'))
   }
-  return copied
 }

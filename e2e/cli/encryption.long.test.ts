@@ -20,7 +20,7 @@ async function measure(peer: Peer, args: string): Promise<{ stdout: string; memo
   return { stdout, memory: kib / 1024 }
 }
 
-needs('age', 'bash', 'bun', 'time').describe('client-side encryption', () => {
+needs('age', 'bash', 'bun', 'time', 'zstd').describe('client-side encryption', () => {
   it(
     'adds and restores a directory of 1 GiB in bounded memory',
     async () => {

@@ -42,7 +42,7 @@ export async function expectEncryptedData(peer: Peer, CID: string): Promise<void
   const restore = `
     $CTL get --no-decrypt -o encrypted $CID
     KEY=key.txt
-    ${code.slice(code.indexOf('age -d'), code.indexOf('cat '))}
+    ${code.slice(code.indexOf('unpack()'), code.indexOf('cat by-hand'))}
     diff -rq --no-dereference data by-hand
     rm -r encrypted by-hand`
   expect(await shell(peer, restore, { CID })).toBe('')

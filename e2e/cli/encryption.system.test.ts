@@ -6,7 +6,7 @@ import { TestCluster } from '../harness/cluster.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import { createData, expectEncryptedData, shell, TOO_DEEP } from './encryption.shared.ts'
 
-needs('linux', 'age', 'bash').describe('client-side encryption', () => {
+needs('linux', 'age', 'bash', 'zstd').describe('client-side encryption', () => {
   it('interoperates with age, in the executable and in the Node bundle', async () => {
     await using cluster = new TestCluster()
     const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })
@@ -37,7 +37,7 @@ needs('linux', 'age', 'bash').describe('client-side encryption', () => {
   it('is restored by the script of the guide from several pages', async () => {
     await using cluster = new TestCluster()
     const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })
-    createData(peer, 1000, 10)
+    createData(peer, 5 << 20, 10)
     // A page has at most 2,000 rows.
     await shell(peer, "$CTL key add; touch data/{1..2001}; echo odd > data/$'-caf\\xe9\\t\\\\n\\n'")
     await expectEncryptedData(peer, await shell(peer, '$CTL add --encrypt -r -Q data'))

@@ -47,7 +47,7 @@ needs('tar').describe('a program of a user', () => {
     expect(await node('single.ts')).toEqual({ code: 0, stdout: expect.stringMatching(GREETING), stderr: '' })
   })
 
-  it('runs a peer of a cluster, and asks it for its pins', async () => {
+  it('runs a peer of a cluster, asks it for its pins, and restores a snapshot', async () => {
     const env = { CLUSTER_MDNSINTERVAL: '0s', CLUSTER_LISTENMULTIADDRESS: '/ip4/127.0.0.1/tcp/0' }
     member = new Program(process.execPath, ['member.ts'], { cwd: project.path, env })
     await member.waitFor(/serves \/ip4\/\S+\n/)
@@ -55,6 +55,9 @@ needs('tar').describe('a program of a user', () => {
     const client = readFileSync(join(project.path, 'client.ts'), 'utf8')
     writeFileSync(join(project.path, 'client.ts'), client.replace(/\/ip4\/[^']+/, address))
     expect(await node('client.ts')).toEqual({ code: 0, stdout: expect.stringMatching(GREETING), stderr: '' })
+    const snapshot = readFileSync(join(project.path, 'snapshot.ts'), 'utf8')
+    writeFileSync(join(project.path, 'snapshot.ts'), snapshot.replace(/\/ip4\/[^']+/, address))
+    expect(await node('snapshot.ts')).toEqual({ code: 0, stdout: 'Chapter 1\n', stderr: '' })
     expect(await member.stop('SIGTERM')).toBe(0)
   })
 

@@ -238,7 +238,19 @@ const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
 
 /** Declares a test for each guide of a scenario. Each scenario has its own file, so that they can run in parallel. */
 export function testGuides(scenario: Scenario): void {
-  const { describe } = needs('age', 'bash', 'curl', 'faketime', 'jq', 'kubo', 'nftables', 'nginx', 'openssl', 'tar')
+  const { describe } = needs(
+    'age',
+    'bash',
+    'curl',
+    'faketime',
+    'jq',
+    'kubo',
+    'nftables',
+    'nginx',
+    'openssl',
+    'tar',
+    'zstd'
+  )
   describe(`the guides about ${scenario}`, () => {
     beforeAll(async () => {
       machines = await GuideMachines.open([dirname(pathOf('kubo'))], scenario === 'ipv6' ? IPV6_NETWORK : undefined)

@@ -1,17 +1,16 @@
 /** The cost of `alias put` in the built programs, and its conflicts in an encrypted alias. */
-import { hash, randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { compareText, defaultAddParams } from '@ipfs-cluster/api'
-import { readContent } from '@ipfs-cluster/client'
 import type { AddEntry } from '@ipfs-cluster/client'
 import { encodeCarHeader, encodeSectionHeader, partsOf, sizeOf } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import { expect, it } from '@jest/globals'
 import { profileOf } from '../../packages/snapshots/src/writer/incremental.ts'
 import { importQuery } from '../../packages/snapshots/src/writer/source.ts'
-import { encrypt } from '../../packages/snapshots/src/format/cipher.ts'
-import { DagBuilder } from '../../packages/snapshots/src/format/dag-builder.ts'
+import { ObjectCache } from '../../packages/snapshots/src/writer/object-cache.ts'
+import { encryptingStore, randomId } from '../../packages/snapshots/src/writer/objects.ts'
+import { DagBuilder } from '../../packages/snapshots/src/writer/dag-builder.ts'
 import { sortKey } from '../../packages/snapshots/src/format/pages.ts'
 import { DirectoryWriter } from '../../packages/snapshots/src/writer/directory-writer.ts'
 import { shell } from '../cli/encryption.shared.ts'
@@ -27,47 +26,45 @@ const FILES = 100_000
 const MAX_BYTES = 2_000_000
 const TIMEOUT = 10 * 60_000
 
-const ORIGINAL = 'original'
+const contentOf = (path = ''): string => `original of ${path}`
 const PATHS = Array.from({ length: FILES }, (_, i) => {
   const [project, module] = [Math.floor(i / 4800), Math.floor(i / 240)]
   return `projects/project-${project}/packages/module-${module}/document-${i}.txt`
 })
 
 async function addPlain(peer: Peer): Promise<void> {
-  const entries = PATHS.map((path): AddEntry => ({ type: 'file', name: `tree/${path}`, content: ORIGINAL }))
+  const entries = PATHS.map((path): AddEntry => ({ type: 'file', name: `tree/${path}`, content: contentOf(path) }))
   for await (const _ of clientOf(peer).add(entries, { alias: { name: 'home' } }));
 }
 
-/** All rows link one age file, under their own names. The pages then have their real sizes, without minutes of encryption. */
+/** The content of each file is short, so that the pages have their real sizes without minutes of encryption. */
 async function addEncrypted(peer: Peer): Promise<void> {
   const key = await shell(peer, '$CTL key add')
   const identities = /AGE-\S+/.exec(readFileSync(join(peer.directory, 'key.txt'), 'utf8'))!
-  const [params, blocks] = [defaultAddParams(), [] as Block[]]
+  const params = defaultAddParams()
+  const blocks: Block[] = []
+  const recipients = [{ key, role: 'writer' }]
   const builder = new DagBuilder(profileOf(params), { put: (block) => void blocks.push(block) })
-  const shared = builder.file(await encrypt(readContent(ORIGINAL), new Set([key])))
-  for await (const _ of shared.content);
-  const object = await shared.finish()
 
   const directories = new Set<string>()
   for (const path of PATHS) for (let each = dirname(path); each !== '.'; each = dirname(each)) directories.add(each)
   const paths = [...PATHS, ...directories].map((path) => ({ path, order: sortKey(path) }))
-  const header = { alias: 'home', counter: 0, key: randomBytes(32).toString('hex'), options: importQuery(params) }
+  const header = { alias: 'home', owner: '', history: randomId(), counter: 0, key: randomId() + randomId() }
   const writer = new DirectoryWriter({
-    header: { ...header, recipients: [{ key, role: 'writer' }] },
+    header: { ...header, options: importQuery(params), recipients },
     identities,
-    builder
+    store: encryptingStore(recipients, builder, () => {}),
+    cache: new ObjectCache()
   })
   const metadata = { mode: 0o755, uid: 1000, gid: 1000, mtimeNs: BigInt(Date.now()) * 1_000_000n }
-  async function* files(): ReturnType<DirectoryWriter['addRow']> {
-    for (const { path } of paths.sort((a, b) => compareText(a.order, b.order))) {
-      const content = { sha256: hash('sha256', ORIGINAL), object: randomBytes(16).toString('hex') }
-      yield* directories.has(path)
-        ? writer.addRow({ row: { ...metadata, path, type: 'directory', size: 0 } })
-        : writer.addRow({ row: { ...metadata, path, type: 'file', size: ORIGINAL.length, content }, object })
-    }
-    yield* writer.finish(metadata)
+  for (const { path } of paths.sort((a, b) => compareText(a.order, b.order))) {
+    const content = Buffer.from(contentOf(path))
+    const entry = directories.has(path)
+      ? ({ type: 'directory' } as const)
+      : ({ type: 'file', size: content.length, content } as const)
+    await writer.addEntry(path, { ...metadata, ...entry, name: path })
   }
-  for await (const { content } of files()) for await (const _ of content);
+  await writer.finish({ ...metadata, type: 'directory' })
 
   const sections = blocks.flatMap((block) => [encodeSectionHeader(block.cid.bytes, sizeOf(block)), ...partsOf(block)])
   const car: AddEntry = { type: 'file', name: 'car', content: [encodeCarHeader([blocks.at(-1)!.cid]), ...sections] }
@@ -91,7 +88,7 @@ it.each([
       console.log(`${kind}: ${up} bytes sent, ${down} received`)
       expect(up + down).toBeLessThan(MAX_BYTES)
       const read = `$CTL get -o - @home/${PATHS[i]}; $CTL get -o - @home/${PATHS[i - 1]}`
-      expect(await shell(peer, read)).toBe(`${i}\n${ORIGINAL}`)
+      expect(await shell(peer, read)).toBe(`${i}\n${contentOf(PATHS[i - 1])}`)
     }
   },
   TIMEOUT

@@ -8,7 +8,6 @@ const CONTENT_RESULTS = 'bench/results/content.json'
 const RATE_RESULTS = 'bench/results/pin-rates.json'
 const TENANT_RESULTS = 'bench/results/tenants.json'
 const SNAPSHOT_RESULTS = 'bench/results/snapshot.json'
-const NIGHTLY_RESULTS = ['bench/results/nightly.json', 'bench/results/nightly-large.json']
 
 /** A row of the file that `npm run bench -- --json` writes. */
 interface Row {
@@ -166,37 +165,30 @@ function tenantTable(): string {
   return figureTable(['Request', 'Idle', 'Under attack', 'Ratio', 'Target'], lines)
 }
 
-const snapshotRows = [SNAPSHOT_RESULTS, ...NIGHTLY_RESULTS].flatMap((path) => read(path).rows)
+const SNAPSHOT_FIGURES = [
+  ['20,000 files: first run', 'tree, first run', ''],
+  ['20,000 files: stored', 'tree, first run', ': stored'],
+  ['20,000 files: restore', 'tree, restore', ''],
+  ['One file changed', 'tree, one changed', ''],
+  ['A hundred files changed: stored', 'tree, a hundred changed', ': stored'],
+  ['SQLite database, 40 rows changed: stored', 'database, second run', ': stored'],
+  ['TAR archive, one file grown: stored', 'tar, second run', ': stored'],
+  ['Large program: first run', 'file, first run', ''],
+  ['Large program: restore', 'file, restore', '']
+]
 
-function snapshotFigure(name: string, side: 'ours' | 'theirs' = 'ours'): string {
-  const row = snapshotRows.find(({ ours }) => ours.name === name)
-  return `${format(row?.[side]?.value ?? NaN)} ${row?.ours.unit ?? ''}`
+function snapshotFigure(name: string): string {
+  const row = read(SNAPSHOT_RESULTS).rows.find(({ ours }) => ours.name === name)
+  if (row === undefined) throw new Error(`${SNAPSHOT_RESULTS} has no figure "${name}"`)
+  return `${format(row.ours.value)} ${row.ours.unit}`
 }
 
 function snapshotTable(): string {
-  const line = (label: string, step: string, side?: 'theirs'): string => {
-    const names = ['first', 'second'].flatMap((run) => [`${run} ${step}`, `${run} ${step}: sent by the client`])
-    return `| ${[label, ...names.map((name) => snapshotFigure(name, side))].join(' | ')} |`
-  }
-  return [
-    '| Client | First run | Sent | Second run | Sent |',
-    '|---|--:|--:|--:|--:|',
-    line('This project', 'add'),
-    line('This project, with `--encrypt`', 'encrypted add'),
-    line('Go and Kubo', 'add', 'theirs'),
-    line('restic, to one local repository', 'restic backup')
-  ].join('\n')
-}
-
-function nightlyTable(): string {
-  const lines = snapshotRows.flatMap(({ ours }) => {
-    const [, run, files, mode] = /^((\d+) files, (\w+)): first run$/.exec(ours.name) ?? []
-    const figures = ['first run', 'one changed', 'peak memory'].map((name) => snapshotFigure(`${run}: ${name}`))
-    return run === undefined ? [] : `| ${[format(Number(files)), mode, ...figures].join(' | ')} |`
+  const lines = SNAPSHOT_FIGURES.map(([label, step, suffix]) => {
+    const figures = ['encrypted', 'plain', 'restic'].map((tool) => snapshotFigure(`${step}, ${tool}${suffix}`))
+    return `| ${[label, ...figures].join(' | ')} |`
   })
-  return ['| Files | Snapshot | First run | One file changed | Peak memory |', '|--:|---|--:|--:|--:|', ...lines].join(
-    '\n'
-  )
+  return ['| Snapshot | Encrypted | Plain | restic |', '|---|--:|--:|--:|', ...lines].join('\n')
 }
 
 export function performancePage(): string {
@@ -252,18 +244,12 @@ ${tenantTable()}
 
 ## Snapshots
 
-A client at 100 Mbit/s adds a tree of ${snapshotFigure('tree')} in ${snapshotFigure('tree: files')} with three replicas, and again after one small file has
-changed. The figures are from a single run.
+A job adds real content to an alias: ${snapshotFigure('tree')} of headers, scripts and icons, and a program of ${snapshotFigure('file')}. The cluster keeps
+three replicas, and restic 0.14 one local repository. All share the same cores. Stored bytes are for each replica.
 
 ${snapshotTable()}
 
-restic compresses and keeps one replica. Without an alias, \`ipfs-cluster-ctl\` has no cache, and reads every file.
-
-A nightly job adds a home directory of small files to an alias, with three replicas over loopback:
-
-${nightlyTable()}
-
-A first run is slower than restic's, because each file is a block on three nodes, and an age file of its own if it is encrypted.
+Plain snapshots are not compressed, so that any IPFS client can read them.
 Reading one file of an encrypted directory of a million fetches ${snapshotFigure('get of one file among 1000000: fetched')}.
 
 ## Targets
@@ -287,9 +273,7 @@ for scenario in pin-rates content; do
     --against-env CLUSTER_CRDT_BATCHING_MAXBATCHAGE=500ms $scenario
 done
 npm run bench -- --runs 3 --json ${TENANT_RESULTS} tenants
-npm run bench -- --against DIR --json ${SNAPSHOT_RESULTS} snapshot
-npm run bench -- --json ${NIGHTLY_RESULTS[0]} nightly one-file
-npm run bench -- --large --json ${NIGHTLY_RESULTS[1]} nightly
+npm run bench -- --runs 3 --json ${SNAPSHOT_RESULTS} snapshot one-file
 npm run docs
 \`\`\`
 

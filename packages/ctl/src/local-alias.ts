@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { messageOf } from '@ipfs-cluster/runtime'
-import type { Recipient } from '@ipfs-cluster/snapshots/encryption'
+import type { Index, Recipient } from '@ipfs-cluster/snapshots/encryption'
 import { openDefaults, userFile, withUserFile } from './user-defaults.ts'
 
 const FILE = 'aliases.json'
@@ -16,6 +16,8 @@ export interface AliasRecord {
   readonly isEncrypted: boolean
   /** The highest one of an index that this machine has written or authenticated; 0 for none. */
   readonly counter: number
+  /** The ID of the history of that index, or of the one that this machine is starting. Absent before both. */
+  readonly history?: string | undefined
   /** Those of that index. */
   readonly recipients: readonly Recipient[]
   /** The users that the alias was shared with on this machine. */
@@ -69,7 +71,13 @@ export class LocalAlias {
       await withUserFile(path, async () => {
         const saved = await openDefaults<object>(path)
         // Each copy keeps the fields of later versions.
-        saved.set(Object.fromEntries(this.#keys.map((key) => [key, { ...saved.get(key), ...after }])))
+        const merge = (stored: object | undefined): object => ({
+          ...stored,
+          ...after,
+          // Another run can have started the history since the record was read.
+          ...(before.history === undefined && after.counter === 0 && historyOf(stored))
+        })
+        saved.set(Object.fromEntries(this.#keys.map((key) => [key, merge(saved.get(key))])))
       })
     } catch (error) {
       this.#io.stderr.write(
@@ -78,9 +86,23 @@ export class LocalAlias {
     }
   }
 
-  /** Records an index that this machine has written or authenticated. */
-  onIndex({ counter, recipients }: Pick<AliasRecord, 'counter' | 'recipients'>): Promise<void> {
-    return this.update((record) => ({ isEncrypted: true, ...(counter > record.counter && { counter, recipients }) }))
+  /** Records an index that this machine has written or authenticated, unless it is older or belongs to another history. */
+  onIndex(index: Pick<Index, 'history' | 'counter' | 'recipients'>): Promise<void> {
+    const { history, counter, recipients } = index
+    return this.update((record) => {
+      const isNewer = record.counter === 0 || (!isOtherHistory(record, index) && counter > record.counter)
+      return { isEncrypted: true, ...(isNewer && { history, counter, recipients }) }
+    })
+  }
+
+  /**
+   * Saves the ID of a new history before its first upload, so that an interrupted or concurrent run has the same one.
+   *
+   * @returns the ID that the record has, or the given one if none can be saved
+   */
+  async startHistory(history: string): Promise<string> {
+    await this.update((record) => ({ history: record.history ?? history }))
+    return (await this.read()).history ?? history
   }
 
   /** Makes this machine encrypt further versions for a user, or no longer. */
@@ -96,11 +118,26 @@ export class LocalAlias {
   }
 }
 
+/** True if this machine has written or authenticated a version of another history than that of an index. */
+export function isOtherHistory(record: AliasRecord, { history }: Pick<Index, 'history'>): boolean {
+  return record.counter > 0 && record.history !== undefined && record.history !== history
+}
+
+/** True unless an index is the one in the record, or continues it. */
+export function isRollback(record: AliasRecord, index: Pick<Index, 'history' | 'counter'>): boolean {
+  return index.counter < record.counter || isOtherHistory(record, index)
+}
+
+function historyOf(stored: object | undefined): object | undefined {
+  return isRecord(stored) && stored.history !== undefined ? { history: stored.history } : undefined
+}
+
 function isRecord(value: unknown): value is AliasRecord {
-  const { isEncrypted, counter, recipients, shared, canceled } = (value ?? {}) as Partial<AliasRecord>
+  const { isEncrypted, counter, history, recipients, shared, canceled } = (value ?? {}) as Partial<AliasRecord>
   return (
     typeof isEncrypted === 'boolean' &&
     Number.isSafeInteger(counter) &&
+    /^[0-9a-f]{32}$/.test(history ?? '0'.repeat(32)) &&
     [recipients, shared, canceled].every(Array.isArray)
   )
 }

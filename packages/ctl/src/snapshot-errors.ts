@@ -45,6 +45,7 @@ const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
   },
   ERR_INVALID_CONTENT: { status: EXIT.refused },
   ERR_NEWER_FORMAT: { status: EXIT.failed, ending: 'Upgrade ipfs-cluster-ctl.' },
+  ERR_OLDER_FORMAT: { status: EXIT.failed },
   ERR_NO_ENTRY: { status: EXIT.refused, hints: ['List its entries with "ipfs-cluster-ctl ls PATH".'] },
   ERR_NO_EDITED_PATH: { status: EXIT.refused, ending: 'Check the path with "ls"' },
   ERR_BAD_EDIT: { status: EXIT.refused },

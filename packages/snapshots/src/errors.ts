@@ -27,6 +27,8 @@ export type SnapshotErrorCode =
   | 'ERR_INVALID_CONTENT'
   /** A later version of this package has written the snapshot. */
   | 'ERR_NEWER_FORMAT'
+  /** A build from before the first release has written the snapshot. */
+  | 'ERR_OLDER_FORMAT'
   /** An encrypted snapshot has no such path. */
   | 'ERR_NO_ENTRY'
   /** An edit names a path that does not exist. */
@@ -75,7 +77,7 @@ export function invalid(reason: string): SnapshotError {
 
 /** True if another version of this package has written the content. Never handle that like damage. */
 export function isOtherFormat(error: unknown): error is SnapshotError {
-  return error instanceof SnapshotError && error.code === 'ERR_NEWER_FORMAT'
+  return error instanceof SnapshotError && ['ERR_NEWER_FORMAT', 'ERR_OLDER_FORMAT'].includes(error.code)
 }
 
 /** True for an error that is not about one entry. */

@@ -18,7 +18,8 @@ import { restore } from './restorer/restore.ts'
 import type { RestoreOptions } from './restorer/restore.ts'
 import { openTree } from './tree/open.ts'
 import { encryptedSource } from './writer/encrypted-source.ts'
-import { findPrevious } from './writer/previous.ts'
+import { randomId } from './writer/objects.ts'
+import { findPrevious, ownerOf } from './writer/previous.ts'
 import { upload } from './writer/upload.ts'
 
 export interface WriteSnapshotInit {
@@ -72,7 +73,9 @@ export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotIn
   })
   const alias = { id: name, described: described ?? undefined }
   const previous = await findPrevious(client, { name, described: alias.described, keyFile })
-  const header = { alias: name, counter: previous.index?.counter ?? 0, recipients: recipientsOf(init) }
+  const caller = client.hasUserToken ? await client.access.whoami() : undefined
+  const { history = randomId(), counter = 0 } = previous.index ?? {}
+  const header = { alias: name, owner: ownerOf(name, caller), history, counter, recipients: recipientsOf(init) }
   const params = { ...defaultAddParams(), ...init.params, alias: { ifSeen: 'none', ...init.target, name, run } }
   const survey = surveyOf(sources, walk)
   const common = { sources, walk, params, survey, alias, cacheDirectory, wrap: false, cluster: '' }

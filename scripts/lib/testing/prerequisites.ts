@@ -76,6 +76,7 @@ const PREREQUISITES = {
       }
   },
   age: debian('age'),
+  zstd: debian('zstd'),
   rsync: debian('rsync'),
   bash: debian('bash'),
   curl: debian('curl'),

@@ -209,6 +209,8 @@ export const AliasVersion = struct('AliasVersion', {
   isEdit: optional('edit', absentable(boolean)),
   /** True for an edit that the newest version lacks, because of a concurrent change. It stays until its owner removes it. */
   isFork: optional('fork', absentable(boolean)),
+  /** The chunker with which the content was imported. Omitted if it is unknown. */
+  chunker: optional('chunker', absentable(text)),
   /** Bytes of the content. Omitted if unknown, and in the list of all aliases. */
   size: optional('size', absentable(unsigned)),
   /** Bytes that the version adds to the one before it. Omitted like `size`. */

@@ -184,7 +184,7 @@ export interface ContentSource {
    */
   getBlock(cid: CID, options?: GetContentOptions): Promise<Uint8Array>
   /**
-   * Announces that all blocks below a CID will be requested, in depth-first order.
+   * Announces that all blocks below a CID will be requested, in depth-first order. It replaces an earlier announcement.
    *
    * @param signal - abort it after the last block
    */

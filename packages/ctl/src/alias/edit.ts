@@ -115,7 +115,7 @@ async function apply(
     })
   const { editEncrypted } = await import('./encrypted-edit.ts')
   const { to, force } = flags
-  return editEncrypted(client, edit, { ...context, to, force, self: caller?.name, keyFile: io.globals['key-file'] })
+  return editEncrypted(client, edit, { ...context, to, force, caller, keyFile: io.globals['key-file'] })
 }
 
 async function editPlain(

@@ -3,15 +3,26 @@ import { parseCid } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { checkSources, encryptedSource, findPrevious } from '@ipfs-cluster/snapshots/encryption'
+import {
+  checkSources,
+  encryptedSource,
+  findPrevious,
+  olderFormat,
+  ownerOf,
+  randomId
+} from '@ipfs-cluster/snapshots/encryption'
 import type { Index } from '@ipfs-cluster/snapshots/encryption'
+import { liveRoots } from '@ipfs-cluster/snapshots/writer'
 import type { SourceInit, UploadSource } from '@ipfs-cluster/snapshots/writer'
 import { optionalKeys } from '../get/keys.ts'
-import type { LocalAlias } from '../local-alias.ts'
+import { isOtherHistory, isRollback } from '../local-alias.ts'
+import type { AliasRecord, LocalAlias } from '../local-alias.ts'
 import { resolveRecipients } from './recipients.ts'
 import type { RecipientOptions } from './recipients.ts'
 
-export interface EncryptedAddInit extends SourceInit, Pick<RecipientOptions, 'to' | 'keyFile' | 'self'> {
+const NO_HISTORY = '0'.repeat(32)
+
+export interface EncryptedAddInit extends SourceInit, Pick<RecipientOptions, 'to' | 'keyFile' | 'caller'> {
   readonly io: Io
   /** Absent without an alias. */
   readonly local: LocalAlias | undefined
@@ -36,35 +47,54 @@ export async function encryptedUpload(client: ClusterClient, init: EncryptedAddI
   const previous = await findPrevious(client, { name: local?.name, described, keyFile })
   if (previous.index !== undefined) await acceptPrevious(init, previous)
   const record = await local?.read()
-  // Without a home directory, no record is saved.
-  const known =
-    previous.index !== undefined && previous.index.counter > (record?.counter ?? 0) ? previous.index : record
+  // A writer without a private key cannot read the format. Only a build that wrote format 1 has left such a record.
+  const hasOlderFormat = record !== undefined && record.counter > 0 && record.history === undefined
+  if (hasOlderFormat && previous.index === undefined && liveRoots(described).length > 0 && !init.force)
+    throw olderFormat()
+  const known = newestOf(record, previous.index)
   const alias = local && { local, described }
   const recipients = await resolveRecipients(client, io, { ...init, alias, isDryRun, known: known?.recipients ?? [] })
   if (!isDryRun) await local?.update(() => ({ isEncrypted: true }))
+  // Without an alias, the cache only resumes an interrupted upload, so all runs share one history.
+  const history = local === undefined ? NO_HISTORY : (known?.history ?? (await startHistory(local, isDryRun)))
+  const name = local?.name ?? ''
+  const owner = local === undefined ? '' : ownerOf(name, init.caller)
   return encryptedSource({
     ...init,
     cluster: init.hosts.join(' '),
-    header: { alias: local?.name ?? '', counter: known?.counter ?? 0, recipients },
+    header: { alias: name, owner, history, counter: known?.counter ?? 0, recipients },
     keyFile,
     previous,
     onAdded: async (index) => (index === undefined ? local?.update(() => ({ recipients })) : local?.onIndex(index))
   })
 }
 
-/** @throws ExitError if the newest version is older than one that this machine has seen */
+async function startHistory(local: LocalAlias, isDryRun: boolean): Promise<string> {
+  return isDryRun ? randomId() : local.startHistory(randomId())
+}
+
+/** With `force`, this machine continues the history of the newest version. @throws ExitError if that is a rollback */
 async function acceptPrevious(
-  { alias, local, force }: EncryptedAddInit,
+  { alias, local, force, isDryRun }: EncryptedAddInit,
   { index, root }: { index: Index; root: string }
 ): Promise<void> {
   if (local === undefined) return
   // A version that has failed is still listed.
   const isNewest = alias?.described?.versions[0]?.cid.equals(parseCid(root)) === true
-  if (isNewest && !force && index.counter < (await local.read()).counter) throw rollbackError(local.name)
+  if (isNewest && isRollback(await local.read(), index)) {
+    if (!force) throw rollbackError(local.name)
+    if (isDryRun !== true) await local.update(() => ({ history: index.history }))
+  }
   await local.onIndex(index)
 }
 
-/** The error for an alias whose counter is lower than the recorded one. */
+/** The record, unless an index is newer. Without a home directory, no record is saved. */
+export function newestOf(record: AliasRecord | undefined, index: Index | undefined): AliasRecord | Index | undefined {
+  if (record === undefined || index === undefined) return record
+  return index.counter > record.counter && !isOtherHistory(record, index) ? index : record
+}
+
+/** The error for an alias whose newest version does not continue the recorded one. */
 export function rollbackError(name: string): ExitError {
   return new ExitError(`error : the alias ${name} has returned to an older version than this machine has seen`, 1, {
     hints: [`Check it with "ipfs-cluster-ctl alias show ${name}". After a rollback or a removal, add --force once.`]

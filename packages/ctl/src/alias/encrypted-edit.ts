@@ -10,15 +10,16 @@ import type { Io } from '@ipfs-cluster/cli-kit'
 import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { backoff, messageOf } from '@ipfs-cluster/runtime'
-import { EncryptedEdit, findPrevious, openBase } from '@ipfs-cluster/snapshots/encryption'
+import { EncryptedEdit, findPrevious, openBase, ownerOf, randomId } from '@ipfs-cluster/snapshots/encryption'
 import type { EditBase, Recipient } from '@ipfs-cluster/snapshots/encryption'
 import type { Edit, UploadListeners } from '@ipfs-cluster/snapshots/writer'
 import type { CID } from 'multiformats/cid'
 import { EXIT } from '../exit-status.ts'
 import { findAlias } from '../find-alias.ts'
 import { optionalKeys, requireKeys } from '../get/keys.ts'
+import { isOtherHistory, isRollback } from '../local-alias.ts'
 import type { AliasRecord, LocalAlias } from '../local-alias.ts'
-import { rollbackError } from './encrypted-add.ts'
+import { newestOf, rollbackError } from './encrypted-add.ts'
 import type { EncryptedAddInit } from './encrypted-add.ts'
 import { resolveRecipients } from './recipients.ts'
 
@@ -35,7 +36,7 @@ export interface EditContext extends UploadListeners {
   readonly ifCid: CID | undefined
 }
 
-export type EncryptedEditInit = EditContext & Pick<EncryptedAddInit, 'to' | 'keyFile' | 'self' | 'force'>
+export type EncryptedEditInit = EditContext & Pick<EncryptedAddInit, 'to' | 'keyFile' | 'caller' | 'force'>
 
 /** The newest version that has not failed. */
 interface Newest {
@@ -104,7 +105,8 @@ class EditAttempts {
     const base = root && (await this.#open(root))
     const isOwn = base === undefined || (base.directory.isAuthentic && base.index.alias === local.name)
     if (!isOwn && !force && base?.directory.isAuthentic === true) checkSpelling(local.name, base.index.alias)
-    if (isOwn && !force && (base?.index.counter ?? 0) < record.counter) throw rollbackError(local.name)
+    const isBehind = base === undefined ? record.counter > 0 : isRollback(record, base.index)
+    if (isOwn && isBehind && !force) throw rollbackError(local.name)
     if (!isOwn && !this.#hasWarned)
       warn('your key has not authenticated the newest version of this alias, so it does not authenticate this edit')
     this.#hasWarned ||= !isOwn
@@ -131,9 +133,12 @@ class EditAttempts {
     if (base !== undefined) checkRecipients(base.index.recipients, recipients)
     await local.update(() => ({ isEncrypted: true }))
     const counter = Math.max(record.counter, isOwn ? (base?.index.counter ?? 0) : 0)
-    const header = { alias: local.name, counter, recipients }
+    const history = base?.index.history ?? record.history ?? randomId()
+    const header = { alias: local.name, owner: ownerOf(local.name, this.#init.caller), history, counter, recipients }
     const identities = isOwn ? ((await optionalKeys(io, keyFile))?.privateKeys ?? []) : []
     const { output, index } = await upload({ header, identities, isOwn, onProgress, warn }).catch(explainMissingBlocks)
+    // With `force`, this machine continues the history of the base.
+    if (isOwn && isOtherHistory(record, index)) await local.update(() => ({ history }))
     await (isOwn ? local.onIndex(index) : local.update(() => ({ recipients })))
     return output
   }
@@ -146,8 +151,7 @@ class EditAttempts {
       const keyFile = await optionalKeys(init.io, init.keyFile)
       own = (await findPrevious(this.#client, { name: init.local.name, described, keyFile })).index
     }
-    const known = own !== undefined && own.counter > record.counter ? own : record
-    return resolveRecipients(this.#client, init.io, { ...init, known: known.recipients })
+    return resolveRecipients(this.#client, init.io, { ...init, known: newestOf(record, own)?.recipients ?? [] })
   }
 }
 

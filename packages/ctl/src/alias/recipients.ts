@@ -1,5 +1,5 @@
 import { compareText, escapeControls, explainSystemError } from '@ipfs-cluster/api'
-import type { Alias } from '@ipfs-cluster/api'
+import type { Alias, WhoAmI } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
@@ -29,8 +29,8 @@ export interface RecipientOptions {
   readonly keyFile: string
   /** The recipients of the last version of the alias that the user has written. */
   readonly known: readonly Recipient[]
-  /** The name of the caller according to the peer, so it can only remove recipients. */
-  readonly self?: string | undefined
+  /** As the peer reports it, so it can only remove recipients. */
+  readonly caller?: WhoAmI | undefined
 }
 
 /**
@@ -72,11 +72,13 @@ export async function resolveRecipients(
 /** The other users who can read the alias. */
 function membersOf(options: RecipientOptions): string[] {
   const { readers = [], writers = [] } = options.alias?.described ?? {}
-  const owner = ownerOf(options)
-  return [...readers, ...writers, ...(owner === undefined ? [] : [owner])].filter((user) => user !== options.self)
+  const owner = typedOwnerOf(options)
+  return [...readers, ...writers, ...(owner === undefined ? [] : [owner])].filter(
+    (user) => user !== options.caller?.name
+  )
 }
 
-function ownerOf({ alias }: RecipientOptions): string | undefined {
+function typedOwnerOf({ alias }: RecipientOptions): string | undefined {
   return /^(.+):/.exec(alias?.local.name ?? '')?.[1]
 }
 
@@ -92,7 +94,7 @@ function keysWith(recipients: readonly Recipient[], wanted: string): string[] {
 async function confirmedUsers(io: Io, options: RecipientOptions, hasNamed: boolean): Promise<string[]> {
   const { alias, to, known, isDryRun } = options
   if (alias === undefined) return []
-  const [members, owner, { shared, canceled }] = [membersOf(options), ownerOf(options), await alias.local.read()]
+  const [members, owner, { shared, canceled }] = [membersOf(options), typedOwnerOf(options), await alias.local.read()]
   const isKnown = (user: string): boolean => keysWith(known, ROLES.user + user).length > 0 && !canceled.includes(user)
   // The user has typed the name of the owner, but the peer must not supply its key.
   const isOwnerTrusted = owner !== undefined && (await trustedKeys(io, owner)) !== undefined

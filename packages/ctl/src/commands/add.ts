@@ -135,7 +135,8 @@ standard input.
 
 The command skips the blocks that the cluster has already. To resume an
 interrupted upload, run it again. Small and erasure-coded uploads send
-everything, as do those from a URL, from standard input, and to a Go peer.
+everything, as do those to a Go peer. So do those from a URL or from standard
+input, except to an encrypted alias.
 
 With --archive or --encrypt, special files and files that change or vanish
 cause a warning. If a file is unreadable, the command pins nothing and exits
@@ -152,10 +153,11 @@ With --alias, the content stays pinned only as long as the alias keeps that
 version, and --wait waits until it has its replicas. Unchanged content adds no
 version, and empty input is refused (status 4). A run reads only the files that
 have changed since the last one. Of overlapping runs, the one that started later
-becomes current. See "alias set".
+becomes current. See "alias set". With --archive, a new alias that is not
+encrypted uses the buzhash chunker, unless you set --chunker or --profile.
 
-With --encrypt, each file is encrypted in the age format, and a directory hides
-its file names. The recipients are you (see "key add"), those in --to, the
+With --encrypt, content is encrypted in the age format. A directory or a version
+of an alias is stored in compressed pieces, and hides its file names. The recipients are you (see "key add"), those in --to, the
 USER in "--alias USER:NAME", and those that you have shared the alias with. An
 alias keeps the keys of --to until you name others, and stays encrypted. The
 name and metadata of the pin are not encrypted.
@@ -186,7 +188,7 @@ name and metadata of the pin are not encrypted.
       const init = await this.#prepare(client, argv, { flags, given, local, warn })
       const { to, force } = flags
       const io = this.context
-      const encryption = { io, local, to, force, hosts, warn, self: caller?.name, keyFile: io.globals['key-file'] }
+      const encryption = { io, local, to, force, hosts, warn, caller, keyFile: io.globals['key-file'] }
       using source = flags.encrypt
         ? await (await import('../alias/encrypted-add.ts')).encryptedUpload(client, { ...encryption, ...init })
         : await plainSource(init)
@@ -221,6 +223,7 @@ name and metadata of the pin are not encrypted.
     const run =
       local && params.alias && (await this.#startRun(client, params.alias, { flags, given, local, paths: argv }))
     if (run !== undefined) params.alias = run.target
+    if (run !== undefined && usesBuzhash(flags, given, run.described)) params.chunker = 'buzhash'
     const walk = {
       ...params,
       live: isSnapshot ? new LiveFiles(warn) : undefined,
@@ -377,6 +380,13 @@ function withImplied(typed: Flags, given: ReadonlySet<string>, isDefault: boolea
     encrypt,
     ...(archive && { recursive: true, hidden: true, 'preserve-mode': true, 'preserve-mtime': true })
   }
+}
+
+/** Fixed chunks would all change after an insertion into a file. An alias with other chunks keeps them, or it would lose its reuse. */
+function usesBuzhash({ archive, encrypt }: Flags, given: ReadonlySet<string>, alias: Alias | undefined): boolean {
+  if (!archive || encrypt || given.has('chunker') || given.has('profile')) return false
+  const newest = alias?.versions.find(({ state }) => state !== 'failed')
+  return newest === undefined || newest.chunker === 'buzhash'
 }
 
 function readSizeHint(text: string): number {

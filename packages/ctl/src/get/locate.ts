@@ -6,7 +6,7 @@ import type { ClusterClient } from '@ipfs-cluster/client'
 import { openTree } from '@ipfs-cluster/snapshots/tree'
 import type { Tree } from '@ipfs-cluster/snapshots/tree'
 import { EXIT } from '../exit-status.ts'
-import { LocalAlias } from '../local-alias.ts'
+import { isRollback, LocalAlias } from '../local-alias.ts'
 import { requireKeys } from './keys.ts'
 
 /** A path whose name is resolved, so that further requests get the same content. */
@@ -74,7 +74,7 @@ async function checkVersion(
   if (protection.type !== 'snapshot') {
     if (protection.type === 'age-file')
       return record.counter > 0
-        ? warn(`the alias ${alias.name} had a directory, but this is a single file, which anyone can have written`)
+        ? warn(`the alias ${alias.name} had a snapshot, but this is a single age file, which anyone can have written`)
         : undefined
     const problem = `the alias ${alias.name} is encrypted, but ${cidToText(tree.root)} is plaintext, which anyone can have written`
     if (force || !(isCurrent || isListed)) return warn(problem)
@@ -88,7 +88,7 @@ async function checkVersion(
   if (!isAuthentic) warn('another key has written this version')
   else if (bareName(index.alias) !== bareName(alias.name))
     warn(`this version was not written for the alias ${alias.name}`)
-  else if (isCurrent && index.counter < record.counter)
+  else if (isCurrent && isRollback(record, index))
     warn(
       'this version is older than one that this machine has seen. The newer one is pending, or the alias was rolled back'
     )

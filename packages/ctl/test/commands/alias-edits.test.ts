@@ -2,14 +2,13 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { INDEX_NAME } from '@ipfs-cluster/api'
 import type { AliasVersion } from '@ipfs-cluster/api'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
-import { Decrypter } from 'age-encryption'
-import fc from 'fast-check'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { PAGE_LIMITS, parseIndex } from '../../../snapshots/src/format/pages.ts'
+import { PAGE_LIMITS } from '../../../snapshots/src/format/boundaries.ts'
+import { EncryptedContent } from '../encrypted-content.ts'
 import { ServedContent } from '../served-content.ts'
+import fc from 'fast-check'
 
 const served = new ServedContent()
 const { at, ctl, outputOf } = served
@@ -57,15 +56,8 @@ async function restore(env = machine('reader')): Promise<Tree> {
   return Object.fromEntries(names.map((name) => [name, read(at(`out/${name}`))]))
 }
 
-async function newestIndex(): Promise<ReturnType<typeof parseIndex>> {
-  const identity = /AGE-\S+/.exec(readFileSync(at(KEY_FILE), 'utf8'))![0]
-  const decrypter = new Decrypter()
-  decrypter.addIdentity(identity)
-  const response = await served.peer.root.open(
-    'rest',
-    `GET /content/${String((await versions())[0]?.cid)}/${INDEX_NAME}`
-  )
-  return parseIndex(await decrypter.decrypt(await response.bytes(), 'text'), [identity])
+async function newestIndex(): ReturnType<EncryptedContent['index']> {
+  return new EncryptedContent(served).index(String((await versions())[0]?.cid))
 }
 
 describe.each(['', ' --encrypt'])('an alias with "%s"', (flag) => {
@@ -271,9 +263,11 @@ describe('an encrypted alias', () => {
   const path = fc
     .array(fc.constantFrom('a', 'b', 'a b', 'é'), { minLength: 1, maxLength: 3 })
     .map((names) => names.join('/'))
+  /** Has pieces of its own, which can span pages. */
+  const LARGE = 'large'.repeat(900_000)
   /** No file has the name of a directory. */
   const tree = fc
-    .array(fc.tuple(path, fc.constantFrom('', 'same', 'other')), { minLength: 3, maxLength: 8 })
+    .array(fc.tuple(path, fc.constantFrom('', 'same', 'other', LARGE)), { minLength: 3, maxLength: 8 })
     .map((files): Tree => Object.fromEntries(files.map(([name, content]) => [`${name}.txt`, content])))
   /** A number selects a path that exists. */
   const target = fc.oneof(path, fc.nat())
@@ -309,7 +303,7 @@ describe('an encrypted alias', () => {
       const { index, isAuthentic } = await newestIndex()
       expect({ isAuthentic, files: await restore({}) }).toEqual({ isAuthentic: true, files: model.entries })
       await succeed(`${job} --force ~/out`)
-      const boundariesOf = ({ pages }: typeof index): string[][] => pages.map(({ name, first }) => [name, first])
+      const boundariesOf = ({ pages }: typeof index): unknown[] => pages.map(({ name, first }) => [name, first])
       expect(boundariesOf(index)).toEqual(boundariesOf((await newestIndex()).index))
     })
     await fc.assert(property, { numRuns: 2, endOnFailure: true })

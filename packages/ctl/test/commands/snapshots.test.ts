@@ -19,19 +19,21 @@ import {
 import { dirname } from 'node:path'
 import { INDEX_NAME, parseCid } from '@ipfs-cluster/api'
 import { beforeEach, describe, expect, it } from '@jest/globals'
-import { Decrypter, Encrypter, generateIdentity, identityToRecipient } from 'age-encryption'
+import { generateIdentity, identityToRecipient } from 'age-encryption'
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { isRacy } from '../../../snapshots/src/cache/stamp.ts'
-import { formatIndex, formatPage, formatRow, PAGE_NAME, parseIndex } from '../../../snapshots/src/format/pages.ts'
-import type { Index, Row } from '../../../snapshots/src/format/pages.ts'
+import { PAGE_NAME } from '../../../snapshots/src/format/pages.ts'
+import type { Index } from '../../../snapshots/src/format/pages.ts'
+import { EncryptedContent, fileIn, pieceOf } from '../encrypted-content.ts'
+import type { ForgedRow } from '../encrypted-content.ts'
 import { corrupting, ServedContent } from '../served-content.ts'
 
 const served = new ServedContent()
 const { at, ctl, outputOf } = served
+const encrypted = new EncryptedContent(served)
 
 const SIZE = 300_000
 const CACHE = '.cache/ipfs-cluster-ctl'
-const METADATA = { mode: 0o700, uid: 0, gid: 0, mtimeNs: undefined }
 
 let alias = ''
 let publicKey = ''
@@ -41,7 +43,6 @@ beforeEach(async () => {
   publicKey = await outputOf(['key', 'add'])
 })
 
-const identity = (): string => /AGE-\S+/.exec(readFileSync(at('.config/ipfs-cluster-ctl/key.txt'), 'utf8'))![0]
 const job = (...flags: string[]): string[] => [
   'add',
   '--archive',
@@ -83,41 +84,8 @@ async function expectRestorable(): Promise<void> {
   expect(contentOf('out')).toEqual(contentOf('tree'))
 }
 
-async function bytesOf(path: string): Promise<Uint8Array> {
-  return (await served.peer.root.open('rest', `GET /content/${path}`)).bytes()
-}
-
-async function indexOf(root: string): Promise<Index> {
-  const decrypter = new Decrypter()
-  decrypter.addIdentity(identity())
-  return parseIndex(await decrypter.decrypt(await bytesOf(`${root}/${INDEX_NAME}`), 'text'), []).index
-}
-
-function encrypted(text: string): Promise<Uint8Array> {
-  const encrypter = new Encrypter()
-  encrypter.addRecipient(publicKey)
-  return encrypter.encrypt(text)
-}
-
-/** Adds an encrypted directory of one page, as anyone can who has the public key. */
-async function forge(
-  rows: readonly (Partial<Row> & Pick<Row, 'path'>)[],
-  objects: Record<string, string>,
-  header: Partial<Index> = {}
-): Promise<string> {
-  const name = 'f'.repeat(32)
-  rmSync(at('forged'), { recursive: true, force: true })
-  mkdirSync(at(`forged/${name}`), { recursive: true })
-  const text = formatPage(rows.map((row) => formatRow({ type: 'file', size: 0, ...METADATA, ...row })))
-  for (const [file, content] of Object.entries({ ...objects, [PAGE_NAME]: text }))
-    writeFileSync(at(`forged/${name}/${file}`), await encrypted(content))
-  const pages = [
-    { name, cid: parseCid(await outputOf(['add', '-r', '-Q', at(`forged/${name}`)])), size: 0, first: 'a' }
-  ]
-  const index = { alias, counter: 99, key: name + name, options: '', root: METADATA, recipients: [], ...header, pages }
-  writeFileSync(at(`forged/${INDEX_NAME}`), await encrypted(formatIndex(index, [await generateIdentity()])))
-  return outputOf(['add', '-r', '-Q', at('forged')])
-}
+const bytesOf = (path: string): Promise<Uint8Array> => encrypted.ciphertext(path)
+const indexOf = async (root: string): Promise<Index> => (await encrypted.index(root)).index
 
 describe.each([[[]], [['--encrypt']]])('a job with %j', (flags) => {
   it('sends only what has changed, and keeps the CID of an unchanged tree', async () => {
@@ -311,19 +279,20 @@ describe('an encrypted alias', () => {
   it('links no object of a forged version that has guessed a file', async () => {
     await write({ a: 'door code: 7' })
     const genuine = await indexOf(await outputOf(job('--encrypt')))
-    const content = { sha256: hash('sha256', 'door code: 7'), object: '7'.repeat(32) }
-    const forged = await forge(
-      [{ path: 'a', size: 12, content }],
-      { [content.object]: 'garbage' },
-      { ...genuine, counter: 99 }
-    )
+    const piece = pieceOf('7'.repeat(32), 'door code: 7')
+    const rows = [{ path: 'a', ...fileIn(piece) }]
+    const forged = await encrypted.forge({
+      rows,
+      pieces: { [piece.name]: 'garbage' },
+      header: { ...genuine, counter: 99 }
+    })
     await outputOf(['alias', 'set', '--wait', alias, forged])
     expect(await ctl(['get', '-o', at('copy'), `@${alias}`])).toMatchObject(outcome(5, 'another key has written'))
     for (const cache of ['kept', 'lost']) {
       if (cache === 'lost') rmSync(at(CACHE), { recursive: true })
       const root = await outputOf(job('--encrypt'))
       const [page] = (await indexOf(root)).pages
-      expect(Buffer.from(await bytesOf(`${root}/${page?.name}`)).toString()).not.toContain(content.object)
+      expect(Buffer.from(await bytesOf(`${root}/${page?.name}`)).toString()).not.toContain(piece.name)
       await expectRestorable()
       await outputOf(['alias', 'set', '--wait', alias, forged])
     }
@@ -363,9 +332,9 @@ describe('an encrypted directory', () => {
     const [{ name, first }, { first: next }] = index.pages as [Index['pages'][0], Index['pages'][0]]
     served.tamper = corrupting((await bytesOf(`${root}/${name}/${PAGE_NAME}`)).subarray(40, 90))
     expect(await ctl(['get', '-o', at('out'), root])).toMatchObject(
-      outcome(5, `the entries from "${first}" up to "${next}"`)
+      outcome(5, `the entries from "${first.path}" up to "${next.path}"`)
     )
-    expect(readdirSync(at('out'))).toEqual(['d0000', ...names.slice(names.indexOf(next))])
+    expect(readdirSync(at('out'))).toEqual(['d0000', ...names.slice(names.indexOf(next.path))])
     expect(readFileSync(at('out/d0000/first'), 'utf8')).toBe('first')
 
     served.tamper = corrupting((await bytesOf(`${root}/${INDEX_NAME}`)).subarray(40, 90))
@@ -393,23 +362,33 @@ describe('an encrypted directory', () => {
     expect(await ctl(['get', '-o', at('out'), swapped])).toMatchObject(outcome(5, '2 paths failed'))
   })
 
-  const CONTENT = { size: 4, content: { sha256: hash('sha256', 'text'), object: 'a'.repeat(32) } }
-  const link = (target: string): Partial<Row> & Pick<Row, 'path'> => ({ type: 'symlink', path: 'a', target })
+  const PIECE = pieceOf('a'.repeat(32), 'text')
+  const link = (target: string): ForgedRow => ({ type: 'symlink', path: 'a', target })
+  const file = { path: 'a', ...fileIn(PIECE) }
+  const part = (offset: number): ForgedRow => ({ type: 'part', path: 'a', piece: PIECE, offset })
+  const large = (text: string): ForgedRow => ({ path: 'a', size: text.length, sha256: hash('sha256', text) })
 
-  it.each<[string, Parameters<typeof forge>[0], string?]>([
-    ['invalid file name', [{ path: 'a' }, { path: '../escaped' }]],
-    ['invalid file name', [{ path: 'a' }, { path: '/escaped' }]],
-    ['a different file exists', [link('..'), { path: 'a/escaped' }]],
-    ['not in order', [link('../escaped'), { path: 'a' }]],
-    ['other paths than the index', [{ path: 'b' }]],
-    ['line 2 of the page', [{ path: 'a', size: 4, content: { ...CONTENT.content, object: '../other' } }]],
-    ...['next', 'tex', 'text and more'].map((text): [string, Parameters<typeof forge>[0], string] => [
-      'does not match',
-      [{ path: 'a', ...CONTENT }],
-      text
-    ])
-  ])('that is forged fails with "%s", and writes nothing outside the target', async (message, rows, text = 'text') => {
-    const root = await forge(rows, { [CONTENT.content.object]: text })
+  it.each<[string, ForgedRow[], string]>([
+    ['invalid file name', [{ path: 'a' }, { path: '../escaped' }], 'text'],
+    ['invalid file name', [{ path: 'a' }, { path: '/escaped' }], 'text'],
+    ['a different file exists', [link('..'), { path: 'a/escaped' }], 'text'],
+    ['not in order', [link('../escaped'), { path: 'a' }], 'text'],
+    ['other paths than the index', [{ path: 'b' }], 'text'],
+    ['line 2 of the page', [{ ...file, piece: { ...PIECE, name: '../other' } }], 'text'],
+    ['line 2 of the page', [{ ...file, offset: 1 }], 'text'],
+    ['line 2 of the page', [{ ...file, piece: { ...PIECE, size: 3 << 20 } }], 'text'],
+    ['a piece does not match', [file], 'next'],
+    ['a piece does not match', [file], 'tex'],
+    // Otherwise, a forger could guess a secret piece one byte at a time.
+    ['a piece does not match', [{ ...file, size: 1, sha256: hash('sha256', 't') }], 'top!'],
+    ['expands beyond 4 bytes', [file], 'text and more'],
+    ['the file does not match', [{ ...file, sha256: hash('sha256', 'next') }], 'text'],
+    ['the file does not match', [part(0), part(4), large('textnext')], 'text'],
+    ['do not add up', [part(0), part(8), large('texttexttext')], 'text'],
+    ['do not add up', [part(0), part(2), large('tetext')], 'text'],
+    ['do not add up', [part(0), large('texttext')], 'text']
+  ])('that is forged fails with "%s", and writes nothing outside the target', async (message, rows, text) => {
+    const root = await encrypted.forge({ rows, pieces: { [PIECE.name]: text } })
     expect(await ctl(['get', '-o', at('jail/out'), root])).toMatchObject(outcome(5, message))
     expect([readdirSync(at('jail')), existsSync(at('jail/out/a')) && statSync(at('jail/out/a')).isFile()]).toEqual([
       ['out'],

@@ -1,22 +1,20 @@
 import { randomUUID } from 'node:crypto'
-import * as fs from 'node:fs'
 import { dirname, join } from 'node:path'
-import { INDEX_NAME, parseCid, VERSION } from '@ipfs-cluster/api'
+import { VERSION } from '@ipfs-cluster/api'
 import { beforeEach, describe, expect, it } from '@jest/globals'
-import { Decrypter, Encrypter } from 'age-encryption'
 import { testReleaseFixtures } from '../../../lib/runtime/test/helpers/release-fixtures.ts'
-import {
-  ENCRYPTION_FORMAT,
-  formatIndex,
-  formatPage,
-  formatRow,
-  PAGE_NAME
-} from '../../../snapshots/src/format/pages.ts'
+import { ENCRYPTION_FORMAT } from '../../../snapshots/src/format/pages.ts'
+import { compressed, EncryptedContent } from '../encrypted-content.ts'
 import { ServedContent } from '../served-content.ts'
+import * as fs from 'node:fs'
 
 const served = new ServedContent()
 const { at, ctl, outputOf } = served
 
+const encrypted = new EncryptedContent(served)
+
+/** Has two pieces of its own. */
+const LARGE = 'large'.repeat(500_000)
 const MTIME = 1_700_000_000.25
 
 function write(path: string, content: string | Uint8Array, mode = 0o644): void {
@@ -50,6 +48,7 @@ testReleaseFixtures('encrypted-snapshot', {
     write('tree/notes.txt', 'secret notes', 0o600)
     write('tree/bin/run', '#!/bin/sh\n', 0o755)
     write('tree/bin/tab\tand é', '')
+    write('tree/large', LARGE)
     write('edit', 'added by an edit', 0o640)
     fs.symlinkSync('bin/run', at('tree/link'))
     fs.chmodSync(at('tree/bin'), 0o710)
@@ -74,6 +73,7 @@ testReleaseFixtures('encrypted-snapshot', {
       'bin/edited': '640 1700000000250 added by an edit',
       'bin/run': '755 1700000000250 #!/bin/sh\n',
       'bin/tab\tand é': '644 1700000000250 ',
+      large: `644 1700000000250 ${LARGE}`,
       link: '-> bin/run',
       'notes.txt': '600 1700000000250 secret notes'
     }
@@ -83,7 +83,7 @@ testReleaseFixtures('encrypted-snapshot', {
   }
 })
 
-describe('an encrypted directory of a later version', () => {
+describe('an encrypted directory of another version', () => {
   const NEWER = ENCRYPTION_FORMAT + 1
   const stderr =
     `error : the encrypted directory has format ${NEWER}, but version ${VERSION} reads only up to format ` +
@@ -93,12 +93,10 @@ describe('an encrypted directory of a later version', () => {
 
   let alias = ''
   let publicKey = ''
-  let identity = ''
 
   beforeEach(async () => {
     alias = `a${randomUUID()}`
     publicKey = await outputOf(['key', 'add'])
-    identity = /AGE-\S+/.exec(fs.readFileSync(at('.config/ipfs-cluster-ctl/key.txt'), 'utf8'))![0]
     write('tree/file', 'content')
   })
 
@@ -107,18 +105,15 @@ describe('an encrypted directory of a later version', () => {
     ctl(line.replaceAll('NAME', alias).replaceAll('~', served.home).split(' '))
 
   /** Adds a version with the empty file `a`. The functions change the text of its index and of its page. */
-  async function publish({ index = same, page = same, options = '' }): Promise<void> {
-    const encrypter = new Encrypter()
-    encrypter.addRecipient(publicKey)
-    const name = 'f'.repeat(32)
-    const root = { mode: 0o700, uid: 0, gid: 0, mtimeNs: undefined }
-    const rows = [formatRow({ ...root, type: 'file', path: 'a', size: 0 })]
-    write(`later/${name}/${PAGE_NAME}`, await encrypter.encrypt(page(formatPage(rows))))
-    const cid = parseCid(await outputOf(['add', '-r', '-Q', at(`later/${name}`)]))
-    const [recipients, pages] = [[{ key: publicKey, role: 'writer' }], [{ name, cid, size: 0, first: 'a' }]]
-    const text = formatIndex({ alias, counter: 1, key: name + name, options, root, recipients, pages }, [identity])
-    write(`later/${INDEX_NAME}`, await encrypter.encrypt(index(text)))
-    await outputOf(['alias', 'set', '--wait', alias, await outputOf(['add', '-r', '-Q', at('later')])])
+  async function publish({ index = same, page = same, options = '', encode = compressed }): Promise<void> {
+    const root = await encrypted.forge({
+      rows: [{ path: 'a' }],
+      header: { alias, counter: 1, options, recipients: [{ key: publicKey, role: 'writer' }] },
+      isAuthentic: true,
+      encodeIndex: (text) => encode(index(text)),
+      encodePage: (text) => encode(page(text))
+    })
+    await outputOf(['alias', 'set', '--wait', alias, root])
   }
 
   const READS = ['get -o ~/out @NAME', 'get -o - @NAME/a', 'ls @NAME']
@@ -132,6 +127,30 @@ describe('an encrypted directory of a later version', () => {
     await publish({ [part]: raise })
     for (const line of commands) expect([line, await run(line)]).toEqual([line, { status: 1, stdout: '', stderr }])
     expect(await versionsOf(alias)).toHaveLength(1)
+  })
+
+  const publishOlder = (): Promise<void> =>
+    publish({ index: (text) => text.replace(/ \d+\n/, ' 1\n'), encode: (text) => Buffer.from(text) })
+  const refusedAsOlder = { status: 1, stderr: expect.stringContaining('has format 1') }
+
+  it('is refused by name if it has format 1, and gets no version that would prune it', async () => {
+    await publishOlder()
+    for (const line of [...READS, ...EDITS, ...UPLOADS, 'alias serve NAME'])
+      expect([line, await run(line)]).toMatchObject([line, refusedAsOlder])
+    await publish({ index: (text) => text.replace(/mac\t.*\n/, '') })
+    expect(await run(UPLOADS[0]!)).toMatchObject(refusedAsOlder)
+    expect(await versionsOf(alias)).toHaveLength(2)
+  })
+
+  it('gets no version from a job that has written format 1 with only a public key', async () => {
+    await publishOlder()
+    const record = { isEncrypted: true, counter: 1, recipients: [], shared: [], canceled: [] }
+    const job = ['add', '-r', '--to', publicKey, '--alias', alias, at('tree')]
+    await outputOf([...job, '--encrypt', '--force'].with(5, `other-${alias}`), { HOME: at('job') })
+    const file = at('job/.config/ipfs-cluster-ctl/aliases.json')
+    const [key = ''] = Object.keys(JSON.parse(fs.readFileSync(file, 'utf8')) as object)
+    fs.writeFileSync(file, JSON.stringify({ [key.replace('other-', '')]: record }))
+    expect(await ctl(job, { HOME: at('job') })).toMatchObject(refusedAsOlder)
   })
 
   it('does not prevent an upload once it is no longer the newest version', async () => {
@@ -155,11 +174,7 @@ describe('an encrypted directory of a later version', () => {
   it('keeps its unknown import options in an edit', async () => {
     await publish({ options: 'cid-version=0&later=1' })
     expect(await run('alias mv --encrypt --wait NAME/a b')).toMatchObject({ status: 0, stderr: '' })
-    const decrypter = new Decrypter()
-    decrypter.addIdentity(identity)
-    const index = await served.peer.root.open('rest', `GET /content/${(await versionsOf(alias))[0]}/${INDEX_NAME}`)
-    expect(await decrypter.decrypt(await index.bytes(), 'text')).toMatch(
-      /\ncounter\t2\n.*\noptions\tcid-version=0&later=1\n/
-    )
+    const { index } = await encrypted.index((await versionsOf(alias))[0]!)
+    expect(index).toMatchObject({ counter: 2, options: 'cid-version=0&later=1' })
   })
 })

@@ -66,7 +66,7 @@ async function use(home: string): Promise<void> {
   await ctl('context use prod')
   await ctl(`key trust bob ${KEYS.trusted}`)
   await login.save('login-token')
-  await local.onIndex({ counter: 7, recipients: [{ key: KEYS.trusted, role: 'user:bob' }] })
+  await local.onIndex({ history: 'a'.repeat(32), counter: 7, recipients: [{ key: KEYS.trusted, role: 'user:bob' }] })
   await local.share('bob', true)
   await local.share('eve', false)
   await recordSeen()
@@ -80,6 +80,7 @@ testReleaseFixtures('user-files', {
     const machine = machineAt(home)
     expect(await machine.local.read()).toEqual({
       isEncrypted: true,
+      history: 'a'.repeat(32),
       counter: 7,
       recipients: [{ key: KEYS.trusted, role: 'user:bob' }],
       shared: ['bob'],

@@ -7,28 +7,25 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { dirname } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import { INDEX_NAME, parseCid } from '@ipfs-cluster/api'
 import { runProgram } from '@ipfs-cluster/cli-kit'
 import { beforeEach, describe, expect, it } from '@jest/globals'
-import { Encrypter, generateIdentity } from 'age-encryption'
-import { formatIndex, formatPage, formatRow, PAGE_NAME } from '../../../snapshots/src/format/pages.ts'
 import { program } from '../../src/program.ts'
 import type { Login } from '../../src/webdav/index.ts'
+import { EncryptedContent, fileIn, pieceOf } from '../encrypted-content.ts'
 import { corrupting, ServedContent } from '../served-content.ts'
 
 const served = new ServedContent()
 const { at, bytesAt, ctl, outputOf } = served
 
-/** Bytes of a chunk of an age file. */
+/** Bytes of a chunk of an age file. The large file has at least three pieces. */
 const CHUNK = 65_536
-const LARGE = randomBytes(10 * CHUNK)
+const LARGE = randomBytes(80 * CHUNK)
 
 let alias = ''
-let publicKey = ''
 
 beforeEach(async () => {
   alias = `a${randomUUID()}`
-  publicKey = await outputOf(['key', 'add'])
+  await outputOf(['key', 'add'])
 })
 
 interface Answer {
@@ -187,9 +184,9 @@ describe.each([[[]], [['--encrypt']]])('an alias that is added with %j', (flags)
   })
 })
 
-/** Damages a block in the middle of a response that has all of {@link LARGE}. */
+/** Damages a block in the middle of a response that has most of {@link LARGE}. */
 function corruptingMiddle(body: Buffer): Buffer | undefined {
-  return body.length < LARGE.length ? body : corrupting(body.subarray(5 * CHUNK, 5 * CHUNK + 16))(body, '')
+  return body.length < LARGE.length / 2 ? body : corrupting(body.subarray(36 * CHUNK, 36 * CHUNK + 16))(body, '')
 }
 
 it('refuses writes, strangers and bad requests, and sandboxes stored pages', async () => {
@@ -275,33 +272,23 @@ it('needs --force for plaintext in place of an encrypted alias', async () => {
     })
 })
 
-it('checks the hash of a file that another key has written, also for a range', async () => {
-  const encrypted = (content: string | Uint8Array): Promise<Uint8Array> => {
-    const encrypter = new Encrypter()
-    encrypter.addRecipient(publicKey)
-    return encrypter.encrypt(content)
-  }
-  const name = 'f'.repeat(32)
-  const root = { mode: 0o700, uid: 0, gid: 0, mtimeNs: undefined }
-  const rowOf = (path: string, sha256: string): string =>
-    formatRow({ ...root, type: 'file', path, size: LARGE.length, content: { sha256, object: name } })
-  write({
-    [`forged/${name}/${name}`]: await encrypted(LARGE),
-    [`forged/${name}/${PAGE_NAME}`]: await encrypted(
-      formatPage([rowOf('right', digestOf(LARGE)), rowOf('wrong', name + name)])
-    )
-  })
-  const cid = parseCid(await outputOf(['add', '-r', '-Q', at(`forged/${name}`)]))
-  const pages = [{ name, cid, size: 0, first: 'right' }]
-  const index = { alias, counter: 1, key: name + name, options: '', root, recipients: [], pages }
-  write({ [`forged/${INDEX_NAME}`]: await encrypted(formatIndex(index, [await generateIdentity()])) })
-  await outputOf(['alias', 'set', '--wait', alias, await outputOf(['add', '-r', '-Q', at('forged')])])
+it('checks the hashes of a file that another key has written, also for a range', async () => {
+  const content = LARGE.subarray(0, CHUNK)
+  const piece = pieceOf('f'.repeat(32), content)
+  const other = 'f'.repeat(64)
+  const rows = [
+    { path: 'file', ...fileIn(piece), sha256: other },
+    { path: 'piece', ...fileIn({ ...piece, sha256: other }) },
+    { path: 'right', ...fileIn(piece) }
+  ]
+  const forgery = { rows, pieces: { [piece.name]: content }, header: { alias }, first: 'file' }
+  await outputOf(['alias', 'set', '--wait', alias, await new EncryptedContent(served).forge(forgery)])
 
   await using server = await serve(alias)
   expect(server.warnings()).toBe('warning: another key has written this version\n')
   expect((await server.send('GET /right', { range: 'bytes=0-8' })).bytes).toEqual(LARGE.subarray(0, 9))
-  expect((await server.send('GET /wrong', { range: 'bytes=0-8' })).text).toContain('does not match the hash')
-  await expect(server.send('GET /wrong')).rejects.toThrow('aborted')
+  expect((await server.send('GET /piece', { range: 'bytes=0-8' })).text).toContain('does not match the hash')
+  expect((await server.send('GET /file')).text).toContain('does not match the hash')
 })
 
 it('does not start with bad arguments, or without the key', async () => {

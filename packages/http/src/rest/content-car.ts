@@ -31,6 +31,9 @@ const CACHE_BYTES = 4 << 20
 /** Blocks that are read at once, from the IPFS node or from other peers. */
 const READ_AHEAD = 32
 
+/** Blocks of a file from which one export by the IPFS node is faster than a request for each. */
+const MIN_EXPORTED_PARTS = 4
+
 interface SelectedBlock {
   readonly cid: CID
   readonly bytes: Uint8Array
@@ -143,18 +146,31 @@ class Selector {
       yield* selectBlocks(this.#blocks, roots, { scope: 'entity', range, duplicates: true }, options)
       return
     }
-    const done = new AbortController()
+    let exporting = new AbortController()
+    const startExport = (root: CID): void => {
+      exporting.abort()
+      exporting = new AbortController()
+      this.#source.readAhead?.(root, AbortSignal.any([exporting.signal, options.signal ?? exporting.signal]))
+    }
+    const blocks = selectBlocks(this.#blocks, roots, { scope: 'all', duplicates: true }, options)
     try {
-      if (only !== undefined && entries.length === 1)
-        this.#source.readAhead?.(only.cid, AbortSignal.any([done.signal, options.signal ?? done.signal]))
-      yield* this.#checkPaths(entries, selectBlocks(this.#blocks, roots, { scope: 'all', duplicates: true }, options))
+      if (only !== undefined && entries.length === 1) startExport(only.cid)
+      yield* this.#checkPaths(entries, blocks, entries.length > 1 ? startExport : undefined)
     } finally {
-      done.abort()
+      exporting.abort()
     }
   }
 
-  /** Passes on the blocks of whole DAGs. A denylist can have any path in them. */
-  async *#checkPaths(entries: readonly Entry[], blocks: AsyncIterable<SelectedBlock>): AsyncGenerator<SelectedBlock> {
+  /**
+   * Passes on the blocks of whole DAGs. A denylist can have any path in them.
+   *
+   * @param onLargeEntry - is called after the first block of a directory or of a large file, before the blocks below it are read
+   */
+  async *#checkPaths(
+    entries: readonly Entry[],
+    blocks: AsyncIterable<SelectedBlock>,
+    onLargeEntry: ((root: CID) => void) | undefined
+  ): AsyncGenerator<SelectedBlock> {
     const remaining = entries.values()
     const stack: { links: Iterator<BlockLink>; path: string; prefix: number }[] = []
     let entry: Entry | undefined
@@ -172,6 +188,8 @@ class Selector {
       const { cid, bytes } = block
       if (cid.code === DAG_PB && isPbLeaf(bytes)) continue
       const node = await decoding(cid, bytes, parseNode, this.#options)
+      const isLarge = node.type === 'directory' || (node.type === 'file' && node.partSizes.length >= MIN_EXPORTED_PARTS)
+      if (path === undefined && isLarge) onLargeEntry?.(cid)
       const prefix = node.type === 'directory' ? shardPrefixLength(node.fanout) : Infinity
       stack.push({ links: linksOf(cid, bytes), path: path ?? '', prefix })
     }

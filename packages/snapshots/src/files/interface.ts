@@ -1,5 +1,5 @@
 import type { AddEntry } from '@ipfs-cluster/client'
-import { CachedLink } from '../cache/upload-cache.ts'
+import type { CachedLink } from '../cache/upload-cache.ts'
 
 /** An entry of the file system. Its size in bytes and its owner are set only together with its mode and its time. */
 export type LocalEntry = AddEntry & {
@@ -9,6 +9,8 @@ export type LocalEntry = AddEntry & {
   readonly gid?: number
   /** Of a file that is unchanged since it was cached. Reading its content then fails. */
   readonly cached?: CachedLink
+  /** Of such a file: yields its present entry with content, unless it has vanished. */
+  readonly reopen?: () => Iterable<LocalEntry>
   /** Of another file that can be cached. */
   readonly origin?: FileOrigin
 }

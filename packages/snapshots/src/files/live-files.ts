@@ -62,7 +62,7 @@ export class LiveFiles {
       yield {
         type: 'file',
         name,
-        ...metadataOf(before),
+        ...statMetadata(before),
         content: size > CHUNK_SIZE ? chunks : read(file, path, 0, size)
       }
       const after = fstatSync(file, { bigint: true })
@@ -103,7 +103,7 @@ export class LiveFiles {
   }
 }
 
-export function metadataOf(stats: BigIntStats): Pick<LocalEntry, 'mode' | 'mtimeNs' | 'size' | 'uid' | 'gid'> {
+export function statMetadata(stats: BigIntStats): Pick<LocalEntry, 'mode' | 'mtimeNs' | 'size' | 'uid' | 'gid'> {
   const { mode, mtimeNs, size, uid, gid } = stats
   return { mode: Number(mode), mtimeNs, size: Number(size), uid: Number(uid), gid: Number(gid) }
 }

@@ -8,7 +8,7 @@ import type { UploadCache } from '../cache/upload-cache.ts'
 import { SnapshotError } from '../errors.ts'
 import { readNames, readTarget, systemPath } from '../system-path.ts'
 import type { FileOrigin, LocalEntry } from './interface.ts'
-import { metadataOf } from './live-files.ts'
+import { statMetadata } from './live-files.ts'
 import type { LiveFiles } from './live-files.ts'
 import { SmallFiles } from './small-files.ts'
 
@@ -135,17 +135,20 @@ class Walk {
     this.#options = options
   }
 
-  *entry({ path, below, stats }: Child): Generator<LocalEntry, void, void> {
+  *entry({ path, below, stats }: Child, { usesCache = true } = {}): Generator<LocalEntry, void, void> {
     const { live, preserveMode = false, preserveMtime = false } = this.#options
     const name = below === '' ? this.#root : `${this.#root}/${below}`
-    const metadata = preserveMode || preserveMtime ? metadataOf(stats) : {}
+    const metadata = preserveMode || preserveMtime ? statMetadata(stats) : {}
     if (stats.isDirectory()) yield { type: 'directory', name, ...metadata }
     else if (stats.isSymbolicLink())
       yield { type: 'symlink', name, ...metadata, target: attempt('readlink', path, readTarget) }
     else if (stats.isFile()) {
       const cache = below === '' ? undefined : this.#options.cache
-      const cached = cache?.file(path, stats)
-      if (cached !== undefined) return yield { type: 'file', name, ...metadata, cached, content: UNREAD }
+      const cached = usesCache ? cache?.file(path, stats) : undefined
+      if (cached !== undefined) {
+        const reopen = (): Iterable<LocalEntry> => this.#guarded(path, this.#reopened({ path, below }))
+        return yield { type: 'file', name, ...metadata, cached, content: UNREAD, reopen }
+      }
       const origin = cache && originOf(path, stats, live)
       if (live !== undefined) for (const entry of live.file(path, name)) yield { ...entry, origin }
       else yield { type: 'file', name, ...metadata, origin, content: this.#smallFiles.read(path) ?? readFile(path) }
@@ -164,6 +167,10 @@ class Walk {
       else yield* this.#guarded(path, this.directory(child))
     }
     for (const child of postponed) yield* this.#guarded(child.path, this.directory(child))
+  }
+
+  *#reopened({ path, below }: Omit<Child, 'stats'>): Generator<LocalEntry, void, void> {
+    yield* this.entry({ path, below, stats: statsOf(path) }, { usesCache: false })
   }
 
   *#guarded(path: string, entries: Iterable<LocalEntry>): Generator<LocalEntry, void, void> {

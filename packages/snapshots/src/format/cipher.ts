@@ -6,7 +6,7 @@ import type { KeyFile } from './key-file.ts'
 import { peek } from './signature.ts'
 
 /** Limit in bytes. The library would buffer a header of any size. */
-const MAX_HEADER_SIZE = 1024 * 1024
+export const MAX_HEADER_SIZE: number = 1024 * 1024
 const LAST_HEADER_LINE = /\n--- .{43}\n/
 
 /** Bytes that usually contain the header, and those of the nonce that follows it. */
@@ -36,15 +36,23 @@ export async function encrypt(
   plaintext: AsyncIterable<Uint8Array>,
   publicKeys: ReadonlySet<string>
 ): Promise<AsyncIterable<Uint8Array>> {
-  if (publicKeys.size > MAX_RECIPIENTS) {
-    throw new SnapshotError(
-      'ERR_FAILED',
-      `cannot encrypt for ${publicKeys.size} public keys. Use at most ${MAX_RECIPIENTS}.`
-    )
+  return encrypterOf(publicKeys).encrypt(ReadableStream.from(plaintext))
+}
+
+/** Like {@link encrypt}, for many age files in memory. It parses the keys only once. */
+export function bytesEncrypter(publicKeys: ReadonlySet<string>): (plaintext: Uint8Array) => Promise<Uint8Array> {
+  const encrypter = encrypterOf(publicKeys)
+  return (plaintext) => encrypter.encrypt(plaintext)
+}
+
+/** Like {@link decrypt}, for many age files in memory. It parses the keys only once. */
+export function bytesDecrypter(keyFile: KeyFile): (ciphertext: Buffer) => Promise<Uint8Array> {
+  const decrypter = decrypterOf(keyFile)
+  return async (ciphertext) => {
+    if (!ciphertext.subarray(0, MAX_HEADER_SIZE).includes('\n--- '))
+      throw corrupt('the header is incomplete or too large')
+    return decrypter.decrypt(ciphertext).catch(explainFailure)
   }
-  const encrypter = new Encrypter()
-  for (const key of publicKeys) encrypter.addRecipient(key)
-  return encrypter.encrypt(ReadableStream.from(plaintext))
 }
 
 /**
@@ -77,12 +85,22 @@ export async function decryptHeader(
   const line = LAST_HEADER_LINE.exec(file.head.slice(0, -NONCE_SIZE))
   if (line === null) throw corrupt('the header is incomplete or too large')
   const [head, end] = [Buffer.from(file.head, 'latin1'), line.index + line[0].length]
-  const fileKey = await decrypterOf(keyFile)
-    .decryptHeader(head.subarray(0, end))
-    .catch((error: unknown) => {
-      throw error instanceof SnapshotError ? error : corrupt(escapeControls((error as Error).message))
-    })
+  const fileKey = await decrypterOf(keyFile).decryptHeader(head.subarray(0, end)).catch(explainFailure)
   return { fileKey, nonce: head.subarray(end, end + NONCE_SIZE), payloadOffset: end + NONCE_SIZE }
+}
+
+function encrypterOf(publicKeys: ReadonlySet<string>): Encrypter {
+  if (publicKeys.size > MAX_RECIPIENTS) {
+    const problem = `cannot encrypt for ${publicKeys.size} public keys`
+    throw new SnapshotError('ERR_FAILED', `${problem}. Use at most ${MAX_RECIPIENTS}.`)
+  }
+  const encrypter = new Encrypter()
+  for (const key of publicKeys) encrypter.addRecipient(key)
+  return encrypter
+}
+
+function explainFailure(error: unknown): never {
+  throw error instanceof SnapshotError ? error : corrupt(escapeControls((error as Error).message))
 }
 
 function decrypterOf(keyFile: KeyFile): Decrypter {

@@ -3,6 +3,7 @@ import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
 import { cidToText, escapeBytes, nameFromBytes, tryParseCid } from '@ipfs-cluster/api'
 import { describeNewerFormat } from '@ipfs-cluster/api/version'
 import type { CID } from 'multiformats/cid'
+import type { Link } from '../cache/upload-cache.ts'
 import { invalid, SnapshotError } from '../errors.ts'
 import { isFileName, sortableName } from '../system-path.ts'
 import { decimalSeconds } from './signature.ts'
@@ -10,28 +11,43 @@ import { decimalSeconds } from './signature.ts'
 /** The entry of a page directory that has its rows. */
 export const PAGE_NAME = 'page.age'
 
-/** A page ends at either limit, or else after `average` rows, as the hashes of their paths decide. */
-export const PAGE_LIMITS = { rows: 2000, bytes: 1 << 20, average: 512 }
+/** The mode of a root that keeps a restore from showing its content to other accounts. */
+export const PRIVATE_ROOT = 0o700
+
+/** Bytes of the plaintext of a piece of file content. */
+export const MAX_PIECE_SIZE: number = 2 << 20
 
 /** Bytes of text that a reader accepts. An index of that size has pages for about 200 million entries. */
-export const MAX_TEXT = { index: 64 << 20, page: 2 * PAGE_LIMITS.bytes }
+export const MAX_TEXT = { index: 64 << 20, page: 2 << 20 }
 
-/** Format of a new index or page, and the highest one that this version reads. Any further line or field needs a new one. */
-export const ENCRYPTION_FORMAT = 1
+/** Format of a new index or page, and the only one that this version reads. Any further line or field needs a new one. */
+export const ENCRYPTION_FORMAT = 2
 
-const KINDS = { index: 'ipfs-cluster-index', page: 'ipfs-cluster-page' }
-const HEADERS = { index: `${KINDS.index} ${ENCRYPTION_FORMAT}`, page: `${KINDS.page} ${ENCRYPTION_FORMAT}` }
+const HEADERS = { index: `ipfs-cluster-index ${ENCRYPTION_FORMAT}`, page: `ipfs-cluster-page ${ENCRYPTION_FORMAT}` }
 
 const METADATA = String.raw`([0-7]{1,4})\t(\d{1,10})\t(\d{1,10})\t(-|-?\d{1,19}\.\d{9})`
-const ROW = new RegExp(
-  String.raw`^(file|directory|symlink)\t${METADATA}\t(\d{1,15})\t(?:-\t-|([0-9a-f]{64})\t([0-9a-f]{32}))\t([^\t]+)(?:\t([^\t]+))?$`
+const PIECE = String.raw`([0-9a-f]{32})\t([1-9]\d{0,6})\t([0-9a-f]{64})\t(\d{1,15})`
+const ENTRY_ROW = new RegExp(
+  String.raw`^(file|directory|symlink)\t${METADATA}\t(\d{1,15})\t(?:-|([0-9a-f]{64}))\t(?:-\t-\t-\t-|${PIECE})\t([^\t]+)(?:\t([^\t]+))?$`
 )
+const PART_START = `part${'\t-'.repeat(6)}`
+const PART_ROW = new RegExp(String.raw`^${PART_START}\t${PIECE}\t([^\t]+)$`)
 const INDEX = new RegExp(
-  String.raw`^${HEADERS.index}\nalias\t([^\t\n]*)\ncounter\t(\d{1,15})\nkey\t([0-9a-f]{64})\noptions\t([^\t\n]*)\nroot\t${METADATA}\n`
+  [
+    `^${HEADERS.index}`,
+    String.raw`alias\t(?<alias>[^\t\n]*)`,
+    String.raw`owner\t(?<owner>[^\t\n]*)`,
+    String.raw`history\t(?<history>[0-9a-f]{32})`,
+    String.raw`counter\t(?<counter>\d{1,15})`,
+    String.raw`time\t(?<time>\d{1,12})`,
+    String.raw`key\t(?<key>[0-9a-f]{64})`,
+    String.raw`options\t(?<options>[^\t\n]*)`,
+    String.raw`root\t(?<type>file|directory)\t(?<metadata>${METADATA})\n`
+  ].join('\n')
 )
 const INDEX_LINES = {
   recipient: /^recipient\t(age1\w+)\t([^\t]+)$/,
-  page: /^page\t([0-9a-f]{32})\t(\w+)\t(\d{1,15})\t([^\t]+)$/,
+  page: /^page\t([0-9a-f]{32})\t(\w+)\t(\d{1,15})\t(\d{1,15})\t([^\t]+)$/,
   mac: /^mac\t([0-9a-f]{64})$/
 }
 
@@ -53,16 +69,53 @@ export interface Metadata {
   readonly mtimeNs: bigint | undefined
 }
 
-export interface Row extends Metadata {
+/** An object with content of files. Its size in bytes and its hash are those of its plaintext. */
+export interface Piece {
+  /** Name of its age file in the page directory. */
+  readonly name: string
+  readonly size: number
+  readonly sha256: string
+}
+
+/** A file, a directory or a symbolic link. */
+export interface EntryRow extends Metadata {
   readonly type: 'file' | 'directory' | 'symlink'
   /** Such as `a/b`; empty for the root, which has no row in a page. See `nameFromBytes`. */
   readonly path: string
   /** Bytes of plaintext. */
   readonly size: number
-  /** Of a file that is not empty: the SHA-256 of its plaintext, and the name of its age file in the page directory. */
-  readonly content?: { readonly sha256: string; readonly object: string } | undefined
+  /** Of a file that is not empty. */
+  readonly sha256?: string | undefined
+  /** Of a small file. The content of any other file is in the parts before its row. */
+  readonly piece?: Piece | undefined
+  /** Where a small file begins in its piece. */
+  readonly offset?: number | undefined
   /** Of a symbolic link. */
   readonly target?: string | undefined
+}
+
+/** One piece of a large file. */
+export interface PartRow {
+  readonly type: 'part'
+  readonly path: string
+  readonly piece: Piece
+  /** Where the piece begins in the file. */
+  readonly offset: number
+}
+
+export type Row = EntryRow | PartRow
+
+/** A row, with the link to its piece if it has one. */
+export interface StoredRow<T extends Row = Row> {
+  readonly row: T
+  readonly link?: Link | undefined
+}
+
+/** Identifies a row, and decides its order. */
+export interface RowPlace {
+  readonly path: string
+  /** Bytes of the file that the rows before this one have. */
+  readonly position: number
 }
 
 export interface Page {
@@ -71,20 +124,26 @@ export interface Page {
   readonly cid: CID
   /** Cumulative size of its blocks in bytes. */
   readonly size: number
-  /** Path of its first row. */
-  readonly first: string
+  readonly first: RowPlace
 }
 
 export interface Index {
   /** As the writer has typed it; empty without an alias. */
   readonly alias: string
+  /** The user who owns the alias, as the writer has typed it, or else as the peer has reported it. Empty for none. */
+  readonly owner: string
+  /** A random ID in hex that all versions of one history share. */
+  readonly history: string
   /** Higher than that of each earlier version that the writer has known. */
   readonly counter: number
-  /** Decides the boundaries and the names of the pages, in hex. */
+  /** Unix seconds of the last change, on the clock of the writer. */
+  readonly time: number
+  /** Decides the boundaries of pages and pieces, and the names of the pages, in hex. */
   readonly key: string
   /** The import options, as a query of `POST /add`. */
   readonly options: string
-  readonly root: Metadata
+  /** If it is a file, the pages have only the rows of that file. */
+  readonly root: Metadata & { readonly type: 'file' | 'directory' }
   readonly recipients: readonly Recipient[]
   readonly pages: readonly Page[]
 }
@@ -100,16 +159,28 @@ export function subtreeKey(path: string): string {
   return path === '' ? '' : sortableName(`${path.replaceAll('/', '\0')}\0`)
 }
 
-/** The name of a page that begins with a path, and whether one has to begin there. */
-export function boundaryAt(key: Uint8Array, path: string): { name: string; isBoundary: boolean } {
-  const digest = createHmac('sha256', key).update(escapeName(path)).digest()
-  return { name: digest.toString('hex', 0, 16), isBoundary: digest.readUInt16BE(16) % PAGE_LIMITS.average === 0 }
+/** Sorts rows by the {@link sortKey} of their paths, and then by their positions. */
+export function rowKey({ path, position }: RowPlace): string {
+  return `${sortKey(path)}\0${String(position).padStart(16, '0')}`
+}
+
+/** The lowest and the highest {@link rowKey} that a path can have. */
+export function keyRangeOf(path: string): [from: string, to: string] {
+  return [rowKey({ path, position: 0 }), rowKey({ path, position: Number.MAX_SAFE_INTEGER })]
+}
+
+export function placeOf(row: Row): RowPlace {
+  if (row.type === 'part') return { path: row.path, position: row.offset }
+  return { path: row.path, position: row.piece === undefined ? row.size : 0 }
 }
 
 export function formatRow(row: Row): string {
-  const { type, size, content, path, target } = row
-  const names = target === undefined ? escapeName(path) : `${escapeName(path)}\t${escapeName(target)}`
-  return `${type}\t${formatMetadata(row)}\t${size}\t${content?.sha256 ?? '-'}\t${content?.object ?? '-'}\t${names}\n`
+  const { piece, offset = 0 } = row
+  const location = piece === undefined ? '-\t-\t-\t-' : `${piece.name}\t${piece.size}\t${piece.sha256}\t${offset}`
+  const path = escapeName(row.path)
+  if (row.type === 'part') return `${PART_START}\t${location}\t${path}\n`
+  const names = row.target === undefined ? path : `${path}\t${escapeName(row.target)}`
+  return `${row.type}\t${formatMetadata(row)}\t${row.size}\t${row.sha256 ?? '-'}\t${location}\t${names}\n`
 }
 
 /** @param rows - from {@link formatRow} */
@@ -117,13 +188,13 @@ export function formatPage(rows: readonly string[]): string {
   return `${HEADERS.page}\n${rows.join('')}`
 }
 
-/** @throws SnapshotError if the text is malformed, or its rows are not in order, or has a newer format */
+/** @throws SnapshotError if the text is malformed, or its rows are not in order, or has another format */
 export function parsePage(text: string): Row[] {
-  refuseNewer(KINDS.page, text)
+  refuseOtherFormat(text)
   const [header, ...lines] = text.split('\n')
   if (header !== HEADERS.page || lines.pop() !== '') throw malformed('the page has an unknown format')
   const rows = lines.map(parseRow)
-  checkOrder(rows.map(({ path }) => path))
+  checkOrder(rows.map(placeOf))
   return rows
 }
 
@@ -132,12 +203,22 @@ export function formatIndex(index: Index, identities: readonly string[]): string
   const lines = [
     [HEADERS.index],
     ['alias', escapeName(index.alias)],
+    ['owner', escapeName(index.owner)],
+    ['history', index.history],
     ['counter', index.counter],
+    ['time', index.time],
     ['key', index.key],
     ['options', index.options],
-    ['root', formatMetadata(index.root)],
+    ['root', index.root.type, formatMetadata(index.root)],
     ...index.recipients.map(({ key, role }) => ['recipient', key, escapeName(role)]),
-    ...index.pages.map(({ name, cid, size, first }) => ['page', name, cidToText(cid), size, escapeName(first)])
+    ...index.pages.map(({ name, cid, size, first }) => [
+      'page',
+      name,
+      cidToText(cid),
+      size,
+      first.position,
+      escapeName(first.path)
+    ])
   ]
   const body = lines.map((fields) => `${fields.join('\t')}\n`).join('')
   return body + identities.map((identity) => `mac\t${macOf(body, identity).toString('hex')}\n`).join('')
@@ -145,11 +226,23 @@ export function formatIndex(index: Index, identities: readonly string[]): string
 
 /**
  * @returns `isAuthentic` is true if one of the private keys has written the index
- * @throws SnapshotError if the text is malformed, or has a newer format
+ * @throws SnapshotError if the text is malformed, or has another format
  */
 export function parseIndex(text: string, identities: readonly string[]): { index: Index; isAuthentic: boolean } {
-  refuseNewer(KINDS.index, text)
-  const [head, alias = '', counter, key = '', options = '', ...metadata] = INDEX.exec(text) ?? []
+  refuseOtherFormat(text)
+  const match = INDEX.exec(text)
+  const head = match?.[0]
+  const {
+    alias = '',
+    owner = '',
+    history = '',
+    counter,
+    time,
+    key = '',
+    options = '',
+    type,
+    metadata = ''
+  } = match?.groups ?? {}
   const lines = text.slice(head?.length).split('\n').reverse()
   if (head === undefined || lines.shift() !== '') throw malformed('the index has an unknown format')
   const take = (pattern: RegExp): string[][] => {
@@ -171,18 +264,23 @@ export function parseIndex(text: string, identities: readonly string[]): { index
     .some((own) => macs.some((mac) => timingSafeEqual(mac, own)))
   const index = {
     alias: unescapeName(alias),
+    owner: unescapeName(owner),
+    history,
     counter: Number(counter),
+    time: Number(time),
     key,
     options,
-    root: parseMetadata(metadata),
+    root: { ...parseMetadata(metadata.split('\t')), type: type as Index['root']['type'] },
     recipients,
     pages
   }
   return { index, isAuthentic }
 }
 
-function refuseNewer(kind: string, text: string): void {
-  const found = Number(new RegExp(String.raw`^${kind} (\d{1,9})\s`).exec(text)?.[1])
+/** @throws SnapshotError if the first line of an index or a page names another format */
+export function refuseOtherFormat(text: string): void {
+  const found = Number(/^ipfs-cluster-(?:index|page) (\d{1,9})\s/.exec(text)?.[1])
+  if (found < ENCRYPTION_FORMAT) throw olderFormat()
   if (found > ENCRYPTION_FORMAT)
     throw new SnapshotError(
       'ERR_NEWER_FORMAT',
@@ -190,31 +288,49 @@ function refuseNewer(kind: string, text: string): void {
     )
 }
 
+export function olderFormat(): SnapshotError {
+  const problem = 'the encrypted directory has format 1, with one age file for each file, which no release reads'
+  const advice = 'Restore it with the build that has written it. Use another alias for new snapshots'
+  return new SnapshotError('ERR_OLDER_FORMAT', `${problem}. ${advice}`)
+}
+
 function macOf(body: string, identity: string): Buffer {
   const key = hkdfSync('sha256', identity.toUpperCase(), '', HEADERS.index, 32)
   return createHmac('sha256', Buffer.from(key)).update(body).digest()
 }
 
-function parsePageLine([name = '', text = '', size, first = '']: string[]): Page {
+function parsePageLine([name = '', text = '', size, position, path = '']: string[]): Page {
   const cid = tryParseCid(text)
   if (cid === undefined) throw malformed('the index has an invalid CID')
-  return { name, cid, size: Number(size), first: parsePath(first) }
+  return { name, cid, size: Number(size), first: { path: parsePath(path), position: Number(position) } }
 }
 
 function parseRow(line: string, i: number): Row {
-  const [, type, mode = '', uid = '', gid = '', mtime = '', size, sha256, object, path, target] = ROW.exec(line) ?? []
-  const content = sha256 === undefined || object === undefined ? undefined : { sha256, object }
-  const hasContent = type === 'file' && Number(size) > 0
-  if (path === undefined || hasContent !== (content !== undefined) || (type === 'symlink') !== (target !== undefined))
+  const row = line.startsWith(PART_START) ? parsePart(line) : parseEntry(line)
+  if (row === undefined || (row.piece?.size ?? 0) > MAX_PIECE_SIZE)
     throw malformed(`line ${i + 2} of the page is invalid`)
-  return {
-    type: type as Row['type'],
-    ...parseMetadata([mode, uid, gid, mtime]),
-    path: parsePath(path),
-    size: Number(size),
-    content,
-    target: target && unescapeName(target)
-  }
+  return row
+}
+
+function parsePart(line: string): PartRow | undefined {
+  const [, name = '', size, sha256 = '', offset, path] = PART_ROW.exec(line) ?? []
+  if (path === undefined) return undefined
+  return { type: 'part', path: parsePath(path), piece: { name, size: Number(size), sha256 }, offset: Number(offset) }
+}
+
+function parseEntry(line: string): EntryRow | undefined {
+  const match = ENTRY_ROW.exec(line)
+  if (match === null) return undefined
+  const [sizeText, sha256, name, pieceSize, pieceHash = '', offset, path = '', target] = match.slice(6)
+  const type = match[1] as EntryRow['type']
+  const size = Number(sizeText)
+  const hasContent = size > 0
+  if ((hasContent && type !== 'file') || hasContent !== (sha256 !== undefined)) return undefined
+  if ((type === 'symlink') !== (target !== undefined)) return undefined
+  const row = { type, ...parseMetadata(match.slice(2, 6)), path: parsePath(path), size, sha256 }
+  if (name === undefined) return { ...row, target: target && unescapeName(target) }
+  if (!hasContent || Number(offset) + size > Number(pieceSize)) return undefined
+  return { ...row, piece: { name, size: Number(pieceSize), sha256: pieceHash }, offset: Number(offset) }
 }
 
 function parsePath(text: string): string {
@@ -223,8 +339,8 @@ function parsePath(text: string): string {
   throw malformed(`invalid file name: ${JSON.stringify(path)}`)
 }
 
-function checkOrder(paths: readonly string[]): void {
-  const keys = paths.map(sortKey)
+function checkOrder(places: readonly RowPlace[]): void {
+  const keys = places.map(rowKey)
   if (keys.some((key, i) => i > 0 && key <= (keys[i - 1] ?? ''))) throw malformed('its paths are not in order')
 }
 
@@ -237,7 +353,7 @@ function parseMetadata([mode = '', uid, gid, mtime = '-']: readonly string[]): M
   return { mode: Number.parseInt(mode, 8), uid: Number(uid), gid: Number(gid), mtimeNs }
 }
 
-function escapeName(name: string): string {
+export function escapeName(name: string): string {
   const text = name.replace(/[\\\t\n]/g, (each) => ESCAPES[each] ?? each)
   return text.isWellFormed() ? text : escapeBytes(text)
 }
@@ -252,6 +368,6 @@ function unescapeName(text: string): string {
   return nameFromBytes(Buffer.from(bytes, 'latin1'))
 }
 
-function malformed(reason: string): SnapshotError {
+export function malformed(reason: string): SnapshotError {
   return invalid(`the encrypted directory is malformed: ${reason}`)
 }

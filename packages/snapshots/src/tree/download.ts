@@ -42,6 +42,11 @@ export class Download {
     this.#signal = signal
   }
 
+  /** Returns a download of the same root that also ends with a signal. */
+  until(signal: AbortSignal): Download {
+    return new Download(this.#client, this.root, AbortSignal.any([signal, this.#signal ?? signal]))
+  }
+
   open(selection: Partial<CarSelection>): BlockStream {
     const request = (signal: AbortSignal): AsyncIterable<Uint8Array> =>
       this.#client.contentBlocks(cidToText(this.root), selection, { signal })

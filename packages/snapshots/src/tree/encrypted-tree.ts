@@ -1,14 +1,11 @@
-import { cidToText, compareText, FileInfo } from '@ipfs-cluster/api'
-import type { ClusterClient } from '@ipfs-cluster/client'
-import { LRUCache } from 'lru-cache'
+import type { FileInfo } from '@ipfs-cluster/api'
+import { compareText, escapeBytes, Time } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { invalid } from '../errors.ts'
+import { SnapshotError } from '../errors.ts'
 import { sortKey } from '../format/pages.ts'
-import type { Row } from '../format/pages.ts'
-import { openAgeFile } from './age-file.ts'
-import { Download } from './download.ts'
-import type { Place } from './download.ts'
-import type { EncryptedDirectory } from './encrypted-directory.ts'
+import type { EntryRow } from '../format/pages.ts'
+import type { EncryptedDirectory, PagedRow } from './encrypted-directory.ts'
+import { EncryptedRestore, verified } from './encrypted-restore.ts'
 import type {
   ByteRange,
   Difference,
@@ -20,130 +17,115 @@ import type {
   Selection,
   Tree
 } from './interface.ts'
-import { incomparable, plainFile } from './plain-tree.ts'
+import { bytesOf } from './pieces.ts'
+import type { Wanted } from './pieces.ts'
+import { incomparable } from './plain-tree.ts'
+import type { Sink } from './sink.ts'
 
-/** Files whose hash is not checked again for a further range. */
-const MAX_CHECKED = 64
-
-interface EncryptedTreeInit {
-  readonly client: ClusterClient
-  readonly root: CID
-  readonly directory: EncryptedDirectory
-  /** Ends all work of the tree. */
-  readonly signal: AbortSignal | undefined
-}
-
-interface StoredFile {
-  readonly row: Row
-  readonly object: Place
-}
+/** The years 1 to 9999 in Unix seconds, which RFC 3339 can express. */
+const TIME_RANGE = { min: -62_135_596_800n, max: 253_402_300_799n }
 
 /** The plaintext of an encrypted directory. */
 export class EncryptedTree implements Tree {
   readonly root: CID
   readonly isSnapshot = true
-  readonly #init: EncryptedTreeInit
-  /** A check outlives its request, so that a client can repeat one that has timed out. */
-  readonly #checked = new LRUCache<string, true, StoredFile>({
-    max: MAX_CHECKED,
-    fetchMethod: async (_key, _stale, { context, signal }) => {
-      for await (const _ of this.#readAll(context, AbortSignal.any([signal, this.#init.signal ?? signal])));
-      return true as const
-    }
-  })
+  readonly #directory: EncryptedDirectory
 
-  constructor(init: EncryptedTreeInit) {
-    this.root = init.root
-    this.#init = init
+  constructor(root: CID, directory: EncryptedDirectory) {
+    this.root = root
+    this.#directory = directory
   }
 
   async protection(): Promise<Protection> {
-    const { index, isAuthentic } = this.#init.directory
+    const { index, isAuthentic } = this.#directory
     return { type: 'snapshot', index, isAuthentic }
   }
 
-  async *list(steps: readonly string[]): AsyncGenerator<FileInfo, void, void> {
-    const { directory } = this.#init
-    yield* directory.list(await directory.find(steps))
-  }
-
-  async select(steps: readonly string[], options: { archive: boolean }): Promise<Selection> {
-    const { directory } = this.#init
-    const row = await directory.find(steps)
-    const size = row.type === 'file' ? row.size : undefined
-    return { type: row.type, size, restore: (sink) => directory.restore(row, sink, options) }
-  }
-
-  changesSince(before: Tree): AsyncIterable<Difference> {
-    if (!(before instanceof EncryptedTree)) throw incomparable()
-    return encryptedDifferences(before.#init.directory, this.#init.directory)
-  }
-
   async find(steps: readonly string[], signal: AbortSignal): Promise<Resource | undefined> {
-    const { row, object } = (await this.#init.directory.lookUp(steps)) ?? {}
-    if (row === undefined || row.type === 'symlink') return undefined
+    const found = await this.#directory.lookUp(steps)
+    if (found === undefined || found.row.type === 'symlink') return undefined
+    const { row } = found
     if (row.type === 'directory')
       return { ...propertiesOf(row), type: 'directory', members: () => this.#membersOf(row) }
-    const read: FileResource['read'] = (range) => this.#read(row, object, range, signal)
+    const read: FileResource['read'] = (range) => this.#read(found, range, signal)
     return { ...propertiesOf(row), type: 'file', size: row.size, tag: tagOf(row), read }
   }
 
-  async *#membersOf(top: Row): AsyncGenerator<Member, void, void> {
-    for await (const row of this.#init.directory.rowsIn(top))
+  async *list(steps: readonly string[]): AsyncGenerator<FileInfo, void, void> {
+    const { row: top } = await this.#require(steps)
+    if (top.type !== 'directory') return yield infoOf(top)
+    for await (const row of this.#directory.rowsIn(top)) yield infoOf(row)
+  }
+
+  async select(steps: readonly string[], { archive }: { archive: boolean }): Promise<Selection> {
+    const found = await this.#require(steps)
+    const { type, size, mode } = found.row
+    const isPrivate = !archive && ((this.#directory.index?.root.mode ?? 0) & 0o077) === 0
+    const top = { ...found, row: { ...found.row, mode: mode & (isPrivate ? 0o700 : 0o777) } }
+    const restore = (sink: Sink): Promise<void> => new EncryptedRestore(this.#directory, top, sink).run()
+    return { type, size: type === 'file' ? size : undefined, restore }
+  }
+
+  async *changesSince(before: Tree): AsyncGenerator<Difference, void, void> {
+    if (!(before instanceof EncryptedTree)) throw incomparable()
+    if (before.root.equals(this.root)) return
+    const { row: oldTop } = await before.#require([])
+    const { row: newTop } = await this.#require([])
+    if (oldTop.type === 'directory' && newTop.type === 'directory')
+      yield* differences(before.#directory, this.#directory)
+    else if (summaryOf(oldTop) !== summaryOf(newTop)) yield { change: 'modified', path: '.' }
+  }
+
+  async #require(steps: readonly string[]): Promise<PagedRow<EntryRow>> {
+    const found = await this.#directory.lookUp(steps)
+    if (found !== undefined) return found
+    throw new SnapshotError('ERR_NO_ENTRY', `the encrypted directory has no entry ${JSON.stringify(steps.join('/'))}`)
+  }
+
+  async *#membersOf(top: EntryRow): AsyncGenerator<Member, void, void> {
+    for await (const row of this.#directory.rowsIn(top))
       yield { ...propertiesOf(row), name: row.path.slice(row.path.lastIndexOf('/') + 1) }
   }
 
   async *#read(
-    row: Row,
-    object: Place | undefined,
+    file: PagedRow<EntryRow>,
     range: ByteRange | undefined,
     signal: AbortSignal
   ): AsyncGenerator<Uint8Array, void, void> {
-    if (row.content === undefined) return
-    if (object === undefined) throw invalid('its page lacks the age file')
-    yield* range ? this.#readRange({ row, object }, range, signal) : this.#readAll({ row, object }, signal)
+    const { row } = file
+    if (row.size === 0) return
+    const content = this.#readRange(file, range ?? { first: 0, last: row.size - 1 }, signal)
+    yield* range === undefined ? verified(row, content) : content
   }
 
-  async *#readAll({ row, object }: StoredFile, signal: AbortSignal): AsyncGenerator<Uint8Array, void, void> {
-    const { client, root, directory } = this.#init
-    using stream = new Download(client, root, signal).open({ below: object.steps })
-    yield* directory.decryptFile(row, stream.file(object.cid))
-  }
-
-  async *#readRange(file: StoredFile, range: ByteRange, signal: AbortSignal): AsyncGenerator<Uint8Array, void, void> {
-    const { client, root, directory } = this.#init
-    const { row, object } = file
-    // An authentic index vouches for the CID of the object. Another writer can name any object, so its hash must match.
-    if (!directory.isAuthentic)
-      await this.#checked.fetch(`${cidToText(object.cid)} ${row.size} ${tagOf(row)}`, { context: file })
-    const download = new Download(client, root, signal)
-    const node = await download.node(object)
-    if (node.type !== 'file') throw invalid(`${cidToText(object.cid)} is not a file`)
-    yield* (await openAgeFile(plainFile(download, object, node), directory.keyFile)).read(range)
+  async *#readRange(
+    { row, stored }: PagedRow<EntryRow>,
+    range: ByteRange,
+    signal: AbortSignal
+  ): AsyncGenerator<Uint8Array, void, void> {
+    const directory = this.#directory
+    // The purpose of a piece is the position in the file of its first byte.
+    async function* wanted(): AsyncGenerator<Wanted<number>, void, void> {
+      if (stored !== undefined) return yield { piece: stored, purpose: -(row.offset ?? 0) }
+      for await (const { piece, offset } of directory.partsOf(row, range)) yield { piece, purpose: offset }
+    }
+    for await (const received of directory.pieces.read(wanted(), { signal })) {
+      const start = received.purpose
+      yield bytesOf(received).subarray(Math.max(0, range.first - start), range.last + 1 - start)
+    }
   }
 }
 
-function propertiesOf(row: Row): Properties {
-  const { type, size, mtimeNs, target } = row
-  const modified = mtimeNs === undefined ? undefined : new Date(Number(mtimeNs / 1_000_000n))
-  return { type, modified, target, ...(type === 'file' && { size, tag: tagOf(row) }) }
-}
-
-function tagOf({ content }: Row): string {
-  return content?.sha256 ?? 'empty'
-}
-
-async function* encryptedDifferences(
+async function* differences(
   before: EncryptedDirectory,
   after: EncryptedDirectory
 ): AsyncGenerator<Difference, void, void> {
-  const [oldRows, newRows] = [before.rowsNotIn(after), after.rowsNotIn(before)]
-  const next = async (rows: AsyncGenerator<Row, void, void>): Promise<Row | undefined> =>
-    (await rows.next()).value ?? undefined
-  const pathOf = ({ type, path }: Row): string => (type === 'directory' ? `${path}/` : path)
-  const summaryOf = ({ type, mode, uid, gid, mtimeNs, content, target }: Row): string =>
-    [type, mode, uid, gid, type === 'directory' ? '' : mtimeNs, content?.sha256, target].join(' ')
-  let [a, b] = [await next(oldRows), await next(newRows)]
+  const oldRows = before.rowsNotIn(after)
+  const newRows = after.rowsNotIn(before)
+  const next = async (rows: typeof oldRows): Promise<EntryRow | undefined> => (await rows.next()).value ?? undefined
+  const pathOf = ({ type, path }: EntryRow): string => (type === 'directory' ? `${path}/` : path)
+  let a = await next(oldRows)
+  let b = await next(newRows)
   while (a !== undefined || b !== undefined) {
     const order = a === undefined ? 1 : b === undefined ? -1 : compareText(sortKey(a.path), sortKey(b.path))
     if (a !== undefined && order < 0) yield { change: 'removed', path: pathOf(a) }
@@ -152,5 +134,34 @@ async function* encryptedDifferences(
       yield { change: 'modified', path: pathOf(b) }
     if (order <= 0) a = await next(oldRows)
     if (order >= 0) b = await next(newRows)
+  }
+}
+
+function summaryOf({ type, mode, uid, gid, mtimeNs, sha256, target }: EntryRow): string {
+  return [type, mode, uid, gid, type === 'directory' ? '' : mtimeNs, sha256, target].join(' ')
+}
+
+function propertiesOf(row: EntryRow): Properties {
+  const { type, size, mtimeNs, target } = row
+  const modified = mtimeNs === undefined ? undefined : new Date(Number(mtimeNs / 1_000_000n))
+  return { type, modified, target, ...(type === 'file' && { size, tag: tagOf(row) }) }
+}
+
+function tagOf({ sha256 }: EntryRow): string {
+  return sha256 ?? 'empty'
+}
+
+function infoOf({ path, type, size, mode, mtimeNs, target = '' }: EntryRow): FileInfo {
+  const fraction = (((mtimeNs ?? 0n) % 1_000_000_000n) + 1_000_000_000n) % 1_000_000_000n
+  const seconds = mtimeNs === undefined ? TIME_RANGE.min : (mtimeNs - fraction) / 1_000_000_000n
+  const mtime =
+    seconds > TIME_RANGE.min && seconds <= TIME_RANGE.max ? new Time(Number(seconds), Number(fraction)) : Time.ZERO
+  return {
+    name: escapeBytes(path.slice(path.lastIndexOf('/') + 1)),
+    type,
+    size,
+    mode,
+    mtime,
+    target: escapeBytes(target)
   }
 }

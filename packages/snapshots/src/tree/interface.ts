@@ -1,4 +1,4 @@
-import { FileInfo } from '@ipfs-cluster/api'
+import type { FileInfo } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { KeyFile } from '../format/key-file.ts'
 import type { Index } from '../format/pages.ts'

@@ -24,7 +24,7 @@ export async function openTree(client: ClusterClient, root: CID, options: TreeOp
   if (keys !== undefined && place !== undefined) {
     const { EncryptedDirectory, EncryptedTree } = await import('./encrypted.ts')
     const directory = await EncryptedDirectory.open(download, place, () => keys(cidToText(root)))
-    if (directory !== undefined) return new EncryptedTree({ client, root, directory, signal })
+    if (directory !== undefined) return new EncryptedTree(root, directory)
   }
   return new PlainTree(client, root, options)
 }

@@ -1,10 +1,10 @@
 /**
  * Restores unencrypted content. A directory that the sink lacks takes one request. After a failure, and in a directory that
- * exists already, the remaining entries are requested by name.
+ * exists already, the remaining entries are requested by name, many at once.
  */
 import { cidToText } from '@ipfs-cluster/api'
 import type { UnixfsNode } from '@ipfs-cluster/dag/read'
-import { invalid } from '../errors.ts'
+import { invalid, isFatal } from '../errors.ts'
 import { isFileName } from '../system-path.ts'
 import type { BlockStream, Download, Entry, Place } from './download.ts'
 import type { Item, Plan, Sink } from './sink.ts'
@@ -13,6 +13,16 @@ import type { Item, Plan, Sink } from './sink.ts'
 interface Node extends Place {
   readonly path: string
 }
+
+interface Named {
+  readonly name: string
+  readonly node: Node
+}
+
+type Listing = Awaited<ReturnType<Download['list']>>
+
+/** Directories of one parent whose listings are in memory at once. */
+const MAX_LISTINGS = 32
 
 export class PlainRestore {
   readonly #download: Download
@@ -80,9 +90,10 @@ export class PlainRestore {
     await this.#byName(directory, (await this.#list(directory)).entries.slice(done))
   }
 
-  async #merge(node: Node): Promise<void> {
+  /** @param listing - that of the node, if it is known already */
+  async #merge(node: Node, listing?: Listing): Promise<void> {
     try {
-      const { node: found, entries } = await this.#list(node)
+      const { node: found, entries } = listing ?? (await this.#list(node))
       if (found.type !== 'directory') return await this.#alone(node, 0)
       await this.#sink.directory(await this.#itemOf(node, found))
       await this.#byName(node, entries)
@@ -91,7 +102,24 @@ export class PlainRestore {
     }
   }
 
-  #list(directory: Node): ReturnType<Download['list']> {
+  /** Lists existing directories with one request. One that fails gets a request of its own, which reports the error. */
+  async #mergeAll(parent: Node, directories: readonly Named[]): Promise<void> {
+    const listings = new Map<Node, Listing>()
+    for (const [{ node }, stream] of this.#download.each(parent.steps, directories, 'listing')) {
+      try {
+        const found = await stream.node(node.cid)
+        // A sharded directory can have any number of entries, so only one at a time is in memory.
+        if (found.type === 'directory' && found.fanout !== undefined) stream.close()
+        else listings.set(node, { node: found, entries: await Array.fromAsync(stream.entries(found)) })
+      } catch (error) {
+        if (isFatal(error)) throw error
+        stream.close()
+      }
+    }
+    for (const { node } of directories) await this.#merge(node, listings.get(node))
+  }
+
+  #list(directory: Node): Promise<Listing> {
     let isReported = false
     return this.#download.list(directory, (error) => {
       if (!isReported) this.#sink.fail(`${directory.path || '.'}/*`, error)
@@ -100,15 +128,18 @@ export class PlainRestore {
   }
 
   async #byName(directory: Node, entries: readonly Entry[]): Promise<void> {
-    const absent: { name: string; node: Node }[] = []
+    const absent: Named[] = []
+    const existing: Named[] = []
     for (const entry of entries) {
       const node = this.#childOf(directory, entry)
       if (node === undefined) continue
       const plan = this.#plan(node)
       if (plan === 0) absent.push({ name: entry.name, node })
+      else if (plan === 'merge') existing.push({ name: entry.name, node })
       else await this.#alone(node, plan)
     }
     for (const [{ node }, stream] of this.#download.each(directory.steps, absent)) await this.#fromStream(node, stream)
+    while (existing.length > 0) await this.#mergeAll(directory, existing.splice(0, MAX_LISTINGS))
   }
 
   /** UnixFS omits the mode 0. In a tree with modes, an entry that has only a time must not become readable. */

@@ -1,4 +1,5 @@
-import { cidToText, FileInfo, MAX_CAR_ENTRIES } from '@ipfs-cluster/api'
+import type { FileInfo } from '@ipfs-cluster/api'
+import { cidToText, MAX_CAR_ENTRIES } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { UnixfsNode } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
@@ -123,7 +124,7 @@ function decrypting(sink: Sink, keys: () => Promise<KeyFile>): Sink {
   }
 }
 
-export function plainFile(download: Download, { steps, cid }: Place, node: FileNode): FileResource {
+function plainFile(download: Download, { steps, cid }: Place, node: FileNode): FileResource {
   return {
     ...propertiesOf(node),
     type: 'file',

@@ -3,13 +3,13 @@ import process from 'node:process'
 import { quote } from '@ipfs-cluster/api'
 import { SnapshotError } from '../errors.ts'
 import type { LocalEntry } from '../files/interface.ts'
-import { PRIVATE_ROOT } from '../format/objects.ts'
-import type { StoredRow } from '../format/objects.ts'
-import { boundaryAt, sortKey, subtreeKey } from '../format/pages.ts'
-import type { Index, Metadata, Page, Row } from '../format/pages.ts'
-import type { EncryptedDirectory } from '../tree/encrypted-directory.ts'
-import type { AgeFile, DirectoryWriter, WrittenDirectory } from './directory-writer.ts'
+import { pageBoundaryAt } from '../format/boundaries.ts'
+import { keyRangeOf, placeOf, PRIVATE_ROOT, rowKey, subtreeKey } from '../format/pages.ts'
+import type { EntryRow, Index, Metadata, Page, RowPlace } from '../format/pages.ts'
+import type { EncryptedDirectory, PagedRow } from '../tree/encrypted-directory.ts'
+import type { DirectoryWriter } from './directory-writer.ts'
 import type { Edit } from './interface.ts'
+import type { WrittenDirectory } from './page-writer.ts'
 
 /** Content that can be read repeatedly. */
 export interface LocalTree {
@@ -22,28 +22,26 @@ export type DirectoryEdit = Edit<LocalTree>
 
 /** The version to edit. */
 export interface Base {
-  readonly directory: Pick<EncryptedDirectory, 'rowsAt'>
+  readonly directory: Pick<EncryptedDirectory, 'pages' | 'load'>
   readonly index: Index
 }
 
-/** An entry of the new version. */
-type Item = { readonly path: string } & ({ readonly entry: LocalEntry } | { readonly stored: StoredRow })
-
-type Writing<T = void> = AsyncGenerator<AgeFile, T, void>
+/** An entry or a row of the new version. The place of an entry is that of its first row. */
+type Item = { readonly place: RowPlace } & ({ readonly entry: LocalEntry } | { readonly stored: PagedRow })
 
 /** A checked edit of one version. It reads only the pages that it changes or has to search. */
 export class DirectoryEditor {
   readonly #base: Base | undefined
   readonly #edit: DirectoryEdit
   readonly #pages: readonly Page[]
-  /** The `sortKey` of the first row of each page. */
+  /** The `rowKey` of the first row of each page. */
   readonly #keys: readonly string[]
-  readonly #root: Metadata
+  readonly #root: Index['root']
   /** The pages that were searched, by their positions. */
-  readonly #searched = new Map<number, StoredRow[]>()
+  readonly #searched = new Map<number, readonly PagedRow[]>()
   /** The entry that the edit replaces, moves or removes. */
-  #removed: StoredRow | undefined
-  #parents: Row[] = []
+  #removed: EntryRow | undefined
+  #parents: EntryRow[] = []
   /** An unchanged page that the writer has not got yet, because the next row can still join it. */
   #held: number | undefined
 
@@ -51,8 +49,8 @@ export class DirectoryEditor {
     this.#base = base
     this.#edit = edit
     this.#pages = base?.index.pages ?? []
-    this.#keys = this.#pages.map(({ first }) => sortKey(first))
-    this.#root = base?.index.root ?? newMetadata(PRIVATE_ROOT)
+    this.#keys = this.#pages.map(({ first }) => rowKey(first))
+    this.#root = base?.index.root ?? { ...newMetadata(PRIVATE_ROOT), type: 'directory' }
   }
 
   /**
@@ -66,43 +64,43 @@ export class DirectoryEditor {
   }
 
   /** Gives a new writer the edited tree. Its pages have the boundaries that an upload of the whole tree would give them. */
-  async *write(writer: DirectoryWriter): Writing<WrittenDirectory> {
+  async write(writer: DirectoryWriter): Promise<WrittenDirectory> {
     this.#held = undefined
     const added = this.#added()
     try {
-      yield* this.#merge(writer, added)
+      await this.#merge(writer, added)
     } finally {
       // Closes the file that is being read.
       await added.return()
     }
-    yield* this.#release(writer, undefined)
-    return yield* writer.finish(this.#root)
+    await this.#release(writer, undefined)
+    return writer.finish(this.#root)
   }
 
-  async *#merge(writer: DirectoryWriter, added: AsyncIterator<Item, void>): Writing {
+  async #merge(writer: DirectoryWriter, added: AsyncIterator<Item, void>): Promise<void> {
     let next = await added.next()
     const isDue = (end: string | undefined): boolean =>
-      !next.done && (end === undefined || sortKey(next.value.path) < end)
-    const add = (item: Item): Writing => this.#add(writer, item)
-    async function* addBefore(end: string | undefined): Writing {
-      for (; !next.done && isDue(end); next = await added.next()) yield* add(next.value)
+      !next.done && (end === undefined || rowKey(next.value.place) < end)
+    const add = (item: Item): Promise<void> => this.#add(writer, item)
+    async function addBefore(end: string | undefined): Promise<void> {
+      for (; !next.done && isDue(end); next = await added.next()) await add(next.value)
     }
     for (const [position, { first }] of this.#pages.entries()) {
       const end = this.#keys[position + 1]
       const loss = this.#lossOf(position)
       if (loss === 'none' && !isDue(end)) {
-        yield* this.#release(writer, first)
+        await this.#release(writer, first)
         if (writer.startsPage(first)) this.#held = position
       }
       if (this.#held === position) continue
       for (const stored of loss === 'all' ? [] : await this.#rowsAt(position)) {
-        const { path } = stored.row
-        yield* addBefore(sortKey(path))
-        if (!this.#isRemoved(path)) yield* add({ path, stored })
+        const place = placeOf(stored.row)
+        await addBefore(rowKey(place))
+        if (!this.#isRemoved(place.path)) await add({ place, stored })
       }
-      yield* addBefore(end)
+      await addBefore(end)
     }
-    yield* addBefore(undefined)
+    await addBefore(undefined)
   }
 
   async #check(): Promise<void> {
@@ -110,14 +108,14 @@ export class DirectoryEditor {
     if (edit.action === 'put') {
       this.#removed = await this.#prepare(edit.path)
       const type = edit.source.isDirectory ? 'directory' : 'file'
-      const old = this.#removed?.row.type ?? type
+      const old = this.#removed?.type ?? type
       if ((old === 'directory') === (type === 'directory')) return
       throw refused(`cannot replace the ${old} ${textOf(edit.path)} with a ${type}. Use another path, or remove it`)
     }
     const source = edit.action === 'move' ? edit.source : edit.path
-    const { depth, stored } = await this.#nearest(source)
+    const { depth, row } = await this.#nearest(source)
     if (depth < source.length) throw new SnapshotError('ERR_NO_EDITED_PATH', `${textOf(source)} does not exist`)
-    this.#removed = stored
+    this.#removed = row
     if (edit.action === 'remove') return
     if (source.every((name, i) => name === edit.path[i]))
       throw refused(`cannot move ${textOf(source)} into itself. Use a path outside of it`)
@@ -126,26 +124,27 @@ export class DirectoryEditor {
   }
 
   /** Plans the missing parents of a path, with the mode and owner of the directory above. @returns the entry at the path */
-  async #prepare(path: readonly string[]): Promise<StoredRow | undefined> {
-    const { depth, stored } = await this.#nearest(path)
-    if (depth === path.length) return stored
-    const { mode, uid, gid } = stored?.row ?? this.#root
+  async #prepare(path: readonly string[]): Promise<EntryRow | undefined> {
+    const { depth, row } = await this.#nearest(path)
+    if (depth === path.length) return row
+    const { mode, uid, gid } = row ?? this.#root
     const parent = { ...newMetadata(mode), uid, gid, type: 'directory', size: 0 } as const
     this.#parents = path.slice(depth, -1).map((_, i) => ({ ...parent, path: path.slice(0, depth + i + 1).join('/') }))
     return undefined
   }
 
   /** The longest start of a path that exists. A row implies those of its parents, so the search begins at the end. */
-  async #nearest(path: readonly string[]): Promise<{ depth: number; stored?: StoredRow }> {
+  async #nearest(path: readonly string[]): Promise<{ depth: number; row?: EntryRow }> {
     for (let depth = path.length; depth > 0; depth--) {
       const text = path.slice(0, depth).join('/')
-      const position = this.#positionOf(sortKey(text))
+      // The row of an entry is the last one with its path.
+      const position = this.#positionOf(keyRangeOf(text)[1])
       const rows = await this.#rowsAt(position)
       this.#searched.set(position, rows)
-      const stored = rows.find(({ row }) => row.path === text)
-      if (stored === undefined) continue
-      if (depth === path.length || stored.row.type === 'directory') return { depth, stored }
-      throw refused(`${quote(text)} is a ${stored.row.type}, not a directory. Use another path`)
+      const row = rows.findLast((each) => each.row.path === text)?.row
+      if (row === undefined || row.type === 'part') continue
+      if (depth === path.length || row.type === 'directory') return { depth, row }
+      throw refused(`${quote(text)} is a ${row.type}, not a directory. Use another path`)
     }
     return { depth: 0 }
   }
@@ -154,59 +153,61 @@ export class DirectoryEditor {
   async *#added(): AsyncGenerator<Item, void, void> {
     const edit = this.#edit
     const path = edit.path.join('/')
-    for (const row of this.#parents) yield { path: row.path, stored: { row } }
+    for (const row of this.#parents) yield { place: placeOf(row), stored: { row } }
     if (edit.action === 'move') yield* this.#moved(path)
     if (edit.action !== 'put') return
     let top: string | undefined
     for await (const entry of await edit.source.entries()) {
       top ??= entry.name
-      yield { path: path + entry.name.slice(top.length), entry }
+      yield { place: { path: path + entry.name.slice(top.length), position: 0 }, entry }
     }
   }
 
   async *#moved(destination: string): AsyncGenerator<Item, void, void> {
-    const source = this.#removed?.row.path ?? ''
+    const source = this.#removed?.path ?? ''
     for (const position of this.#pages.keys()) {
       if (this.#lossOf(position) === 'none') continue
-      for (const { row, object } of await this.#rowsAt(position)) {
-        const path = destination + row.path.slice(source.length)
-        if (this.#isRemoved(row.path)) yield { path, stored: { row: { ...row, path }, object } }
+      for (const stored of await this.#rowsAt(position)) {
+        const row = { ...stored.row, path: destination + stored.row.path.slice(source.length) }
+        if (this.#isRemoved(stored.row.path)) yield { place: placeOf(row), stored: { ...stored, row } }
       }
     }
   }
 
-  async *#add(writer: DirectoryWriter, item: Item): Writing {
-    yield* this.#release(writer, item.path)
-    yield* 'entry' in item ? writer.addEntry(item.path, item.entry) : writer.addRow(item.stored)
+  async #add(writer: DirectoryWriter, item: Item): Promise<void> {
+    await this.#release(writer, item.place)
+    await ('entry' in item ? writer.addEntry(item.place.path, item.entry) : writer.addRow(item.stored))
   }
 
-  /** Links the held page if it still ends before the next path, and otherwise opens it again. */
-  async *#release(writer: DirectoryWriter, next: string | undefined): Writing {
+  /** Links the held page if it still ends before the next row, and otherwise opens it again. */
+  async #release(writer: DirectoryWriter, next: RowPlace | undefined): Promise<void> {
     const position = this.#held
     const page = position === undefined ? undefined : this.#pages[position]
     if (position === undefined || page === undefined) return
     this.#held = undefined
     const key = Buffer.from(this.#base?.index.key ?? '', 'hex')
-    if (next === undefined || next === this.#pages[position + 1]?.first || boundaryAt(key, next).isBoundary)
-      return yield* writer.addPage(page)
-    for (const stored of await this.#rowsAt(position)) yield* writer.addRow(stored)
+    if (next === undefined || rowKey(next) === this.#keys[position + 1] || pageBoundaryAt(key, next).isBoundary)
+      return writer.addPage(page)
+    for (const stored of await this.#rowsAt(position)) await writer.addRow(stored)
   }
 
   /** How many rows of a page can be removed, according to the index. */
   #lossOf(position: number): 'none' | 'some' | 'all' {
-    const row = this.#removed?.row
+    const row = this.#removed
     if (row === undefined) return 'none'
     const [start = '', end] = [this.#keys[position], this.#keys[position + 1]]
     const overlaps = (from: string, to: string): boolean => start <= to && (end === undefined || end > from)
-    const [key, prefix] = [sortKey(row.path), subtreeKey(row.path)]
-    if (overlaps(key, key)) return 'some'
+    const prefix = subtreeKey(row.path)
+    // A page inside a large file has only parts of that file.
+    if (overlaps(...keyRangeOf(row.path)))
+      return [position, position + 1].every((each) => this.#pages[each]?.first.path === row.path) ? 'all' : 'some'
     // No byte of a name is as high.
     if (row.type !== 'directory' || !overlaps(prefix, `${prefix}\uffff`)) return 'none'
     return start.startsWith(prefix) && end?.startsWith(prefix) === true ? 'all' : 'some'
   }
 
   #isRemoved(path: string): boolean {
-    const row = this.#removed?.row
+    const row = this.#removed
     return path === row?.path || (row?.type === 'directory' && path.startsWith(`${row.path}/`))
   }
 
@@ -215,8 +216,11 @@ export class DirectoryEditor {
     return this.#keys.findLastIndex((first) => first <= key)
   }
 
-  async #rowsAt(position: number): Promise<StoredRow[]> {
-    return this.#searched.get(position) ?? (await this.#base?.directory.rowsAt(position)) ?? []
+  async #rowsAt(position: number): Promise<readonly PagedRow[]> {
+    const directory = this.#base?.directory
+    const page = directory?.pages[position]
+    if (directory === undefined || page === undefined) return []
+    return this.#searched.get(position) ?? (await directory.load(page)).rows
   }
 }
 

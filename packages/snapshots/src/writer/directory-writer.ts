@@ -1,212 +1,278 @@
-import { randomBytes } from 'node:crypto'
-import { INDEX_NAME } from '@ipfs-cluster/api'
+/**
+ * Turns the entries of a tree into rows and pieces (docs/dev/spec/encryption.md#5-boundaries-and-names).
+ *
+ * Small files wait in a *run* until their shared piece ends. If the cache has a piece with exactly their contents, none of them
+ * is read. Otherwise the piece is written again from the files, so it never has the bytes of a file that has left.
+ */
+import { createHash } from 'node:crypto'
+import { buffer } from 'node:stream/consumers'
 import { readContent } from '@ipfs-cluster/client'
-import type { AddEntry } from '@ipfs-cluster/client'
 import { yieldIfDue } from '@ipfs-cluster/runtime'
-import { CachedLink } from '../cache/upload-cache.ts'
-import type { Link, UploadCache } from '../cache/upload-cache.ts'
+import type { Link } from '../cache/upload-cache.ts'
+import { SnapshotError } from '../errors.ts'
 import type { LocalEntry } from '../files/interface.ts'
-import { encrypt } from '../format/cipher.ts'
-import type { DagBuilder } from '../format/dag-builder.ts'
-import { contentOf, Digest, KEYS, objectLink, PRIVATE_ROOT } from '../format/objects.ts'
-import type { FileContent, StoredRow } from '../format/objects.ts'
-import { boundaryAt, formatIndex, formatPage, formatRow, PAGE_LIMITS, PAGE_NAME } from '../format/pages.ts'
-import type { Index, Metadata, Page, Row } from '../format/pages.ts'
-import type { BuildContext } from './interface.ts'
+import { Cutter, SHARED_PIECE, startsPiece } from '../format/boundaries.ts'
+import { placeOf, PRIVATE_ROOT } from '../format/pages.ts'
+import type { EntryRow, Index, Metadata, Page, RowPlace } from '../format/pages.ts'
+import { isFileName } from '../system-path.ts'
+import type { PagedRow } from '../tree/encrypted-directory.ts'
+import type { BuildContext, ChangedFile } from './interface.ts'
+import { cachedFileOf } from './object-cache.ts'
+import type { CachedFile, Digest, LinkedPiece } from './object-cache.ts'
+import { randomId } from './objects.ts'
+import { digestOf, PageWriter } from './page-writer.ts'
+import type { PageWriterInit, WrittenDirectory } from './page-writer.ts'
 
-export type LocalFile = LocalEntry & { type: 'file' }
+/** The mode of a file from a stream. */
+export const PRIVATE_FILE = 0o600
 
-/** An age file to upload. Read it to its end before the next one. */
-export type AgeFile = AddEntry & { type: 'file'; content: AsyncIterable<Uint8Array> }
-
-export interface WriterInit {
-  /** The `counter` is that of the previous version. */
-  readonly header: Omit<Index, 'root' | 'pages'>
-  /** The private keys that authenticate the index. */
-  readonly identities: readonly string[]
+export interface WriterInit extends PageWriterInit {
+  /** Decides the boundaries of pieces, in hex. @default the page key */
+  readonly pieceKey?: string | undefined
   /** Records the mode of the root. Otherwise, it is private. @default false */
   readonly keepsRootMode?: boolean
-  /** True if a forger can have chosen the page key, and could then confirm paths by the names of their pages. @default false */
-  readonly hasForeignKey?: boolean
-  readonly builder: DagBuilder
-  /** Absent if all age files have to be new. */
-  readonly cache?: UploadCache | undefined
   readonly onEntry?: BuildContext['onEntry']
+  /** Receives each file whose content has changed and is uploaded. */
+  readonly onChanged?: (file: ChangedFile) => void | Promise<void>
 }
 
-interface OpenPage {
-  readonly name: string
-  readonly first: string
-  readonly rows: string[]
-  readonly links: Map<string, Link>
-  bytes: number
+type LocalFile = LocalEntry & { type: 'file' }
+
+/** A small file that waits for its piece. It has no bytes if it is unchanged since the last run. */
+interface Waiting extends Digest {
+  readonly path: string
+  readonly file: LocalFile
+  readonly bytes: Uint8Array | undefined
 }
 
-/** The root of an encrypted directory. */
-export interface WrittenDirectory {
-  readonly root: Link
-  readonly index: Index
-}
-
-/**
- * Encrypts one tree, and keeps only one page of it in memory. Add its entries in the order of `sortKey`. Each method yields the
- * age files that are not cached, with their paths in the directory.
- */
+/** Encrypts one tree. Add its entries in the order of `sortKey`. */
 export class DirectoryWriter {
   readonly #init: WriterInit
-  readonly #publicKeys: ReadonlySet<string>
-  readonly #key: Uint8Array
-  readonly #pages: Page[] = []
-  #open: OpenPage | undefined
+  readonly #pages: PageWriter
+  readonly #pieceKey: Uint8Array
+  readonly #cutter: Cutter
+  /** The files of the next shared piece, and the rows between them. */
+  #run: (Waiting | PagedRow)[] = []
+  #runBytes = 0
 
   constructor(init: WriterInit) {
     this.#init = init
-    this.#publicKeys = new Set(init.header.recipients.map(({ key }) => key))
-    this.#key = Buffer.from(init.header.key, 'hex')
+    this.#pages = new PageWriter(init)
+    this.#pieceKey = Buffer.from(init.pieceKey ?? init.header.key, 'hex')
+    this.#cutter = new Cutter(this.#pieceKey)
   }
 
-  /** Adds a whole tree. @param tree - the root, and then all entries */
-  async *write(tree: AsyncIterable<LocalEntry>): AsyncGenerator<AgeFile, WrittenDirectory, void> {
+  /** Adds a whole tree. @param tree - one file, or the root and then all entries */
+  async write(tree: AsyncIterable<LocalEntry>): Promise<WrittenDirectory> {
     let top: LocalEntry | undefined
     for await (const entry of tree) {
-      if (top === undefined) top = entry
-      else yield* this.addEntry(entry.name.slice(top.name.length + 1), entry)
+      if (top !== undefined) await this.addEntry(entry.name.slice(top.name.length + 1), entry)
+      // The name of a URL can be any text.
+      else if (entry.type === 'file') await this.addEntry(isFileName(entry.name) ? entry.name : 'file', entry)
+      top ??= entry
     }
-    const root = { ...metadataOf(top ?? {}), ...(this.#init.keepsRootMode !== true && { mode: PRIVATE_ROOT }) }
-    return yield* this.finish(root, { canRepeat: true })
+    const type = top?.type === 'file' ? 'file' : 'directory'
+    const root = { ...metadataOf(top ?? { type }), ...(this.#init.keepsRootMode !== true && { mode: PRIVATE_ROOT }) }
+    return this.finish({ ...root, type }, { canRepeat: true })
   }
 
-  /** @param entry - the content of a file must be readable twice */
-  async *addEntry(path: string, entry: LocalEntry): AsyncGenerator<AgeFile, void, void> {
+  async addEntry(path: string, entry: LocalEntry): Promise<void> {
+    // Reading, encrypting and sending can all finish without waiting, which would starve timers and responses.
     await yieldIfDue()
-    const page = this.#pageFor(path) ?? (yield* this.#begin(path))
-    const content = entry.type === 'file' ? yield* this.#file(entry, page) : { size: 0 }
-    const target = entry.type === 'symlink' ? entry.target : undefined
-    append(page, { type: entry.type, path, ...metadataOf(entry), ...content, target })
+    if (entry.type !== 'file' || entry.size === 0) return this.addRow({ row: rowOf(path, entry) })
+    const isSmall = entry.size !== undefined && entry.size < SHARED_PIECE.average
+    return isSmall ? this.#addSmall(path, entry) : this.#addLarge(path, entry)
   }
 
-  async *addRow({ row, object }: StoredRow): AsyncGenerator<AgeFile, void, void> {
-    const page = this.#pageFor(row.path) ?? (yield* this.#begin(row.path))
-    if (row.content !== undefined && object !== undefined) page.links.set(row.content.object, object)
-    append(page, row)
+  /** Adds a row that needs no new piece. */
+  async addRow(paged: PagedRow): Promise<void> {
+    await this.#enter(placeOf(paged.row), false)
+    this.#pages.reserve(paged.row)
+    if (this.#run.length > 0) this.#run.push(paged)
+    else this.#pages.append(paged)
   }
 
   /** Links a stored page. The next row starts another one. */
-  async *addPage(page: Page): AsyncGenerator<AgeFile, void, void> {
-    yield* this.#endPage()
-    this.#pages.push(page)
+  async addPage(page: Page): Promise<void> {
+    await this.#endRun()
+    await this.#pages.addPage(page)
   }
 
-  /** True if a row with this path would be the first of its page. */
-  startsPage(path: string): boolean {
-    return this.#pageFor(path) === undefined
+  /** True if the next row would be the first of its page. */
+  startsPage(place: RowPlace): boolean {
+    return this.#pages.startsPage(place)
   }
 
-  /** @param options - with `canRepeat`, an unchanged tree keeps the index of the previous version, and so its CID */
-  async *finish(root: Metadata, { canRepeat = false } = {}): AsyncGenerator<AgeFile, WrittenDirectory, void> {
-    const { header, builder } = this.#init
-    yield* this.#endPage()
-    const { index, link } = yield* this.#index({ ...header, root, pages: this.#pages }, canRepeat)
-    const entries = new Map<string, Link>(this.#pages.map((each) => [each.name, each]))
-    return { root: await builder.directory(entries.set(INDEX_NAME, link)), index }
+  /** See {@link PageWriter.finish}. */
+  async finish(root: Index['root'], options?: { canRepeat: boolean }): Promise<WrittenDirectory> {
+    await this.#endRun()
+    return this.#pages.finish(root, options)
   }
 
-  /** The open page, unless it ends before a path. */
-  #pageFor(path: string): OpenPage | undefined {
-    const page = this.#open
-    if (page === undefined || page.rows.length === PAGE_LIMITS.rows || page.bytes >= PAGE_LIMITS.bytes) return undefined
-    return boundaryAt(this.#key, path).isBoundary ? undefined : page
+  /** Opens the page of the next row. A piece never spans two pages. */
+  async #enter(place: RowPlace, endsRun: boolean): Promise<void> {
+    const startsPage = this.#pages.startsPage(place)
+    if (startsPage || endsRun) await this.#endRun()
+    if (startsPage) await this.#pages.begin(place)
   }
 
-  async *#begin(first: string): AsyncGenerator<AgeFile, OpenPage, void> {
-    yield* this.#endPage()
-    const name = this.#init.hasForeignKey === true ? randomName() : boundaryAt(this.#key, first).name
-    return (this.#open = { name, first, rows: [], links: new Map(), bytes: 0 })
-  }
-
-  async *#endPage(): AsyncGenerator<AgeFile, void, void> {
-    if (this.#open !== undefined) this.#pages.push(yield* this.#close(this.#open))
-    this.#open = undefined
-  }
-
-  async *#file(file: LocalFile, page: OpenPage): AsyncGenerator<AgeFile, FileContent, void> {
-    const { cache, onEntry } = this.#init
-    if (file.size === 0) return { size: 0 }
-    let link = await findObject(file, cache)
-    onEntry?.(file.name, link && file.size)
-    if (link === undefined) {
-      const [digest, object] = [new Digest(), randomName()]
-      const stored = yield* this.#store(`${page.name}/${object}`, digest.of(file.content))
-      const content = { size: digest.size, content: { sha256: digest.sha256, object } }
-      link = objectLink(stored, content)
-      cache?.saveLink(KEYS.object(content), link)
-    }
-    const content = contentOf(link)
-    cache?.touchLink(KEYS.object(content))
-    if (file.origin !== undefined) cache?.saveFile(file.origin.path, file.origin.stamp(), link)
-    page.links.set(content.content?.object ?? '', link)
+  async #addSmall(path: string, file: LocalFile): Promise<void> {
+    const waiting = await readSmall(path, file)
     // The file was truncated after it was opened.
-    return content.size === 0 ? { size: 0 } : content
+    if (waiting.size === 0) return this.addRow({ row: rowOf(path, file) })
+    const isFull = this.#runBytes + waiting.size > SHARED_PIECE.max
+    await this.#enter({ path, position: 0 }, isFull || startsPiece(this.#pieceKey, path, waiting.size))
+    this.#pages.reserve({ path })
+    this.#run.push(waiting)
+    this.#runBytes += waiting.size
   }
 
-  /** The rows name their objects by random names, so an unchanged text stands for an unchanged directory. */
-  async *#close({ name, first, rows, links }: OpenPage): AsyncGenerator<AgeFile, Page, void> {
-    const { builder, cache } = this.#init
-    const text = formatPage(rows)
-    let link: Link | undefined = cache?.link(KEYS.text(text))
-    if (link === undefined) {
-      link = await builder.directory(
-        links.set(PAGE_NAME, yield* this.#store(`${name}/${PAGE_NAME}`, readContent(text)))
-      )
-      for (const key of [KEYS.text(text), KEYS.page(link)]) cache?.saveLink(key, CachedLink.of(link))
+  async #endRun(): Promise<void> {
+    while (this.#run.length > 0) {
+      const run = this.#run
+      this.#run = []
+      this.#runBytes = 0
+      const files = run.filter((item) => 'file' in item)
+      const known = this.#init.cache.piece(files)
+      if (known === undefined && files.some(({ bytes }) => bytes === undefined)) await this.#readAgain(run)
+      else this.#appendRun(run, known ?? (await this.#storeShared(files)), known !== undefined)
     }
-    cache?.touchLink(KEYS.page(link))
-    return { name, first, cid: link.cid, size: link.size }
   }
 
-  async *#index(previous: Index, canRepeat: boolean): AsyncGenerator<AgeFile, { index: Index; link: Link }, void> {
-    const { identities, cache } = this.#init
-    const unchanged = canRepeat ? cache?.link(KEYS.text(formatIndex(previous, identities))) : undefined
-    if (unchanged !== undefined) return { index: previous, link: unchanged }
-    const index = { ...previous, counter: previous.counter + 1 }
-    const text = formatIndex(index, identities)
-    const link = yield* this.#store(INDEX_NAME, readContent(text))
-    cache?.saveLink(KEYS.text(text), CachedLink.of(link))
-    return { index, link }
+  /** Adds the rows of a run again, with the content of each file. A file can have changed, grown or vanished meanwhile. */
+  async #readAgain(run: readonly (Waiting | PagedRow)[]): Promise<void> {
+    this.#pages.cancelReservations()
+    for (const item of run) {
+      if (!('file' in item)) await this.addRow(item)
+      else if (item.bytes !== undefined) await this.#addSmall(item.path, { ...item.file, content: item.bytes })
+      else for (const entry of item.file.reopen?.() ?? []) await this.addEntry(item.path, entry)
+    }
   }
 
-  async *#store(name: string, plaintext: AsyncIterable<Uint8Array>): AsyncGenerator<AgeFile, Link, void> {
-    const file = this.#init.builder.file(await encrypt(plaintext, this.#publicKeys))
-    yield { type: 'file', name, content: file.content }
-    return file.finish()
+  async #storeShared(files: readonly Waiting[]): Promise<LinkedPiece> {
+    const { cache, onChanged } = this.#init
+    for (const { file, size, sha256 } of files)
+      if (onChanged !== undefined && cache.earlier(file)?.sha256 !== sha256)
+        await onChanged({ name: file.name, bytes: size })
+    return this.#pages.storePiece(files, Buffer.concat(files.flatMap(({ bytes }) => bytes ?? [])))
+  }
+
+  #appendRun(run: readonly (Waiting | PagedRow)[], linked: LinkedPiece, isKnown: boolean): void {
+    const { piece, link } = linked
+    let offset = 0
+    let name = ''
+    for (const item of run) {
+      if (!('file' in item)) {
+        this.#pages.append(item)
+        continue
+      }
+      const { path, file, size, sha256 } = item
+      this.#pages.append({ row: { ...rowOf(path, file), size, sha256, piece, offset }, link })
+      this.#init.cache.saveFile(file, link, { size, sha256, list: '-' })
+      offset += size
+      name = file.name
+    }
+    this.#report(name, linked, isKnown)
+  }
+
+  async #addLarge(path: string, file: LocalFile): Promise<void> {
+    // Otherwise, the small files before it could be read long after they were examined.
+    await this.#endRun()
+    if (file.cached === undefined) return this.#cut(path, file)
+    const cached = cachedFileOf(file.cached)
+    let offset = 0
+    while (offset < cached.size) {
+      const linked = this.#init.cache.part(cached.list, offset)
+      if (linked === undefined) return this.#resume(path, file, { ...cached, offset })
+      await this.addRow({ row: { type: 'part', path, piece: linked.piece, offset }, link: linked.link })
+      this.#report(file.name, linked, true)
+      offset += linked.piece.size
+    }
+    await this.addRow({ row: { ...rowOf(path, file), size: cached.size, sha256: cached.sha256 } })
+  }
+
+  /** Reads an unchanged file after all, because the cluster or the cache has lost one of its pieces. */
+  async #resume(path: string, file: LocalFile, added: CachedFile & { offset: number }): Promise<void> {
+    for (const entry of file.reopen?.() ?? []) {
+      if (added.offset === 0) await this.addEntry(path, entry)
+      // Leaving the loop closes the file.
+      else if (entry.type === 'file') return await this.#cut(path, entry, added)
+    }
+    if (added.offset > 0) throw changedMeanwhile(file)
+  }
+
+  /** @param added - the content that the file must have, and the bytes of it that have their rows already */
+  async #cut(path: string, file: LocalFile, added?: CachedFile & { offset: number }): Promise<void> {
+    const { cache, onChanged } = this.#init
+    const { list = randomId(), offset: start = 0 } = added ?? {}
+    const hasher = createHash('sha256')
+    let offset = start
+    let uploaded = 0
+    let last: Link | undefined
+    for await (const bytes of this.#cutter.cut(hashed(readContent(file.content), hasher, start))) {
+      await yieldIfDue()
+      await this.#enter({ path, position: offset }, true)
+      const contents = [digestOf(bytes)]
+      const known = cache.piece(contents)
+      const linked = known ?? (await this.#pages.storePiece(contents, bytes))
+      this.#pages.reserve({ path })
+      this.#pages.append({ row: { type: 'part', path, piece: linked.piece, offset }, link: linked.link })
+      if (file.origin !== undefined) cache.savePart(list, offset, linked)
+      this.#report(file.name, linked, known !== undefined)
+      if (known === undefined) uploaded += bytes.length
+      offset += bytes.length
+      last = linked.link
+    }
+    const content = { size: offset, sha256: hasher.digest('hex') }
+    if (added !== undefined && added.sha256 !== content.sha256) throw changedMeanwhile(file)
+    if (last !== undefined) cache.saveFile(file, last, { ...content, list })
+    if (uploaded > 0) await onChanged?.({ name: file.name, bytes: uploaded })
+    await this.addRow({ row: { ...rowOf(path, file), ...(content.size > 0 && content) } })
+  }
+
+  /** The bytes that compression saves count as skipped, so that the progress adds up to the size of the files. */
+  #report(name: string, { piece, link }: LinkedPiece, isKnown: boolean): void {
+    this.#init.onEntry?.(name, isKnown ? piece.size : Math.max(0, piece.size - link.size))
   }
 }
 
-/** The age file that has the bytes of a file already. A file whose size none has is not read. */
-export async function findObject(
-  { cached, origin, size = 0, content }: LocalFile,
-  cache: UploadCache | undefined
-): Promise<CachedLink | undefined> {
-  if (cached !== undefined || cache === undefined) return cached
-  // Only this path leads to the object of another writer that `get` has restored here.
-  const earlier = origin && cache.file(origin.path)
-  if ((earlier && contentOf(earlier).size) !== size && !cache.hasLinks(KEYS.object({ size }))) return undefined
-  const digest = new Digest()
-  for await (const _ of digest.of(content));
-  if (earlier !== undefined && contentOf(earlier).content?.sha256 === digest.sha256) return earlier
-  return cache.link(KEYS.object({ size: digest.size, content: { sha256: digest.sha256, object: '' } }))
+async function readSmall(path: string, file: LocalFile): Promise<Waiting> {
+  const { cached, content } = file
+  if (cached !== undefined) return { path, file, ...cachedFileOf(cached), bytes: undefined }
+  const bytes = content instanceof Uint8Array ? content : await buffer(readContent(content))
+  return { path, file, ...digestOf(bytes), bytes }
 }
 
-function append(page: OpenPage, row: Row): void {
-  const text = formatRow(row)
-  page.rows.push(text)
-  page.bytes += Buffer.byteLength(text)
+/** Hashes all content, and yields it from a position on. */
+async function* hashed(
+  content: AsyncIterable<Uint8Array>,
+  hasher: ReturnType<typeof createHash>,
+  start: number
+): AsyncGenerator<Uint8Array, void, void> {
+  let position = 0
+  for await (const chunk of content) {
+    hasher.update(chunk)
+    yield chunk.subarray(Math.max(0, start - position))
+    position += chunk.length
+  }
 }
 
-function randomName(): string {
-  return randomBytes(16).toString('hex')
+function changedMeanwhile({ name }: LocalFile): SnapshotError {
+  return new SnapshotError(
+    'ERR_FAILED',
+    `${name} changed while its lost pieces were sent again, so nothing was pinned`,
+    {
+      advice: 'Repeat the upload.'
+    }
+  )
 }
 
-function metadataOf({ mode = PRIVATE_ROOT, uid = 0, gid = 0, mtimeNs }: Partial<LocalEntry>): Metadata {
-  return { mode: mode & 0o7777, uid, gid, mtimeNs }
+/** The row of an entry, without content. */
+function rowOf(path: string, entry: LocalEntry): EntryRow {
+  const target = entry.type === 'symlink' ? entry.target : undefined
+  return { type: entry.type, path, ...metadataOf(entry), size: 0, target }
+}
+
+function metadataOf({ type, mode, uid = 0, gid = 0, mtimeNs }: Partial<LocalEntry>): Metadata {
+  return { mode: (mode ?? (type === 'file' ? PRIVATE_FILE : PRIVATE_ROOT)) & 0o7777, uid, gid, mtimeNs }
 }

@@ -10,22 +10,21 @@ import { UploadCache } from '../cache/upload-cache.ts'
 import { invalid } from '../errors.ts'
 import { collectEntries, isStream } from '../files/entries.ts'
 import { StreamSpool } from '../files/spool.ts'
-import { DagBuilder } from '../format/dag-builder.ts'
 import type { KeyFile } from '../format/key-file.ts'
 import type { Index } from '../format/pages.ts'
 import { Download } from '../tree/download.ts'
 import { EncryptedDirectory } from '../tree/encrypted-directory.ts'
+import { DagBuilder } from './dag-builder.ts'
 import { DirectoryEditor, newMetadata } from './directory-editor.ts'
 import type { DirectoryEdit, LocalTree } from './directory-editor.ts'
-import { DirectoryWriter } from './directory-writer.ts'
-import type { WrittenDirectory } from './directory-writer.ts'
-import { DIRECTORY_NAME } from './encrypted-source.ts'
+import { DirectoryWriter, PRIVATE_FILE } from './directory-writer.ts'
+import { outputOf } from './encrypted-source.ts'
 import { IncrementalUpload } from './incremental.ts'
 import type { Edit, EditSource, IncrementalSource, UploadListeners } from './interface.ts'
+import { ObjectCache } from './object-cache.ts'
+import { encryptingStore } from './objects.ts'
+import type { WrittenDirectory } from './page-writer.ts'
 import { importQuery } from './source.ts'
-
-/** The mode of a file from a stream. */
-const PRIVATE_FILE = 0o600
 
 /** A version that an edit can build on. */
 export interface EditBase {
@@ -36,7 +35,7 @@ export interface EditBase {
 
 export interface EditAttempt extends UploadListeners {
   /** The `counter` is that of the previous version. */
-  readonly header: Pick<Index, 'alias' | 'counter' | 'recipients'>
+  readonly header: Pick<Index, 'alias' | 'owner' | 'history' | 'counter' | 'recipients'>
   /** The private keys that authenticate the new version. */
   readonly identities: readonly string[]
   /** True if a key of the user has authenticated the base for this alias, or there is none. */
@@ -57,6 +56,7 @@ export async function openBase(
   const directory = place && (await EncryptedDirectory.open(download, place, keys))
   if (directory === undefined) return { problem: 'is not an encrypted directory' }
   if (directory.index === undefined) return { problem: 'has lost its index' }
+  if (directory.index.root.type === 'file') return { problem: 'is a single file' }
   return { root, directory, index: directory.index }
 }
 
@@ -67,6 +67,8 @@ export class EncryptedEdit implements AsyncDisposable {
   /** The cache is temporary, because an acknowledged edit would empty the one that whole uploads use. */
   readonly #cache = new UploadCache({ directory: undefined, name: 'edit', scope: '' })
   readonly #spool = new StreamSpool()
+  /** The page key of a new alias. It also cuts the new content if a forger can have chosen the key of the base. */
+  readonly #freshKey = randomBytes(32).toString('hex')
   #prepared: DirectoryEdit | undefined
   /** The import options of the cached objects. */
   #options: string | undefined
@@ -107,11 +109,19 @@ export class EncryptedEdit implements AsyncDisposable {
     this.#options = options
     const header = {
       ...attempt.header,
-      key: base?.index.key ?? randomBytes(32).toString('hex'),
+      key: base?.index.key ?? this.#freshKey,
       // The index keeps the parameters of later versions.
       options: base?.index.options ?? options
     }
-    const writer = { header, identities: attempt.identities, hasForeignKey: !attempt.isOwn, cache }
+    const writer = {
+      header,
+      identities: attempt.identities,
+      hasForeignKey: !attempt.isOwn,
+      pieceKey: attempt.isOwn ? header.key : this.#freshKey,
+      cache: new ObjectCache(cache),
+      base: base?.directory.pieces
+    }
+    const live = this.#edit.action === 'put' ? this.#edit.source.walk.live : undefined
     const params = { ...paramsOf(options), alias: { name: header.alias, isEdit: true, ifCid: base?.root } }
     let written: WrittenDirectory | undefined
     const source: IncrementalSource = {
@@ -119,14 +129,10 @@ export class EncryptedEdit implements AsyncDisposable {
       isUnique: true,
       sample: async () => (base === undefined ? [] : [base.root]),
       async *build({ target, profile, signal, onEntry }) {
-        const builder = new DagBuilder(profile, target)
-        async function* files(): ReturnType<DirectoryWriter['addRow']> {
-          written = yield* editor.write(new DirectoryWriter({ ...writer, builder, onEntry }))
-        }
-        for await (const { content } of files()) for await (const _ of content) signal.throwIfAborted()
-        const root = written?.root
-        if (root !== undefined)
-          yield { name: DIRECTORY_NAME, cid: root.cid, size: root.size, bytes: 0, allocations: [] }
+        const store = encryptingStore(header.recipients, new DagBuilder(profile, target), () => signal.throwIfAborted())
+        written = await editor.write(new DirectoryWriter({ ...writer, store, onEntry }))
+        live?.check()
+        yield outputOf(written)
       }
     }
     const planned = await IncrementalUpload.plan(this.#client, source, params)

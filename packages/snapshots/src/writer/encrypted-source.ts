@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import { basename, resolve } from 'node:path'
-import { cidToText, compareText } from '@ipfs-cluster/api'
+import { cidToText, compareText, parseCid } from '@ipfs-cluster/api'
 import type { AddedOutput } from '@ipfs-cluster/api'
 import { readContent } from '@ipfs-cluster/client'
 import type { AddEntry } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
-import type { UploadCache } from '../cache/upload-cache.ts'
+import type { Link, UploadCache } from '../cache/upload-cache.ts'
 import { isFatal, reasonOf, SnapshotError } from '../errors.ts'
 import { collectEntries, isStream } from '../files/entries.ts'
 import type { LocalEntry, Source } from '../files/interface.ts'
@@ -13,22 +13,24 @@ import { SAMPLE_SIZE } from '../files/survey.ts'
 import { isDirectoryPath, localEntries } from '../files/walk.ts'
 import type { WalkOptions } from '../files/walk.ts'
 import { encrypt } from '../format/cipher.ts'
-import { DagBuilder } from '../format/dag-builder.ts'
 import type { KeyFile } from '../format/key-file.ts'
-import { scopeOf } from '../format/objects.ts'
 import type { Index } from '../format/pages.ts'
 import { sortableName } from '../system-path.ts'
-import { DirectoryWriter, findObject } from './directory-writer.ts'
-import type { AgeFile, WriterInit, WrittenDirectory } from './directory-writer.ts'
+import { DagBuilder } from './dag-builder.ts'
+import { DirectoryWriter } from './directory-writer.ts'
+import type { WriterInit } from './directory-writer.ts'
 import { profileOf } from './incremental.ts'
 import type { BuildContext, ChangedFile, IncrementalSource, UploadSource } from './interface.ts'
+import { importVersion, ObjectCache } from './object-cache.ts'
+import { encryptingStore, scopeOf } from './objects.ts'
+import type { WrittenDirectory } from './page-writer.ts'
 import type { Previous } from './previous.ts'
 import { importQuery, liveRoots, openCache } from './source.ts'
 import type { SourceInit } from './source.ts'
 
 /** Names that the peer receives instead of the real ones. */
 const FILE_NAME = 'encrypted.age'
-export const DIRECTORY_NAME = 'encrypted'
+const DIRECTORY_NAME = 'encrypted'
 
 export interface EncryptionInit extends SourceInit {
   /** Wraps the sources in a directory. Required for several of them. */
@@ -36,7 +38,7 @@ export interface EncryptionInit extends SourceInit {
   /** Identifies the cluster, so that an upload without an alias can resume. */
   readonly cluster: string
   /** The `counter` is that of the previous version. */
-  readonly header: Pick<Index, 'alias' | 'counter' | 'recipients'>
+  readonly header: Pick<Index, 'alias' | 'owner' | 'history' | 'counter' | 'recipients'>
   /** Its keys authenticate the index. Undefined for a writer that has only public keys. */
   readonly keyFile: KeyFile | undefined
   readonly previous: Previous
@@ -52,14 +54,15 @@ export async function checkSources(init: Pick<EncryptionInit, 'sources' | 'wrap'
 }
 
 /**
- * The sources as one age file, or as an encrypted directory that reuses the age files of earlier runs.
+ * The sources as an encrypted directory that reuses the pieces of earlier runs. Without an alias, a file is one age file.
  *
  * @throws SnapshotError for a source that cannot be added
  */
 export async function encryptedSource(init: EncryptionInit): Promise<UploadSource> {
   const { previous, keyFile, walk } = init
-  const files = (cache?: UploadCache): Promise<AsyncIterable<LocalEntry>> => filesOf(init, cache)
-  if (!(await isDirectory(init))) {
+  await checkSources(init)
+  if (init.alias === undefined && !(await isDirectory(init))) {
+    const files = (): Promise<AsyncIterable<LocalEntry>> => filesOf(init)
     const publicKeys = new Set(init.header.recipients.map(({ key }) => key))
     async function* file(): AsyncGenerator<AddEntry, void, void> {
       for await (const { content = '' } of await files())
@@ -69,32 +72,46 @@ export async function encryptedSource(init: EncryptionInit): Promise<UploadSourc
   }
   const shared = { ...init.header, options: importQuery(init.params) }
   const cache = await prepareCache(init, shared)
-  const key = previous.index?.key ?? cache?.setting('key') ?? randomBytes(32).toString('hex')
+  // A former recipient knows the page key of another scope.
+  const isSameScope = previous.index !== undefined && scopeOf(previous.index) === scopeOf(shared)
+  const key = (isSameScope ? previous.index?.key : cache?.setting('key')) ?? randomBytes(32).toString('hex')
   cache?.saveSetting('key', key)
   const identities = keyFile?.privateKeys ?? []
   const keepsRootMode = walk.preserveMode === true
-  return new DirectorySource(init, files, { header: { ...shared, key }, identities, keepsRootMode, cache })
+  return new DirectorySource(init, cache, { header: { ...shared, key }, identities, keepsRootMode })
 }
+
+type WriterSettings = Pick<WriterInit, 'header' | 'identities' | 'keepsRootMode'>
 
 class DirectorySource implements UploadSource, IncrementalSource {
   readonly isUnique = true
+  readonly isStream: boolean
   readonly cache: UploadCache | undefined
   readonly incremental: IncrementalSource | undefined
-  readonly files: (cache?: UploadCache) => Promise<AsyncIterable<LocalEntry>>
   readonly #init: EncryptionInit
-  readonly #writer: Omit<WriterInit, 'builder'>
+  readonly #settings: WriterSettings
   #written: WrittenDirectory | undefined
 
-  constructor(init: EncryptionInit, files: DirectorySource['files'], writer: Omit<WriterInit, 'builder'>) {
+  constructor(init: EncryptionInit, cache: UploadCache | undefined, settings: WriterSettings) {
     this.#init = init
-    this.#writer = writer
-    this.files = files
-    this.cache = writer.cache
-    this.incremental = writer.cache && this
+    this.#settings = settings
+    this.isStream = init.sources.some(isStream)
+    this.cache = cache
+    this.incremental = cache && this
+  }
+
+  files(): Promise<AsyncIterable<LocalEntry>> {
+    return filesOf(this.#init)
   }
 
   async entries(): Promise<AsyncIterable<AddEntry>> {
-    return this.#write(() => ({ builder: new DagBuilder(profileOf(this.#init.params)), cache: undefined }))
+    const builder = new DagBuilder(profileOf(this.#init.params))
+    return produced<AddEntry>((emit) => {
+      const onFile = (path: string, content: Uint8Array): Promise<void> =>
+        emit({ type: 'file', name: `${DIRECTORY_NAME}/${path}`, content })
+      const store = encryptingStore(this.#settings.header.recipients, builder, onFile)
+      return this.#write(undefined, { store, cache: new ObjectCache() })
+    })
   }
 
   async sample(): Promise<CID[]> {
@@ -102,18 +119,18 @@ class DirectorySource implements UploadSource, IncrementalSource {
   }
 
   async *build({ target, profile, signal, onEntry }: BuildContext): AsyncGenerator<AddedOutput, void, void> {
-    for await (const { content } of this.#write(() => ({ builder: new DagBuilder(profile, target), onEntry })))
-      for await (const _ of content) signal.throwIfAborted()
-    const root = this.#written?.root
-    if (root !== undefined) yield { name: DIRECTORY_NAME, cid: root.cid, size: root.size, bytes: 0, allocations: [] }
+    const builder = new DagBuilder(profile, target)
+    const store = encryptingStore(this.#settings.header.recipients, builder, () => signal.throwIfAborted())
+    yield outputOf(await this.#write(this.cache, { store, cache: new ObjectCache(this.cache), onEntry }))
   }
 
-  async *changes(): AsyncGenerator<ChangedFile, void, void> {
-    for await (const entry of await this.files(this.cache)) {
-      const { name, size: bytes = 0 } = entry
-      if (entry.type === 'file' && bytes > 0 && (await findObject(entry, this.cache)) === undefined)
-        yield { name, bytes }
+  changes(): AsyncIterable<ChangedFile> {
+    const nothing = async (): Promise<Link> => ({ cid: parseCid('bafkqaaa'), size: 0 })
+    const dryRun = {
+      store: { put: nothing, directory: nothing },
+      cache: new ObjectCache(this.cache, { isReadOnly: true })
     }
+    return produced<ChangedFile>((onChanged) => this.#write(this.cache, { ...dryRun, onChanged }))
   }
 
   async onAdded(root: CID): Promise<void> {
@@ -130,22 +147,25 @@ class DirectorySource implements UploadSource, IncrementalSource {
     this.cache?.[Symbol.dispose]()
   }
 
-  async *#write(
-    settings: () => Pick<WriterInit, 'builder' | 'cache' | 'onEntry'>
-  ): AsyncGenerator<AgeFile, void, void> {
-    const init = { ...this.#writer, ...settings() }
-    const files = new DirectoryWriter(init).write(await this.files(init.cache))
-    for (let next = await files.next(); ; next = await files.next()) {
-      if (next.done === true) return void (this.#written = next.value)
-      yield { ...next.value, name: `${DIRECTORY_NAME}/${next.value.name}` }
-    }
+  /** @param unchanged - has the files that need not be read */
+  async #write(
+    unchanged: UploadCache | undefined,
+    init: Omit<WriterInit, keyof WriterSettings>
+  ): Promise<WrittenDirectory> {
+    const written = await new DirectoryWriter({ ...this.#settings, ...init }).write(
+      await filesOf(this.#init, unchanged)
+    )
+    // The last piece can have read files after the end of the walk.
+    this.#init.walk.live?.check()
+    this.#written = written
+    return written
   }
 }
 
 /** @returns undefined for a small directory without an alias, which a regular upload sends faster */
 async function prepareCache(
   init: EncryptionInit,
-  shared: Pick<Index, 'recipients' | 'options'>
+  shared: Pick<Index, 'history' | 'recipients' | 'options'>
 ): Promise<UploadCache | undefined> {
   const { alias, survey, cluster, sources, previous, warn } = init
   if (alias === undefined && !survey.isLarge) return undefined
@@ -154,15 +174,39 @@ async function prepareCache(
   const cache = await openCache(init, name, scopeOf(shared))
   let reason = previous.index === undefined ? previous.reason : 'the cache is damaged'
   if (previous.index !== undefined && scopeOf(previous.index) !== scopeOf(shared))
-    reason = `the ${previous.index.options === shared.options ? 'recipients' : 'import options'} have changed`
+    reason = differenceOf(previous.index, shared)
   else if (previous.index !== undefined) {
-    await previous.directory.exportTo(cache, new DagBuilder(profileOf(init.params)), (error) => {
+    const onError = (error: unknown): void => {
       if (isFatal(error)) throw error
       warn(`uploading some files again: ${reasonOf(error)}`)
-    })
+    }
+    const builder = new DagBuilder(profileOf(init.params))
+    await importVersion(cache, previous.directory, { builder, identities: init.keyFile?.privateKeys ?? [], onError })
   }
   if (cache.isEmpty && liveRoots(alias?.described).length > 0) warn(`uploading all files again: ${reason}`)
   return cache
+}
+
+function differenceOf(previous: Index, { history, options }: Pick<Index, 'history' | 'options'>): string {
+  if (previous.history !== history) return 'the previous version belongs to another history'
+  return `the ${previous.options === options ? 'recipients' : 'import options'} have changed`
+}
+
+/** Runs a producer that waits until each of its values is taken. Leaving the loop makes its next `emit` reject. */
+async function* produced<T>(
+  produce: (emit: (value: T) => Promise<void>) => Promise<unknown>
+): AsyncGenerator<T, void, void> {
+  const { readable, writable } = new TransformStream<T, T>()
+  const writer = writable.getWriter()
+  const producing = produce((value) => writer.write(value)).finally(() => writer.close())
+  // The reader can leave before it gets the error.
+  producing.catch(() => {})
+  yield* readable
+  await producing
+}
+
+export function outputOf({ root }: WrittenDirectory): AddedOutput {
+  return { name: DIRECTORY_NAME, cid: root.cid, size: root.size, bytes: 0, allocations: [] }
 }
 
 async function isDirectory({

@@ -24,6 +24,9 @@ const ATTEMPTS = [
   { holders: 0, warning: 'uploading all files again: no holder has all blocks' }
 ]
 
+/** A stream has only one attempt, so that omits only what one holder has just confirmed. */
+const STREAM_ATTEMPTS: typeof ATTEMPTS = [{ holders: 1 }]
+
 /** Why content needs a regular upload. */
 export interface Refusal {
   /** Absent if no upload of that kind is ever incremental. */
@@ -75,17 +78,16 @@ export class IncrementalUpload {
   /** Yields the outputs of a regular upload. */
   async *run(listeners: UploadListeners): AsyncGenerator<AddedOutput, void, void> {
     const reported = new FingerprintSet()
-    for (const { holders, warning } of ATTEMPTS) {
-      if (warning !== undefined) {
-        listeners.warn(warning)
-        this.#source.cache?.distrust()
-      }
+    const { isStream = false, cache } = this.#source
+    for (const { holders, warning } of isStream ? STREAM_ATTEMPTS : ATTEMPTS) {
+      if (warning !== undefined) listeners.warn(warning)
+      if (warning !== undefined || isStream) cache?.distrust()
       try {
         for await (const output of this.#attempt(this.#plan.holders.slice(0, holders), listeners))
           if (reported.add(Buffer.concat([output.cid?.bytes ?? Buffer.of(), Buffer.from(output.name)]))) yield output
         return
       } catch (error) {
-        if (holders === 0 || !hasCode(error, 'ERR_BLOCKS_MISSING')) throw error
+        if (holders === 0 || isStream || !hasCode(error, 'ERR_BLOCKS_MISSING')) throw error
       }
     }
   }

@@ -26,6 +26,8 @@ export interface IncrementalSource {
   readonly cache?: UploadCache | undefined
   /** True if no peer can have the blocks that it builds, so that they need no query. */
   readonly isUnique?: boolean
+  /** True if the content can be read only once. */
+  readonly isStream?: boolean
   /** Blocks from all over the content, which show the peers that have it. */
   sample(profile: ImportProfile): Promise<CID[]>
   /** Puts the blocks of all files that are not cached. Yields the outputs of a regular upload, the root last. */

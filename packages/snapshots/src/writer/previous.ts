@@ -1,5 +1,5 @@
 import { INDEX_NAME, parseCid } from '@ipfs-cluster/api'
-import type { Alias } from '@ipfs-cluster/api'
+import type { Alias, WhoAmI } from '@ipfs-cluster/api'
 import { ApiError, hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { isFatal, reasonOf, SnapshotError } from '../errors.ts'
@@ -50,4 +50,13 @@ export async function findPrevious(client: ClusterClient, init: PreviousInit): P
     }
   }
   return { reason }
+}
+
+/**
+ * The user who owns an alias: the one in its name, or else the caller. Empty for an alias of the operators.
+ *
+ * @param caller - as the peer has reported it
+ */
+export function ownerOf(name: string, caller: Pick<WhoAmI, 'name' | 'role'> | undefined): string {
+  return /^(.+):/.exec(name)?.[1] ?? (caller?.role === 'user' ? caller.name : '')
 }

@@ -98,7 +98,7 @@ describe('localEntries', () => {
   it('rejects missing files, and directories without the option', async () => {
     await expect(walk('nofile.txt')).rejects.toThrow('lstat nofile.txt: no such file or directory')
     await expect(walk(join(directory, 'dir'), { recursive: false })).rejects.toThrow(
-      `error : ${join(directory, 'dir')} is a directory, but Recursive option is not set`
+      `${join(directory, 'dir')} is a directory, but Recursive option is not set`
     )
   })
 })

@@ -8,6 +8,7 @@ import {
   formatRow,
   parseIndex,
   parsePage,
+  rowKey,
   sortKey,
   subtreeKey
 } from '../../src/format/pages.ts'
@@ -26,12 +27,15 @@ const byKey = (a: string, b: string): number => compareText(sortKey(a), sortKey(
 
 const index: Index = {
   alias: 'bob:home',
+  owner: 'bob',
+  history: 'e'.repeat(32),
   counter: 7,
+  time: 1_700_000_000,
   key: 'a'.repeat(64),
   options: 'b'.repeat(64),
-  root: { mode: 0o750, uid: 1, gid: 2, mtimeNs: -1_500_000_000n },
+  root: { type: 'directory', mode: 0o750, uid: 1, gid: 2, mtimeNs: -1_500_000_000n },
   recipients: [{ key: 'age1abc', role: 'user:carol' }],
-  pages: [{ name: 'c'.repeat(32), cid: parseCid('bafkqaaa'), size: 9, first: 'a\nmac\tb' }]
+  pages: [{ name: 'c'.repeat(32), cid: parseCid('bafkqaaa'), size: 9, first: { path: 'a\nmac\tb', position: 5 } }]
 }
 
 it('reads the rows that it has written, with any bytes as names and any time', () => {
@@ -59,10 +63,21 @@ it('sorts a directory before its entries, and gives its subtree one prefix', () 
   )
 })
 
+it('sorts rows by their paths, and the parts of a file by their positions', () => {
+  const place = fc.record({ path, position: fc.maxSafeNat() })
+  fc.assert(
+    fc.property(place, place, (a, b) => {
+      const order = (x: typeof a, y: typeof a): number => Math.sign(compareText(rowKey(x), rowKey(y)))
+      expect(order(a, b)).toBe(Math.sign(byKey(a.path, b.path) || a.position - b.position))
+      expect(order(a, { ...a, position: b.position })).toBe(Math.sign(a.position - b.position))
+    })
+  )
+})
+
 it('authenticates an index as its specification says', () => {
   const text = formatIndex(index, [IDENTITY])
   const body = text.slice(0, text.lastIndexOf('mac\t'))
-  const key = Buffer.from(hkdfSync('sha256', IDENTITY, '', 'ipfs-cluster-index 1', 32))
+  const key = Buffer.from(hkdfSync('sha256', IDENTITY, '', 'ipfs-cluster-index 2', 32))
   expect(text).toBe(`${body}mac\t${createHmac('sha256', key).update(body).digest('hex')}\n`)
   expect(parseIndex(text, ['AGE-SECRET-KEY-1OTHER', IDENTITY])).toEqual({ index, isAuthentic: true })
   expect(parseIndex(formatIndex(index, []), [IDENTITY]).isAuthentic).toBe(false)
@@ -78,7 +93,7 @@ it('accepts no changed index as authentic', () => {
     }
   }
   const replaced = Array.from(text, (each, i) => text.slice(0, i) + (each === '1' ? '2' : '1') + text.slice(i + 1))
-  const appended = ['recipient\tage1evil\tnamed\n', `page\t${'d'.repeat(32)}\tbafkqaaa\t1\tz\n`].map(
+  const appended = ['recipient\tage1evil\tnamed\n', `page\t${'d'.repeat(32)}\tbafkqaaa\t1\t0\tz\n`].map(
     (line) => text + line
   )
   expect([...replaced, ...appended].filter(isAuthentic)).toEqual([])

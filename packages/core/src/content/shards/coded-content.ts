@@ -78,7 +78,8 @@ class CodedContent implements ContentSource {
 
   readAhead(root: CID, signal: AbortSignal): void {
     if (this.#memory?.isScarce === true) return
-    this.#memory?.charge(EXPORT_BYTES)
+    // A further export replaces the one before it.
+    if (this.#exported === undefined) this.#memory?.charge(EXPORT_BYTES)
     const car = this.#ipfs.exportDag?.(root, { signal })
     this.#exported = car && new ExportedBlocks(car)
   }

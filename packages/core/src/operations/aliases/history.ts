@@ -138,7 +138,8 @@ export class History {
     const reason = failure || (isUnconfirmed(version) && wasReady(version) ? 'the replicas are being confirmed' : '')
     const state = this.#stateOf(version)
     const described = { version: versionId(version), cid, state, created, author: alias.author, name, metadata, reason }
-    return alias.isEdit ? { ...described, isEdit: true } : described
+    const chunker = new URLSearchParams(alias.importOptions).get('chunker')
+    return { ...described, ...(alias.isEdit && { isEdit: true }), ...(chunker && { chunker }) }
   }
 
   #stateOf(version: Version): AliasVersion['state'] {

@@ -38,8 +38,7 @@ ID. Pending and failed versions are omitted. If the alias is encrypted, its
 plaintext versions need --force.
 
 The command decrypts and verifies content as "get" does. For a damaged file, it
-aborts the response and prints a warning. If another key has written an
-encrypted version, the first range of a file downloads all of that file.
+aborts the response and prints a warning.
 
 WebDAV has no symbolic links, modes or owners. To restore those, use "get".
 `

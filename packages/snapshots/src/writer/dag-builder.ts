@@ -1,6 +1,5 @@
 import { directoryBlocks, FileBuilder, NodeBuilder, sortByName } from '@ipfs-cluster/dag'
 import type { Block, BlockTarget, ImportProfile } from '@ipfs-cluster/dag'
-import { yieldIfDue } from '@ipfs-cluster/runtime'
 import type { Link } from '../cache/upload-cache.ts'
 
 /** Builds the DAGs that a peer would build from the same entries, because an index names its pages by their CIDs. */
@@ -16,19 +15,10 @@ export class DagBuilder {
     this.#target = target
   }
 
-  /** @returns the same bytes, and a function to call once they are read */
-  file(source: AsyncIterable<Uint8Array>): { content: AsyncIterable<Uint8Array>; finish: () => Promise<Link> } {
+  async file(content: Uint8Array): Promise<Link> {
     const file = new FileBuilder(this.#nodes, this.#profile, [])
-    const store = (chunk: Uint8Array): Promise<void> => this.#store(file.push([chunk]))
-    async function* content(): AsyncGenerator<Uint8Array, void, void> {
-      for await (const chunk of source) {
-        // Reading, encrypting and sending can all finish without waiting, which would starve timers and responses.
-        await yieldIfDue()
-        await store(chunk)
-        yield chunk
-      }
-    }
-    return { content: content(), finish: () => this.#store(file.finish()) }
+    await this.#store(file.push([content]))
+    return this.#store(file.finish())
   }
 
   directory(entries: ReadonlyMap<string, Link>): Promise<Link> {

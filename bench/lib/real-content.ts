@@ -1,0 +1,83 @@
+/** Real files for the snapshot scenario. Random bytes would hide what compression and chunking do. */
+import { appendFileSync, copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { join, relative } from 'node:path'
+import process from 'node:process'
+import { DatabaseSync } from 'node:sqlite'
+import { runProgram } from '../../e2e/harness/process.ts'
+import { root } from '../../scripts/lib/project.ts'
+
+const TREE_SOURCE = process.env['IPFS_CLUSTER_BENCH_TREE'] ?? join(root, 'node_modules')
+const FILE_SOURCE = process.env['IPFS_CLUSTER_BENCH_FILE'] ?? process.execPath
+
+/** Bytes of the largest file that counts as small. */
+const MAX_SMALL = 64 << 10
+
+/** Rows of the database that a day changes, and also those that it adds. */
+const DAILY_ROWS = 20
+
+export class RealContent {
+  /** The paths of a directory, a large program, an SQLite database and a TAR archive. */
+  readonly paths: Readonly<Record<'tree' | 'file' | 'database' | 'tar', string>>
+  readonly #small: readonly string[]
+
+  /** @param count - files of the tree */
+  constructor(directory: string, count: number) {
+    const at = (name: string): string => join(directory, name)
+    this.paths = { tree: at('tree'), file: at('file'), database: at('database'), tar: at('tar') }
+    for (const path of spaced(filesBelow(TREE_SOURCE), count))
+      cpSync(path, join(this.paths.tree, relative(TREE_SOURCE, path)))
+    copyFileSync(FILE_SOURCE, this.paths.file)
+    this.#small = filesBelow(this.paths.tree).filter((path) => statSync(path).size <= MAX_SMALL)
+    mkdirSync(this.paths.database)
+    using database = this.#open()
+    database.exec(
+      'CREATE TABLE mail (id INTEGER PRIMARY KEY, path TEXT, seen INT, body BLOB); CREATE INDEX paths ON mail (path)'
+    )
+    insert(database, this.#small)
+  }
+
+  /** Appends a line to small files from all over the tree. */
+  changeFiles(count: number): void {
+    for (const path of spaced(this.#small, count)) appendFileSync(path, 'changed\n')
+  }
+
+  /** Marks some mails as seen, and adds others. */
+  changeDatabase(): void {
+    using database = this.#open()
+    for (const id of spaced([...this.#small.keys()], DAILY_ROWS))
+      database.prepare('UPDATE mail SET seen = seen + 1 WHERE id = ?').run(id)
+    insert(database, spaced(this.#small, DAILY_ROWS))
+  }
+
+  /** Archives the small files as they are now. */
+  async writeTar(): Promise<void> {
+    const stdin = this.#small.join('\n')
+    const { code, stderr } = await runProgram('tar', ['-cPf', this.paths.tar, '-T', '-'], { stdin })
+    if (code !== 0) throw new Error(`tar exited with ${code}: ${stderr}`)
+  }
+
+  #open(): DatabaseSync {
+    return new DatabaseSync(join(this.paths.database, 'mail.db'))
+  }
+}
+
+function insert(database: DatabaseSync, paths: readonly string[]): void {
+  const statement = database.prepare('INSERT INTO mail VALUES (NULL, ?, 0, ?)')
+  database.exec('BEGIN')
+  for (const path of paths) statement.run(path, readFileSync(path))
+  database.exec('COMMIT')
+}
+
+function filesBelow(directory: string): string[] {
+  const entries = readdirSync(directory, { recursive: true, withFileTypes: true })
+  return entries
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .sort()
+}
+
+/** Up to `count` items at equal distances. */
+function spaced<T>(items: readonly T[], count: number): T[] {
+  const length = Math.min(count, items.length)
+  return Array.from({ length }, (_, i) => items[Math.floor(((i + 0.5) * items.length) / length)]!)
+}

@@ -1,0 +1,48 @@
+/** The plaintext of an object: Zstandard data, padded to hide its exact size (docs/dev/spec/encryption.md#1-layout). Pure. */
+import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+import { malformed } from './pages.ts'
+
+/** The magic number of a skippable frame, and the bytes of its header (RFC 8878, section 3.1.2). */
+const SKIPPABLE = { magic: 0x184d2a50, header: 8 }
+
+/** A decoder allocates the window that a frame declares. RFC 8878 recommends a limit of 8 MiB. */
+const MAX_WINDOW_LOG = 23
+
+/** Bytes of the largest output buffer. */
+const MAX_CHUNK = 512 << 10
+
+export function compress(content: Uint8Array): Buffer {
+  const frame = zstdCompressSync(content, { chunkSize: chunkSizeFor(content.length) })
+  const padded = Buffer.alloc(padme(frame.length + SKIPPABLE.header))
+  frame.copy(padded)
+  padded.writeUInt32LE(SKIPPABLE.magic, frame.length)
+  padded.writeUInt32LE(padded.length - frame.length - SKIPPABLE.header, frame.length + 4)
+  return padded
+}
+
+/**
+ * @param limit - bytes at which decoding stops
+ * @throws SnapshotError if the data is not valid, or expands beyond the limit
+ */
+export function decompress(data: Uint8Array, limit: number): Buffer {
+  const params = { [constants.ZSTD_d_windowLogMax]: MAX_WINDOW_LOG }
+  try {
+    return zstdDecompressSync(data, { maxOutputLength: limit, chunkSize: chunkSizeFor(limit), params })
+  } catch (error) {
+    const isTooLarge = (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE'
+    throw malformed(isTooLarge ? `an object expands beyond ${limit} bytes` : 'an object is not valid Zstandard data')
+  }
+}
+
+/** Rounds a length up so that it leaks O(log log n) bits. It adds at most 12%, and 3.2% from 64 KiB on (https://arxiv.org/abs/1806.03160). */
+export function padme(length: number): number {
+  const exponent = 31 - Math.clz32(length)
+  const keptBits = 32 - Math.clz32(exponent)
+  const step = 2 ** Math.max(0, exponent - keptBits)
+  return Math.ceil(length / step) * step
+}
+
+/** Each output buffer costs a call into the library. */
+function chunkSizeFor(size: number): number {
+  return Math.min(MAX_CHUNK, size) + constants.Z_MIN_CHUNK
+}

@@ -1,0 +1,155 @@
+/**
+ * Restores an encrypted directory. A planner goes through the rows, creates directories and links, and lists the pieces of the
+ * files that the sink lacks. The files are written as those pieces arrive, while the planner is already further ahead.
+ */
+import { createHash } from 'node:crypto'
+import { INDEX_NAME } from '@ipfs-cluster/api'
+import { readContent } from '@ipfs-cluster/client'
+import { invalid } from '../errors.ts'
+import type { EntryRow } from '../format/pages.ts'
+import type { EncryptedDirectory } from './encrypted-directory.ts'
+import type { PagedRow } from './encrypted-directory.ts'
+import { bytesOf } from './pieces.ts'
+import type { Received, StoredPiece, Wanted } from './pieces.ts'
+import type { Item, Sink } from './sink.ts'
+
+/** The files that share a piece, or one large file. */
+interface Task {
+  readonly files: EntryRow[]
+  /** True once the files need no further piece. */
+  isDone: boolean
+}
+
+type Pieces = AsyncIterator<Received<Task>, void>
+
+export class EncryptedRestore {
+  readonly #directory: EncryptedDirectory
+  readonly #sink: Sink
+  readonly #top: PagedRow<EntryRow>
+
+  /** @param top - the entry to restore, with all entries below it */
+  constructor(directory: EncryptedDirectory, top: PagedRow<EntryRow>, sink: Sink) {
+    this.#directory = directory
+    this.#top = top
+    this.#sink = sink
+  }
+
+  async run(): Promise<void> {
+    const pieces = this.#directory.pieces.read(this.#plan(), { isNeeded: ({ isDone }) => !isDone })
+    for await (const received of pieces) {
+      const task = received.purpose
+      if (task.isDone) continue
+      for (const file of task.files) await this.#write(file, contentOf(file, received, pieces))
+      task.isDone = true
+    }
+  }
+
+  async *#plan(): AsyncGenerator<Wanted<Task>, void, void> {
+    const { row } = this.#top
+    if (row.type !== 'directory') return yield* this.#planRows([this.#top])
+    await this.#sink.directory(this.#itemOf(row))
+    const { opened } = this.#directory
+    if (opened.index === undefined) {
+      this.#sink.fail(INDEX_NAME, opened.error)
+      for (const { subject, error } of opened.lostPages) this.#sink.fail(subject, error)
+    }
+    for await (const page of this.#directory.scan(row)) {
+      if ('error' in page) this.#sink.fail(page.subject, page.error)
+      else yield* this.#planRows(page)
+    }
+  }
+
+  async *#planRows(rows: readonly PagedRow<EntryRow>[]): AsyncGenerator<Wanted<Task>, void, void> {
+    const large: EntryRow[] = []
+    const shared = new Map<string, { purpose: Task; piece: StoredPiece }>()
+    for (const { row, stored: piece } of rows) {
+      if (!(await this.#needsContent(row))) continue
+      if (piece === undefined) {
+        large.push(row)
+        continue
+      }
+      const wanted = shared.get(piece.name) ?? { purpose: { files: [], isDone: false }, piece }
+      wanted.purpose.files.push(row)
+      shared.set(piece.name, wanted)
+    }
+    // The first of these files can have pieces in earlier pages.
+    for (const row of large) yield* this.#planParts(row)
+    yield* shared.values()
+  }
+
+  async *#planParts(row: EntryRow): AsyncGenerator<Wanted<Task>, void, void> {
+    const purpose: Task = { files: [row], isDone: false }
+    try {
+      for await (const { piece } of this.#directory.partsOf(row)) {
+        if (purpose.isDone) return
+        yield { purpose, piece }
+      }
+    } catch (error) {
+      yield { purpose, error }
+    }
+  }
+
+  /** Restores an entry that has no content. @returns true for a file that has to be downloaded */
+  async #needsContent(row: EntryRow): Promise<boolean> {
+    const sink = this.#sink
+    const { type, size, sha256, target = '' } = row
+    const item = this.#itemOf(row)
+    try {
+      if (sha256 !== undefined) return sink.plan(item.path, { ...item, size, sha256 }) !== 'skip'
+      if (type === 'directory') await sink.directory(item)
+      else if (type === 'symlink') await sink.symlink({ ...item, target })
+      else await sink.file({ ...item, size, content: readContent([]) })
+    } catch (error) {
+      sink.fail(item.path, error)
+    }
+    return false
+  }
+
+  async #write(row: EntryRow, content: AsyncIterable<Uint8Array>): Promise<void> {
+    const item = this.#itemOf(row)
+    try {
+      await this.#sink.file({ ...item, size: row.size, content: verified(row, content) })
+    } catch (error) {
+      this.#sink.fail(item.path, error)
+    }
+  }
+
+  #itemOf({ path, mode, uid, gid, mtimeNs }: EntryRow): Item {
+    const top = this.#top.row.path
+    return { path: top === '' ? path : path.slice(top.length + 1), mode, mtimeNs, owner: { uid, gid } }
+  }
+}
+
+/** The bytes of a file in the piece that has arrived. A large file takes its further pieces from the pipeline. */
+async function* contentOf(
+  row: EntryRow,
+  first: Received<Task>,
+  pieces: Pieces
+): AsyncGenerator<Uint8Array, void, void> {
+  const { offset = 0, size } = row
+  const start = bytesOf(first).subarray(offset, offset + size)
+  yield start
+  if (row.piece !== undefined) return
+  for (let position = start.length; position < size;) {
+    const next = await pieces.next()
+    if (next.done === true) return
+    const bytes = bytesOf(next.value)
+    yield bytes
+    position += bytes.length
+  }
+}
+
+/** Passes on the content of a file. @throws SnapshotError at its end if that does not match its row */
+export async function* verified(
+  { size, sha256 }: EntryRow,
+  content: AsyncIterable<Uint8Array>
+): AsyncGenerator<Uint8Array, void, void> {
+  const hasher = createHash('sha256')
+  let count = 0
+  for await (const bytes of content) {
+    hasher.update(bytes)
+    count += bytes.length
+    yield bytes
+  }
+  if (count !== size || hasher.digest('hex') !== sha256) throw invalid('the file does not match the hash in its page')
+}

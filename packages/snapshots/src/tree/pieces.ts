@@ -1,0 +1,143 @@
+/** Downloads and verifies the objects of an encrypted directory. */
+import { hash } from 'node:crypto'
+import type { CID } from 'multiformats/cid'
+import { pMapIterable } from 'p-map'
+import { invalid, isFatal } from '../errors.ts'
+import { bytesDecrypter, MAX_HEADER_SIZE } from '../format/cipher.ts'
+import { decompress } from '../format/compression.ts'
+import type { KeyFile } from '../format/key-file.ts'
+import { malformed, refuseOtherFormat } from '../format/pages.ts'
+import type { Piece } from '../format/pages.ts'
+import type { Download } from './download.ts'
+
+/** Pieces in one request. Their names fit into its query. */
+const BATCH_SIZE = 64
+
+/** Pieces that are decoded at once, and those that wait for their reader. */
+const PIPELINE = { concurrency: 4, backpressure: 6 }
+
+export interface StoredPiece extends Piece {
+  /** Name of its page directory. */
+  readonly page: string
+  readonly cid: CID
+}
+
+/** A piece and its purpose, or why it cannot be found. */
+export type Wanted<T> = { readonly purpose: T; readonly piece: StoredPiece } | Failed<T>
+
+/** The verified plaintext of a piece, or why it cannot be read. */
+export type Received<T> = { readonly purpose: T; readonly bytes: Buffer } | Failed<T>
+
+interface Failed<T> {
+  readonly purpose: T
+  readonly error: unknown
+}
+
+type Downloaded<T> = { readonly purpose: T; readonly piece: StoredPiece; readonly ciphertext: Buffer } | Failed<T>
+
+export interface ReadPiecesOptions<T> {
+  readonly signal?: AbortSignal | undefined
+  /** A piece is omitted if this is false before its download. @default all are needed */
+  readonly isNeeded?: (purpose: T) => boolean
+}
+
+export class PieceReader {
+  readonly #download: Download
+  readonly #decrypt: ReturnType<typeof bytesDecrypter>
+
+  constructor(download: Download, keyFile: KeyFile) {
+    this.#download = download
+    this.#decrypt = bytesDecrypter(keyFile)
+  }
+
+  /** Yields pieces in the wanted order. It requests many at once, and decodes them while it downloads the next ones. */
+  async *read<T>(
+    wanted: AsyncIterable<Wanted<T>>,
+    { signal, isNeeded = () => true }: ReadPiecesOptions<T> = {}
+  ): AsyncGenerator<Received<T>, void, void> {
+    const done = new AbortController()
+    const download = this.#download.until(AbortSignal.any([done.signal, signal ?? done.signal]))
+    try {
+      yield* pMapIterable(downloadAll(download, wanted, isNeeded), (each) => this.#decode(each), PIPELINE)
+    } finally {
+      done.abort()
+    }
+  }
+
+  /** @throws the reason why the piece cannot be read */
+  async readOne(piece: StoredPiece): Promise<Buffer> {
+    const blocks = this.#download.read({ steps: [piece.page, piece.name], cid: piece.cid })
+    return bytesOf(await this.#decode({ purpose: undefined, piece, ciphertext: await readObject(blocks, piece.size) }))
+  }
+
+  /** Decodes an index or a page. @param limit - bytes of its text */
+  async text(ciphertext: Buffer, limit: number): Promise<string> {
+    const data = await this.#decrypt(ciphertext)
+    // Format 1 was not compressed, and a later one need not be.
+    refuseOtherFormat(Buffer.from(data.subarray(0, 64)).toString('latin1'))
+    return decompress(data, limit).toString()
+  }
+
+  /** A writer can name any object in a row, so no byte of a piece is used before its hash has matched. */
+  async #decode<T>(downloaded: Downloaded<T>): Promise<Received<T>> {
+    if ('error' in downloaded) return downloaded
+    const { purpose, piece, ciphertext } = downloaded
+    try {
+      const bytes = decompress(await this.#decrypt(ciphertext), piece.size)
+      if (bytes.length === piece.size && hash('sha256', bytes) === piece.sha256) return { purpose, bytes }
+      return { purpose, error: invalid('a piece does not match the hash in its page') }
+    } catch (error) {
+      return { purpose, error }
+    }
+  }
+}
+
+/** @throws the reason why a piece cannot be read */
+export function bytesOf(received: Received<unknown>): Buffer {
+  if ('error' in received) throw received.error
+  return received.bytes
+}
+
+/** Reads an age file. @param limit - bytes of the content that it can have */
+export async function readObject(ciphertext: AsyncIterable<Uint8Array>, limit: number): Promise<Buffer> {
+  // Compression, padding and authentication tags together add less than a quarter.
+  const maxSize = MAX_HEADER_SIZE + 1.25 * limit
+  const chunks: Uint8Array[] = []
+  let size = 0
+  for await (const chunk of ciphertext) {
+    size += chunk.length
+    if (size > maxSize) throw malformed('an object is too large')
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks)
+}
+
+async function* downloadAll<T>(
+  download: Download,
+  wanted: AsyncIterable<Wanted<T>>,
+  isNeeded: (purpose: T) => boolean
+): AsyncGenerator<Downloaded<T>, void, void> {
+  const batch: { name: string; purpose: T; piece: StoredPiece }[] = []
+  async function* flush(): AsyncGenerator<Downloaded<T>, void, void> {
+    const entries = batch.splice(0)
+    for (const [{ purpose, piece }, stream] of download.each([entries[0]?.piece.page ?? ''], entries)) {
+      if (!isNeeded(purpose)) {
+        stream.close()
+        continue
+      }
+      try {
+        yield { purpose, piece, ciphertext: await readObject(stream.file(piece.cid), piece.size) }
+      } catch (error) {
+        stream.close()
+        if (isFatal(error)) throw error
+        yield { purpose, error }
+      }
+    }
+  }
+  for await (const each of wanted) {
+    if ('error' in each || each.piece.page !== batch[0]?.piece.page || batch.length === BATCH_SIZE) yield* flush()
+    if ('error' in each) yield each
+    else batch.push({ ...each, name: each.piece.name })
+  }
+  yield* flush()
+}

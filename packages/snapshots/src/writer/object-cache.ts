@@ -1,0 +1,170 @@
+/** The keys and values under which the upload cache has the parts of encrypted directories. */
+import { hash } from 'node:crypto'
+import { cidToText } from '@ipfs-cluster/api'
+import { CachedLink } from '../cache/upload-cache.ts'
+import type { Link, UploadCache } from '../cache/upload-cache.ts'
+import type { LocalEntry } from '../files/interface.ts'
+import { formatIndex } from '../format/pages.ts'
+import type { EntryRow, Index, Piece, StoredRow } from '../format/pages.ts'
+import type { EncryptedDirectory } from '../tree/encrypted-directory.ts'
+import type { DagBuilder } from './dag-builder.ts'
+
+/** Identifies bytes of plaintext. */
+export interface Digest {
+  readonly size: number
+  readonly sha256: string
+}
+
+export interface LinkedPiece {
+  readonly piece: Piece
+  readonly link: Link
+}
+
+export interface CachedFile extends Digest {
+  /** Of a large file: a random ID for the list of its pieces, so that two runs cannot mix their lists. */
+  readonly list: string
+}
+
+const KEYS = {
+  /** A piece, by the files or the part of a file that it has. */
+  piece: (contents: readonly Digest[]): string =>
+    `piece ${hash('sha256', contents.map(({ size, sha256 }) => `${size} ${sha256}`).join())}`,
+  part: (list: string, offset: number): string => `part ${list} ${offset}`,
+  /** A page directory or an index, by its plaintext. */
+  text: (text: string): string => `text ${hash('sha256', text)}`,
+  /** A page directory whose pieces are all cached. */
+  page: ({ cid }: Link): string => `page ${cidToText(cid)}`
+}
+
+/** Without an upload cache, it finds nothing, so that all objects are new. */
+export class ObjectCache {
+  readonly #read: UploadCache | undefined
+  readonly #written: UploadCache | undefined
+
+  constructor(cache?: UploadCache, { isReadOnly = false } = {}) {
+    this.#read = cache
+    this.#written = isReadOnly ? undefined : cache
+  }
+
+  piece(contents: readonly Digest[]): LinkedPiece | undefined {
+    return linkedPiece(this.#read?.link(KEYS.piece(contents)))
+  }
+
+  savePiece(contents: readonly Digest[], linked: LinkedPiece): void {
+    this.#written?.saveLink(KEYS.piece(contents), pieceLink(linked))
+  }
+
+  /** The piece that begins at a position of a large file. */
+  part(list: string, offset: number): LinkedPiece | undefined {
+    const linked = linkedPiece(this.#read?.link(KEYS.part(list, offset)))
+    if (linked !== undefined) this.#read?.touchLink(KEYS.piece([linked.piece]))
+    return linked
+  }
+
+  savePart(list: string, offset: number, linked: LinkedPiece): void {
+    this.#written?.saveLink(KEYS.part(list, offset), pieceLink(linked))
+  }
+
+  /** The content that a path had in the last run, even if it has changed since. */
+  earlier({ origin }: LocalEntry): CachedFile | undefined {
+    const link = origin && this.#read?.file(origin.path)
+    return link && cachedFileOf(link)
+  }
+
+  /** @param link - that of a piece of the file. If a holder lacks it, the next run reads the file again. */
+  saveFile({ origin }: LocalEntry, link: Link, { size, sha256, list }: CachedFile): void {
+    if (origin !== undefined)
+      this.#written?.saveFile(origin.path, origin.stamp(), CachedLink.of(link, String(size), sha256, list))
+  }
+
+  /** The rows name their pieces by random names, so an unchanged text stands for an unchanged directory. */
+  page(text: string): Link | undefined {
+    const link = this.#read?.link(KEYS.text(text))
+    if (link !== undefined) this.#read?.touchLink(KEYS.page(link))
+    return link
+  }
+
+  savePage(text: string, link: Link): void {
+    for (const key of [KEYS.text(text), KEYS.page(link)]) this.#written?.saveLink(key, CachedLink.of(link))
+  }
+
+  /** Finds an index that differs at most in its time. */
+  index(index: Index, identities: readonly string[]): { index: Index; link: Link } | undefined {
+    const link = this.#read?.link(indexKey(index, identities))
+    return link && { index: { ...index, time: Number(link.details[0]) }, link }
+  }
+
+  saveIndex(index: Index, identities: readonly string[], link: Link): void {
+    this.#written?.saveLink(indexKey(index, identities), CachedLink.of(link, String(index.time)))
+  }
+}
+
+/**
+ * Makes a cache know the pieces and pages of a version that the user has written.
+ *
+ * @param init - `onError` is called for a page that cannot be read
+ */
+export async function importVersion(
+  cache: UploadCache,
+  directory: EncryptedDirectory,
+  {
+    builder,
+    identities,
+    onError
+  }: { builder: DagBuilder; identities: readonly string[]; onError: (error: unknown) => void }
+): Promise<void> {
+  const { opened } = directory
+  if (!opened.isAuthentic) return
+  for (const page of directory.pages) {
+    if (cache.hasLinks(KEYS.page(page))) continue
+    const loaded = await directory.load(page).catch(onError)
+    if (loaded === undefined) continue
+    const pages = [KEYS.text(loaded.text), KEYS.page(page)].map((key) => [key, CachedLink.of(page)] as const)
+    cache.importLinks([...pieceLinksOf(loaded.rows), ...pages])
+  }
+  // Nothing authenticates the link to the index, so it is built again.
+  const link = CachedLink.of(await builder.file(opened.ciphertext), String(opened.index.time))
+  cache.importLinks([[indexKey(opened.index, identities), link]])
+}
+
+export function cachedFileOf({ details: [size, sha256 = '', list = ''] }: CachedLink): CachedFile {
+  return { size: Number(size), sha256, list }
+}
+
+/** The files of a shared piece in their order, without those that repeat the bytes of another. Undefined if they leave a gap. */
+export function contentsOf(piece: Piece, rows: readonly EntryRow[]): Digest[] | undefined {
+  const byOffset = new Map(rows.map((row) => [row.offset, row]))
+  const contents: Digest[] = []
+  for (let offset = 0; offset < piece.size;) {
+    const { size, sha256 } = byOffset.get(offset) ?? {}
+    if (size === undefined || sha256 === undefined) return undefined
+    contents.push({ size, sha256 })
+    offset += size
+  }
+  return contents
+}
+
+function* pieceLinksOf(rows: readonly StoredRow[]): Generator<[string, CachedLink], void, void> {
+  for (const group of Map.groupBy(rows, ({ row }) => row.piece?.name).values()) {
+    const piece = group[0]?.row.piece
+    const link = group[0]?.link
+    if (piece === undefined || link === undefined) continue
+    const files = group.map(({ row }) => row).filter((row) => row.type !== 'part')
+    const contents = files.length === 0 ? [piece] : contentsOf(piece, files)
+    if (contents !== undefined) yield [KEYS.piece(contents), pieceLink({ piece, link })]
+  }
+}
+
+function indexKey(index: Index, identities: readonly string[]): string {
+  return KEYS.text(formatIndex({ ...index, time: 0 }, identities))
+}
+
+function pieceLink({ piece, link }: LinkedPiece): CachedLink {
+  return CachedLink.of(link, piece.name, String(piece.size), piece.sha256)
+}
+
+function linkedPiece(link: CachedLink | undefined): LinkedPiece | undefined {
+  if (link === undefined) return undefined
+  const [name = '', size, sha256 = ''] = link.details
+  return { piece: { name, size: Number(size), sha256 }, link }
+}

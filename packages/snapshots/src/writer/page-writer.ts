@@ -1,0 +1,199 @@
+import { hash } from 'node:crypto'
+import { cidToText, INDEX_NAME, quote } from '@ipfs-cluster/api'
+import type { Link } from '../cache/upload-cache.ts'
+import { invalid, isFatal, reasonOf } from '../errors.ts'
+import { PAGE_LIMITS, pageBoundaryAt } from '../format/boundaries.ts'
+import { escapeName, formatIndex, formatPage, formatRow, malformed, PAGE_NAME, placeOf } from '../format/pages.ts'
+import type { EntryRow, Index, Page, RowPlace, StoredRow } from '../format/pages.ts'
+import type { PagedRow } from '../tree/encrypted-directory.ts'
+import type { PieceReader, StoredPiece } from '../tree/pieces.ts'
+import { contentsOf } from './object-cache.ts'
+import type { Digest, LinkedPiece, ObjectCache } from './object-cache.ts'
+import { randomId } from './objects.ts'
+import type { ObjectStore } from './objects.ts'
+
+export interface PageWriterInit {
+  /** The `counter` is that of the previous version. */
+  readonly header: Omit<Index, 'time' | 'root' | 'pages'>
+  /** The private keys that authenticate the index. */
+  readonly identities: readonly string[]
+  /** True if a forger can have chosen the page key, and could then confirm paths by the names of their pages. @default false */
+  readonly hasForeignKey?: boolean
+  readonly store: ObjectStore
+  readonly cache: ObjectCache
+  /** Reads the pieces of the version that an edit changes. */
+  readonly base?: PieceReader | undefined
+}
+
+/** The root of an encrypted directory. */
+export interface WrittenDirectory {
+  readonly root: Link
+  readonly index: Index
+}
+
+interface OpenPage {
+  readonly name: string
+  /** A row of the base has the location of its piece. */
+  readonly rows: PagedRow[]
+  /** What counts toward the limits of the page. It includes the rows that still wait for their piece. */
+  used: { rows: number; bytes: number }
+}
+
+type SmallFile = PagedRow<EntryRow> & { readonly stored: StoredPiece }
+
+/** Collects rows into pages, and writes the index. It keeps only one page in memory. */
+export class PageWriter {
+  readonly #init: PageWriterInit
+  readonly #key: Uint8Array
+  readonly #pages: Page[] = []
+  #open: OpenPage | undefined
+
+  constructor(init: PageWriterInit) {
+    this.#init = init
+    this.#key = Buffer.from(init.header.key, 'hex')
+  }
+
+  /** True if the next row would be the first of its page. */
+  startsPage(place: RowPlace): boolean {
+    if (this.#open === undefined) return true
+    const { rows, bytes } = this.#open.used
+    if (rows === 0) return false
+    return rows >= PAGE_LIMITS.rows || bytes >= PAGE_LIMITS.bytes || pageBoundaryAt(this.#key, place).isBoundary
+  }
+
+  /** Ends the open page, and starts one for a row. */
+  async begin(first: RowPlace): Promise<void> {
+    await this.#endPage()
+    const name = this.#init.hasForeignKey === true ? randomId() : pageBoundaryAt(this.#key, first).name
+    this.#open = { name, rows: [], used: { rows: 0, bytes: 0 } }
+  }
+
+  /** Counts a row toward the open page, before it is appended. */
+  reserve({ path, target = '' }: { path: string; target?: string | undefined }): void {
+    const { used } = this.#current
+    used.rows++
+    used.bytes += Buffer.byteLength(escapeName(path + target))
+  }
+
+  /** Forgets the rows that were reserved, but not appended. */
+  cancelReservations(): void {
+    this.#current.used = { rows: 0, bytes: 0 }
+    for (const { row } of this.#current.rows) this.reserve(row)
+  }
+
+  append(row: PagedRow): void {
+    this.#current.rows.push(row)
+  }
+
+  /** Stores a new piece in the open page. @param contents - the files or the part that it has */
+  async storePiece(contents: readonly Digest[], bytes: Uint8Array): Promise<LinkedPiece> {
+    const { store, cache } = this.#init
+    const only = contents.length === 1 ? contents[0] : undefined
+    const piece = { name: randomId(), size: bytes.length, sha256: only?.sha256 ?? hash('sha256', bytes) }
+    const link = await store.put(`${this.#current.name}/${piece.name}`, bytes)
+    cache.savePiece(contents, { piece, link })
+    return { piece, link }
+  }
+
+  /** Links a stored page. The next row starts another one. */
+  async addPage(page: Page): Promise<void> {
+    await this.#endPage()
+    this.#pages.push(page)
+  }
+
+  /** @param options - with `canRepeat`, an unchanged tree keeps the index of the previous version, and so its CID */
+  async finish(root: Index['root'], { canRepeat = false } = {}): Promise<WrittenDirectory> {
+    const { header, identities, store, cache } = this.#init
+    await this.#endPage()
+    const unchanged = { ...header, time: 0, root, pages: this.#pages }
+    const repeated = canRepeat ? cache.index(unchanged, identities) : undefined
+    const { index, link } = repeated ?? (await this.#storeIndex(unchanged))
+    const entries = new Map<string, Link>(this.#pages.map((page) => [page.name, page]))
+    return { root: await store.directory(entries.set(INDEX_NAME, link)), index }
+  }
+
+  get #current(): OpenPage {
+    if (this.#open === undefined) throw new Error('no page is open')
+    return this.#open
+  }
+
+  async #storeIndex(previous: Index): Promise<{ index: Index; link: Link }> {
+    const { identities, store, cache } = this.#init
+    const index = { ...previous, counter: previous.counter + 1, time: Math.max(0, Math.floor(Date.now() / 1000)) }
+    const link = await store.put(INDEX_NAME, Buffer.from(formatIndex(index, identities)))
+    cache.saveIndex(index, identities, link)
+    return { index, link }
+  }
+
+  async #endPage(): Promise<void> {
+    const first = this.#open?.rows[0]
+    if (first !== undefined) {
+      const { name } = this.#current
+      const rows = await this.#withoutStrayBytes(this.#current.rows)
+      const text = formatPage(rows.map(({ row }) => formatRow(row)))
+      const { cid, size } = this.#init.cache.page(text) ?? (await this.#storePage(name, text, rows))
+      this.#pages.push({ name, first: placeOf(first.row), cid, size })
+    }
+    this.#open = undefined
+  }
+
+  async #storePage(name: string, text: string, rows: readonly StoredRow[]): Promise<Link> {
+    const { store, cache } = this.#init
+    const entries = new Map([[PAGE_NAME, await store.put(`${name}/${PAGE_NAME}`, Buffer.from(text))]])
+    for (const { row, link } of rows)
+      if (row.piece !== undefined && link !== undefined) entries.set(row.piece.name, link)
+    const link = await store.directory(entries)
+    cache.savePage(text, link)
+    return link
+  }
+
+  /** Writes each piece of the base again that has lost a file to an edit or to another page. */
+  async #withoutStrayBytes(rows: readonly PagedRow[]): Promise<StoredRow[]> {
+    const replaced = new Map<PagedRow, StoredRow>()
+    const small = rows.filter((each): each is SmallFile => each.row.type === 'file' && each.stored !== undefined)
+    for (const files of Map.groupBy(small, ({ stored }) => cidToText(stored.cid)).values())
+      for (const [file, row] of await this.#repack(files)) replaced.set(file, row)
+    return rows.map((each) => replaced.get(each) ?? each)
+  }
+
+  /** @param files - those of one piece @returns their new rows, or none if they still fill it */
+  async #repack(files: readonly SmallFile[]): Promise<[SmallFile, StoredRow][]> {
+    const piece = files[0]?.stored
+    const rows = files.map(({ row }) => row)
+    if (piece === undefined || contentsOf(piece, rows) !== undefined) return []
+    // Equal pieces of one page are one object, so several rows can have the same bytes.
+    const rangeOf = ({ offset, size }: EntryRow): string => `${offset} ${size}`
+    const distinct = [...new Map(rows.map((row) => [rangeOf(row), row])).values()]
+    const linked = await this.#copy(piece, distinct)
+    const offsets = new Map<string, number>()
+    let end = 0
+    for (const row of distinct) {
+      offsets.set(rangeOf(row), end)
+      end += row.size
+    }
+    return files.map((file) => {
+      const row = { ...file.row, piece: linked.piece, offset: offsets.get(rangeOf(file.row)) }
+      return [file, { row, link: linked.link }]
+    })
+  }
+
+  /** Stores some files of a piece of the base as a new piece. */
+  async #copy(piece: StoredPiece, rows: readonly EntryRow[]): Promise<LinkedPiece> {
+    const { base, cache } = this.#init
+    if (base === undefined) throw new Error('only an edit has stored rows')
+    if (rows.reduce((sum, { size }) => sum + size, 0) > piece.size) throw malformed('the files of a piece overlap')
+    const bytes = await base.readOne(piece).catch((error: unknown) => {
+      throw isFatal(error)
+        ? error
+        : invalid(`cannot read the piece of ${quote(rows[0]?.path ?? '')}: ${reasonOf(error)}`)
+    })
+    const slices = rows.map(({ offset = 0, size }) => bytes.subarray(offset, offset + size))
+    // The hashes in the rows of another writer prove nothing, so they must not become keys of the cache.
+    const contents = slices.map(digestOf)
+    return cache.piece(contents) ?? this.storePiece(contents, Buffer.concat(slices))
+  }
+}
+
+export function digestOf(bytes: Uint8Array): Digest {
+  return { size: bytes.length, sha256: hash('sha256', bytes) }
+}

@@ -1,0 +1,77 @@
+/** The public API, with a real peer. */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { nodeClient } from '@ipfs-cluster/client/node'
+import { afterEach, beforeEach, expect, it } from '@jest/globals'
+import { ServedPeer } from '../../http/test/access/served-peer.ts'
+import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
+import { until } from '../../lib/runtime/test/helpers/until.ts'
+import { createKeyFile, restoreSnapshot, writeSnapshot } from '../src/index.ts'
+import type { KeyFile } from '../src/index.ts'
+
+const peer = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
+
+let directory = ''
+let client: ReturnType<typeof nodeClient>
+let keyFile: KeyFile
+
+const at = (path: string): string => join(directory, path)
+
+beforeEach(async () => {
+  directory = await temporaryDirectory()
+  const host = `/ip4/127.0.0.1/tcp/${new URL(peer.root.url('rest')).port}`
+  client = nodeClient({ hosts: [host], auth: { username: 'root', password: 'secret' } })
+  keyFile = await createKeyFile(at('key.txt'))
+  mkdirSync(at('tree'))
+  writeFileSync(at('tree/file'), 'content')
+})
+
+afterEach(async () => {
+  await client.close()
+  await removeDirectory(directory)
+})
+
+it('restores the current version, and adds none for an unchanged source', async () => {
+  const init = { alias: 'restored', source: at('tree'), keyFile }
+  const cid = await writeSnapshot(client, init)
+  expect(String(await writeSnapshot(client, init))).toBe(String(cid))
+  await until(async () => (await client.aliases.get(init.alias)).cid !== undefined)
+  await restoreSnapshot(client, { ...init, target: at('out') })
+  expect(readFileSync(at('out/file'), 'utf8')).toBe('content')
+
+  writeFileSync(at('out/file'), 'changed')
+  const failures: unknown[] = []
+  const onFailure = (path: string, error: unknown): void => void failures.push([path, error])
+  await expect(restoreSnapshot(client, { ...init, target: at('out'), onFailure })).rejects.toMatchObject({
+    code: 'ERR_INCOMPLETE_RESTORE'
+  })
+  expect(failures).toMatchObject([['file', { code: 'ERR_FILE_DIFFERS' }]])
+})
+
+it('refuses a version of another key or of another alias', async () => {
+  const other = await createKeyFile(at('other.txt'))
+  const cid = await writeSnapshot(client, {
+    alias: 'shared',
+    source: at('tree'),
+    keyFile,
+    recipients: other.publicKeys
+  })
+  for (const init of [
+    { alias: 'shared', keyFile: other },
+    { alias: 'other', keyFile }
+  ])
+    await expect(restoreSnapshot(client, { ...init, cid, target: at('out') })).rejects.toMatchObject({
+      code: 'ERR_NOT_AUTHENTIC'
+    })
+})
+
+it('gives the errors of its source their codes', async () => {
+  mkdirSync(at('empty'))
+  const stream = { name: 'dump', content: ReadableStream.from<Uint8Array>([]) }
+  for (const [source, code] of [
+    [at('empty'), 'ERR_EMPTY_SOURCE'],
+    [stream, 'ERR_EMPTY_SOURCE'],
+    [at('absent'), 'ERR_BAD_SOURCE']
+  ] as const)
+    await expect(writeSnapshot(client, { alias: 'failed', source, keyFile })).rejects.toMatchObject({ code })
+})
