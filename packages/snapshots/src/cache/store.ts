@@ -26,6 +26,9 @@ const SQLITE_BUSY = 5
 /** Rows that are in memory at once. */
 const PAGE_SIZE = 1000
 
+/** Deferred rows in one transaction. A transaction for each small file would take longer than its transfer. */
+const MAX_DEFERRED = 64
+
 /** SQLite has no checksums of its own. A row is *flagged* until its owner has confirmed it. */
 const SCHEMA = `
   PRAGMA journal_mode = WAL;
@@ -41,6 +44,7 @@ interface Row {
 export class CacheStore implements Disposable {
   #path: string | undefined
   #database: DatabaseSync
+  readonly #deferred = new Map<string, { value: string; isFlagged: boolean }>()
   readonly #statements = new Map<string, StatementSync>()
 
   /**
@@ -57,35 +61,48 @@ export class CacheStore implements Disposable {
   }
 
   get(key: string): string | undefined {
+    const deferred = this.#deferred.get(key)
+    if (deferred !== undefined) return deferred.value
     const [row] = this.#run('SELECT key, value, checksum FROM rows WHERE key = ?', storedKey(key))
     return row !== undefined && isIntact(row) ? row.value : undefined
   }
 
   hasPrefix(prefix: string): boolean {
+    this.#flush()
     const [row] = this.#run('SELECT key, value, checksum FROM rows WHERE key >= ? LIMIT 1', prefix)
     return row !== undefined && row.key.startsWith(prefix) && isIntact(row)
   }
 
   set(key: string, value: string, isFlagged = false): void {
+    this.#deferred.delete(key)
     const stored = storedKey(key)
     this.#run('REPLACE INTO rows VALUES (?, ?, ?, ?)', stored, value, crc32(stored + value), Number(isFlagged))
   }
 
+  /** Like {@link set}, for a row that is cheap to compute again. A kill can lose the last few of them. */
+  setLater(key: string, value: string, isFlagged = false): void {
+    if (this.#deferred.set(key, { value, isFlagged }).size >= MAX_DEFERRED) this.#flush()
+  }
+
   delete(key: string): void {
+    this.#deferred.delete(key)
     this.#run('DELETE FROM rows WHERE key = ?', storedKey(key))
   }
 
   clear(): void {
+    this.#deferred.clear()
     this.#run('DELETE FROM rows')
   }
 
   /** Sets or clears the flags of all rows. */
   flagAll(isFlagged: boolean): void {
+    this.#flush()
     this.#run('UPDATE rows SET flag = ?1 WHERE flag != ?1', Number(isFlagged))
   }
 
   /** Some random values. */
   sample(count: number): string[] {
+    this.#flush()
     const rows = this.#run('SELECT key, value, checksum FROM rows ORDER BY random() LIMIT ?', count)
     return rows.filter(isIntact).map(({ value }) => value)
   }
@@ -112,10 +129,17 @@ export class CacheStore implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#flush()
     close(this.#database)
   }
 
+  #flush(): void {
+    if (this.#deferred.size === 0) return
+    this.batch(() => this.#deferred.forEach(({ value, isFlagged }, key) => this.set(key, value, isFlagged)))
+  }
+
   *#pages(columns: string, condition: string): Generator<Row[], void, void> {
+    this.#flush()
     const query = `SELECT ${columns} FROM rows WHERE key > ? AND ${condition} ORDER BY key LIMIT ${PAGE_SIZE}`
     for (let after = '', rows; (rows = this.#run(query, after)).length > 0;) {
       yield rows

@@ -97,7 +97,9 @@ export class UploadCache implements Disposable {
 
   /** @param stamp - undefined if it cannot show that the file is unchanged */
   saveFile(path: string, stamp: string | undefined, link: CachedLink): void {
-    this.#write(this.#key('file', absolutePath(path)), `${stamp ?? '-'} ${link.toString()}`, true)
+    const key = this.#key('file', absolutePath(path))
+    this.#used.add(key)
+    this.#store.setLater(key, `${stamp ?? '-'} ${link.toString()}`, true)
   }
 
   link(key: string): CachedLink | undefined {

@@ -47,9 +47,7 @@ export class PartialFile implements Disposable {
     this.path = path
     this.checkpoint = checkpoint
     const isNew = checkpoint.position === 0
-    if (isNew) this.remove()
-    const flags = constants.O_WRONLY | SAFE | (isNew ? constants.O_CREAT | constants.O_EXCL : 0)
-    this.descriptor = openSync(systemPath(this.path), flags, 0o600)
+    this.descriptor = isNew ? this.#create() : openSync(systemPath(path), constants.O_WRONLY | SAFE)
     // A hole must not keep the bytes of an earlier run.
     if (!isNew) ftruncateSync(this.descriptor, checkpoint.position)
   }
@@ -96,6 +94,18 @@ export class PartialFile implements Disposable {
 
   [Symbol.dispose](): void {
     closeSync(this.descriptor)
+  }
+
+  /** Replaces what a killed run has left. That is rare, so it does not look first. */
+  #create(): number {
+    const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | SAFE
+    try {
+      return openSync(systemPath(this.path), flags, 0o600)
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+      this.remove()
+      return openSync(systemPath(this.path), flags, 0o600)
+    }
   }
 
   #writeAt(bytes: Uint8Array, position: number): void {

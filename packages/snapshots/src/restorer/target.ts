@@ -152,8 +152,10 @@ export class Target implements Sink {
       file.remove()
       throw error
     }
-    if (item.cid !== undefined)
-      journal?.set(`file ${target}`, this.#doneRecord(item.cid, lstatSync(systemPath(target), { bigint: true })))
+    if (item.cid === undefined) return
+    const record = this.#doneRecord(item.cid, lstatSync(systemPath(target), { bigint: true }))
+    if (file.checkpoint.position < CHECKPOINT_BYTES) journal?.setLater(`file ${target}`, record)
+    else journal?.set(`file ${target}`, record)
   }
 
   fail(path: string, error: unknown): void {

@@ -35,7 +35,8 @@ export class EncryptedRestore {
   }
 
   async run(): Promise<void> {
-    const pieces = this.#directory.pieces.read(this.#plan(), { isNeeded: ({ isDone }) => !isDone })
+    const { isAuthentic } = this.#directory
+    const pieces = this.#directory.pieces.read(this.#plan(), { isAuthentic, isNeeded: ({ isDone }) => !isDone })
     for await (const received of pieces) {
       const task = received.purpose
       if (task.isDone) continue

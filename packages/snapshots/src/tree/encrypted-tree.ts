@@ -109,7 +109,7 @@ export class EncryptedTree implements Tree {
       if (stored !== undefined) return yield { piece: stored, purpose: -(row.offset ?? 0) }
       for await (const { piece, offset } of directory.partsOf(row, range)) yield { piece, purpose: offset }
     }
-    for await (const received of directory.pieces.read(wanted(), { signal })) {
+    for await (const received of directory.pieces.read(wanted(), { signal, isAuthentic: directory.isAuthentic })) {
       const start = received.purpose
       yield bytesOf(received).subarray(Math.max(0, range.first - start), range.last + 1 - start)
     }

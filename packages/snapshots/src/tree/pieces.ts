@@ -39,6 +39,8 @@ export interface ReadPiecesOptions<T> {
   readonly signal?: AbortSignal | undefined
   /** A piece is omitted if this is false before its download. @default all are needed */
   readonly isNeeded?: (purpose: T) => boolean
+  /** True if an authentic index vouches for the CIDs of the pieces, so that they need no hashing. @default false */
+  readonly isAuthentic?: boolean
 }
 
 export class PieceReader {
@@ -53,12 +55,12 @@ export class PieceReader {
   /** Yields pieces in the wanted order. It requests many at once, and decodes them while it downloads the next ones. */
   async *read<T>(
     wanted: AsyncIterable<Wanted<T>>,
-    { signal, isNeeded = () => true }: ReadPiecesOptions<T> = {}
+    { signal, isNeeded = () => true, isAuthentic = false }: ReadPiecesOptions<T> = {}
   ): AsyncGenerator<Received<T>, void, void> {
     const done = new AbortController()
     const download = this.#download.until(AbortSignal.any([done.signal, signal ?? done.signal]))
     try {
-      yield* pMapIterable(downloadAll(download, wanted, isNeeded), (each) => this.#decode(each), PIPELINE)
+      yield* pMapIterable(downloadAll(download, wanted, isNeeded), (each) => this.#decode(each, isAuthentic), PIPELINE)
     } finally {
       done.abort()
     }
@@ -78,13 +80,14 @@ export class PieceReader {
     return decompress(data, limit).toString()
   }
 
-  /** A writer can name any object in a row, so no byte of a piece is used before its hash has matched. */
-  async #decode<T>(downloaded: Downloaded<T>): Promise<Received<T>> {
+  /** Another writer can name any object in a row, so no byte of a piece is used before its hash has matched. */
+  async #decode<T>(downloaded: Downloaded<T>, isAuthentic = false): Promise<Received<T>> {
     if ('error' in downloaded) return downloaded
     const { purpose, piece, ciphertext } = downloaded
     try {
       const bytes = decompress(await this.#decrypt(ciphertext), piece.size)
-      if (bytes.length === piece.size && hash('sha256', bytes) === piece.sha256) return { purpose, bytes }
+      const isRight = bytes.length === piece.size && (isAuthentic || hash('sha256', bytes) === piece.sha256)
+      if (isRight) return { purpose, bytes }
       return { purpose, error: invalid('a piece does not match the hash in its page') }
     } catch (error) {
       return { purpose, error }
