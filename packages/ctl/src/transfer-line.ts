@@ -16,12 +16,12 @@ export class TransferLine {
     this.#total = total
   }
 
-  show({ name, bytes, skipped }: TransferProgress): void {
+  show({ name, bytes, skipped, compressed = 0 }: TransferProgress): void {
     this.#line.show(() => {
       const seconds = (performance.now() - this.#start) / 1000
       const rate = `${sizeOf(seconds === 0 ? 0 : bytes / seconds)}/s`
       const parts = skipped === undefined ? '' : ` (${sizeOf(bytes)} sent, ${sizeOf(skipped)} skipped)`
-      return `${this.#barOf(bytes + (skipped ?? 0))}${parts} ${rate} ${escapeControls(escapeBytes(name))}`
+      return `${this.#barOf(bytes + (skipped ?? 0) + compressed)}${parts} ${rate} ${escapeControls(escapeBytes(name))}`
     })
   }
 

@@ -75,6 +75,11 @@ export function invalid(reason: string): SnapshotError {
   return new SnapshotError('ERR_INVALID_CONTENT', reason)
 }
 
+export function incomparable(): SnapshotError {
+  const problem = 'cannot compare an encrypted directory with other content'
+  return new SnapshotError('ERR_FAILED', `${problem}. Download both, and use diff.`)
+}
+
 /** True if another version of this package has written the content. Never handle that like damage. */
 export function isOtherFormat(error: unknown): error is SnapshotError {
   return error instanceof SnapshotError && ['ERR_NEWER_FORMAT', 'ERR_OLDER_FORMAT'].includes(error.code)

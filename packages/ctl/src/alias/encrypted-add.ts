@@ -47,10 +47,7 @@ export async function encryptedUpload(client: ClusterClient, init: EncryptedAddI
   const previous = await findPrevious(client, { name: local?.name, described, keyFile })
   if (previous.index !== undefined) await acceptPrevious(init, previous)
   const record = await local?.read()
-  // A writer without a private key cannot read the format. Only a build that wrote format 1 has left such a record.
-  const hasOlderFormat = record !== undefined && record.counter > 0 && record.history === undefined
-  if (hasOlderFormat && previous.index === undefined && liveRoots(described).length > 0 && !init.force)
-    throw olderFormat()
+  if (record !== undefined && previous.index === undefined) refuseOlderRecord(init, record)
   const known = newestOf(record, previous.index)
   const alias = local && { local, described }
   const recipients = await resolveRecipients(client, io, { ...init, alias, isDryRun, known: known?.recipients ?? [] })
@@ -65,8 +62,13 @@ export async function encryptedUpload(client: ClusterClient, init: EncryptedAddI
     header: { alias: name, owner, history, counter: known?.counter ?? 0, recipients },
     keyFile,
     previous,
-    onAdded: async (index) => (index === undefined ? local?.update(() => ({ recipients })) : local?.onIndex(index))
+    onAdded: async (index) => local?.onIndex(index)
   })
+}
+
+/** A writer without a private key cannot read the format of a version. However, only format 1 has left a counter without a history. */
+function refuseOlderRecord({ alias, force }: EncryptedAddInit, { counter, history }: AliasRecord): void {
+  if (counter > 0 && history === undefined && liveRoots(alias?.described).length > 0 && !force) throw olderFormat()
 }
 
 async function startHistory(local: LocalAlias, isDryRun: boolean): Promise<string> {

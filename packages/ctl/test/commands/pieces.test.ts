@@ -1,5 +1,5 @@
 /** What the pieces of an encrypted alias cost, and what they must not keep. */
-import { randomBytes, randomUUID } from 'node:crypto'
+import { hash, randomBytes, randomUUID } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { INDEX_NAME } from '@ipfs-cluster/api'
@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals
 import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { isRacy } from '../../../snapshots/src/cache/stamp.ts'
 import { PAGE_LIMITS } from '../../../snapshots/src/format/boundaries.ts'
-import { EncryptedContent } from '../encrypted-content.ts'
+import { EncryptedContent, pieceOf } from '../encrypted-content.ts'
 import { corrupting, ServedContent } from '../served-content.ts'
 
 const served = new ServedContent()
@@ -49,7 +49,8 @@ const smallFiles = (count: number, size = 4000): Record<string, Buffer> =>
 /** The files that a directory lacks or has with other bytes, and those that it has in addition. */
 function differing(directory: string, files: Files): string[] {
   const found = readdirSync(at(directory), { recursive: true, encoding: 'utf8' })
-  const paths = found.filter((path) => statSync(at(`${directory}/${path}`)).isFile())
+  // A failed download keeps its start, so that the next one can resume.
+  const paths = found.filter((path) => !path.endsWith('.part') && statSync(at(`${directory}/${path}`)).isFile())
   const isSame = (path: string): boolean =>
     paths.includes(path) && readFileSync(at(`${directory}/${path}`)).equals(Buffer.from(files[path] ?? '\0absent'))
   return [...new Set([...Object.keys(files), ...paths])].filter((path) => !isSame(path)).sort()
@@ -117,6 +118,31 @@ describe('small files', () => {
     expect([status, stderr.match(/(?<=^failed: )[^:]+/gm), differing('out', files)]).toEqual([5, lost, lost])
   })
 
+  it('get separate requests after a failure, so that the searches for lost blocks overlap', async () => {
+    await write(smallFiles(40, 100_000))
+    const rows = (await encrypted.rows(await succeed(`${JOB} ~/tree`))).filter(({ piece }) => piece !== undefined)
+    await loseObject(`${rows[0]?.page}/${rows[0]?.piece?.name}`)
+    expect((await run('get -o ~/out @NAME')).status).toBe(5)
+    expect(served.traffic.requests.filter((url) => url.includes('entries='))).toHaveLength(1)
+  })
+
+  it('appear in a dry run if a deletion makes their piece change', async () => {
+    await write(smallFiles(20, 10))
+    const rows = await encrypted.rows(await succeed(`${JOB} ~/tree`))
+    const sharing = rows.findIndex(({ offset = 0 }) => offset > 0)
+    rmSync(at(`tree/${rows[sharing]?.path}`))
+    expect(await succeed(`${JOB} --dry-run ~/tree`)).toContain(`tree/${rows[sharing - 1]?.path} `)
+  })
+
+  it('stay in the cache after a dry run with --no-cache', async () => {
+    await write({ a: 'a', b: 'b', c: 'c', d: 'd' })
+    const job = `add --archive --encrypt --wait --alias NAME --to ${await succeed('key show')}`
+    const keyless = { HOME: at('job') }
+    await succeed(`${job} ~/tree`, keyless)
+    expect((await succeed(`${job} --dry-run --no-cache ~/tree`, keyless)).split('\n')).toHaveLength(4)
+    expect((await run(`${job} ~/tree`, keyless)).stderr).not.toContain('uploading all files')
+  })
+
   it('never share a piece with the content of another writer after an edit', async () => {
     await write({ a: 'theirs', c: 'also theirs' })
     const foreign = { HOME: at('foreign') }
@@ -165,6 +191,29 @@ describe('a large file', () => {
     })
     await succeed(`${JOB} -`, {}, 'later')
     expect(await succeed('alias diff NAME')).toBe('M .')
+  })
+
+  it('resumes its restore at the piece that has failed, unless another version has left other bytes', async () => {
+    await write({ dump: text })
+    const parts = (await encrypted.rows(await succeed(`${JOB} ~/tree/dump`))).filter(({ type }) => type === 'part')
+    const { page, piece } = parts.at(-1)!
+    await loseObject(`${page}/${piece?.name}`)
+    expect(await run('get -o ~/out @NAME')).toMatchObject({ status: 2, stderr: expect.stringContaining('To resume') })
+    served.tamper = (body) => body
+    await succeed('get -o ~/out @NAME/dump')
+    expect(served.traffic.down).toBeLessThan(2.2 * MIB)
+    expect(readFileSync(at('out'), 'utf8') === text).toBe(true)
+
+    const other = pieceOf('a'.repeat(32), 'x'.repeat(2 * MIB))
+    const rows = [
+      { type: 'part', path: 'a', piece: other, offset: 0 } as const,
+      { path: 'a', size: text.length, sha256: hash('sha256', text) }
+    ]
+    const forged = await encrypted.forge({ rows, pieces: { [other.name]: 'x'.repeat(2 * MIB) } })
+    expect((await run(`get -o ~/second ${forged}/a`)).stderr).toContain('To resume')
+    expect((await run('get -o ~/second @NAME')).stderr).toContain('the resumed file does not match')
+    await succeed('get -o ~/second @NAME')
+    expect(readFileSync(at('second'), 'utf8') === text).toBe(true)
   })
 
   it('grows by at most 5% if it is incompressible, with two recipients', async () => {

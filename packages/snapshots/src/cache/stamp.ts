@@ -1,6 +1,9 @@
 import type { BigIntStats } from 'node:fs'
 
-/** Changes with every write to a file, because no program can set its ctime. The device number can change at a reboot. */
+/**
+ * Changes with a write to a file, because no program can set its ctime. Only a write to a memory mapping can leave the
+ * times unchanged. The device number is omitted, because it can change at a reboot.
+ */
 export function stampOf({ ino, size, mtimeNs, ctimeNs }: BigIntStats): string {
   return `${ino}:${size}:${mtimeNs}:${ctimeNs}`
 }

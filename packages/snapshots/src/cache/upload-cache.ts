@@ -102,6 +102,10 @@ export class UploadCache implements Disposable {
     this.#store.setLater(key, `${stamp ?? '-'} ${link.toString()}`, true)
   }
 
+  deleteFile(path: string): void {
+    this.#store.delete(this.#key('file', absolutePath(path)))
+  }
+
   link(key: string): CachedLink | undefined {
     return parse(this.#read(this.#key('link', key)))[1]
   }

@@ -40,7 +40,7 @@ export class LiveFiles {
     throw new SnapshotError('ERR_UNREADABLE_SOURCE', problem)
   }
 
-  /** Passes on the entries of an argument. If that vanishes, as an unmounted volume does, its entries prove nothing. */
+  /** Passes on the entries of a source. If that vanishes, as an unmounted volume does, its entries prove nothing. */
   async *ofRoot(path: string, before: BigIntStats, entries: AsyncIterable<LocalEntry>): AsyncGenerator<LocalEntry> {
     try {
       yield* entries

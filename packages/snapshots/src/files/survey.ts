@@ -12,11 +12,11 @@ const MAX_PATHS = { first: 20_000, later: 2000 }
 /** Files of a sample, and blocks of all of them together. */
 export const SAMPLE_SIZE = 32
 
-/** A first look at the arguments of an add. */
+/** A first look at the sources of an add. */
 export interface Survey {
   /** A lower bound of the size of the files. */
   readonly bytes: number
-  /** True if `bytes` includes all arguments. */
+  /** True if `bytes` includes all sources. */
   readonly isComplete: boolean
   readonly isLarge: boolean
   /** Paths of files at equal distances in bytes. */
@@ -41,7 +41,7 @@ export function surveyOf(sources: readonly Source[], filters: Filters, hasPrevio
 }
 
 /**
- * Some arguments and all entries below them, level by level.
+ * Some sources and all entries below them, level by level.
  *
  * @param onError - is called for a path whose error the upload will report
  */

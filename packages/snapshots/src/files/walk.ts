@@ -18,7 +18,7 @@ export interface WalkOptions {
   readonly hidden: boolean
   readonly preserveMode?: boolean
   readonly preserveMtime?: boolean
-  /** True for a path to leave out. It is relative to the argument, and ends with a slash for a directory. @default none */
+  /** True for a path to leave out. It is relative to the source, and ends with a slash for a directory. @default none */
   readonly ignores?: ((path: string) => boolean) | undefined
   /** Absolute path of a further directory to leave out. @default none */
   readonly omitted?: string | undefined
@@ -36,10 +36,10 @@ export const ARCHIVE_WALK = { recursive: true, hidden: true, preserveMode: true,
 /** The options that leave entries out. */
 export type Filters = Pick<WalkOptions, 'hidden' | 'ignores' | 'omitted'>
 
-/** An entry below an argument. */
+/** An entry below a source. */
 export interface Child {
   readonly path: string
-  /** The path below the argument. It is empty for the argument itself. */
+  /** The path below the source. It is empty for the source itself. */
   readonly below: string
   readonly stats: BigIntStats
 }
@@ -82,7 +82,7 @@ export async function followedPath(path: string): Promise<string> {
 }
 
 /**
- * Checks the only argument of a snapshot. One of a symbolic link would look like a backup of its target.
+ * Checks the only source of a snapshot. One of a symbolic link would look like a backup of its target.
  *
  * @throws SnapshotError if it is neither a file nor a directory
  */
@@ -129,7 +129,7 @@ class Walk {
   readonly #options: WalkOptions
   readonly #smallFiles = new SmallFiles()
 
-  /** @param root - name of the argument in the entries */
+  /** @param root - name of the source in the entries */
   constructor(root: string, options: WalkOptions) {
     this.#root = root
     this.#options = options

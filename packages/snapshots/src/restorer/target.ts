@@ -21,7 +21,7 @@ import type { BigIntStats } from 'node:fs'
 import { explainSystemError } from '@ipfs-cluster/api'
 import { stampOf } from '../cache/stamp.ts'
 import type { CacheStore } from '../cache/store.ts'
-import { SnapshotError } from '../errors.ts'
+import { invalid, SnapshotError } from '../errors.ts'
 import { readTarget, systemPath } from '../system-path.ts'
 import type { Expected, FileItem, Item, Plan, Sink } from '../tree/sink.ts'
 import { chunksOf, PARTIAL_PATH, PartialFile } from './partial-file.ts'
@@ -45,7 +45,7 @@ export interface TargetInit {
   readonly force: boolean
   /** Ignores the umask, and restores owners if the process can. */
   readonly archive: boolean
-  /** Has the CIDs of the files that were restored, and the checkpoints of partial ones. Absent if no file has a CID. */
+  /** Has the CIDs of the files that were restored, and the checkpoints of partial ones. Absent for a small file. */
   readonly journal?: CacheStore | undefined
   /** Reports an entry that is not restored. @throws the error to end the download */
   readonly onFailure: (path: string, error: unknown) => void
@@ -82,11 +82,10 @@ export class Target implements Sink {
           existing && this.#init.journal?.get(`file ${target}`) === this.#doneRecord(expected.cid, existing)
         return isDone ? 'skip' : (this.#resumable(target, expected.cid) ?? 0)
       }
-      if (existing === undefined) return 0
-      if (existing.isFile() && hasContent(target, existing, expected))
+      if (existing?.isFile() === true && hasContent(target, existing, expected))
         return this.#keep(target, existing, expected) ? 'skip' : 0
-      this.#checkReplaceable(existing)
-      return 0
+      if (existing !== undefined) this.#checkReplaceable(existing)
+      return expected.size > CHECKPOINT_BYTES ? (this.#resumable(target, expected.sha256) ?? 0) : 0
     } catch (error) {
       this.fail(path, error)
       return 'skip'
@@ -130,13 +129,16 @@ export class Target implements Sink {
     const mayBeSame = existing?.isFile() === true && Number(existing.size) === (item.size ?? Number(existing.size))
     if (existing !== undefined && !mayBeSame) this.#checkReplaceable(existing)
     const mode = this.#modeOf(item.mode, 'file')
-    const checkpoint = item.offset ? this.#checkpointOf(target, item.cid) : undefined
+    const checkpoint = item.offset ? this.#checkpointOf(target, item.cid ?? item.sha256) : undefined
     if (checkpoint?.position !== (item.offset || undefined))
       throw new SnapshotError('ERR_FAILED', 'another process is writing the same file')
     // Until it has its owner, the group of a file can be the wrong one.
     using file = new PartialFile(this.#partialOf(target), checkpoint)
     await this.#receive(file, target, item)
     try {
+      // Another version can have claimed the same hash for the first bytes.
+      if (item.offset && item.sha256 && contentOf(file.path, file.checkpoint.position).sha256 !== item.sha256)
+        throw invalid('the resumed file does not match the hash in its page')
       const isKept = existing !== undefined && !force
       if (isKept && !hasContent(target, existing, contentOf(file.path, file.checkpoint.position))) throw differs()
       if (isKept && this.#keep(target, existing, item)) file.remove()
@@ -176,7 +178,9 @@ export class Target implements Sink {
     }
   }
 
-  async #receive(file: PartialFile, target: string, { path, cid, size = 0, content }: FileItem): Promise<void> {
+  async #receive(file: PartialFile, target: string, item: FileItem): Promise<void> {
+    const { path, size = 0, content } = item
+    const identity = item.cid ?? item.sha256
     const { journal, onBytes, onKept } = this.#init
     let saved = file.checkpoint.position
     try {
@@ -184,8 +188,8 @@ export class Target implements Sink {
         file.write(bytes)
         onBytes(path, bytes.length)
         const { position, checksum } = file.checkpoint
-        if (cid === undefined || position === size || position - saved < CHECKPOINT_BYTES) continue
-        journal?.set(`file ${target}`, `${cid} ${position} ${checksum}`)
+        if (identity === undefined || position === size || position - saved < CHECKPOINT_BYTES) continue
+        journal?.set(`file ${target}`, `${identity} ${position} ${checksum}`)
         saved = position
       }
     } catch (error) {
@@ -215,16 +219,16 @@ export class Target implements Sink {
     return this.#reserved.has(path) ? this.#partialOf(path) : path
   }
 
-  #checkpointOf(target: string, cid: string | undefined): Checkpoint | undefined {
+  #checkpointOf(target: string, identity: string | undefined): Checkpoint | undefined {
     const [saved, position, checksum] = this.#init.journal?.get(`file ${target}`)?.split(' ') ?? []
-    return saved === cid && checksum !== undefined
+    return saved === identity && checksum !== undefined
       ? { position: Number(position), checksum: Number(checksum) }
       : undefined
   }
 
-  /** The position from which an earlier download can go on. */
-  #resumable(target: string, cid: string): number | undefined {
-    const checkpoint = this.#checkpointOf(target, cid)
+  /** The position from which an earlier download can go on. @param identity - the CID or the hash of the file */
+  #resumable(target: string, identity: string): number | undefined {
+    const checkpoint = this.#checkpointOf(target, identity)
     return checkpoint !== undefined && PartialFile.has(this.#partialOf(target), checkpoint)
       ? checkpoint.position
       : undefined

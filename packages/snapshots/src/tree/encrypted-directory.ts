@@ -1,8 +1,8 @@
 import { cidToText, compareText, escapeBytes, INDEX_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
 import { LRUCache } from 'lru-cache'
 import { pMapIterable } from 'p-map'
-import type { SnapshotError } from '../errors.ts'
 import { invalid, isFatal, reasonOf } from '../errors.ts'
+import type { SnapshotError } from '../errors.ts'
 import type { KeyFile } from '../format/key-file.ts'
 import {
   keyRangeOf,
@@ -19,8 +19,7 @@ import {
 } from '../format/pages.ts'
 import type { EntryRow, Index, Page, Row, RowPlace, StoredRow } from '../format/pages.ts'
 import { isEncrypted, peek } from '../format/signature.ts'
-import type { Download } from './download.ts'
-import type { Entry, Place } from './download.ts'
+import type { Download, Entry, Place } from './download.ts'
 import type { ByteRange } from './interface.ts'
 import { PieceReader, readObject } from './pieces.ts'
 import type { StoredPiece } from './pieces.ts'
@@ -114,7 +113,7 @@ export class EncryptedDirectory {
   /** @returns undefined if there is no such entry @throws SnapshotError if its page cannot be read */
   async lookUp(steps: readonly string[]): Promise<PagedRow<EntryRow> | undefined> {
     const root = this.index?.root ?? { type: 'directory', mode: PRIVATE_ROOT, uid: 0, gid: 0, mtimeNs: undefined }
-    if (root.type === 'file') return steps.length === 0 ? this.#onlyFile() : undefined
+    if (root.type === 'file' && steps.length === 0) return this.#onlyFile()
     if (steps.length === 0) return { row: { ...root, path: '', size: 0 } }
     return this.#entryAt(steps.join('/'))
   }

@@ -7,8 +7,7 @@ import { INDEX_NAME } from '@ipfs-cluster/api'
 import { readContent } from '@ipfs-cluster/client'
 import { invalid } from '../errors.ts'
 import type { EntryRow } from '../format/pages.ts'
-import type { EncryptedDirectory } from './encrypted-directory.ts'
-import type { PagedRow } from './encrypted-directory.ts'
+import type { EncryptedDirectory, PagedRow } from './encrypted-directory.ts'
 import { bytesOf } from './pieces.ts'
 import type { Received, StoredPiece, Wanted } from './pieces.ts'
 import type { Item, Sink } from './sink.ts'
@@ -16,6 +15,8 @@ import type { Item, Sink } from './sink.ts'
 /** The files that share a piece, or one large file. */
 interface Task {
   readonly files: EntryRow[]
+  /** Where the download of a large file resumes, and where that is in its first piece. */
+  resume?: { readonly position: number; readonly offset: number }
   /** True once the files need no further piece. */
   isDone: boolean
 }
@@ -40,7 +41,7 @@ export class EncryptedRestore {
     for await (const received of pieces) {
       const task = received.purpose
       if (task.isDone) continue
-      for (const file of task.files) await this.#write(file, contentOf(file, received, pieces))
+      for (const file of task.files) await this.#write(file, task, contentOf(file, received, pieces))
       task.isDone = true
     }
   }
@@ -61,12 +62,13 @@ export class EncryptedRestore {
   }
 
   async *#planRows(rows: readonly PagedRow<EntryRow>[]): AsyncGenerator<Wanted<Task>, void, void> {
-    const large: EntryRow[] = []
+    const large: [row: EntryRow, start: number][] = []
     const shared = new Map<string, { purpose: Task; piece: StoredPiece }>()
     for (const { row, stored: piece } of rows) {
-      if (!(await this.#needsContent(row))) continue
+      const start = await this.#startOf(row)
+      if (start === undefined) continue
       if (piece === undefined) {
-        large.push(row)
+        large.push([row, start])
         continue
       }
       const wanted = shared.get(piece.name) ?? { purpose: { files: [], isDone: false }, piece }
@@ -74,15 +76,16 @@ export class EncryptedRestore {
       shared.set(piece.name, wanted)
     }
     // The first of these files can have pieces in earlier pages.
-    for (const row of large) yield* this.#planParts(row)
+    for (const [row, start] of large) yield* this.#planParts(row, start)
     yield* shared.values()
   }
 
-  async *#planParts(row: EntryRow): AsyncGenerator<Wanted<Task>, void, void> {
+  async *#planParts(row: EntryRow, start: number): AsyncGenerator<Wanted<Task>, void, void> {
     const purpose: Task = { files: [row], isDone: false }
     try {
-      for await (const { piece } of this.#directory.partsOf(row)) {
+      for await (const { piece, offset } of this.#directory.partsOf(row, { first: start, last: row.size - 1 })) {
         if (purpose.isDone) return
+        if (start > 0) purpose.resume ??= { position: start, offset: start - offset }
         yield { purpose, piece }
       }
     } catch (error) {
@@ -90,26 +93,31 @@ export class EncryptedRestore {
     }
   }
 
-  /** Restores an entry that has no content. @returns true for a file that has to be downloaded */
-  async #needsContent(row: EntryRow): Promise<boolean> {
+  /** Restores an entry that has no content. @returns the first byte to download of any other file, unless the sink has it */
+  async #startOf(row: EntryRow): Promise<number | undefined> {
     const sink = this.#sink
     const { type, size, sha256, target = '' } = row
     const item = this.#itemOf(row)
     try {
-      if (sha256 !== undefined) return sink.plan(item.path, { ...item, size, sha256 }) !== 'skip'
+      if (sha256 !== undefined) {
+        const plan = sink.plan(item.path, { ...item, size, sha256 })
+        return typeof plan === 'number' ? plan : undefined
+      }
       if (type === 'directory') await sink.directory(item)
       else if (type === 'symlink') await sink.symlink({ ...item, target })
       else await sink.file({ ...item, size, content: readContent([]) })
     } catch (error) {
       sink.fail(item.path, error)
     }
-    return false
+    return undefined
   }
 
-  async #write(row: EntryRow, content: AsyncIterable<Uint8Array>): Promise<void> {
+  async #write(row: EntryRow, { resume }: Task, content: AsyncIterable<Uint8Array>): Promise<void> {
     const item = this.#itemOf(row)
     try {
-      await this.#sink.file({ ...item, size: row.size, content: verified(row, content) })
+      const sha256 = row.piece === undefined ? row.sha256 : undefined
+      const file = { ...item, size: row.size, sha256, offset: resume?.position }
+      await this.#sink.file({ ...file, content: resume === undefined ? verified(row, content) : content })
     } catch (error) {
       this.#sink.fail(item.path, error)
     }
@@ -128,10 +136,11 @@ async function* contentOf(
   pieces: Pieces
 ): AsyncGenerator<Uint8Array, void, void> {
   const { offset = 0, size } = row
-  const start = bytesOf(first).subarray(offset, offset + size)
+  if (row.piece !== undefined) return yield bytesOf(first).subarray(offset, offset + size)
+  const resume = first.purpose.resume ?? { position: 0, offset: 0 }
+  const start = bytesOf(first).subarray(resume.offset)
   yield start
-  if (row.piece !== undefined) return
-  for (let position = start.length; position < size;) {
+  for (let position = resume.position + start.length; position < size;) {
     const next = await pieces.next()
     if (next.done === true) return
     const bytes = bytesOf(next.value)

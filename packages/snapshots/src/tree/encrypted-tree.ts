@@ -1,7 +1,7 @@
-import type { FileInfo } from '@ipfs-cluster/api'
 import { compareText, escapeBytes, Time } from '@ipfs-cluster/api'
+import type { FileInfo } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { SnapshotError } from '../errors.ts'
+import { incomparable, SnapshotError } from '../errors.ts'
 import { sortKey } from '../format/pages.ts'
 import type { EntryRow } from '../format/pages.ts'
 import type { EncryptedDirectory, PagedRow } from './encrypted-directory.ts'
@@ -19,7 +19,7 @@ import type {
 } from './interface.ts'
 import { bytesOf } from './pieces.ts'
 import type { Wanted } from './pieces.ts'
-import { incomparable } from './plain-tree.ts'
+import { MIN_JOURNALED } from './sink.ts'
 import type { Sink } from './sink.ts'
 
 /** The years 1 to 9999 in Unix seconds, which RFC 3339 can express. */
@@ -63,7 +63,8 @@ export class EncryptedTree implements Tree {
     const isPrivate = !archive && ((this.#directory.index?.root.mode ?? 0) & 0o077) === 0
     const top = { ...found, row: { ...found.row, mode: mode & (isPrivate ? 0o700 : 0o777) } }
     const restore = (sink: Sink): Promise<void> => new EncryptedRestore(this.#directory, top, sink).run()
-    return { type, size: type === 'file' ? size : undefined, restore }
+    const needsJournal = type === 'directory' || size >= MIN_JOURNALED
+    return { type, size: type === 'file' ? size : undefined, needsJournal, restore }
   }
 
   async *changesSince(before: Tree): AsyncGenerator<Difference, void, void> {

@@ -1,7 +1,7 @@
 /** Downloads and verifies the objects of an encrypted directory. */
 import { hash } from 'node:crypto'
 import type { CID } from 'multiformats/cid'
-import { pMapIterable } from 'p-map'
+import { pMapIterable, pMapSkip } from 'p-map'
 import { invalid, isFatal } from '../errors.ts'
 import { bytesDecrypter, MAX_HEADER_SIZE } from '../format/cipher.ts'
 import { decompress } from '../format/compression.ts'
@@ -16,6 +16,9 @@ const BATCH_SIZE = 64
 /** Pieces that are decoded at once, and those that wait for their reader. */
 const PIPELINE = { concurrency: 4, backpressure: 6 }
 
+/** Requests at once after a failure. The peer searches for a lost block until a timeout, so those waits must overlap. */
+const SEPARATE_REQUESTS = 16
+
 export interface StoredPiece extends Piece {
   /** Name of its page directory. */
   readonly page: string
@@ -23,21 +26,26 @@ export interface StoredPiece extends Piece {
 }
 
 /** A piece and its purpose, or why it cannot be found. */
-export type Wanted<T> = { readonly purpose: T; readonly piece: StoredPiece } | Failed<T>
+export type Wanted<T> = Located<T> | Failed<T>
 
 /** The verified plaintext of a piece, or why it cannot be read. */
 export type Received<T> = { readonly purpose: T; readonly bytes: Buffer } | Failed<T>
+
+interface Located<T> {
+  readonly purpose: T
+  readonly piece: StoredPiece
+}
 
 interface Failed<T> {
   readonly purpose: T
   readonly error: unknown
 }
 
-type Downloaded<T> = { readonly purpose: T; readonly piece: StoredPiece; readonly ciphertext: Buffer } | Failed<T>
+type Downloaded<T> = (Located<T> & { readonly ciphertext: Buffer }) | Failed<T>
 
 export interface ReadPiecesOptions<T> {
   readonly signal?: AbortSignal | undefined
-  /** A piece is omitted if this is false before its download. @default all are needed */
+  /** A piece can be omitted if this is false before its download. @default all are needed */
   readonly isNeeded?: (purpose: T) => boolean
   /** True if an authentic index vouches for the CIDs of the pieces, so that they need no hashing. @default false */
   readonly isAuthentic?: boolean
@@ -68,8 +76,7 @@ export class PieceReader {
 
   /** @throws the reason why the piece cannot be read */
   async readOne(piece: StoredPiece): Promise<Buffer> {
-    const blocks = this.#download.read({ steps: [piece.page, piece.name], cid: piece.cid })
-    return bytesOf(await this.#decode({ purpose: undefined, piece, ciphertext: await readObject(blocks, piece.size) }))
+    return bytesOf(await this.#decode(await downloadOne(this.#download, { purpose: undefined, piece })))
   }
 
   /** Decodes an index or a page. @param limit - bytes of its text */
@@ -115,32 +122,65 @@ export async function readObject(ciphertext: AsyncIterable<Uint8Array>, limit: n
   return Buffer.concat(chunks)
 }
 
+/** Requests the pieces of a page together. After the first failure, each further piece gets a request of its own. */
 async function* downloadAll<T>(
   download: Download,
   wanted: AsyncIterable<Wanted<T>>,
   isNeeded: (purpose: T) => boolean
 ): AsyncGenerator<Downloaded<T>, void, void> {
-  const batch: { name: string; purpose: T; piece: StoredPiece }[] = []
-  async function* flush(): AsyncGenerator<Downloaded<T>, void, void> {
-    const entries = batch.splice(0)
-    for (const [{ purpose, piece }, stream] of download.each([entries[0]?.piece.page ?? ''], entries)) {
-      if (!isNeeded(purpose)) {
-        stream.close()
-        continue
-      }
-      try {
-        yield { purpose, piece, ciphertext: await readObject(stream.file(piece.cid), piece.size) }
-      } catch (error) {
-        stream.close()
-        if (isFatal(error)) throw error
-        yield { purpose, error }
+  let hasFailed = false
+  const separately = (each: Located<T>): Promise<Downloaded<T>> | typeof pMapSkip =>
+    isNeeded(each.purpose) ? downloadOne(download, each) : pMapSkip
+  for await (const batch of batchesOf(wanted)) {
+    if ('error' in batch) {
+      yield batch
+      continue
+    }
+    let done = 0
+    if (!hasFailed) {
+      for await (const downloaded of downloadTogether(download, batch)) {
+        yield downloaded
+        done++
+        hasFailed = 'error' in downloaded
+        if (hasFailed) break
       }
     }
+    yield* pMapIterable(batch.slice(done), separately, { concurrency: SEPARATE_REQUESTS })
   }
+}
+
+/** Groups consecutive pieces of one page. */
+async function* batchesOf<T>(wanted: AsyncIterable<Wanted<T>>): AsyncGenerator<Located<T>[] | Failed<T>, void, void> {
+  const batch: Located<T>[] = []
   for await (const each of wanted) {
-    if ('error' in each || each.piece.page !== batch[0]?.piece.page || batch.length === BATCH_SIZE) yield* flush()
+    const fits = 'piece' in each && each.piece.page === batch[0]?.piece.page && batch.length < BATCH_SIZE
+    if (!fits && batch.length > 0) yield batch.splice(0)
     if ('error' in each) yield each
-    else batch.push({ ...each, name: each.piece.name })
+    else batch.push(each)
   }
-  yield* flush()
+  if (batch.length > 0) yield batch
+}
+
+async function* downloadTogether<T>(
+  download: Download,
+  batch: readonly Located<T>[]
+): AsyncGenerator<Downloaded<T>, void, void> {
+  const entries = batch.map((each) => ({ ...each, name: each.piece.name }))
+  for (const [each, stream] of download.each([batch[0]?.piece.page ?? ''], entries))
+    yield await receive(each, stream.file(each.piece.cid))
+}
+
+function downloadOne<T>(download: Download, located: Located<T>): Promise<Downloaded<T>> {
+  const { page, name, cid } = located.piece
+  return receive(located, download.read({ steps: [page, name], cid }))
+}
+
+/** @throws an error that is not about this piece */
+async function receive<T>({ purpose, piece }: Located<T>, file: AsyncIterable<Uint8Array>): Promise<Downloaded<T>> {
+  try {
+    return { purpose, piece, ciphertext: await readObject(file, piece.size) }
+  } catch (error) {
+    if (isFatal(error)) throw error
+    return { purpose, error }
+  }
 }

@@ -1,9 +1,9 @@
-import type { FileInfo } from '@ipfs-cluster/api'
 import { cidToText, MAX_CAR_ENTRIES } from '@ipfs-cluster/api'
+import type { FileInfo } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { UnixfsNode } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
-import { isFatal, reasonOf, SnapshotError } from '../errors.ts'
+import { incomparable, isFatal, reasonOf } from '../errors.ts'
 import type { KeyFile } from '../format/key-file.ts'
 import { isEncrypted, peek } from '../format/signature.ts'
 import { isFileName } from '../system-path.ts'
@@ -22,13 +22,11 @@ import type {
 } from './interface.ts'
 import { plainDifferences } from './plain-diff.ts'
 import { PlainRestore } from './plain-restore.ts'
+import { MIN_JOURNALED } from './sink.ts'
 import type { FileItem, Sink } from './sink.ts'
 
 /** Permissions of a decrypted file that has none stored. */
 const PRIVATE_FILE = 0o600
-
-/** Bytes below which a single file is downloaded again, instead of loading the journal. */
-const MIN_JOURNALED = 1 << 20
 
 type Warn = TreeOptions['onWarning']
 
@@ -98,11 +96,6 @@ export class PlainTree implements Tree {
     if (!(before instanceof PlainTree)) throw incomparable()
     return plainDifferences(before.#download, this.#download)
   }
-}
-
-export function incomparable(): SnapshotError {
-  const problem = 'cannot compare an encrypted directory with other content'
-  return new SnapshotError('ERR_FAILED', `${problem}. Download both, and use diff.`)
 }
 
 /** Decrypts a single file if it is an age file. Its bytes then have another identity in the journal. */

@@ -1,3 +1,6 @@
+/** Bytes below which a single file is downloaded again, instead of loading the journal. */
+export const MIN_JOURNALED: number = 1 << 20
+
 /** An entry of downloaded content. Anyone can have written it. */
 export interface Item {
   /** Below the requested path, and empty for that itself. Each step has passed `isFileName`. */
@@ -14,6 +17,8 @@ export interface FileItem extends Item {
   readonly size?: number | undefined
   /** Set if the bytes are those of this CID, so that a later run can skip or resume the file. */
   readonly cid?: string | undefined
+  /** Of a large encrypted file, so that a later run can resume it. The sink then checks that the whole file has this hash. */
+  readonly sha256?: string | undefined
   /** The position at which `content` begins, from {@link Sink.plan}. @default 0 */
   readonly offset?: number | undefined
   /** Verified bytes. It ends with an error unless they are complete. */

@@ -32,7 +32,7 @@ export interface WriterInit extends PageWriterInit {
   /** Records the mode of the root. Otherwise, it is private. @default false */
   readonly keepsRootMode?: boolean
   readonly onEntry?: BuildContext['onEntry']
-  /** Receives each file whose content has changed and is uploaded. */
+  /** Receives each file with content in a new piece. */
   readonly onChanged?: (file: ChangedFile) => void | Promise<void>
 }
 
@@ -150,10 +150,7 @@ export class DirectoryWriter {
   }
 
   async #storeShared(files: readonly Waiting[]): Promise<LinkedPiece> {
-    const { cache, onChanged } = this.#init
-    for (const { file, size, sha256 } of files)
-      if (onChanged !== undefined && cache.earlier(file)?.sha256 !== sha256)
-        await onChanged({ name: file.name, bytes: size })
+    for (const { file, size } of files) await this.#init.onChanged?.({ name: file.name, bytes: size })
     return this.#pages.storePiece(files, Buffer.concat(files.flatMap(({ bytes }) => bytes ?? [])))
   }
 
@@ -224,15 +221,17 @@ export class DirectoryWriter {
       last = linked.link
     }
     const content = { size: offset, sha256: hasher.digest('hex') }
-    if (added !== undefined && added.sha256 !== content.sha256) throw changedMeanwhile(file)
+    if (added !== undefined && added.sha256 !== content.sha256) {
+      cache.forgetFile(file)
+      throw changedMeanwhile(file)
+    }
     if (last !== undefined) cache.saveFile(file, last, { ...content, list })
     if (uploaded > 0) await onChanged?.({ name: file.name, bytes: uploaded })
     await this.addRow({ row: { ...rowOf(path, file), ...(content.size > 0 && content) } })
   }
 
-  /** The bytes that compression saves count as skipped, so that the progress adds up to the size of the files. */
   #report(name: string, { piece, link }: LinkedPiece, isKnown: boolean): void {
-    this.#init.onEntry?.(name, isKnown ? piece.size : Math.max(0, piece.size - link.size))
+    this.#init.onEntry?.(name, isKnown ? { skipped: piece.size } : { compressed: Math.max(0, piece.size - link.size) })
   }
 }
 

@@ -43,8 +43,8 @@ export interface EncryptionInit extends SourceInit {
   readonly keyFile: KeyFile | undefined
   readonly previous: Previous
   readonly warn: (text: string) => void
-  /** Called once the peer has acknowledged the upload. The index is undefined for a single age file. */
-  readonly onAdded?: (index: Index | undefined) => Promise<void>
+  /** Called once the peer has acknowledged the upload of an encrypted directory. */
+  readonly onAdded?: (index: Index) => Promise<void>
 }
 
 /** @throws SnapshotError for a source that cannot be added */
@@ -68,7 +68,7 @@ export async function encryptedSource(init: EncryptionInit): Promise<UploadSourc
       for await (const { content = '' } of await files())
         yield { type: 'file', name: FILE_NAME, content: await encrypt(readContent(content), publicKeys) }
     }
-    return { entries: async () => file(), files, onAdded: async () => init.onAdded?.(undefined), [Symbol.dispose]() {} }
+    return { entries: async () => file(), files, [Symbol.dispose]() {} }
   }
   const shared = { ...init.header, options: importQuery(init.params) }
   const cache = await prepareCache(init, shared)

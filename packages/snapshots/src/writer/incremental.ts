@@ -12,7 +12,7 @@ import { FingerprintSet, importProfile } from '@ipfs-cluster/dag'
 import type { ImportProfile } from '@ipfs-cluster/dag'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { BlockBatches } from './block-batches.ts'
-import type { BlockQuery, ChangedFile, IncrementalSource, UploadListeners } from './interface.ts'
+import type { BlockQuery, BuildContext, ChangedFile, IncrementalSource, UploadListeners } from './interface.ts'
 
 /**
  * An attempt omits the blocks of this many holders. It fails if no single holder ends up with all blocks: they had different
@@ -119,13 +119,19 @@ export class IncrementalUpload {
     }
     const isStored = this.#query(holders, { onFailure, signal })
     await source.cache?.confirm((roots) => isStored(roots, { recursive: true }))
-    const progress = { name: '', sent: 0, skipped: 0 }
+    const progress = { name: '', sent: 0, skipped: 0, compressed: 0 }
     const onBlock = (kind: 'sent' | 'skipped', bytes: number): void => {
       progress[kind] += bytes
-      onProgress({ name: progress.name, bytes: progress.sent, skipped: progress.skipped })
+      onProgress({
+        name: progress.name,
+        bytes: progress.sent,
+        skipped: progress.skipped,
+        compressed: progress.compressed
+      })
     }
-    const onEntry = (name: string, skipped?: number): void => {
+    const onEntry: BuildContext['onEntry'] = (name, { skipped, compressed = 0 } = {}) => {
       progress.name = name
+      progress.compressed += compressed
       if (skipped !== undefined) onBlock('skipped', skipped)
     }
     const { allocations } = this.#plan

@@ -11,7 +11,7 @@ export type BlockQuery = (cids: CID[], options?: { recursive: boolean }) => Prom
 
 /** The content of an add. Each call reads it again. */
 export interface UploadSource extends Disposable {
-  /** All entries, for a regular upload. They are read lazily. @throws SnapshotError for an argument that cannot be added */
+  /** All entries, for a regular upload. They are read lazily. @throws SnapshotError for a source that cannot be added */
   entries(): Promise<AsyncIterable<AddEntry>>
   /** The files behind those entries, if they are encrypted. */
   files?(): Promise<AsyncIterable<LocalEntry>>
@@ -40,8 +40,8 @@ export interface BuildContext {
   readonly target: BlockTarget
   readonly profile: ImportProfile
   readonly signal: AbortSignal
-  /** Called before each entry. @param skipped - bytes that need not be built */
-  readonly onEntry: (name: string, skipped?: number) => void
+  /** Reports the current entry, with its bytes that need not be built, and those that compression has saved. */
+  readonly onEntry: (name: string, saved?: Pick<TransferProgress, 'skipped' | 'compressed'>) => void
 }
 
 export interface TransferProgress {
@@ -51,6 +51,8 @@ export interface TransferProgress {
   readonly bytes: number
   /** Bytes that the destination had already. Absent if the transfer skips nothing. */
   readonly skipped?: number
+  /** Bytes that compression has saved. @default 0 */
+  readonly compressed?: number
 }
 
 export interface UploadListeners {

@@ -65,10 +65,9 @@ export class ObjectCache {
     this.#written?.saveLink(KEYS.part(list, offset), pieceLink(linked))
   }
 
-  /** The content that a path had in the last run, even if it has changed since. */
-  earlier({ origin }: LocalEntry): CachedFile | undefined {
-    const link = origin && this.#read?.file(origin.path)
-    return link && cachedFileOf(link)
+  /** Makes the next run read a file, even if it looks unchanged. */
+  forgetFile({ origin }: LocalEntry): void {
+    if (origin !== undefined) this.#written?.deleteFile(origin.path)
   }
 
   /** @param link - that of a piece of the file. If a holder lacks it, the next run reads the file again. */

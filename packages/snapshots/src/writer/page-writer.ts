@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { cidToText, INDEX_NAME, quote } from '@ipfs-cluster/api'
 import type { Link } from '../cache/upload-cache.ts'
-import { invalid, isFatal, reasonOf } from '../errors.ts'
+import { isFatal, reasonOf, SnapshotError } from '../errors.ts'
 import { PAGE_LIMITS, pageBoundaryAt } from '../format/boundaries.ts'
 import { escapeName, formatIndex, formatPage, formatRow, malformed, PAGE_NAME, placeOf } from '../format/pages.ts'
 import type { EntryRow, Index, Page, RowPlace, StoredRow } from '../format/pages.ts'
@@ -183,9 +183,10 @@ export class PageWriter {
     if (base === undefined) throw new Error('only an edit has stored rows')
     if (rows.reduce((sum, { size }) => sum + size, 0) > piece.size) throw malformed('the files of a piece overlap')
     const bytes = await base.readOne(piece).catch((error: unknown) => {
-      throw isFatal(error)
-        ? error
-        : invalid(`cannot read the piece of ${quote(rows[0]?.path ?? '')}: ${reasonOf(error)}`)
+      if (isFatal(error)) throw error
+      const problem = `cannot read the piece that ${quote(rows[0]?.path ?? '')} shares with the edited path: ${reasonOf(error)}`
+      const advice = 'The alias is unchanged. Restore its intact files, and add the whole directory.'
+      throw new SnapshotError('ERR_INVALID_CONTENT', problem, { advice })
     })
     const slices = rows.map(({ offset = 0, size }) => bytes.subarray(offset, offset + size))
     // The hashes in the rows of another writer prove nothing, so they must not become keys of the cache.

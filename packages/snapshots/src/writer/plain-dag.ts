@@ -20,7 +20,7 @@ export interface PlainDagInit {
   readonly sample: readonly (() => Promise<AsyncIterable<LocalEntry>>)[]
   readonly wrap: boolean
   readonly cache?: UploadCache | undefined
-  /** For one argument: omits the outputs below unchanged directories. @default false */
+  /** For one source: omits the outputs below unchanged directories. @default false */
   readonly needsOnlyRoot?: boolean
 }
 
@@ -54,7 +54,7 @@ export class PlainDag implements IncrementalSource {
     const unchanged = this.#init.needsOnlyRoot === true && cache ? new UnchangedDirectories(cache) : undefined
     async function* add(entries: readonly LocalEntry[]): AsyncGenerator<AddedOutput, void, undefined> {
       for (const entry of entries) {
-        onEntry(entry.name, entry.cached?.size)
+        onEntry(entry.name, entry.cached && { skipped: entry.cached.size })
         let last: AddedOutput | undefined
         for await (last of session.add(importEntry(entry))) yield last
         if (entry.origin === undefined || !last?.cid) continue

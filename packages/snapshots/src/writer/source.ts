@@ -51,11 +51,13 @@ export async function plainSource(init: SourceInit): Promise<UploadSource> {
 
 /** See `UploadCacheInit`. */
 export async function openCache(
-  { cacheDirectory: directory, alias, ignoresCache = false }: SourceInit,
+  { cacheDirectory, alias, ignoresCache = false, isDryRun = false }: SourceInit,
   name: string,
   scope: string
 ): Promise<UploadCache> {
   const { UploadCache } = await import('../cache/upload-cache.ts')
+  // Ignoring the cache empties it, which a dry run must not do.
+  const directory = ignoresCache && isDryRun ? undefined : cacheDirectory
   return new UploadCache({ directory, name, scope, roots: liveRoots(alias?.described), isIgnored: ignoresCache })
 }
 

@@ -177,3 +177,18 @@ it('sends only the lost piece of an unchanged file again', async () => {
   expect(await job.run()).toEqual(job.local)
   expect(job.written).toBe((piece as Buffer).length)
 })
+
+it('fails only once if a file changes while its lost piece is sent again', async () => {
+  const job = new Job()
+  await job.write({ large: randomBytes(5 << 20) })
+  await job.run()
+  job.objects.delete([...job.objects.keys()][1]!)
+  // As a write to a memory mapping does, this changes the content without the cache noticing.
+  const original = LiveFiles.prototype.file
+  const changed = randomBytes(5 << 20)
+  jest.spyOn(LiveFiles.prototype, 'file').mockImplementation(function* (this: LiveFiles, path, name) {
+    for (const entry of original.call(this, path, name)) yield { ...entry, content: changed }
+  })
+  await expect(job.run()).rejects.toThrow('changed while')
+  expect(await job.run()).toEqual({ large: hash('sha256', changed) })
+})
