@@ -4,11 +4,12 @@
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { VERSION } from '@ipfs-cluster/api'
+import { Time, VERSION } from '@ipfs-cluster/api'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
-import { FOLLOW_FAILURES, IDENTITIES, Records } from '../../packages/core/src/consensus/records/index.ts'
+import { ACCEPTED_LOSSES, blockId, FOLLOW_FAILURES, IDENTITIES, Records } from '../../packages/core/src/consensus/records/index.ts'
 import { packDirectory } from '../../scripts/lib/tar.ts'
+import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { ctl, OUR_BINS } from '../harness/peer.ts'
@@ -92,7 +93,7 @@ async function fill(peer: Peer, hasCodedPin: boolean): Promise<Omit<Facts, 'secr
   const ipns = await as(valid.alice, 'alias publish site')
   for (const line of ['key add', 'key publish']) await as(valid.alice, line)
   await as(valid.alice, `alias put --encrypt --wait home/notes/secret.txt ${file('secret')}`)
-  await as(valid.alice, add('only once', '--alias gone'))
+  const released = await as(valid.alice, add('only once', '--alias gone'))
   await as(valid.alice, 'alias rm --force gone')
 
   const [trashed, denied] = [await admin(add('trashed')), await admin(add('denied'))]
@@ -101,18 +102,22 @@ async function fill(peer: Peer, hasCodedPin: boolean): Promise<Omit<Facts, 'secr
   await admin('webhook add --name frozen --events pin:failed http://127.0.0.1:1/')
   await as(await tokenOf('frank'), `peers set --trust --tag region=eu ${peer.id}`)
   const invitation = /icj_[\w-]+/.exec(await admin(`peers invite --address /dns4/peer.example/tcp/9096`))?.[0] ?? ''
+  // A controller records the release of that content, and then gives its pin an expiry time.
+  await until(async () => !(await admin(`pin ls ${released}`)).includes('Exp: ∞'))
   const key = readFileSync(join(peer.directory, '.config/ipfs-cluster-ctl/key.txt'), 'utf8')
   const cids = { plain, claimed, trashed, denied, ...(coded && { coded }) }
   return { valid, revoked: { token, family, creator, user }, cids, ipns, key, invitation }
 }
 
-/** Adds the records that need an identity provider or a failing DNS server. @returns all records, as lines */
+/** Adds the records that need an identity provider, a failing DNS server or a lost block. @returns all records, as lines */
 async function completeRecords(peer: Peer): Promise<string[]> {
   const datastore = levelDatastore({ location: join(peer.directory, 'peer/records') })
   const records = new Records({ datastore, logger: nullLogger })
   await datastore.open()
   await records.start()
+  const lost = rawCid('lost')
   await records.change([
+    ACCEPTED_LOSSES.put(blockId(lost), { cid: lost, created: Time.now() }),
     IDENTITIES.put('0'.repeat(64), { issuer: 'https://id.example', subject: 'erin', user: 'erin+00000000' }),
     FOLLOW_FAILURES.put('alice:site', { version: '1-000000', error: 'no such host' })
   ])
