@@ -7,7 +7,13 @@ import { join } from 'node:path'
 import { Time, VERSION } from '@ipfs-cluster/api'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
-import { ACCEPTED_LOSSES, blockId, FOLLOW_FAILURES, IDENTITIES, Records } from '../../packages/core/src/consensus/records/index.ts'
+import {
+  ACCEPTED_LOSSES,
+  blockId,
+  FOLLOW_FAILURES,
+  IDENTITIES,
+  Records
+} from '../../packages/core/src/consensus/records/index.ts'
 import { packDirectory } from '../../scripts/lib/tar.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'

@@ -8,6 +8,7 @@ import { decompress } from '../format/compression.ts'
 import type { KeyFile } from '../format/key-file.ts'
 import { malformed, refuseOtherFormat } from '../format/pages.ts'
 import type { Piece } from '../format/pages.ts'
+import { garbageCounter } from '../garbage.ts'
 import type { Download } from './download.ts'
 
 /** Pieces in one request. Their names fit into its query. */
@@ -18,6 +19,9 @@ const PIPELINE = { concurrency: 4, backpressure: 6 }
 
 /** Requests at once after a failure. The peer searches for a lost block until a timeout, so those waits must overlap. */
 const SEPARATE_REQUESTS = 16
+
+/** Bytes of plaintext and ciphertext between two garbage collections. Decoding makes several copies of each. */
+const COLLECT_INTERVAL = 32 << 20
 
 export interface StoredPiece extends Piece {
   /** Name of its page directory. */
@@ -53,6 +57,7 @@ export interface ReadPiecesOptions<T> {
 
 export class PieceReader {
   readonly #download: Download
+  readonly #countGarbage = garbageCounter(COLLECT_INTERVAL)
   readonly #decrypt: ReturnType<typeof bytesDecrypter>
 
   constructor(download: Download, keyFile: KeyFile) {
@@ -91,6 +96,7 @@ export class PieceReader {
   async #decode<T>(downloaded: Downloaded<T>, isAuthentic = false): Promise<Received<T>> {
     if ('error' in downloaded) return downloaded
     const { purpose, piece, ciphertext } = downloaded
+    this.#countGarbage(piece.size + ciphertext.length)
     try {
       const bytes = decompress(await this.#decrypt(ciphertext), piece.size)
       const isRight = bytes.length === piece.size && (isAuthentic || hash('sha256', bytes) === piece.sha256)

@@ -6,6 +6,7 @@ import type { AddEntry } from '@ipfs-cluster/client'
 import { encodeCarHeader, encodeSectionHeader, FingerprintSet, partsOf, sizeOf } from '@ipfs-cluster/dag'
 import type { Block, BlockTarget } from '@ipfs-cluster/dag'
 import type { CID } from 'multiformats/cid'
+import { garbageCounter } from '../garbage.ts'
 import type { BlockQuery } from './interface.ts'
 
 /** Bytes of blocks in one query. About four batches are in memory. */
@@ -14,17 +15,11 @@ const BATCH_BYTES = 4 << 20
 /** Milliseconds after which an idle upload sends a batch, even an empty one, so that no proxy closes it. */
 const KEEP_ALIVE = 10_000
 
-/**
- * Bytes of large blocks between two garbage collections. A block outlives the collections of young objects while it waits
- * in a batch, and Bun would let about 70 MiB of sent blocks accumulate before a full one.
- */
+/** Bytes of large blocks between two garbage collections. */
 const COLLECT_INTERVAL = 2 * BATCH_BYTES
 
 /** Smaller blocks do not count, so that trees of small files spend no time on further collections. */
 const LARGE_BLOCK = 128 << 10
-
-/** Absent in Node.js. */
-const { Bun } = globalThis as { Bun?: { gc(isSync: boolean): void } }
 
 interface Batch {
   /** Resolves with those that the holders lack. */
@@ -49,7 +44,7 @@ export class BlockBatches implements BlockTarget {
   readonly #seen = new FingerprintSet()
   #blocks: Block[] = []
   #bytes = 0
-  #uncollected = 0
+  readonly #countGarbage = garbageCounter(COLLECT_INTERVAL)
   /** Held back until it is known if it is the root, which is always sent. */
   #last: Block | undefined
 
@@ -69,7 +64,7 @@ export class BlockBatches implements BlockTarget {
     const before = this.#last
     this.#last = block
     if (before === undefined) return undefined
-    this.#collectIfDue(sizeOf(before))
+    if (sizeOf(before) >= LARGE_BLOCK) this.#countGarbage(sizeOf(before))
     if (!this.#seen.add(before.cid.bytes)) return void this.#init.onBlock('skipped', sizeOf(before))
     this.#bytes += sizeOf(before)
     if (this.#blocks.push(before) < MAX_QUERIED_BLOCKS && this.#bytes < BATCH_BYTES) return undefined
@@ -93,13 +88,6 @@ export class BlockBatches implements BlockTarget {
   async *parts(): AsyncGenerator<AddEntry, void, void> {
     for await (const { blocks, roots } of this.#queue as AsyncIterable<Batch>)
       yield { type: 'file', name: 'blocks.car', content: this.#encode(roots, await blocks) }
-  }
-
-  #collectIfDue(blockSize: number): void {
-    if (blockSize >= LARGE_BLOCK) this.#uncollected += blockSize
-    if (this.#uncollected < COLLECT_INTERVAL) return
-    this.#uncollected = 0
-    Bun?.gc(true)
   }
 
   /** @returns false if the queue is full */

@@ -16,6 +16,7 @@ import { placeOf, PRIVATE_ROOT } from '../format/pages.ts'
 import type { EntryRow, Index, Metadata, Page, RowPlace } from '../format/pages.ts'
 import { isFileName } from '../system-path.ts'
 import type { PagedRow } from '../tree/encrypted-directory.ts'
+import { garbageCounter } from '../garbage.ts'
 import type { BuildContext, ChangedFile } from './interface.ts'
 import { cachedFileOf } from './object-cache.ts'
 import type { CachedFile, Digest, LinkedPiece } from './object-cache.ts'
@@ -25,6 +26,9 @@ import type { PageWriterInit, WrittenDirectory } from './page-writer.ts'
 
 /** The mode of a file from a stream. */
 export const PRIVATE_FILE = 0o600
+
+/** Bytes of large files between two garbage collections. Their blocks can be too small or too few to cause one. */
+const COLLECT_INTERVAL = 32 << 20
 
 export interface WriterInit extends PageWriterInit {
   /** Decides the boundaries of pieces, in hex. @default the page key */
@@ -51,6 +55,7 @@ export class DirectoryWriter {
   readonly #pages: PageWriter
   readonly #pieceKey: Uint8Array
   readonly #cutter: Cutter
+  readonly #countGarbage = garbageCounter(COLLECT_INTERVAL)
   /** The files of the next shared piece, and the rows between them. */
   #run: (Waiting | PagedRow)[] = []
   #runBytes = 0
@@ -209,6 +214,7 @@ export class DirectoryWriter {
     for await (const bytes of this.#cutter.cut(hashed(readContent(file.content), hasher, start))) {
       await yieldIfDue()
       await this.#enter({ path, position: offset }, true)
+      this.#countGarbage(bytes.length)
       const contents = [digestOf(bytes)]
       const known = cache.piece(contents)
       const linked = known ?? (await this.#pages.storePiece(contents, bytes))
