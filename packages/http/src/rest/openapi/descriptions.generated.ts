@@ -338,6 +338,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "AliasVersion.author": "User who created the version.",
   "AliasVersion.edit": "True if the version changes one path. Retention counts edits apart from other versions.",
   "AliasVersion.fork": "True for an edit that the newest version lacks, because of a concurrent change. It stays until its owner removes it.",
+  "AliasVersion.chunker": "The chunker with which the content was imported. Omitted if it is unknown.",
   "AliasVersion.size": "Bytes of the content. Omitted if unknown, and in the list of all aliases.",
   "AliasVersion.added_bytes": "Bytes that the version adds to the one before it. Omitted like `size`.",
   "AliasVersion.unavailable": "True if no peer that is up has the content of a version that once had its replicas. Omitted in the list of all aliases.",
