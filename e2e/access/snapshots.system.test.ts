@@ -44,8 +44,9 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     const size = 4 * MIB
     const { run, usage, client } = await addUser('ann', { maxBytes: 1.5 * size })
     const add = '$CTL add --archive --alias home --keep 30 --wait -Q home'
+    // These files are too large to share a piece with the notes.
     await run(
-      `mkdir home; for i in $(seq 40); do head -c ${Math.floor(size / 40)} /dev/urandom > home/$i; done; mkdir home/d; cp home/1 home/d; ${add}`
+      `mkdir home; for i in $(seq 30); do head -c ${Math.floor(size / 30)} /dev/urandom > home/$i; done; mkdir home/d; cp home/1 home/d; ${add}`
     )
     for (let night = 2; night <= 32; night++)
       expect((await link.count(() => run(`echo ${night} > home/notes; ${add}`))).up).toBeLessThan(0.02 * size)
@@ -114,7 +115,8 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     await bob.run('$CTL get -o - @docs/file | cmp - docs/file')
     expect([(await carol.usage()).pins, (await bob.usage()).pins]).toEqual([0, 3])
     await expect(bob.run(add(`docs --if ${String(before)}`))).rejects.toThrow('but the request expects')
-    for (const command of [add('bob:docs --keep 1'), '$CTL alias rm --force bob:docs', '$CTL alias share bob:docs ann'])
+    await expect(carol.run(add('bob:docs --keep 1'))).rejects.toThrow('cannot lower keep from 5 to 1')
+    for (const command of ['$CTL alias rm --force bob:docs', '$CTL alias share bob:docs ann'])
       await expect(carol.run(command)).rejects.toThrow('only the owner of the alias can do that')
     await clientOf(peer).access.changeUser('carol', { encrypt: false })
     await expect(carol.run(add('bob:docs --encrypt=false --force'))).rejects.toThrow(/is encrypted|plaintext/)
