@@ -37,7 +37,7 @@ export interface Joined {
  * Redeems an invitation, and saves the identity and the cluster facts in the directory of the new peer. The identity is on
  * disk before the code is sent, so an interrupted call can be repeated with it. A refusal leaves no files behind.
  *
- * @param options.addresses - of the inviting peer, which are tried before those in the token
+ * @param options - its `addresses` are those of the inviting peer, which are tried before those in the token
  * @throws ClusterError `ERR_BAD_INVITATION`, `ERR_BAD_REQUEST`, `ERR_INVITER_UNREACHABLE`, `ERR_FILE_ACCESS`, `ERR_NEWER_FORMAT`
  */
 export async function redeemInvitation(
