@@ -159,7 +159,8 @@ class EditAttempts {
 function checkRecipients(stored: readonly Recipient[], wanted: readonly Recipient[]): void {
   const keysOnlyIn = (a: readonly Recipient[], b: readonly Recipient[]): string[] =>
     a.map(({ key }) => key).filter((key) => b.every((other) => other.key !== key))
-  const [added, dropped] = [keysOnlyIn(wanted, stored), keysOnlyIn(stored, wanted)]
+  const added = keysOnlyIn(wanted, stored)
+  const dropped = keysOnlyIn(stored, wanted)
   if (added.length + dropped.length === 0) return
   const change = added.length > 0 ? `add ${added.join(', ')}` : `remove ${dropped.join(', ')}`
   const confirm = 'To keep such a key, verify it with its owner, and pass it or its user to --to.'

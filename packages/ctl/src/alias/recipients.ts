@@ -4,7 +4,7 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { isPublicKey } from '@ipfs-cluster/snapshots/encryption'
+import { isPublicKey, ownerOf } from '@ipfs-cluster/snapshots/encryption'
 import type { Recipient } from '@ipfs-cluster/snapshots/encryption'
 import { requireExtended } from '../connection/extended.ts'
 import { optionalKeys, readKeys } from '../get/keys.ts'
@@ -79,7 +79,7 @@ function membersOf(options: RecipientOptions): string[] {
 }
 
 function typedOwnerOf({ alias }: RecipientOptions): string | undefined {
-  return /^(.+):/.exec(alias?.local.name ?? '')?.[1]
+  return ownerOf(alias?.local.name ?? '', undefined) || undefined
 }
 
 function keysWith(recipients: readonly Recipient[], wanted: string): string[] {
@@ -94,7 +94,9 @@ function keysWith(recipients: readonly Recipient[], wanted: string): string[] {
 async function confirmedUsers(io: Io, options: RecipientOptions, hasNamed: boolean): Promise<string[]> {
   const { alias, to, known, isDryRun } = options
   if (alias === undefined) return []
-  const [members, owner, { shared, canceled }] = [membersOf(options), typedOwnerOf(options), await alias.local.read()]
+  const members = membersOf(options)
+  const owner = typedOwnerOf(options)
+  const { shared, canceled } = await alias.local.read()
   const isKnown = (user: string): boolean => keysWith(known, ROLES.user + user).length > 0 && !canceled.includes(user)
   // The user has typed the name of the owner, but the peer must not supply its key.
   const isOwnerTrusted = owner !== undefined && (await trustedKeys(io, owner)) !== undefined

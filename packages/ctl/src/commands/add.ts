@@ -157,7 +157,8 @@ becomes current. See "alias set". With --archive, a new alias that is not
 encrypted uses the buzhash chunker, unless you set --chunker or --profile.
 
 With --encrypt, content is encrypted in the age format. A directory or a version
-of an alias is stored in compressed pieces, and hides its file names. The recipients are you (see "key add"), those in --to, the
+of an alias is stored in compressed pieces, and hides its file names. The
+recipients are you (see "key add"), those in --to, the
 USER in "--alias USER:NAME", and those that you have shared the alias with. An
 alias keeps the keys of --to until you name others, and stays encrypted. The
 name and metadata of the pin are not encrypted.

@@ -191,14 +191,14 @@ describe('GET /content', () => {
     let left = 0
     served.cluster.source = {
       getBlock: async (cid, options) => {
-        if (left-- <= 0) throw new Error('it is gone')
+        if (left-- <= 0) throw new Error('it is unavailable')
         return whole.getBlock(cid, options)
       }
     }
     left = 8
     const framed = await get(`${root}/sub?format=tar`, { Accept: 'application/vnd.ipfs-cluster.stream' })
     expect(framed.status).toBe(200)
-    const lastFrame = '\0\0\0\0{"errors":["it is gone"],"code":"ERR_INTERNAL"}'
+    const lastFrame = '\0\0\0\0{"errors":["it is unavailable"],"code":"ERR_INTERNAL"}'
     expect(framed.body.slice(-lastFrame.length)).toBe(lastFrame)
     left = 8
     await expect(get(`${root}/sub?format=tar`)).rejects.toThrow('cut off')

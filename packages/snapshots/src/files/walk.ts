@@ -188,12 +188,13 @@ class Walk {
 }
 
 function originOf(path: string, before: BigIntStats, live: LiveFiles | undefined): FileOrigin {
-  const [readAt, errors] = [Date.now(), live?.unreadable]
+  const readAt = Date.now()
+  const unreadableBefore = live?.unreadable
   return {
     path,
     stamp() {
       // After an error, the content of a snapshot ends early.
-      if (live?.unreadable !== errors || isRacy(before, readAt)) return undefined
+      if (live?.unreadable !== unreadableBefore || isRacy(before, readAt)) return undefined
       try {
         return stampOf(statsOf(path)) === stampOf(before) ? stampOf(before) : undefined
       } catch {

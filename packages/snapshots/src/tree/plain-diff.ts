@@ -32,10 +32,8 @@ async function* differencesAt(
   const isSameDirectory = isDirectory && before?.type === 'directory' && before.mode === after?.mode
   if (!isSameDirectory)
     yield { change: before === undefined ? 'added' : after === undefined ? 'removed' : 'modified', path }
-  const [oldEntries, newEntries] = [
-    await listChanged(downloads[0], steps, before, after),
-    await listChanged(downloads[1], steps, after, before)
-  ]
+  const oldEntries = await listChanged(downloads[0], steps, before, after)
+  const newEntries = await listChanged(downloads[1], steps, after, before)
   const names = [...new Set([...oldEntries.keys(), ...newEntries.keys()])]
   for (const name of names.sort((a, b) => compareText(sortableName(a), sortableName(b))))
     yield* differencesAt(downloads, [...steps, name], [oldEntries.get(name), newEntries.get(name)])
