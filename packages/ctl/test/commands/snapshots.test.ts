@@ -160,7 +160,8 @@ describe.each([[[]], [['--encrypt']]])('a job with %j', (flags) => {
     const sizes = await Promise.all(
       refs.map(async (cid) => (await served.peer.root.proxy(`block/stat?arg=${cid}`)).lines[0].Size)
     )
-    const lost = parseCid(refs[sizes.findIndex((size) => size > 200_000)]!)
+    // The content decides the sizes of the chunks.
+    const lost = parseCid(refs[sizes.indexOf(Math.max(...(sizes as number[])))]!)
     const node = `http://127.0.0.1:${served.peer.node.apiMultiaddr.split('/')[4]}/api/v0`
     await fetch(`${node}/pin/rm?arg=${first}`, { method: 'POST' })
     await fetch(`${node}/block/rm?arg=${lost.toString()}`, { method: 'POST' })
