@@ -40,6 +40,16 @@ export const ERRORS = {
   },
   /** An alias does not have the expected version, has too many pending ones, or needs the pin that you tried to change. */
   ERR_ALIAS_CONFLICT: { status: 409, next: 'List the versions with `ipfs-cluster-ctl alias show NAME`.' },
+  /** The snapshots of an alias come from another machine or directory. */
+  ERR_OTHER_SOURCE: {
+    status: 409,
+    next: 'Use another alias, or download this one to the source with `ipfs-cluster-ctl get --output PATH @NAME`.'
+  },
+  /** An upload would replace an edit, or the version of another user, that its source has not received. */
+  ERR_UNSEEN_VERSION: {
+    status: 409,
+    next: 'Download the alias to the source with `ipfs-cluster-ctl get --output PATH @NAME`, and repeat the upload.'
+  },
   /** A placement policy has an unknown or invalid setting. */
   ERR_BAD_POLICY: { status: 400, next: 'Correct the setting that the error message names.' },
   /** The minimum and maximum replication factors are not a valid pair. */

@@ -150,6 +150,8 @@ export const AliasTag = storedStruct('AliasTag', {
   isEncrypted: optional('encrypted', boolean),
   /** True if the version changes one path of its parent. */
   isEdit: optional('edit', boolean),
+  /** See `AliasTarget.source`. An unchanged run replaces it. */
+  source: optional('source', text),
   /** IDs of the pin requests of the versions that it has edited or replaced. */
   parents: optional('parents', list(text)),
   /** True if a version that is no longer stored had this one as a parent. */
@@ -207,8 +209,10 @@ export const AliasVersion = struct('AliasVersion', {
   author: optional('author', text),
   /** True if the version changes one path. Retention counts edits apart from other versions. */
   isEdit: optional('edit', absentable(boolean)),
-  /** True for an edit that the newest version lacks, because of a concurrent change. It stays until its owner removes it. */
+  /** True if the newest version lacks its changes, because of a concurrent edit or source. It stays until its owner removes it. */
   isFork: optional('fork', absentable(boolean)),
+  /** Identifies the machine and the directory that a snapshot comes from. Omitted for other versions. */
+  source: optional('source', absentable(text)),
   /** The chunker with which the content was imported. Omitted if it is unknown. */
   chunker: optional('chunker', absentable(text)),
   /** Bytes of the content. Omitted if unknown, and in the list of all aliases. */
@@ -347,6 +351,20 @@ export interface AliasTarget extends RetentionChanges, Pick<NewAliasVersion, 'if
    * @default no condition
    */
   ifSeen?: string | undefined
+  /**
+   * Identifies the origin of a snapshot, in up to 64 letters, digits, dots, hyphens and underscores. The upload fails if the
+   * newest version that has a source has another one, because retention would then remove the snapshots of that source.
+   *
+   * @default none, and no condition
+   */
+  source?: string | undefined
+  /**
+   * Accepts another source: `always`, or the ID of the version that the client has downloaded to this source. In the latter case,
+   * that version must have the newest content.
+   *
+   * @default another source is refused
+   */
+  takeOver?: string | undefined
   /**
    * True if the client has changed one path of the version `ifCid`. That condition is then exact across the peers. Without
    * `ifCid`, the alias must have no content.

@@ -72,7 +72,8 @@ function readAlias(query: QueryParams): Pick<AddParams, 'alias'> {
   if (ifCid === undefined && optional('if-cid') !== undefined) throw invalidParameter('if-cid')
   const retention = retentionChanges((rule) => count(RETENTION_OPTIONS[rule]))
   const edit = getBoolean(query, 'edit', false) ? { isEdit: true } : {}
-  return { alias: { name, ...retention, ...edit, ifCid, ifSeen: optional('if-seen'), run: optional('run') } }
+  const conditions = { ifCid, ifSeen: optional('if-seen'), source: optional('source'), takeOver: optional('take-over') }
+  return { alias: { name, ...retention, ...edit, ...conditions, run: optional('run') } }
 }
 
 function readHolders(query: QueryParams): Pick<AddParams, 'holders'> {

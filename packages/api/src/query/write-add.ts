@@ -50,6 +50,8 @@ function aliasToParams(alias: AliasTarget): (readonly [name: string, value: stri
     ['alias', alias.name],
     ['if-cid', alias.ifCid && cidToText(alias.ifCid)],
     ['if-seen', alias.ifSeen],
+    ['source', alias.source],
+    ['take-over', alias.takeOver],
     ['run', alias.run],
     ['edit', alias.isEdit === true ? 'true' : undefined],
     ...RETENTION_RULES.map((rule) => [RETENTION_OPTIONS[rule], alias[rule]] as const)

@@ -24,7 +24,7 @@ export const aliasCheck: ClusterCheck = {
         text: `the alias ${quote(first.name)}${more} has forked`,
         detail: aliasProblem(first) ?? '',
         advice:
-          `compare the versions with "ipfs-cluster-ctl alias diff ${first.name} ${fork.version}", repeat the edits that you need, ` +
+          `compare the versions with "ipfs-cluster-ctl alias diff ${first.name} ${fork.version}", repeat the changes that you need, ` +
           `and run "ipfs-cluster-ctl alias rm ${first.name}@${fork.version}"`
       }
     const fix =
@@ -43,7 +43,7 @@ export const aliasCheck: ClusterCheck = {
 /** Explains why an alias does not point to the content that its owner intends. */
 export function aliasProblem(alias: Alias): string | undefined {
   const fork = alias.versions.find(({ isFork }) => isFork)
-  return updateProblem(alias) ?? (fork && `the newest version lacks the concurrent edits of version ${fork.version}`)
+  return updateProblem(alias) ?? (fork && `the newest version lacks the concurrent changes of version ${fork.version}`)
 }
 
 function updateProblem({ follow, followError, versions: [newest] }: Alias): string | undefined {

@@ -237,6 +237,20 @@ export const addParams: QueryGroup<AddParams> = {
       doc: 'ID of a version, or `none`. Fail if the alias was edited since, or is shared for writing and has a later version of another user'
     },
     {
+      name: 'source',
+      type: 'string',
+      requires: 'alias',
+      isNonEmpty: true,
+      doc: 'Identifies the origin of a snapshot. Fail if the newest version that has a source has another one'
+    },
+    {
+      name: 'take-over',
+      type: 'string',
+      requires: 'source',
+      isNonEmpty: true,
+      doc: 'Accept another source: `always`, or the ID of a version that must have the newest content'
+    },
+    {
       name: 'edit',
       type: 'boolean',
       default: false,

@@ -48,6 +48,22 @@ it.each(['', 'cid-version=1&chunker=size-4&max-directory-links=2', 'file-mode=06
   }
 )
 
+it('stores no block of an edit that exceeds the quota, and charges an accepted one only as a version', async () => {
+  const user = await served.user({ maxBytes: 60_000 })
+  const home = aliasOf(user)
+  const names = Array.from({ length: 160 }, (_, i) => String(i).padEnd(200, 'x'))
+  await home.upload({ ...Object.fromEntries(names.map((name) => [`large/${name}`, 'a'])), 'small/a': 'a' })
+  const storedBytes = async (): Promise<number> => (await served.root.proxy('repo/stat')).lines[0].RepoSize
+  const before = await storedBytes()
+  expect(await home.edit('remove', `large/${names[0]}`)).toMatchObject({
+    status: 403,
+    text: expect.stringContaining('quota')
+  })
+  expect(await storedBytes()).toBeLessThan(before + 10_000)
+  expect((await home.edit('move', 'small/b', 'small/a')).status).toBe(200)
+  expect((await served.cluster.access.user(user.name)).usage.removedBytes ?? 0).toBe(0)
+})
+
 it('accepts an edit if another one completes while it is being checked', async () => {
   const home = aliasOf(await served.user())
   await home.put('first', 'one')

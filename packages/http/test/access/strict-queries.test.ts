@@ -62,12 +62,17 @@ describe('a route of the Go release', () => {
     expect(await served.root.rest(`DELETE /pins/${lines[0].cid}?unheard-of=1`)).toMatchObject({ status: 200 })
   })
 
-  it.each(['alias=', 'alias=site&if-cid=', 'alias=site&if-seen=', 'keep=2', 'if-cid=bafkqaalb'])(
-    'refuses an upload with %s, which would lose a safeguard',
-    async (query) => {
-      expect(await served.root.add('content', query)).toMatchObject({ status: 400 })
-    }
-  )
+  it.each([
+    'alias=',
+    'alias=site&if-cid=',
+    'alias=site&if-seen=',
+    'alias=site&source=',
+    'alias=site&take-over=always',
+    'keep=2',
+    'if-cid=bafkqaalb'
+  ])('refuses an upload with %s, which would lose a safeguard', async (query) => {
+    expect(await served.root.add('content', query)).toMatchObject({ status: 400 })
+  })
 
   it('refuses a malformed value of our parameter', () => expectRefusal('DELETE /pins/bafkqaalb?force=yes', 'force'))
 })

@@ -43,8 +43,8 @@ import {
   checkConditions,
   checkKept,
   checkMaxAge,
+  checkOtherWork,
   checkRetention,
-  checkSeen,
   checkSettings,
   conflict,
   givenRules,
@@ -52,6 +52,7 @@ import {
   loweredBy,
   loweringNotice,
   optionsOf,
+  takeOverNotice,
   unknownAlias,
   withoutRules
 } from './deployment.ts'
@@ -150,15 +151,15 @@ export class Aliases {
    * Checks a deployment. Call it before an upload, so that an invalid one fails early.
    *
    * @returns the options, with the placement of the previous version unless they have their own
-   * @throws ClusterError `ERR_BAD_REQUEST`, `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, `ERR_FORBIDDEN`, `ERR_RECORDS_INCOMPLETE`,
-   *   `ERR_BAD_REPLICATION_FACTOR`
+   * @throws ClusterError `ERR_BAD_REQUEST`, `ERR_ALIAS_CONFLICT`, `ERR_UNSEEN_VERSION`, `ERR_OTHER_SOURCE`, `ERR_QUOTA`,
+   *   `ERR_FORBIDDEN`, `ERR_RECORDS_INCOMPLETE`, `ERR_BAD_REPLICATION_FACTOR`
    */
   async prepare(alias: AliasName, deployment: Deployment, abort: AbortOptions): Promise<PinOptions> {
     const { table, policies, pinning } = this.#components
     checkSettings(alias, deployment)
     const history = await this.#latest(alias, abort)
     checkConditions(alias, history, deployment)
-    checkSeen(alias, history, deployment, table.shares.describe(fullName(alias)).writers.length > 0)
+    checkOtherWork(history, deployment, table.shares.describe(fullName(alias)).writers.length > 0)
     checkKept(history, deployment)
     checkCapacity(alias, history, deployment)
     if (history.newest === undefined) checkAliasCount(alias, table.names(alias.owner).length)
@@ -501,14 +502,14 @@ export class Aliases {
     put: DeployOptions
   ): Promise<string | undefined> {
     const [{ peerId: peer, table, requests, records }, name] = [this.#components, fullName(alias)]
-    const { options, retention, follow, start } = deployment
+    const { options, retention, follow, start, source } = deployment
     const history = table.history(name)
     const next = history.nextOrder(Date.now())
     const order = start !== undefined && compareRuns(start, next) < 0 ? start : next
     const winner = history.versions.find((each) => isLive(each) && compareRuns(each.alias.order, order) > 0)
     const lowered = loweredBy(history, retention)
     const { replicationFactorMin, replicationFactorMax } = options
-    const run = { peer, follow, replicationFactorMin, replicationFactorMax }
+    const run = { peer, follow, replicationFactorMin, replicationFactorMax, ...(source !== undefined && { source }) }
     // The rules of a later run must not be lowered by an earlier one.
     const due = winner === undefined ? lowered : undefined
     const added = { ...(await this.#newTag(alias, content, deployment)), ...run, order, lowered: due }
@@ -543,7 +544,8 @@ export class Aliases {
     )
     if (repeats?.alias.follow !== undefined) await records.change([FOLLOW_FAILURES.delete(name)])
     const notice = winner && !repeats ? lateNotice(winner, lowered !== undefined) : undefined
-    return [notice, loweringNotice(history, due), pin.warning].filter(Boolean).join('; ') || undefined
+    const notices = [notice, takeOverNotice(history, deployment), loweringNotice(history, due), pin.warning]
+    return notices.filter(Boolean).join('; ') || undefined
   }
 
   /** A new alias writes all of its rules, which replace those of a removed one. */

@@ -28,6 +28,8 @@ const MAX_INTERVAL = 7 * 86_400
 /** Bytes of the name, metadata and origins of a version. */
 const MAX_LABELS_SIZE = 1024
 
+const SOURCE = /^[\w.-]{1,64}$/
+
 /** Versions of one alias that can wait for their replicas. */
 export const MAX_PENDING = 10
 
@@ -54,6 +56,10 @@ export interface Deployment {
   readonly ifCid?: CID | undefined
   /** See `AliasTarget.ifSeen`. @default no condition */
   readonly ifSeen?: string | undefined
+  /** See `AliasTarget.source`. @default none */
+  readonly source?: string | undefined
+  /** See `AliasTarget.takeOver`. @default another source is refused */
+  readonly takeOver?: string | undefined
   /** The version that must still be the newest. @default no condition */
   readonly ifNewest?: Version | undefined
   /** True if the content changes one path of `ifCid`. Without that, the alias must have no content. @default false */
@@ -139,9 +145,11 @@ export function checkMaxAge(seconds = 0): void {
 }
 
 /** Checks what does not depend on the history. @throws ClusterError `ERR_BAD_REQUEST` */
-export function checkSettings(alias: AliasName, { options, retention, follow }: Deployment): void {
+export function checkSettings(alias: AliasName, { options, retention, follow, source }: Deployment): void {
   const { interval: minInterval } = limitsOf(alias)
   checkRetention(retention)
+  if (source !== undefined && !SOURCE.test(source))
+    throw invalid('the source is invalid. Use up to 64 letters, digits, dots, hyphens and underscores')
   if (follow?.path.startsWith('/ipns/') === false)
     throw invalid('cannot follow a CID, because it never changes. Use a target of the form /ipns/NAME')
   if (
@@ -171,29 +179,24 @@ export function checkConditions(
 }
 
 /**
+ * Checks that an upload displaces no work of another writer or source.
+ *
  * @param isShared - true if the alias has several writers
- * @throws ClusterError `ERR_ALIAS_CONFLICT` if the caller would replace an edit, or the version of another writer, unread
+ * @throws ClusterError `ERR_UNSEEN_VERSION`, `ERR_OTHER_SOURCE`
  */
-export function checkSeen(
-  alias: AliasName,
-  history: History,
-  { ifSeen, author = '' }: Deployment,
-  isShared: boolean
-): void {
-  if (ifSeen === undefined) return
-  const isForeign = (version: Version): boolean => isShared && version.alias.author !== author
-  // A rollback can bring the content of an edit back, or undo all edits.
-  const isUndone = history.named(ifSeen).some(({ cid }) => cid.equals(history.intended?.cid))
-  const isEdit = ({ cid }: Version): boolean =>
-    !isUndone && history.versions.some((each) => each.alias.isEdit && each.cid.equals(cid))
-  const other = unseenVersions(history, ifSeen).find((version) => isEdit(version) || isForeign(version))
-  if (other === undefined) return
-  const change = isEdit(other) ? 'edited a path in' : 'added'
-  throw new ClusterError(
-    'ERR_ALIAS_CONFLICT',
-    `${other.alias.author || 'an operator'} has ${change} version ${versionId(other)} since this machine last ${isEdit(other) ? 'downloaded or uploaded' : 'read or wrote'} the alias at this path. ` +
-      `Download it there with "ipfs-cluster-ctl get --output PATH @${fullName(alias)}" and merge your changes, or replace it with --force`
-  )
+export function checkOtherWork(history: History, deployment: Deployment, isShared: boolean): void {
+  const unseen = unseenRefusal(history, deployment, isShared)
+  const otherSource = sourceRefusal(history, deployment)
+  // A download is the right advice for a copy of the alias, but an unrelated directory needs another alias.
+  const isCopy = isShared || deployment.ifSeen !== 'none'
+  const refusal = isCopy ? (unseen ?? otherSource) : (otherSource ?? unseen)
+  if (refusal !== undefined) throw refusal
+}
+
+/** Warns that a forced upload has replaced the source of the alias. */
+export function takeOverNotice(history: History, deployment: Deployment): string | undefined {
+  const former = deployment.takeOver === 'always' ? otherSourceOf(history, deployment) : undefined
+  return former && `this run replaces the source ${former.alias.source}, whose versions will age out`
 }
 
 /** @throws ClusterError `ERR_FORBIDDEN` */
@@ -246,6 +249,52 @@ export function unknownAlias(alias: AliasName): ClusterError {
     'ERR_UNKNOWN_ALIAS',
     `the alias ${quote(fullName(alias))} does not exist. List the aliases with "ipfs-cluster-ctl alias ls"`
   )
+}
+
+function unseenRefusal(
+  history: History,
+  { ifSeen, author = '' }: Deployment,
+  isShared: boolean
+): ClusterError | undefined {
+  if (ifSeen === undefined) return undefined
+  const isForeign = (version: Version): boolean => isShared && version.alias.author !== author
+  // A rollback can bring the content of an edit back, or undo all edits.
+  const isUndone = hasNewestContent(history, ifSeen)
+  const isEdit = ({ cid }: Version): boolean =>
+    !isUndone && history.versions.some((each) => each.alias.isEdit && each.cid.equals(cid))
+  const other = unseenVersions(history, ifSeen).find((version) => isEdit(version) || isForeign(version))
+  if (other === undefined) return undefined
+  const change = isEdit(other) ? 'edited a path in' : 'added'
+  return new ClusterError(
+    'ERR_UNSEEN_VERSION',
+    `${other.alias.author || 'an operator'} has ${change} version ${versionId(other)}, which this copy of the alias has not received${pendingNote(history)}`
+  )
+}
+
+function sourceRefusal(history: History, deployment: Deployment): ClusterError | undefined {
+  const { takeOver = '' } = deployment
+  const other = otherSourceOf(history, deployment)
+  if (other === undefined || takeOver === 'always' || hasNewestContent(history, takeOver)) return undefined
+  return new ClusterError(
+    'ERR_OTHER_SOURCE',
+    `version ${versionId(other)} of the alias comes from another machine or directory, whose snapshots this run would push out${pendingNote(history)}`
+  )
+}
+
+/** The newest version that has a source, unless it is that of the deployment. */
+function otherSourceOf({ versions }: History, { source }: Deployment): Version | undefined {
+  const newest = versions.find((version) => isLive(version) && version.alias.source !== '')
+  return source === undefined || newest?.alias.source === source ? undefined : newest
+}
+
+function hasNewestContent(history: History, id: string): boolean {
+  return history.named(id).some(({ cid }) => cid.equals(history.intended?.cid))
+}
+
+/** A download gets the current version, so it does not help before the newest one has its replicas. */
+function pendingNote({ intended, current }: History): string {
+  if (intended === undefined || intended === current) return ''
+  return `. Version ${versionId(intended)} can be downloaded once it has its replicas`
 }
 
 function unseenVersions({ versions, highestNumber }: History, seen: string): Version[] {

@@ -6,7 +6,7 @@
  * 3. The owner syncs with the other peers, rewrites the directories along the path, and adds a version on the condition that
  *    the newest one is still the same.
  *
- * Peers can disagree about the owner, as during a partition. `forks.ts` then finds the edits that the newest version lacks.
+ * Peers can disagree about the owner, as during a partition. `forks.ts` then finds the changes that the newest version lacks.
  */
 import {
   cidToText,
@@ -26,16 +26,19 @@ import type { BlockReader, ReadOptions } from '@ipfs-cluster/dag/read'
 import { KeyedQueue, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { CLUSTER_OWNER, SIZES } from '../../consensus/records/index.ts'
+import type { Records } from '../../consensus/records/index.ts'
 import type { ClusterContent } from '../../content/content.ts'
 import type { PeerDirectory } from '../../members/directory.ts'
 import type { Ownership } from '../../members/ownership.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { EditReply, ForwardedEdit } from '../../members/rpc/edit-messages.ts'
+import { pinKey } from '../../state/codec/index.ts'
 import { withPolicyName } from '../../state/index.ts'
 import type { PinState } from '../../state/index.ts'
 import type { ClusterAdder } from '../add/cluster-adder.ts'
 import type { BlockHolders } from '../add/holders.ts'
-import type { PinRequests } from '../requests/index.ts'
+import type { PinRequests, Reservations } from '../requests/index.ts'
 import type { AliasTable } from './alias-table.ts'
 import type { Aliases } from './aliases.ts'
 import type { Deployment } from './deployment.ts'
@@ -56,6 +59,8 @@ export interface AliasEditsComponents {
   holders: Pick<BlockHolders, 'read'>
   adder: Pick<ClusterAdder, 'add'>
   requests: Pick<PinRequests, 'policyFor'>
+  reservations: Pick<Reservations, 'reserve'>
+  records: Pick<Records, 'get'>
   table: AliasTable
   aliases: Pick<Aliases, 'prepare' | 'deploy' | 'plainBase' | 'withWayOut'>
 }
@@ -191,7 +196,7 @@ export class AliasEdits {
   }
 
   async #apply(alias: AliasName, edit: ForwardedEdit, abort: AbortOptions): Promise<EditResult> {
-    const { aliases, adder } = this.#components
+    const { aliases, adder, reservations, records } = this.#components
     const { base, deployment, params } = await this.plan(edit, abort)
     const holders = [...new Set([...edit.allocations, ...(params.holders ?? [])])]
     const stored = this.reader(base?.cid, holders, abort)
@@ -200,28 +205,38 @@ export class AliasEdits {
       profile: importProfile(params)
     })
     if (root.equals(base?.cid)) return { cid: root, warning: undefined }
-    let [bytes, warning]: [number | undefined, string | undefined] = [undefined, undefined]
-    const upload = (entry: AsyncIterable<AddEntry>): Promise<unknown> =>
-      Array.fromAsync(
-        adder.add(
-          entry,
-          { ...params, holders, format: 'blocks' },
-          {
-            ...abort,
-            base: base?.cid,
-            onSize: (_, size) => (bytes = size),
-            async pinRoots(_, allocations) {
-              warning = await aliases.deploy(alias, root, deployment, { ...abort, allocations, bytes })
-            }
-          }
-        )
-      )
-    await upload(carOf(root, blocks)).catch((error: unknown) => {
+    await using reservation = alias.owner === CLUSTER_OWNER ? undefined : await reservations.reserve(alias.owner)
+    const builtBytes = blocks.reduce((sum, { data }) => sum + data.length, 0)
+    reservation?.grow(builtBytes)
+    let bytes: number | undefined
+    let warning: string | undefined
+    /** @param covered - bytes that the reservation or the base has paid for */
+    async function upload(entry: AsyncIterable<AddEntry>, covered: number): Promise<void> {
+      let received = 0
+      const options: Parameters<ClusterAdder['add']>[2] = {
+        ...abort,
+        base: base?.cid,
+        onBlock(size) {
+          received += size
+          if (received > covered) reservation?.grow(Math.min(size, received - covered))
+        },
+        onSize: (_, size) => (bytes = size),
+        async pinRoots(_, allocations) {
+          // From here on, the version counts toward the quota.
+          reservation?.release()
+          warning = await aliases.deploy(alias, root, deployment, { ...abort, allocations, bytes })
+          await reservation?.keep([root])
+        }
+      }
+      await Array.fromAsync(adder.add(entry, { ...params, holders, format: 'blocks' }, options))
+    }
+    await upload(carOf(root, blocks), builtBytes).catch(async (error: unknown) => {
       if (!(error instanceof ClusterError) || error.code !== 'ERR_BLOCKS_MISSING') throw error
       // No single peer has the base and the new content, as with erasure coding.
       const built = new Map(blocks.map(({ cid, data }) => [cidToText(cid), data]))
       const all: BlockReader = { get: async (cid) => built.get(cidToText(cid)) ?? stored.get(cid) }
-      return upload(carOf(root, blocksOf(all, root, abort)))
+      const baseSize = base && (await records.get(SIZES, pinKey(base.cid)))
+      return upload(carOf(root, blocksOf(all, root, abort)), builtBytes + (baseSize?.bytes ?? 0))
     })
     return { cid: root, warning }
   }

@@ -1,9 +1,10 @@
 /**
- * Finds the edits that the newest version lacks, because another peer has changed the alias at the same time. Pure.
+ * Finds the changes that the newest version lacks, because another peer has changed the alias at the same time. Pure.
  *
- * Each version names its *parents*: the versions whose content it has edited or knowingly replaced. An edit that is not the
- * newest version and has no child is the head of a *fork*. Before a child is removed, its parents are marked as superseded.
- * A peer that lacks a child or a mark finds more forks, and therefore keeps more.
+ * Each version names its *parents*: the versions whose content it has edited or knowingly replaced. A version that is not the
+ * newest one and has no child is the head of a *fork*, unless it is an upload that a concurrent upload was meant to replace.
+ * Before a child is removed, its parents are marked as superseded. A peer that lacks a child or a mark finds more forks, and
+ * therefore keeps more.
  */
 import { isLive } from './version.ts'
 import type { Version } from './version.ts'
@@ -13,8 +14,10 @@ const MAX_PARENTS = 8
 
 /** @param versions - newest first */
 export function findForks(versions: readonly Version[]): Version[] {
-  const newest = versions.find(isLive)
-  return headsOf(versions).filter(({ alias, cid }) => alias.isEdit && !cid.equals(newest?.cid))
+  const live = versions.filter(isLive)
+  return headsOf(versions)
+    .filter(({ cid }) => !cid.equals(live[0]?.cid))
+    .filter((head) => !isMeantToReplace(live[live.indexOf(head) - 1], head))
 }
 
 /** The request IDs of the parents of a new version: the newest one, and the heads that have its content or the new one. */
@@ -25,12 +28,19 @@ export function parentsFor(versions: readonly Version[], content: Version['cid']
   return [...new Set([newest, ...merged].map(({ id }) => id))].slice(0, MAX_PARENTS)
 }
 
-/** The edits that would look like forks once some versions are removed. */
+/** The versions that could look like forks once some versions are removed. */
 export function orphanedBy(versions: readonly Version[], removed: readonly Version[]): Version[] {
   const heads = new Set(headsOf(versions))
   const remaining = versions.filter((version) => removed.every(({ id }) => id !== version.id))
   const newest = remaining.find(isLive)
-  return headsOf(remaining).filter((version) => version.alias.isEdit && version !== newest && !heads.has(version))
+  return headsOf(remaining).filter((version) => version !== newest && !heads.has(version))
+}
+
+/** Of concurrent uploads, the later one wins, unless they are snapshots of different sources. */
+function isMeantToReplace(winner: Version | undefined, { alias: loser }: Version): boolean {
+  if (loser.isEdit || winner?.alias.isEdit === true) return false
+  const source = winner?.alias.source ?? ''
+  return source === '' || loser.source === '' || source === loser.source
 }
 
 /** The live versions without a child. A failed child counts only if another version has continued it. */

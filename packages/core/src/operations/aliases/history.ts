@@ -139,7 +139,8 @@ export class History {
     const state = this.#stateOf(version)
     const described = { version: versionId(version), cid, state, created, author: alias.author, name, metadata, reason }
     const chunker = new URLSearchParams(alias.importOptions).get('chunker')
-    return { ...described, ...(alias.isEdit && { isEdit: true }), ...(chunker && { chunker }) }
+    const { isEdit, source } = alias
+    return { ...described, ...(isEdit && { isEdit }), ...(source && { source }), ...(chunker && { chunker }) }
   }
 
   #stateOf(version: Version): AliasVersion['state'] {

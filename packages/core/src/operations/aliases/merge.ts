@@ -52,10 +52,10 @@ export function merge(live: History, saved: SavedHistory, now: number): Merge {
     isRestored: false,
     sparedUntil: Time.ZERO
   }
-  // The children of a saved edit may be gone by now.
+  // The children of a saved version may have been pruned by now.
   const forks = new Set(findForks(new History(saved.versions).versions))
   const isSuperseded = (version: Version): boolean =>
-    version.alias.isSuperseded || (version.alias.isEdit && live.intended !== undefined && !forks.has(version))
+    version.alias.isSuperseded || (live.intended !== undefined && !forks.has(version))
   const placed = missing.map((version) =>
     withTag(version, { ...renewed, order: orderIn(live, version), isSuperseded: isSuperseded(version) })
   )

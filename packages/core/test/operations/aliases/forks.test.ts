@@ -22,12 +22,22 @@ it.each([
   ['a branch whose start is pruned', '9c<8 7b<6a 6a<5', '7b'],
   ['an upload that has not seen an edit', '3c=1a 2b<1a 1a', '2b'],
   ['an upload that replaces an edit', '3c=2b 2b<1a 1a', ''],
-  ['an upload that has lost against an edit', '3c<1a 2b=1a 1a', ''],
+  ['an upload that has lost against an edit', '3c<1a 2b=1a 1a', '2b'],
+  ['such an upload after a further one', '4a=3c 3c<1a 2b=1a 1a', '2b'],
+  ['two uploads, and an edit of the later one', '4a<3c 3c=1a 2b=1a 1a', ''],
   ['two equal edits', '3b<1a 2b<1a 1a', ''],
   ['a failed child', '4c<1a 3a!<2b 2b<1a 1a', '2b'],
   ['a child that has failed after its own child', '4c<3ax 3ax<2b 2b<1a 1a', '']
 ])('finds the forks of %s', (_, text, forks) => {
   expect(idsOf(findForks(history(text).versions))).toBe(forks)
+})
+
+it.each([
+  ['laptop', 'desktop', '2b'],
+  ['laptop', 'laptop', '']
+])('finds the forks of concurrent snapshots from %s and %s', (earlier, later, forks) => {
+  const [newest, loser, first] = history('3c=1a 2b=1a 1a').versions as [Version, Version, Version]
+  expect(idsOf(findForks([withTag(newest, { source: later }), withTag(loser, { source: earlier }), first]))).toBe(forks)
 })
 
 it('keeps a fork and the last upload, however many edits follow', () => {
@@ -72,7 +82,9 @@ it('reports exactly the edits that the newest version lacks, whatever was pruned
     const { versions, newest } = sides[0]!
     const isContinued = (id: string): boolean => lineage.entries().some(([other, ids]) => other !== id && ids.has(id))
     const expected = edits.filter((id) => id !== newest?.id && !isContinued(id)).reverse()
-    expect(idsOf(findForks(versions))).toBe(expected.join(' '))
+    const forks = findForks(versions)
+    expect(idsOf(forks.filter(({ alias }) => alias.isEdit))).toBe(expected.join(' '))
+    expect(forks.filter(({ id }) => isContinued(id))).toEqual([])
   })
   fc.assert(property, { numRuns: 500 })
 })

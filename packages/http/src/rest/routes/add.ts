@@ -89,7 +89,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     errors: {
       400: BAD_ARGUMENT,
       404: 'The user does not exist',
-      409: 'The alias does not match `if-cid` or `if-seen`, or has too many pending versions',
+      409: 'The alias does not match `if-cid`, `if-seen` or `source`, or has too many pending versions',
       410: DENIED,
       500: FAILED
     },
