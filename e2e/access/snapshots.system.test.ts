@@ -89,7 +89,9 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     await dave.run(`mkdir team; ${add}; $CTL alias share dave:team erin --write; ${add}`)
     await expect(erin.run(add)).rejects.toThrow(/get .*--force/s)
     // A copy elsewhere does not update the directory that is added.
-    await expect(erin.run(`$CTL get -o team2 @dave:team; ${add}`)).rejects.toThrow(/get .*--force/s)
+    await expect(erin.run(`$CTL get --allow-unauthenticated -o team2 @dave:team; ${add}`)).rejects.toThrow(
+      /get .*--force/s
+    )
     await erin.run(`$CTL get --force -o team @dave:team; ${add}; ${add}`)
     await expect(dave.run(add)).rejects.toThrow('erin')
     await dave.run(`${add} --force; ${add}`)
@@ -104,15 +106,15 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     await bob.run(`mkdir docs; ${add('docs')}`)
     await expect(carol.run('$CTL ls @bob:docs')).rejects.toThrow('only its own aliases')
     await bob.run(`$CTL alias share docs carol; ${add('docs')}`)
-    expect(await carol.run('$CTL alias ls; $CTL get -o - @bob:docs/file | cmp - docs/file')).toMatch(
-      /bob:docs .*readers: carol/
-    )
+    expect(
+      await carol.run('$CTL alias ls; $CTL get --allow-unauthenticated -o - @bob:docs/file | cmp - docs/file')
+    ).toMatch(/bob:docs .*readers: carol/)
     await expect(carol.run(add('bob:docs'))).rejects.toThrow('only for reading')
 
     await bob.run('$CTL alias share docs carol --write')
     const { cid: before } = await bob.client.aliases.get('docs')
     const cid = await carol.run(add('bob:docs --to bob --force'))
-    await bob.run('$CTL get -o - @docs/file | cmp - docs/file')
+    await bob.run('$CTL get --allow-unauthenticated -o - @docs/file | cmp - docs/file')
     expect([(await carol.usage()).pins, (await bob.usage()).pins]).toEqual([0, 3])
     await expect(bob.run(add(`docs --if ${String(before)}`))).rejects.toThrow('but the request expects')
     await expect(carol.run(add('bob:docs --keep 1'))).rejects.toThrow('cannot lower keep from 5 to 1')
@@ -123,7 +125,9 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     // The default of the owner applies to an administrator too.
     await shell(peer, add('bob:imported --to bob'), { CLUSTER_KEY_FILE: '' })
     expect(
-      await bob.run('$CTL get -o - @imported/file | cmp - docs/file; $CTL get -o - --tar @imported | tar t')
+      await bob.run(
+        'GET="$CTL get --allow-unauthenticated -o -"; $GET @imported/file | cmp - docs/file; $GET --tar @imported | tar t'
+      )
     ).toContain('encrypted-index.age')
 
     await bob.run('$CTL alias share docs carol --cancel')

@@ -44,7 +44,7 @@ needs('linux', 'bash').describe('the mail of cron', () => {
     await prepare(`ipfs-cluster-ctl user add --max-bytes 1MB ${name}`)
     const env = {
       CLUSTER_TOKEN: await prepare(`ipfs-cluster-ctl token add --user ${name} ${tokenFlags}`),
-      CLUSTER_KEY_FILE: `${name}.key`
+      XDG_CONFIG_HOME: join(peer.directory, name)
     }
     await prepare('ipfs-cluster-ctl key add', env)
     writeDocument(name)

@@ -83,7 +83,7 @@ needs('bash', 'bun', 'rclone').describe('rclone', () => {
       cmp range <(tail -c +5000002 old/large | head -c 200000)`)
     await expect(run(`rclone deletefile --retries 1 :webdav:${current}new`)).rejects.toThrow('read-only')
 
-    expect(server.stderr).toBe('')
+    expect(server.stderr).toMatch(/^This snapshot is from \S+\n$/)
 
     damagedAt = 5_000_000
     await expect(run(`rclone cat --retries 1 --low-level-retries 1 :webdav:${old}large > damaged`)).rejects.toThrow(

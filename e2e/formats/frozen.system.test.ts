@@ -83,13 +83,13 @@ describe.each(frozenReleases())('the data of %s', (release) => {
     }
     const key = join(peer.directory, 'key.txt')
     writeFileSync(key, facts.key)
-    const read = async (path: string): Promise<string> =>
-      (await peer.ctl('--token', valid.alice, '--key-file', key, 'get', '-o', '-', path)).stdout
-    expect([await read('@site'), await read('@site@2'), await read('@home/notes/secret.txt')]).toEqual([
-      'third',
-      'second',
-      'secret'
-    ])
+    const read = async (path: string, ...flags: string[]): Promise<string> =>
+      (await peer.ctl('--token', valid.alice, ...flags, 'get', '-o', '-', path)).stdout
+    expect([
+      await read('@site'),
+      await read('@site@2'),
+      await read('@home/notes/secret.txt', '--key-file', key)
+    ]).toEqual(['third', 'second', 'secret'])
     if (cids.coded !== undefined) {
       expect((await get(peer, `/allocations/${cids.coded}`, password)).text).toContain('"type":"meta-pin"')
       await until(async () => (await get(peer, `/content/${cids.coded}`, password)).text === CODED_CONTENT)

@@ -1,7 +1,8 @@
-import type { Alias } from '@ipfs-cluster/api'
+import type { Alias, AliasVersion } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import type { CID } from 'multiformats/cid'
 
 /** Returns undefined if the alias does not exist yet. */
 export async function findAlias(client: ClusterClient, name: string | undefined): Promise<Alias | undefined> {
@@ -11,6 +12,11 @@ export async function findAlias(client: ClusterClient, name: string | undefined)
     if (hasCode(error, 'ERR_UNKNOWN_ALIAS', 'ERR_NO_ROUTE')) return undefined
     throw error
   }
+}
+
+/** The newest version with some content that has not failed. */
+export function versionWith(alias: Alias | undefined, root: CID | null | undefined): AliasVersion | undefined {
+  return alias?.versions.find(({ cid, state }) => cid.equals(root) && state !== 'failed')
 }
 
 /** The sequence number in the ID of a version, such as `7-3f9a1c`. */

@@ -7,26 +7,11 @@ import { existsSync } from 'node:fs'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { messageOf } from '@ipfs-cluster/runtime'
-import type { Index, Recipient } from '@ipfs-cluster/snapshots/encryption'
+import { NO_RECORD, RECIPIENT_STATES } from '@ipfs-cluster/snapshots/trust'
+import type { RecipientState, TrustRecord } from '@ipfs-cluster/snapshots/trust'
 import { openDefaults, userFile, withUserFile } from './user-defaults.ts'
 
 const FILE = 'aliases.json'
-
-export interface AliasRecord {
-  readonly isEncrypted: boolean
-  /** The highest one of an index that this machine has written or authenticated; 0 for none. */
-  readonly counter: number
-  /** The ID of the history of that index, or of the one that this machine is starting. Absent before both. */
-  readonly history?: string | undefined
-  /** Those of that index. */
-  readonly recipients: readonly Recipient[]
-  /** The users that the alias was shared with on this machine. */
-  readonly shared: readonly string[]
-  /** The users whose share was canceled on this machine. */
-  readonly canceled: readonly string[]
-}
-
-const UNKNOWN: AliasRecord = { isEncrypted: false, counter: 0, recipients: [], shared: [], canceled: [] }
 
 export class LocalAlias {
   readonly name: string
@@ -49,22 +34,26 @@ export class LocalAlias {
   }
 
   /** @throws ExitError if the file is damaged or has a newer format, which must not look like a first use */
-  async read(): Promise<AliasRecord> {
+  async read(): Promise<TrustRecord> {
     const path = userFile(this.#io, FILE)
-    if (path === undefined || !existsSync(path)) return UNKNOWN
+    if (path === undefined || !existsSync(path)) return NO_RECORD
     const saved = await withUserFile(path, openDefaults<unknown>)
-    const records = this.#keys.map((key) => saved.get(key) ?? UNKNOWN)
+    const stored = this.#keys.map((key) => saved.get(key))
+    const records = stored.map((each) =>
+      isObject(each) ? { typed: [], acceptsOtherKeys: false, ...each } : (each ?? NO_RECORD)
+    )
     if (!records.every(isRecord))
       throw new ExitError(`error : ${path} has an invalid record for ${this.name}. Correct or remove it.`)
-    const [newest = UNKNOWN] = records.toSorted(
-      (a, b) => b.counter - a.counter || Number(a === UNKNOWN) - Number(b === UNKNOWN)
+    const [newest = NO_RECORD] = records.toSorted(
+      (a, b) => b.counter - a.counter || Number(a === NO_RECORD) - Number(b === NO_RECORD)
     )
     return { ...newest, isEncrypted: records.some(({ isEncrypted }) => isEncrypted) }
   }
 
   /** Only warns if the file cannot be written, because a container may have nothing but its key. */
-  async update(change: (record: AliasRecord) => Partial<AliasRecord>): Promise<void> {
-    const [path, before] = [userFile(this.#io, FILE), await this.read()]
+  async update(change: (record: TrustRecord) => Partial<TrustRecord>): Promise<void> {
+    const path = userFile(this.#io, FILE)
+    const before = await this.read()
     const after = { ...before, ...change(before) }
     if (path === undefined || JSON.stringify(after) === JSON.stringify(before)) return
     try {
@@ -86,15 +75,6 @@ export class LocalAlias {
     }
   }
 
-  /** Records an index that this machine has written or authenticated, unless it is older or belongs to another history. */
-  onIndex(index: Pick<Index, 'history' | 'counter' | 'recipients'>): Promise<void> {
-    const { history, counter, recipients } = index
-    return this.update((record) => {
-      const isNewer = record.counter === 0 || (!isOtherHistory(record, index) && counter > record.counter)
-      return { isEncrypted: true, ...(isNewer && { history, counter, recipients }) }
-    })
-  }
-
   /**
    * Saves the ID of a new history before its first upload, so that an interrupted or concurrent run has the same one.
    *
@@ -104,40 +84,28 @@ export class LocalAlias {
     await this.update((record) => ({ history: record.history ?? history }))
     return (await this.read()).history ?? history
   }
-
-  /** Makes this machine encrypt further versions for a user, or no longer. */
-  share(user: string, isShared: boolean): Promise<void> {
-    const listed = (users: readonly string[], isListed: boolean): string[] => [
-      ...users.filter((each) => each !== user),
-      ...(isListed ? [user] : [])
-    ]
-    return this.update(({ shared, canceled }) => ({
-      shared: listed(shared, isShared),
-      canceled: listed(canceled, !isShared)
-    }))
-  }
-}
-
-/** True if this machine has written or authenticated a version of another history than that of an index. */
-export function isOtherHistory(record: AliasRecord, { history }: Pick<Index, 'history'>): boolean {
-  return record.counter > 0 && record.history !== undefined && record.history !== history
-}
-
-/** True unless an index is the one in the record, or continues it. */
-export function isRollback(record: AliasRecord, index: Pick<Index, 'history' | 'counter'>): boolean {
-  return index.counter < record.counter || isOtherHistory(record, index)
 }
 
 function historyOf(stored: object | undefined): object | undefined {
-  return isRecord(stored) && stored.history !== undefined ? { history: stored.history } : undefined
+  const { history } = (stored ?? {}) as Partial<TrustRecord>
+  return history === undefined ? undefined : { history }
 }
 
-function isRecord(value: unknown): value is AliasRecord {
-  const { isEncrypted, counter, history, recipients, shared, canceled } = (value ?? {}) as Partial<AliasRecord>
+function isObject(value: unknown): value is object {
+  return typeof value === 'object' && value !== null
+}
+
+function isRecord(value: unknown): value is TrustRecord {
+  const { isEncrypted, counter, history, recipients, typed, acceptsOtherKeys } = value as Partial<TrustRecord>
+  const isState = (entry: unknown): boolean =>
+    Array.isArray(entry) && typeof entry[0] === 'string' && RECIPIENT_STATES.includes(entry[1] as RecipientState)
   return (
     typeof isEncrypted === 'boolean' &&
+    typeof acceptsOtherKeys === 'boolean' &&
     Number.isSafeInteger(counter) &&
     /^[0-9a-f]{32}$/.test(history ?? '0'.repeat(32)) &&
-    [recipients, shared, canceled].every(Array.isArray)
+    Array.isArray(recipients) &&
+    Array.isArray(typed) &&
+    typed.every(isState)
   )
 }

@@ -49,7 +49,15 @@ const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
   ERR_NO_ENTRY: { status: EXIT.refused, hints: ['List its entries with "ipfs-cluster-ctl ls PATH".'] },
   ERR_NO_EDITED_PATH: { status: EXIT.refused, ending: 'Check the path with "ls"' },
   ERR_BAD_EDIT: { status: EXIT.refused },
-  ERR_FILE_DIFFERS: { status: EXIT.failed, ending: 'To replace it, add --force' },
+  ERR_FILE_DIFFERS: { status: EXIT.failed, ending: 'Rename it, and repeat the command' },
+  ERR_CONFLICT: {
+    status: EXIT.incomplete,
+    hints: [
+      'All other files are restored, and yours are unchanged. After the repetition, merge the two files of each path.'
+    ]
+  },
+  ERR_UNSAFE_PATH: { status: EXIT.failed },
+  ERR_RECIPIENTS: { status: EXIT.failed },
   ERR_TAR_NAME: { status: EXIT.refused, ending: 'Download it without --tar' },
   ERR_INCOMPLETE_RESTORE: {
     status: EXIT.incomplete,

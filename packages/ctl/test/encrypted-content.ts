@@ -27,6 +27,10 @@ export interface Forgery {
   readonly header?: Partial<Index>
   /** The path that the index gives for the first row. @default 'a' */
   readonly first?: string
+  /** Changes the text of the page. */
+  readonly editPage?: (text: string) => string
+  /** The hash of the page that the index claims. @default that of its text */
+  readonly pageHash?: string
   /** Authenticates the index with the key of the user, instead of another one. */
   readonly isAuthentic?: boolean
   /** These turn the texts into the plaintext of their age files. @default compression */
@@ -45,16 +49,20 @@ export function fileIn(piece: Piece): Partial<EntryRow> {
   return { size: piece.size, sha256: piece.sha256, piece, offset: 0 }
 }
 
-/** Uses the default key of the home directory. */
 export class EncryptedContent {
   readonly #served: ServedContent
+  readonly #keyFile: string | undefined
 
-  constructor(served: ServedContent) {
+  /** @param keyFile - defaults to that of the home directory */
+  constructor(served: ServedContent, keyFile?: string) {
     this.#served = served
+    this.#keyFile = keyFile
   }
 
   get identity(): string {
-    return /AGE-\S+/.exec(readFileSync(this.#served.at('.config/ipfs-cluster-ctl/key.txt'), 'utf8'))![0]
+    return /AGE-\S+/.exec(
+      readFileSync(this.#keyFile ?? this.#served.at('.config/ipfs-cluster-ctl/key.txt'), 'utf8')
+    )![0]
   }
 
   async ciphertext(path: string): Promise<Uint8Array> {
@@ -102,11 +110,13 @@ export class EncryptedContent {
     rmSync(at('forged'), { recursive: true, force: true })
     mkdirSync(at(`forged/${PAGE}`), { recursive: true })
     for (const [name, content] of Object.entries(pieces)) await save(`${PAGE}/${name}`, compressed(content))
-    const text = formatPage(
+    const formatted = formatPage(
       rows.map((row) => formatRow(row.type === 'part' ? row : { type: 'file', size: 0, ...METADATA, ...row }))
     )
+    const text = forgery.editPage?.(formatted) ?? formatted
     await save(`${PAGE}/${PAGE_NAME}`, encodePage(text))
     const cid = parseCid(await outputOf(['add', '-r', '-Q', at(`forged/${PAGE}`)]))
+    const sha256 = forgery.pageHash ?? hash('sha256', text)
     const index: Index = {
       alias: '',
       owner: '',
@@ -118,7 +128,7 @@ export class EncryptedContent {
       root: { ...METADATA, type: 'directory' },
       recipients: [],
       ...forgery.header,
-      pages: [{ name: PAGE, cid, size: 0, first: { path: first, position: 0 } }]
+      pages: [{ name: PAGE, cid, size: 0, sha256, first: { path: first, position: 0 } }]
     }
     const identity = forgery.isAuthentic === true ? this.identity : await generateIdentity()
     await save(INDEX_NAME, encodeIndex(formatIndex(index, [identity])))

@@ -37,6 +37,12 @@ export type SnapshotErrorCode =
   | 'ERR_BAD_EDIT'
   /** A restore would replace a file that has other content. */
   | 'ERR_FILE_DIFFERS'
+  /** A restore has saved all paths except those where a local entry differs. It has reported them. */
+  | 'ERR_CONFLICT'
+  /** Root would have to follow a path that another account can change. */
+  | 'ERR_UNSAFE_PATH'
+  /** The recipients of a new version would differ from those of the last one, without a request for that. */
+  | 'ERR_RECIPIENTS'
   /** A name cannot be stored in a TAR archive. */
   | 'ERR_TAR_NAME'
   /** A restore has saved all paths except those that it has reported. */

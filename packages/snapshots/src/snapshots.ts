@@ -1,6 +1,7 @@
 /** A snapshot and its restore in one call each. They keep no record of the alias, so they cannot detect a rollback. */
+import { realpath } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { compareText, defaultAddParams } from '@ipfs-cluster/api'
+import { defaultAddParams } from '@ipfs-cluster/api'
 import type { AddParams, AliasTarget } from '@ipfs-cluster/api'
 import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -10,6 +11,7 @@ import { checkNotEmpty } from './files/empty-source.ts'
 import { isStream } from './files/entries.ts'
 import type { Source } from './files/interface.ts'
 import { LiveFiles } from './files/live-files.ts'
+import { sourceIdOf } from './files/source-id.ts'
 import { surveyOf } from './files/survey.ts'
 import { ARCHIVE_WALK, followedPath } from './files/walk.ts'
 import type { KeyFile } from './format/key-file.ts'
@@ -17,9 +19,13 @@ import type { Recipient } from './format/pages.ts'
 import { restore } from './restorer/restore.ts'
 import type { RestoreOptions } from './restorer/restore.ts'
 import { openTree } from './tree/open.ts'
+import { chooseRecipients } from './trust/recipients.ts'
+import { NO_RECORD } from './trust/record.ts'
+import { acceptVersion, evidenceOf } from './trust/versions.ts'
 import { encryptedSource } from './writer/encrypted-source.ts'
 import { randomId } from './writer/objects.ts'
 import { findPrevious, ownerOf } from './writer/previous.ts'
+import type { Previous } from './writer/previous.ts'
 import { upload } from './writer/upload.ts'
 
 export interface WriteSnapshotInit {
@@ -31,7 +37,9 @@ export interface WriteSnapshotInit {
   readonly keyFile: KeyFile
   /** Further age public keys that can decrypt it. @default none */
   readonly recipients?: readonly string[]
-  /** Retention rules and conditions. @default those of the alias, and the peer refuses to replace an edit */
+  /** The public keys of the last snapshot that are no longer recipients. Any other difference is refused. @default none */
+  readonly droppedRecipients?: readonly string[]
+  /** Retention rules and conditions. @default those of the alias, and the peer refuses to replace an edit or another source */
   readonly target?: Omit<AliasTarget, 'name' | 'run'>
   /** Options of the pin, such as its replication factors. @default those of the cluster */
   readonly params?: Partial<AddParams>
@@ -43,12 +51,12 @@ export interface WriteSnapshotInit {
   readonly onWarning?: (text: string) => void
 }
 
-export interface RestoreSnapshotInit extends Omit<RestoreOptions, 'root'> {
+export interface RestoreSnapshotInit extends Omit<RestoreOptions, 'root' | 'copy'> {
   /** The name that the writer has used. */
   readonly alias: string
   /** The root of a version. @default that of the current version */
   readonly cid?: CID
-  /** The path to write to. Its parent must exist. */
+  /** The path to write to. */
   readonly target: string
   /** One of its keys must have written the version. To read that of another writer, use `openTree`. */
   readonly keyFile: KeyFile
@@ -58,7 +66,7 @@ export interface RestoreSnapshotInit extends Omit<RestoreOptions, 'root'> {
  * Adds an encrypted snapshot as a version of an alias. An unchanged source adds none.
  *
  * @returns the root of the version, which becomes current once it has its replicas
- * @throws SnapshotError for a source that is empty or not readable, and the errors of the client
+ * @throws SnapshotError for a source that is empty or not readable, `ERR_RECIPIENTS`, and the errors of the client
  */
 export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotInit): Promise<CID> {
   const { alias: name, keyFile, onWarning: warn = () => {} } = init
@@ -72,11 +80,19 @@ export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotIn
     if (!hasCode(error, 'ERR_UNKNOWN_ALIAS')) throw error
   })
   const alias = { id: name, described: described ?? undefined }
-  const previous = await findPrevious(client, { name, described: alias.described, keyFile })
+  const previous = await findPrevious(client, { name, described: alias.described, keyFile, record: NO_RECORD })
   const caller = client.hasUserToken ? await client.access.whoami() : undefined
   const { history = randomId(), counter = 0 } = previous.index ?? {}
-  const header = { alias: name, owner: ownerOf(name, caller), history, counter, recipients: recipientsOf(init) }
-  const params = { ...defaultAddParams(), ...init.params, alias: { ifSeen: 'none', ...init.target, name, run } }
+  const header = {
+    alias: name,
+    owner: ownerOf(name, caller),
+    history,
+    counter,
+    recipients: recipientsOf(init, previous)
+  }
+  const path = isStream(init.source) ? init.source.name : await realpath(init.source).catch(() => '')
+  const target = { ifSeen: 'none', source: sourceIdOf(path), ...init.target, name, run }
+  const params = { ...defaultAddParams(), ...init.params, alias: target }
   const survey = surveyOf(sources, walk)
   const common = { sources, walk, params, survey, alias, cacheDirectory, wrap: false, cluster: '' }
   using source = await encryptedSource({ ...common, header, keyFile, previous, warn })
@@ -106,14 +122,29 @@ export async function restoreSnapshot(client: ClusterClient, init: RestoreSnapsh
   const root = init.cid ?? (await client.contentStat(`@${alias}`, { signal })).cid
   if (root === undefined) throw invalid(`the peer has not resolved the alias ${alias}`)
   const tree = await openTree(client, root, { keys: async () => keyFile, signal })
-  const protection = await tree.protection()
-  if (protection.type !== 'snapshot' || !protection.isAuthentic || protection.index?.alias !== alias)
+  const typed = { alias, isCurrent: init.cid === undefined, requiresEncryption: true, allowsUnauthenticated: false }
+  if (!acceptVersion({ typed, recorded: NO_RECORD, ...evidenceOf(await tree.protection()) }).isAccepted)
     throw new SnapshotError('ERR_NOT_AUTHENTIC', `no key in ${keyFile.path} has written this version of ${alias}`)
   await restore(await tree.select([], { archive }), { ...init, root: resolve(init.target) })
 }
 
-function recipientsOf({ keyFile, recipients = [] }: WriteSnapshotInit): Recipient[] {
-  const roles = new Map(recipients.map((key) => [key, 'named']))
-  for (const key of keyFile.publicKeys) roles.set(key, 'writer')
-  return Array.from(roles, ([key, role]) => ({ key, role })).sort((a, b) => compareText(a.key, b.key))
+function recipientsOf(init: WriteSnapshotInit, previous: Previous): readonly Recipient[] {
+  const { keyFile, recipients: to = [], droppedRecipients: drop = [] } = init
+  // The library looks up no user, so it names each recipient of the last snapshot by its key.
+  const authenticated = previous.index?.recipients.map(({ key, role }) => ({
+    key,
+    role: role === 'writer' ? role : 'named'
+  }))
+  const choice = chooseRecipients({
+    typed: { ownKeys: keyFile.publicKeys, to, drop, owner: undefined },
+    recorded: { typed: [], userKeys: new Map() },
+    authenticated: authenticated ?? [],
+    reported: { caller: undefined, members: undefined, userKeys: new Map() }
+  })
+  if (!('refusal' in choice)) return choice.recipients
+  const problem =
+    choice.refusal === 'not-typed'
+      ? `the last snapshot is also encrypted for ${choice.names.join(', ')}`
+      : 'a recipient is not a public key, or is dropped too'
+  throw new SnapshotError('ERR_RECIPIENTS', `${problem}. List each key in either recipients or droppedRecipients`)
 }

@@ -16,6 +16,11 @@ export function absolutePath(path: string): string {
   return `${absolutePath(end === 0 ? '.' : path.slice(0, end - 1) || '/').replace(/\/$/, '')}/${path.slice(end)}`
 }
 
+/** Empty for a path at the top. In Bun, the functions of `node:path` replace the bytes that are not UTF-8. */
+export function parentOf(path: string): string {
+  return path.slice(0, Math.max(0, path.lastIndexOf('/')))
+}
+
 /** The names in a directory, sorted by their bytes. */
 export function readNames(directory: string): string[] {
   const names = readdirSync(systemPath(directory), 'latin1').sort()

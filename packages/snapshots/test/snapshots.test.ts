@@ -43,7 +43,7 @@ it('restores the current version, and adds none for an unchanged source', async 
   const failures: unknown[] = []
   const onFailure = (path: string, error: unknown): void => void failures.push([path, error])
   await expect(restoreSnapshot(client, { ...init, target: at('out'), onFailure })).rejects.toMatchObject({
-    code: 'ERR_INCOMPLETE_RESTORE'
+    code: 'ERR_CONFLICT'
   })
   expect(failures).toMatchObject([['file', { code: 'ERR_FILE_DIFFERS' }]])
 })
@@ -63,6 +63,17 @@ it('refuses a version of another key or of another alias', async () => {
     await expect(restoreSnapshot(client, { ...init, cid, target: at('out') })).rejects.toMatchObject({
       code: 'ERR_NOT_AUTHENTIC'
     })
+})
+
+it('drops a recipient, and changes the source, only on request', async () => {
+  const { publicKeys } = await createKeyFile(at('recovery.txt'))
+  const init = { alias: 'guarded', source: at('tree'), keyFile }
+  await writeSnapshot(client, { ...init, recipients: publicKeys })
+  await expect(writeSnapshot(client, init)).rejects.toMatchObject({ code: 'ERR_RECIPIENTS' })
+  await writeSnapshot(client, { ...init, droppedRecipients: publicKeys })
+  await expect(writeSnapshot(client, { ...init, source: at('key.txt') })).rejects.toMatchObject({
+    code: 'ERR_OTHER_SOURCE'
+  })
 })
 
 it('gives the errors of its source their codes', async () => {

@@ -17,6 +17,7 @@ import {
 import type { EntryOptions } from '@ipfs-cluster/snapshots/files'
 import type { Edit, EditSource } from '@ipfs-cluster/snapshots/writer'
 import { sourceOf } from '../add/sources.ts'
+import { readerFlags } from '../arguments/content.ts'
 import { requireExtended } from '../connection/extended.ts'
 import { findAlias } from '../find-alias.ts'
 import type { Globals } from '../globals.ts'
@@ -36,6 +37,7 @@ export const editFlags = {
   encrypt: bool({ summary: 'require an encrypted alias, or create one, whatever the peer reports' }),
   to: strings({ summary: 'user or public key that can also decrypt the alias (repeatable)' }),
   force: bool({ summary: 'accept an empty source, and an encrypted alias that was rolled back or removed' }),
+  'allow-unauthenticated': readerFlags['allow-unauthenticated'],
   ...switchFlags
 }
 
@@ -105,8 +107,8 @@ async function apply(
     : (await encryptsByDefault(client, context.local, caller)) || (await findAlias(client, name))?.encrypt === true
   if (!isEncrypted) {
     // Ignoring these flags would publish content that the user meant to encrypt.
-    if (given.has('to') || io.given.has('key-file'))
-      throw new ExitError(`error : --${given.has('to') ? 'to' : 'key-file'} needs --encrypt`)
+    const needless = ['to', 'allow-unauthenticated', 'key-file'].find((flag) => given.has(flag) || io.given.has(flag))
+    if (needless !== undefined) throw new ExitError(`error : --${needless} needs --encrypt`)
     return editPlain(client, edit, context)
   }
   if (edit.action === 'link')
@@ -114,8 +116,9 @@ async function apply(
       hints: ['Download the content with "ipfs-cluster-ctl get CID", and put the local copy.']
     })
   const { editEncrypted } = await import('./encrypted-edit.ts')
-  const { to, force } = flags
-  return editEncrypted(client, edit, { ...context, to, force, caller, keyFile: io.globals['key-file'] })
+  const { to, force, 'allow-unauthenticated': allowsUnauthenticated } = flags
+  const keyFile = io.globals['key-file']
+  return editEncrypted(client, edit, { ...context, to, force, allowsUnauthenticated, caller, keyFile })
 }
 
 async function editPlain(

@@ -1,5 +1,5 @@
 /** Decides on what an encrypted upload builds, and for whom it is encrypted. Import this module dynamically. */
-import { parseCid } from '@ipfs-cluster/api'
+import type { WhoAmI } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -11,24 +11,31 @@ import {
   ownerOf,
   randomId
 } from '@ipfs-cluster/snapshots/encryption'
-import type { Index } from '@ipfs-cluster/snapshots/encryption'
+import type { Previous } from '@ipfs-cluster/snapshots/encryption'
+import { withIndex } from '@ipfs-cluster/snapshots/trust'
+import type { TrustRecord } from '@ipfs-cluster/snapshots/trust'
 import { liveRoots } from '@ipfs-cluster/snapshots/writer'
 import type { SourceInit, UploadSource } from '@ipfs-cluster/snapshots/writer'
 import { optionalKeys } from '../get/keys.ts'
-import { isOtherHistory, isRollback } from '../local-alias.ts'
-import type { AliasRecord, LocalAlias } from '../local-alias.ts'
-import { resolveRecipients } from './recipients.ts'
-import type { RecipientOptions } from './recipients.ts'
+import type { LocalAlias } from '../local-alias.ts'
+import { describeDoubt } from './doubts.ts'
+import { parseRecipientFlags, resolveRecipients } from './recipients.ts'
+import type { RecipientFlags } from './recipients.ts'
 
 const NO_HISTORY = '0'.repeat(32)
 
-export interface EncryptedAddInit extends SourceInit, Pick<RecipientOptions, 'to' | 'keyFile' | 'caller'> {
+export interface EncryptedAddInit extends SourceInit, RecipientFlags {
   readonly io: Io
   /** Absent without an alias. */
   readonly local: LocalAlias | undefined
+  /** Read it before the alias. Afterwards, it could have the counter of a concurrent run. */
+  readonly record: TrustRecord
+  /** Value of `--key-file`. */
+  readonly keyFile: string
+  readonly caller: WhoAmI | undefined
   /** Wraps the paths in a directory. Required for several paths. */
   readonly wrap: boolean
-  /** Accepts an alias that has returned to an older version. */
+  /** Continues the recorded history, even if the newest version is older or belongs to another one. */
   readonly force: boolean
   /** The addresses of the peers. */
   readonly hosts: readonly string[]
@@ -41,64 +48,68 @@ export interface EncryptedAddInit extends SourceInit, Pick<RecipientOptions, 'to
  */
 export async function encryptedUpload(client: ClusterClient, init: EncryptedAddInit): Promise<UploadSource> {
   const { io, local, isDryRun = false } = init
+  const name = local?.name ?? ''
   const described = init.alias?.described
+  const flags = parseRecipientFlags(init)
   await checkSources(init)
   const keyFile = await optionalKeys(io, init.keyFile)
-  const previous = await findPrevious(client, { name: local?.name, described, keyFile })
-  if (previous.index !== undefined) await acceptPrevious(init, previous)
-  const record = await local?.read()
-  if (record !== undefined && previous.index === undefined) refuseOlderRecord(init, record)
-  const known = newestOf(record, previous.index)
-  const alias = local && { local, described }
-  const recipients = await resolveRecipients(client, io, { ...init, alias, isDryRun, known: known?.recipients ?? [] })
-  if (!isDryRun) await local?.update(() => ({ isEncrypted: true }))
+  const previous = await findPrevious(client, { name, described, keyFile, record: init.record })
+  checkContinuity(name, init, previous)
+  const withPrevious = (record: TrustRecord): TrustRecord =>
+    previous.index ? withIndex(record, previous.index) : record
+  // Otherwise, the peer could hide the version after a refusal because of its recipients.
+  await local?.update(withPrevious)
+  const record = withPrevious(init.record)
+  const { recipients, save } = await resolveRecipients(client, { ...init, ...flags, described, keyFile, record })
+  if (!isDryRun) await save()
   // Without an alias, the cache only resumes an interrupted upload, so all runs share one history.
-  const history = local === undefined ? NO_HISTORY : (known?.history ?? (await startHistory(local, isDryRun)))
-  const name = local?.name ?? ''
+  const history = local === undefined ? NO_HISTORY : (record.history ?? (await startHistory(local, isDryRun)))
   const owner = local === undefined ? '' : ownerOf(name, init.caller)
   return encryptedSource({
     ...init,
     cluster: init.hosts.join(' '),
-    header: { alias: name, owner, history, counter: known?.counter ?? 0, recipients },
+    header: { alias: name, owner, history, counter: record.counter, recipients },
     keyFile,
     previous,
-    onAdded: async (index) => local?.onIndex(index)
+    onAdded: async (index) => local?.update((current) => withIndex(current, index))
   })
 }
 
-/** A writer without a private key cannot read the format of a version. However, only format 1 has left a counter without a history. */
-function refuseOlderRecord({ alias, force }: EncryptedAddInit, { counter, history }: AliasRecord): void {
-  if (counter > 0 && history === undefined && liveRoots(alias?.described).length > 0 && !force) throw olderFormat()
+/** Warns unless the alias ends with the last version that this machine has recorded. @throws ExitError for a replay */
+function checkContinuity(
+  name: string,
+  { alias, record, force, warn }: EncryptedAddInit,
+  { index, doubt }: Previous
+): void {
+  if (record.counter === 0 || force) return
+  if (liveRoots(alias?.described).length === 0)
+    return warn(`the alias ${name} has vanished with its versions. Look for them with "ipfs-cluster-ctl trash ls"`)
+  // A writer without a private key cannot read the format of a version. However, only format 1 has left no history.
+  if (record.history === undefined && index === undefined) throw olderFormat()
+  // A version that has failed is still listed.
+  const hasFailed = alias?.described?.versions[0]?.state === 'failed'
+  if (doubt === 'other-history' || (doubt === 'older' && !hasFailed)) throw replayError(name, doubt)
+  const isExpected = doubt === 'other-key' && record.acceptsOtherKeys
+  if (doubt !== undefined && !isExpected) warn(`the newest version of ${name} ${describeDoubt(doubt)}`)
+  else if (index !== undefined && index.counter < record.counter && !isExpected)
+    warn(`the alias ${name} lacks the last version that this machine has seen`)
 }
 
 async function startHistory(local: LocalAlias, isDryRun: boolean): Promise<string> {
   return isDryRun ? randomId() : local.startHistory(randomId())
 }
 
-/** With `force`, this machine continues the history of the newest version. @throws ExitError if that is a rollback */
-async function acceptPrevious(
-  { alias, local, force, isDryRun }: EncryptedAddInit,
-  { index, root }: { index: Index; root: string }
-): Promise<void> {
-  if (local === undefined) return
-  // A version that has failed is still listed.
-  const isNewest = alias?.described?.versions[0]?.cid.equals(parseCid(root)) === true
-  if (isNewest && isRollback(await local.read(), index)) {
-    if (!force) throw rollbackError(local.name)
-    if (isDryRun !== true) await local.update(() => ({ history: index.history }))
-  }
-  await local.onIndex(index)
-}
-
-/** The record, unless an index is newer. Without a home directory, no record is saved. */
-export function newestOf(record: AliasRecord | undefined, index: Index | undefined): AliasRecord | Index | undefined {
-  if (record === undefined || index === undefined) return record
-  return index.counter > record.counter && !isOtherHistory(record, index) ? index : record
-}
-
 /** The error for an alias whose newest version does not continue the recorded one. */
-export function rollbackError(name: string): ExitError {
-  return new ExitError(`error : the alias ${name} has returned to an older version than this machine has seen`, 1, {
-    hints: [`Check it with "ipfs-cluster-ctl alias show ${name}". After a rollback or a removal, add --force once.`]
+export function replayError(name: string, doubt: 'older' | 'other-history'): ExitError {
+  const check = `Check it with "ipfs-cluster-ctl alias show ${name}".`
+  if (doubt === 'older')
+    return new ExitError(`error : the alias ${name} has returned to an older version than this machine has seen`, 1, {
+      hints: [`${check} After a rollback or a removal, add --force once.`]
+    })
+  return new ExitError(`error : the newest version of ${name} ${describeDoubt(doubt)}`, 1, {
+    hints: [
+      `${check} If you have started the alias again, join that history with "ipfs-cluster-ctl ls --allow-unauthenticated @${name}".`,
+      'To continue the history of this machine instead, run "add" with --force once.'
+    ]
   })
 }

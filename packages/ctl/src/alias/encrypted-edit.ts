@@ -10,18 +10,21 @@ import type { Io } from '@ipfs-cluster/cli-kit'
 import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { backoff, messageOf } from '@ipfs-cluster/runtime'
-import { EncryptedEdit, findPrevious, openBase, ownerOf, randomId } from '@ipfs-cluster/snapshots/encryption'
+import { EncryptedEdit, openBase, ownerOf, randomId } from '@ipfs-cluster/snapshots/encryption'
 import type { EditBase, Recipient } from '@ipfs-cluster/snapshots/encryption'
+import { acceptVersion, evidenceOf, withIndex } from '@ipfs-cluster/snapshots/trust'
+import type { TrustRecord } from '@ipfs-cluster/snapshots/trust'
 import type { Edit, UploadListeners } from '@ipfs-cluster/snapshots/writer'
 import type { CID } from 'multiformats/cid'
 import { EXIT } from '../exit-status.ts'
 import { findAlias } from '../find-alias.ts'
 import { optionalKeys, requireKeys } from '../get/keys.ts'
-import { isOtherHistory, isRollback } from '../local-alias.ts'
-import type { AliasRecord, LocalAlias } from '../local-alias.ts'
-import { newestOf, rollbackError } from './encrypted-add.ts'
+import type { LocalAlias } from '../local-alias.ts'
+import { describeDoubt, refusedVersion } from './doubts.ts'
+import { replayError } from './encrypted-add.ts'
 import type { EncryptedAddInit } from './encrypted-add.ts'
-import { resolveRecipients } from './recipients.ts'
+import { parseRecipientFlags, resolveRecipients } from './recipients.ts'
+import type { ResolvedRecipients } from './recipients.ts'
 
 /** Attempts of one edit, and those on one version: too many pending versions are a conflict too, which does not pass as fast. */
 const MAX_ATTEMPTS = { all: 100, perVersion: 4 }
@@ -36,12 +39,18 @@ export interface EditContext extends UploadListeners {
   readonly ifCid: CID | undefined
 }
 
-export type EncryptedEditInit = EditContext & Pick<EncryptedAddInit, 'to' | 'keyFile' | 'caller' | 'force'>
+export interface EncryptedEditInit extends EditContext, Pick<EncryptedAddInit, 'to' | 'keyFile' | 'caller'> {
+  /** Accepts an alias that was rolled back or removed. */
+  readonly force: boolean
+  /** Accepts a base that no key of the user has written. The edit is then not authenticated either. */
+  readonly allowsUnauthenticated: boolean
+}
 
 /** The newest version that has not failed. */
 interface Newest {
   readonly described: Alias | undefined
-  readonly record: AliasRecord
+  /** Includes the base, if a key of the user has written it. */
+  readonly record: TrustRecord
   /** Undefined if the alias has no content. */
   readonly base: EditBase | undefined
   /** True if a key of the user has authenticated the base for this alias, or there is none. */
@@ -53,9 +62,10 @@ interface Newest {
  * @throws ExitError for an invalid edit, a missing key, a rollback, and changed recipients; and the errors of the client
  */
 export async function editEncrypted(client: ClusterClient, edit: Edit, init: EncryptedEditInit): Promise<Alias> {
+  const { to } = parseRecipientFlags(init)
   await using prepared = new EncryptedEdit(client, edit)
   await prepared.prepare()
-  const { cid, warning } = await new EditAttempts(client, prepared, init).run()
+  const { cid, warning } = await new EditAttempts(client, prepared, { ...init, to }).run()
   return { ...(await client.aliases.get(init.local.name)), requested: cid ?? undefined, warning }
 }
 
@@ -63,7 +73,7 @@ class EditAttempts {
   readonly #client: ClusterClient
   readonly #edit: EncryptedEdit
   readonly #init: EncryptedEditInit
-  #recipients: readonly Recipient[] | undefined
+  #resolved: ResolvedRecipients | undefined
   #hasWarned = false
 
   constructor(client: ClusterClient, edit: EncryptedEdit, init: EncryptedEditInit) {
@@ -90,9 +100,9 @@ class EditAttempts {
   }
 
   async #read(): Promise<Newest> {
-    const { local, ifCid, force, warn } = this.#init
+    const { local, ifCid, force, allowsUnauthenticated, warn } = this.#init
     // Afterwards, it could have the counter of a later edit from this machine.
-    const record = await local.read()
+    const recorded = await local.read()
     const described = await findAlias(this.#client, local.name)
     const root = described?.versions.find(({ state }) => state !== 'failed')?.cid
     if (ifCid !== undefined && !ifCid.equals(root)) {
@@ -102,14 +112,20 @@ class EditAttempts {
         EXIT.refused
       )
     }
-    const base = root && (await this.#open(root))
-    const isOwn = base === undefined || (base.directory.isAuthentic && base.index.alias === local.name)
-    if (!isOwn && !force && base?.directory.isAuthentic === true) checkSpelling(local.name, base.index.alias)
-    const isBehind = base === undefined ? record.counter > 0 : isRollback(record, base.index)
-    if (isOwn && isBehind && !force) throw rollbackError(local.name)
-    if (!isOwn && !this.#hasWarned)
-      warn('your key has not authenticated the newest version of this alias, so it does not authenticate this edit')
+    if (root === undefined && recorded.counter > 0 && !force) throw replayError(local.name, 'older')
+    if (root === undefined) return { described, record: recorded, base: undefined, isOwn: true }
+
+    const base = await this.#open(root)
+    const typed = { alias: local.name, isCurrent: true, requiresEncryption: true, allowsUnauthenticated }
+    const inputs = { typed, ...evidenceOf(base.directory.protection) }
+    const { isAccepted, isOwn, doubt, record } = acceptVersion({ ...inputs, recorded })
+    // A version of another history is never a base.
+    if (doubt === 'other-history' || (doubt === 'older' && !force)) throw replayError(local.name, doubt)
+    if (doubt !== undefined && !isAccepted) throw refusedVersion('the newest version', local.name, doubt)
+    if (doubt !== undefined && !isOwn && !this.#hasWarned)
+      warn(`the newest version ${describeDoubt(doubt)}, so your key does not authenticate this edit`)
     this.#hasWarned ||= !isOwn
+    await local.update((current) => acceptVersion({ ...inputs, recorded: current }).record)
     return { described, record, base, isOwn }
   }
 
@@ -126,32 +142,21 @@ class EditAttempts {
   }
 
   async #attempt(newest: Newest): Promise<AddedOutput> {
-    const { io, keyFile, local, onProgress, warn } = this.#init
+    const { io, local, onProgress, warn } = this.#init
     const { base, record, isOwn } = newest
     const upload = await this.#edit.applyTo(base)
-    const recipients = (this.#recipients ??= await this.#resolveRecipients(newest))
+    const keyFile = await optionalKeys(io, this.#init.keyFile)
+    this.#resolved ??= await resolveRecipients(this.#client, { ...this.#init, ...newest, keyFile })
+    const { recipients } = this.#resolved
     if (base !== undefined) checkRecipients(base.index.recipients, recipients)
-    await local.update(() => ({ isEncrypted: true }))
-    const counter = Math.max(record.counter, isOwn ? (base?.index.counter ?? 0) : 0)
+    await this.#resolved.save()
     const history = base?.index.history ?? record.history ?? randomId()
-    const header = { alias: local.name, owner: ownerOf(local.name, this.#init.caller), history, counter, recipients }
-    const identities = isOwn ? ((await optionalKeys(io, keyFile))?.privateKeys ?? []) : []
+    const owner = ownerOf(local.name, this.#init.caller)
+    const header = { alias: local.name, owner, history, counter: record.counter, recipients }
+    const identities = isOwn ? (keyFile?.privateKeys ?? []) : []
     const { output, index } = await upload({ header, identities, isOwn, onProgress, warn }).catch(explainMissingBlocks)
-    // With `force`, this machine continues the history of the base.
-    if (isOwn && isOtherHistory(record, index)) await local.update(() => ({ history }))
-    await (isOwn ? local.onIndex(index) : local.update(() => ({ recipients })))
+    if (isOwn) await local.update((current) => withIndex(current, index))
     return output
-  }
-
-  /** As for a whole upload. The list in a version of another writer never adds a recipient. */
-  async #resolveRecipients({ described, record, base, isOwn }: Newest): Promise<Recipient[]> {
-    const init = { ...this.#init, alias: { local: this.#init.local, described }, isDryRun: false }
-    let own = isOwn ? base?.index : undefined
-    if (!isOwn && record.recipients.length === 0) {
-      const keyFile = await optionalKeys(init.io, init.keyFile)
-      own = (await findPrevious(this.#client, { name: init.local.name, described, keyFile })).index
-    }
-    return resolveRecipients(this.#client, init.io, { ...init, known: newestOf(record, own)?.recipients ?? [] })
   }
 }
 
@@ -169,14 +174,6 @@ function checkRecipients(stored: readonly Recipient[], wanted: readonly Recipien
       ...(added.length > 0 ? [] : [confirm]),
       'To change them, download the alias with "ipfs-cluster-ctl get @NAME", and add the whole directory.'
     ]
-  })
-}
-
-/** The index authenticates the name as it was typed. @throws ExitError if the names differ only in `OWNER:` */
-function checkSpelling(typed: string, authenticated: string): void {
-  if (!typed.endsWith(`:${authenticated}`) && !authenticated.endsWith(`:${typed}`)) return
-  throw new ExitError(`error : your key has authenticated this alias as ${authenticated}, but not as ${typed}`, 1, {
-    hints: [`Write ${authenticated} if that is the same alias. Otherwise, add --force for an unauthenticated edit.`]
   })
 }
 

@@ -1,5 +1,6 @@
 import type { WhoAmI } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { splitAliasName } from '@ipfs-cluster/snapshots/trust'
 import { requireExtended } from '../connection/extended.ts'
 import type { LocalAlias } from '../local-alias.ts'
 
@@ -13,7 +14,7 @@ export async function encryptsByDefault(
   caller: WhoAmI | undefined
 ): Promise<boolean> {
   if ((await alias?.read())?.isEncrypted === true) return true
-  const owner = /^(\w.*):/.exec(alias?.name ?? '')?.[1]
+  const { owner } = splitAliasName(alias?.name ?? '')
   if (caller?.encrypt === true || owner === undefined || caller?.permissions.includes('admin:read') === false)
     return caller?.encrypt === true
   await requireExtended(client, 'deploy to an alias')

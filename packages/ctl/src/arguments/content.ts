@@ -1,12 +1,15 @@
 import { arg, bool } from '@ipfs-cluster/cli-kit'
-import type { GoFlag } from '@ipfs-cluster/cli-kit'
 
 export const pathArg = arg({
   required: true,
   description: 'CID, @ALIAS, @ALIAS@VERSION or /ipns/NAME, with an optional path below it'
 })
 
-/** The flag `--force` of a command that reads an alias. @param other - its other effect, as the start of the summary */
-export function plaintextFlag(other = ''): GoFlag<boolean> {
-  return bool({ summary: `${other}accept plaintext from an alias that was encrypted` })
+/** The flags of each command that reads an alias. */
+export const readerFlags = {
+  encrypt: bool({ summary: 'refuse plaintext, whatever the peer reports. Use it on a new machine' }),
+  'allow-unauthenticated': bool({
+    summary:
+      'accept a version that your key has not written, as with a recovery key or another writer. The peer can forge it'
+  })
 }

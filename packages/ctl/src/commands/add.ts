@@ -13,24 +13,18 @@ import type { AddedOutput, AddParams, Alias, AliasTarget, PeerId } from '@ipfs-c
 import { arg, bool, ExitError, helpGroup, int, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues, GoFlag } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { checkNotEmpty, followedPath, LiveFiles, surveyOf } from '@ipfs-cluster/snapshots/files'
-import { sourceOf, STDIN } from '../add/sources.ts'
+import { checkNotEmpty, followedPath, isStream, LiveFiles, surveyOf } from '@ipfs-cluster/snapshots/files'
+import { NO_RECORD } from '@ipfs-cluster/snapshots/trust'
+import { changedFiles, plainSource, upload } from '@ipfs-cluster/snapshots/writer'
+import type { SourceInit, UploadSource } from '@ipfs-cluster/snapshots/writer'
 import { ignoreRules } from '../add/ignore.ts'
 import { importFlags, readImportFlags } from '../add/import-flags.ts'
-import type { SourceInit, UploadSource } from '@ipfs-cluster/snapshots/writer'
 import { AddReport, reportChanges } from '../add/report.ts'
-import { changedFiles, plainSource, upload } from '@ipfs-cluster/snapshots/writer'
-import { refusalOf } from '../snapshot-errors.ts'
+import { sourceOf, STDIN } from '../add/sources.ts'
 import { ifFlag, readAliasName, readIf, readRetention, retentionFlags } from '../alias/arguments.ts'
+import { CopyUpload } from '../alias/copy-upload.ts'
 import { encryptsByDefault } from '../alias/encryption-default.ts'
-import { findAlias } from '../find-alias.ts'
-import { LocalAlias } from '../local-alias.ts'
-import { recordSeen, seenVersion } from '../alias/seen.ts'
-import type { Copy } from '../alias/seen.ts'
 import { waitForAlias } from '../alias/wait.ts'
-import { cacheDirectory } from '../user-defaults.ts'
-import { CtlCommand } from '../command.ts'
-import { requireExtended } from '../connection/extended.ts'
 import {
   allocationsFlag,
   expireInFlag,
@@ -42,8 +36,14 @@ import {
 import { parseRedundancy, readExpiry, readMetadata } from '../arguments/parse.ts'
 import { findPeers } from '../arguments/peer-argument.ts'
 import { policyFlag, withPolicy } from '../arguments/policy.ts'
+import { CtlCommand } from '../command.ts'
+import { requireExtended } from '../connection/extended.ts'
+import { findAlias } from '../find-alias.ts'
+import { LocalAlias } from '../local-alias.ts'
 import type { Output } from '../output/output.ts'
+import { refusalOf } from '../snapshot-errors.ts'
 import { TransferLine } from '../transfer-line.ts'
+import { cacheDirectory } from '../user-defaults.ts'
 import { replicasToAwait, waitFor } from '../wait.ts'
 
 /** In this command of the Go release, -r and -w have other meanings. */
@@ -85,12 +85,17 @@ const flags = {
     alias: string({ summary: 'make the content a new version of this alias' }),
     ...retentionFlags,
     if: ifFlag,
+    source: string({
+      summary:
+        'name of the origin of a snapshot, for a job in a container. Defaults to a hash of the host name and the path'
+    }),
     force: bool({
       summary:
-        'accept empty input, an alias that was rolled back, and an edit or a version of another user that you have not downloaded'
+        'accept empty input and a rollback, and replace changes that you have not downloaded. The versions of another source then age out'
     }),
     encrypt: bool({ summary: 'encrypt the content before uploading it. An administrator can require that' }),
-    to: strings({ summary: 'user or public key that can also decrypt the content (repeatable). Requires --encrypt' })
+    to: strings({ summary: 'user or public key that can also decrypt the content (repeatable). Requires --encrypt' }),
+    drop: strings({ summary: 'user or public key that can no longer decrypt new versions of the alias (repeatable)' })
   }),
   ...helpGroup('storage', {
     local: bool({
@@ -156,12 +161,18 @@ have changed since the last one. Of overlapping runs, the one that started later
 becomes current. See "alias set". With --archive, a new alias that is not
 encrypted uses the buzhash chunker, unless you set --chunker or --profile.
 
+The snapshots of an alias come from one machine and one path. A run with
+--archive from another source is refused, unless "get" has downloaded the
+current version there.
+
 With --encrypt, content is encrypted in the age format. A directory or a version
 of an alias is stored in compressed pieces, and hides its file names. The
 recipients are you (see "key add"), those in --to, the
-USER in "--alias USER:NAME", and those that you have shared the alias with. An
-alias keeps the keys of --to until you name others, and stays encrypted. The
-name and metadata of the pin are not encrypted.
+USER in "--alias USER:NAME", and those that you have shared the alias with on
+this machine. The machine keeps the keys of --to until you name other keys, and
+likewise its users. If the last version has any further recipient, you must
+name it with --to or --drop. The alias stays encrypted. The name and metadata
+of the pin are not encrypted.
 `
   static override usage = '<path>'
   static override strict = false
@@ -186,19 +197,31 @@ name and metadata of the pin are not encrypted.
         line.clear()
         this.context.stderr.write(`warning: ${escapeControls(escapeBytes(text))}\n`)
       }
-      const init = await this.#prepare(client, argv, { flags, given, local, warn })
-      const { to, force } = flags
+      // A record that cannot be updated afterwards must fail the command before the upload.
+      const record = (await local?.read()) ?? NO_RECORD
+      const prepared = await this.#prepare(client, argv, { flags, given, local, warn })
+      using copy = local && (await this.#openCopy(argv, prepared, { flags, local }))
+      copy?.check()
+      const init = withCopy(prepared, copy)
+      const { to, drop, force } = flags
       const io = this.context
-      const encryption = { io, local, to, force, hosts, warn, caller, keyFile: io.globals['key-file'] }
+      const encryption = { io, local, record, to, drop, force, hosts, warn, caller, keyFile: io.globals['key-file'] }
+      const explain = (error: unknown): never => {
+        throw copy?.explain(error) ?? error
+      }
       using source = flags.encrypt
         ? await (await import('../alias/encrypted-add.ts')).encryptedUpload(client, { ...encryption, ...init })
         : await plainSource(init)
       if (init.isDryRun)
-        return await reportChanges(output, this.context.stderr, changedFiles(client, source, init.params))
-      const { root, hasWarning } = await this.#upload(client, source, init, { flags, output, line, warn })
+        return await reportChanges(output, this.context.stderr, changedFiles(client, source, init.params)).catch(
+          explain
+        )
+      const { root, hasWarning } = await this.#upload(client, source, init, { flags, output, line, warn }).catch(
+        explain
+      )
       if (local === undefined) return flags.wait ? waitUntilPinned(client, root, flags, line) : undefined
       if (!flags.encrypt) await local.update(() => ({ isEncrypted: false }))
-      await recordSeen(client, this.context, { local, paths: argv }, String(root?.cid))
+      await copy?.commit(client, root?.cid)
       const wait = { timeout: flags['wait-timeout'], stderr: this.context.stderr, isLate: hasWarning }
       if (flags.wait) await waitForAlias(client, local.name, root?.cid, wait)
     })
@@ -221,8 +244,7 @@ name and metadata of the pin are not encrypted.
     const sources = paths.map((path) => sourceOf(io, path))
     const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
     if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
-    const run =
-      local && params.alias && (await this.#startRun(client, params.alias, { flags, given, local, paths: argv }))
+    const run = params.alias && (await startRun(client, params.alias, flags, given))
     if (run !== undefined) params.alias = run.target
     if (run !== undefined && usesBuzhash(flags, given, run.described)) params.chunker = 'buzhash'
     const walk = {
@@ -255,6 +277,23 @@ name and metadata of the pin are not encrypted.
       isDryRun: flags['dry-run'],
       needsOnlyRoot: flags.quieter
     }
+  }
+
+  #openCopy(
+    paths: readonly string[],
+    { sources, params, alias, wrap }: SourceInit & { wrap: boolean },
+    { flags, local }: { flags: Flags; local: LocalAlias }
+  ): Promise<CopyUpload> {
+    return CopyUpload.open({
+      io: this.context,
+      local,
+      described: alias?.described,
+      paths,
+      isLocal: params.format === 'unixfs' && !sources.some(isStream),
+      isWrapped: wrap,
+      flags,
+      hasCondition: params.alias?.ifCid !== undefined
+    })
   }
 
   /** Uploads the content, and prints its outputs. */
@@ -298,30 +337,6 @@ name and metadata of the pin are not encrypted.
     }
   }
 
-  /** Starts the run before any file is read, so that older content cannot replace that of a later run. */
-  async #startRun(
-    client: ClusterClient,
-    target: AliasTarget,
-    { flags, given, local, paths }: { flags: Flags; given: ReadonlySet<string> } & Copy
-  ): Promise<{ target: AliasTarget; described: Alias | undefined }> {
-    // A record that cannot be updated afterwards must fail the command before the upload.
-    await local.read()
-    await requireExtended(client, 'deploy to an alias')
-    const [run, described] = await Promise.all([client.aliases.startRun(target.name), findAlias(client, target.name)])
-    // The peer would refuse the plaintext, but only after it has received some.
-    if (described?.encrypt === true && !flags.encrypt && !given.has('encrypt'))
-      throw new ExitError(`error : the alias ${target.name} is encrypted. Add --encrypt.`)
-    const isExplicit = flags.force || target.ifCid !== undefined
-    return {
-      target: {
-        ...target,
-        run,
-        ifSeen: isExplicit ? undefined : await seenVersion(this.context, { local, paths }, described)
-      },
-      described
-    }
-  }
-
   #params(values: Flags, given: ReadonlySet<string>, hasSeveralPaths: boolean): AddParams {
     const params: AddParams = {
       ...defaultAddParams(),
@@ -358,14 +373,39 @@ name and metadata of the pin are not encrypted.
   }
 }
 
+/** Starts the run before any file is read, so that older content cannot replace that of a later run. */
+async function startRun(
+  client: ClusterClient,
+  target: AliasTarget,
+  flags: Flags,
+  given: ReadonlySet<string>
+): Promise<{ target: AliasTarget; described: Alias | undefined }> {
+  await requireExtended(client, 'deploy to an alias')
+  const [run, described] = await Promise.all([client.aliases.startRun(target.name), findAlias(client, target.name)])
+  // The peer would refuse the plaintext, but only after it has received some.
+  if (described?.encrypt === true && !flags.encrypt && !given.has('encrypt'))
+    throw new ExitError(`error : the alias ${target.name} is encrypted. Add --encrypt.`)
+  return { target: { ...target, run }, described }
+}
+
+/** Gives an upload the conditions of its working copy, and lists its entries for that copy. */
+function withCopy<T extends SourceInit>(init: T, copy: CopyUpload | undefined): T {
+  const { params, isDryRun } = init
+  if (copy === undefined || params.alias === undefined) return init
+  const alias = { ...params.alias, ...copy.conditions }
+  return { ...init, params: { ...params, alias }, manifest: isDryRun === true ? undefined : copy.draft }
+}
+
 /** Applies `--archive`, and the default of the user for `--encrypt`. @throws ExitError for flags that conflict */
 function withImplied(typed: Flags, given: ReadonlySet<string>, isDefault: boolean): Flags {
   const { archive, nocopy, format } = typed
   const encrypt = typed.encrypt || isDefault
   // Ignoring these flags would publish content that the user meant to encrypt.
-  if (!encrypt && given.has('to')) {
-    throw new ExitError('error : --to needs --encrypt')
-  }
+  const recipientFlag = ['to', 'drop'].find((name) => given.has(name))
+  if (!encrypt && recipientFlag !== undefined) throw new ExitError(`error : --${recipientFlag} needs --encrypt`)
+  if (given.has('source') && !archive) throw new ExitError('error : --source needs --archive')
+  if (given.has('source') && typed.source === '')
+    throw new ExitError('error : --source is empty. Specify a name, or omit it.')
   if ((encrypt || archive) && (nocopy || format === 'car')) {
     const hints = isDefault ? ['You must encrypt. If the content is encrypted already, add --encrypt=false.'] : []
     throw new ExitError(
@@ -401,7 +441,7 @@ function readSizeHint(text: string): number {
 function readAlias(flags: Flags, given: ReadonlySet<string>): Pick<AddParams, 'alias'> {
   if (given.has('alias'))
     return { alias: { name: readAliasName(flags.alias), ...readRetention(flags, given), ifCid: readIf(flags, given) } }
-  const needless = [...Object.keys(retentionFlags), 'if', 'force'].find((name) => given.has(name))
+  const needless = [...Object.keys(retentionFlags), 'if', 'force', 'source', 'drop'].find((name) => given.has(name))
   if (needless !== undefined) throw new ExitError(`error : --${needless} needs --alias`)
   return {}
 }

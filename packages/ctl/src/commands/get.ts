@@ -1,7 +1,5 @@
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
-import { cidToText } from '@ipfs-cluster/api'
-import { recordSeen } from '../alias/seen.ts'
-import { pathArg, plaintextFlag } from '../arguments/content.ts'
+import { pathArg, readerFlags } from '../arguments/content.ts'
 import { readContentPath } from '../arguments/parse.ts'
 import { CtlCommand } from '../command.ts'
 import { EXIT } from '../exit-status.ts'
@@ -15,9 +13,13 @@ CID, its alias or the last path segment. Use --output to choose another path,
 or "--output -" to write a file to standard output.
 
 The command writes into an existing directory, and keeps its owner, its mode and
-its other files. It replaces a file that differs only with --force. If a file
-cannot be restored, the command prints its path, goes on with the others, and
-exits with status 5. Run it again to download only what is missing.
+its other files. It deletes nothing. If a file differs or cannot be restored,
+the command prints its path, goes on with the others, and exits with status 5.
+Run it again to download only what is missing.
+
+If you have added an alias from the directory or downloaded it there, a newer
+version updates the files that have changed only in the alias. The command keeps
+your own changes and deletions, and lists both kinds.
 
 The command restores stored modes and times. It removes setuid, setgid and
 sticky bits. Without --archive, it applies your umask, and keeps directories
@@ -28,7 +30,8 @@ It does not limit the download size.
 The command decrypts an age file, an encrypted directory or a path inside it
 with your key. Only you can read the result, unless the directory was added
 with --archive. With "--output -", check the exit status, because standard
-output may be incomplete.
+output may be incomplete. The command refuses an encrypted version of an alias
+unless your key has written it.
 
 For erasure-coded content, the peer reconstructs missing shards during the
 download.
@@ -37,7 +40,8 @@ download.
   static override flags = {
     output: string({ char: 'o', summary: 'path to write to, or - for standard output' }),
     archive: bool({ summary: 'restore exact modes, and as root the numeric owners of an encrypted snapshot' }),
-    force: plaintextFlag('replace files that differ, and '),
+    force: bool({ summary: 'replace files that differ, even if no version has their content' }),
+    ...readerFlags,
     tar: bool({ summary: 'write a TAR archive. Implies --no-decrypt' }),
     'no-decrypt': bool({ summary: 'save encrypted content without decrypting it' })
   }
@@ -53,20 +57,9 @@ download.
       const onInterrupt = (): void => stop.abort(new ExitError('', EXIT.interrupted))
       process.once('SIGINT', onInterrupt)
       try {
-        const keyFile = flags.tar || flags['no-decrypt'] ? undefined : this.context.globals['key-file']
-        const options = { ...flags, hosts, keyFile, signal: stop.signal }
+        const options = { ...flags, hosts, isRaw: flags.tar || flags['no-decrypt'], signal: stop.signal }
         const location = await locate(client, this.context, path, options)
-        const { tree, steps, alias } = location
-        const saved = await save(this.context, location, {
-          ...options,
-          name: steps.at(-1) ?? rootName(path)
-        })
-        // Neither a part of a version nor its ciphertext is a basis for the next one.
-        if (alias === undefined || steps.length > 0 || keyFile === undefined) return
-        const copy = { local: alias, paths: [saved] }
-        const { checkLeftovers } = await import('../alias/leftovers.ts')
-        if (await checkLeftovers(client, this.context, copy, { ...options, downloaded: location }))
-          await recordSeen(client, this.context, copy, cidToText(tree.root))
+        await save(client, this.context, location, { ...options, name: location.steps.at(-1) ?? rootName(path) })
       } catch (error) {
         // Ctrl-C takes precedence over the error that it causes.
         stop.signal.throwIfAborted()

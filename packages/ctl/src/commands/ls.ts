@@ -1,6 +1,6 @@
 import { cidToText, FileInfo } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { pathArg, plaintextFlag } from '../arguments/content.ts'
+import { pathArg, readerFlags } from '../arguments/content.ts'
 import { readContentPath } from '../arguments/parse.ts'
 import { CtlCommand } from '../command.ts'
 import type { Columns, Printer } from '../output/printer.ts'
@@ -28,7 +28,7 @@ a single file. It decrypts the names in an encrypted directory with your key.
 To include CIDs, use "--enc wide". To list pins, use "pin ls".
 `
   static override usage = '<CID>[/path]'
-  static override flags = { force: plaintextFlag() }
+  static override flags = readerFlags
   static override args = { path: pathArg }
 
   async run(): Promise<number> {
@@ -37,8 +37,7 @@ To include CIDs, use "--enc wide". To list pins, use "pin ls".
     const path = readContentPath(args.path)
     const { locate } = await import('../get/locate.ts')
     return this.ask(async (client, output, hosts) => {
-      const options = { ...flags, hosts, keyFile: this.context.globals['key-file'] }
-      const { tree, steps } = await locate(client, this.context, path, options)
+      const { tree, steps } = await locate(client, this.context, path, { ...flags, hosts })
       await output.printEach(filePrinter, tree.list(steps))
     })
   }

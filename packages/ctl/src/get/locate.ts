@@ -1,13 +1,22 @@
-import { cidToText, escapeControls, tryParseCid } from '@ipfs-cluster/api'
+import { escapeControls, tryParseCid } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import type { Io } from '@ipfs-cluster/cli-kit'
+import type { CommandContext, FlagValues } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { SnapshotError } from '@ipfs-cluster/snapshots/errors'
 import { openTree } from '@ipfs-cluster/snapshots/tree'
-import type { Tree } from '@ipfs-cluster/snapshots/tree'
+import type { Protection, Tree } from '@ipfs-cluster/snapshots/tree'
+import { acceptVersion, evidenceOf } from '@ipfs-cluster/snapshots/trust'
+import type { Doubt } from '@ipfs-cluster/snapshots/trust'
+import type { CID } from 'multiformats/cid'
+import { describeDoubt, refusedVersion } from '../alias/doubts.ts'
+import type { readerFlags } from '../arguments/content.ts'
 import { EXIT } from '../exit-status.ts'
-import { isRollback, LocalAlias } from '../local-alias.ts'
+import type { Globals } from '../globals.ts'
+import { LocalAlias } from '../local-alias.ts'
 import { requireKeys } from './keys.ts'
+
+type Context = CommandContext<Globals>
 
 /** A path whose name is resolved, so that further requests get the same content. */
 export interface Location {
@@ -15,84 +24,104 @@ export interface Location {
   /** The path below the root. */
   readonly steps: readonly string[]
   /** Set if the path begins with an alias. */
-  readonly alias?: LocalAlias | undefined
+  readonly version?: AcceptedVersion | undefined
 }
 
-export interface LocateOptions {
+export interface AcceptedVersion {
+  readonly alias: LocalAlias
+  /** False if the path names a version. */
+  readonly isCurrent: boolean
+  readonly doubt: Doubt | undefined
+}
+
+export interface LocateOptions extends FlagValues<typeof readerFlags> {
   /** The addresses of the peers. */
   readonly hosts: readonly string[]
-  /** Value of `--key-file`. Undefined to take an encrypted directory for a plain one. */
-  readonly keyFile: string | undefined
-  /** Accepts plaintext from an alias that was encrypted. @default false */
-  readonly force?: boolean
-  /** True if a list of the peer, not the user, has named the version. Plaintext then needs `force` too. @default false */
-  readonly isListed?: boolean
+  /** Takes encrypted content for plain content, after verifying its writer. @default false */
+  readonly isRaw?: boolean
   /** Defaults to printing the text on standard error. */
   readonly onWarning?: (text: string) => void
   readonly signal?: AbortSignal
 }
 
 /**
- * Finds out what a path names, and compares a version of an alias with what this machine knows of it.
+ * Finds out what a path names. Each command that reads an alias uses it, so that none skips `acceptVersion`.
  *
  * @param path - see `readContentPath`
- * @throws ExitError without a key for it, and for plaintext in place of an encrypted alias
+ * @throws ExitError without a key for it, and for a version that is not accepted
  */
-export async function locate(client: ClusterClient, io: Io, path: string, options: LocateOptions): Promise<Location> {
-  const { hosts, keyFile, signal } = options
+export async function locate(
+  client: ClusterClient,
+  io: Context,
+  path: string,
+  options: LocateOptions
+): Promise<Location> {
+  const { hosts, isRaw = false, signal } = options
   const all = path.split('/')
   const name = all.splice(0, all[0] === 'ipns' ? 2 : 1).join('/')
   const steps = all.filter((step) => step !== '' && step !== '.')
+  if (options.encrypt && name.startsWith('ipns/'))
+    throw new ExitError('error : --encrypt cannot verify an IPNS name. Read the content by its alias or its CID.')
   const root = tryParseCid(name) ?? (await client.contentStat(name, { signal })).cid
   if (root === undefined) throw new ExitError(`error : the peer has not resolved ${name}`, EXIT.refused)
   // A denylist can have the path below the name.
   if (name.startsWith('ipns/') && steps.length > 0) await client.contentStat(path, { signal }).catch(onlyDenial)
-  const [, aliasName, version] = /^@(.+?)(?:@([^@:]+))?$/.exec(name) ?? []
-  const alias = aliasName === undefined ? undefined : new LocalAlias(io, hosts, aliasName)
   const onWarning = options.onWarning ?? ((text) => void io.stderr.write(`warning: ${escapeControls(text)}\n`))
-  const keys = keyFile === undefined ? undefined : (subject: string) => requireKeys(io, keyFile, subject)
-  const tree = await openTree(client, root, { keys, onWarning, signal })
-  if (alias !== undefined && keys !== undefined)
-    await checkVersion(tree, alias, { ...options, warn: onWarning, isCurrent: version === undefined })
-  return { tree, steps, alias }
+  const tree = await openTree(client, root, { keys: isRaw ? undefined : keysOf(io), onWarning, signal })
+  const inspect = (): Promise<Protection> => (isRaw ? inspectStored(client, io, root, signal) : tree.protection())
+  const [, aliasName, version] = /^@(.+?)(?:@([^@:]+))?$/.exec(name) ?? []
+  if (aliasName === undefined) {
+    if (options.encrypt && (await inspect()).type === 'plain')
+      throw new ExitError(`error : ${name} is not encrypted. To read it, omit --encrypt.`)
+    return { tree, steps }
+  }
+  const selected = { alias: new LocalAlias(io, hosts, aliasName), isCurrent: version === undefined }
+  const doubt = await checkVersion(io, selected, await inspect(), { ...options, onWarning })
+  return { tree, steps, version: { ...selected, doubt } }
 }
 
+/** @throws ExitError unless the version is accepted */
 async function checkVersion(
-  tree: Tree,
-  alias: LocalAlias,
-  {
+  io: Context,
+  { alias, isCurrent }: Omit<AcceptedVersion, 'doubt'>,
+  protection: Protection,
+  options: LocateOptions & Required<Pick<LocateOptions, 'onWarning'>>
+): Promise<Doubt | undefined> {
+  const typed = {
+    alias: alias.name,
     isCurrent,
-    isListed = false,
-    force = false,
-    warn
-  }: LocateOptions & { isCurrent: boolean; warn: (text: string) => void }
-): Promise<void> {
-  const record = await alias.read()
-  // Plain content needs no further request.
-  if (!record.isEncrypted && !tree.isSnapshot) return
-  const protection = await tree.protection()
-  if (protection.type !== 'snapshot') {
-    if (protection.type === 'age-file')
-      return record.counter > 0
-        ? warn(`the alias ${alias.name} had a snapshot, but this is a single age file, which anyone can have written`)
-        : undefined
-    const problem = `the alias ${alias.name} is encrypted, but ${cidToText(tree.root)} is plaintext, which anyone can have written`
-    if (force || !(isCurrent || isListed)) return warn(problem)
-    throw new ExitError(`error : ${problem}`, 1, {
-      hints: [`Find your last version with "ipfs-cluster-ctl alias show ${alias.name}", or add --force.`]
-    })
+    requiresEncryption: options.encrypt || io.given.has('key-file'),
+    allowsUnauthenticated: options['allow-unauthenticated']
   }
-  const { index, isAuthentic } = protection
-  if (index === undefined) return warn('the index of this version is lost, so its writer is unknown')
-  const bareName = (name: string): string => name.slice(name.indexOf(':') + 1)
-  if (!isAuthentic) warn('another key has written this version')
-  else if (bareName(index.alias) !== bareName(alias.name))
-    warn(`this version was not written for the alias ${alias.name}`)
-  else if (isCurrent && isRollback(record, index))
-    warn(
-      'this version is older than one that this machine has seen. The newer one is pending, or the alias was rolled back'
-    )
-  await (isAuthentic && index.alias === alias.name ? alias.onIndex(index) : alias.update(() => ({ isEncrypted: true })))
+  const inputs = { typed, ...evidenceOf(protection) }
+  const recorded = await alias.read()
+  const { isAccepted, isOwn, doubt } = acceptVersion({ ...inputs, recorded })
+  if (doubt !== undefined && !isAccepted)
+    throw refusedVersion(isCurrent ? 'the current version' : 'that version', alias.name, doubt)
+  if (doubt !== undefined) options.onWarning(`this version ${describeDoubt(doubt)}`)
+  // Only the user can tell whether the peer withholds a later version from a new machine.
+  const time = recorded.history === undefined ? inputs.reported.index?.time : undefined
+  if (time !== undefined) {
+    const date = new Date(1000 * time).toISOString().replace('.000', '')
+    io.stderr.write(`This snapshot ${isOwn ? 'is' : 'claims to be'} from ${date}.\n`)
+  }
+  await alias.update((current) => acceptVersion({ ...inputs, recorded: current }).record)
+  return doubt
+}
+
+/** Describes content that is saved as it is stored. The reader needs no key for that, but the writer is then unknown. */
+async function inspectStored(client: ClusterClient, io: Context, root: CID, signal?: AbortSignal): Promise<Protection> {
+  try {
+    const tree = await openTree(client, root, { keys: keysOf(io), isExact: true, signal })
+    return await tree.protection()
+  } catch (error) {
+    if (!(error instanceof SnapshotError || error instanceof ExitError) || signal?.aborted === true) throw error
+    return { type: 'snapshot', index: undefined, isAuthentic: false }
+  }
+}
+
+function keysOf(io: Context): (subject: string) => ReturnType<typeof requireKeys> {
+  return (subject) => requireKeys(io, io.globals['key-file'], subject)
 }
 
 function onlyDenial(error: unknown): void {

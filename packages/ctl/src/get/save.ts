@@ -1,11 +1,14 @@
 /** Saves content at the place that the user has chosen. Import this module dynamically. */
-import { lstat, mkdir, realpath, stat } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
-import { escapeBytes, escapeControls, explainSystemError } from '@ipfs-cluster/api'
+import { lstat, stat } from 'node:fs/promises'
+import { basename, dirname, join, resolve } from 'node:path'
+import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
-import { asArchive, restore } from '@ipfs-cluster/snapshots/restorer'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { asArchive, assertExclusive, resolveLinks, restore } from '@ipfs-cluster/snapshots/restorer'
+import type { RestoreOptions } from '@ipfs-cluster/snapshots/restorer'
 import type { Selection, Sink } from '@ipfs-cluster/snapshots/tree'
+import { downloadCopy } from '../alias/copy-download.ts'
 import { explain } from '../snapshot-errors.ts'
 import { TransferLine } from '../transfer-line.ts'
 import { cacheDirectory } from '../user-defaults.ts'
@@ -22,14 +25,14 @@ export interface SaveOptions {
   readonly force: boolean
   readonly archive: boolean
   readonly tar: boolean
+  /** True if encrypted content is saved as it is stored. */
+  readonly isRaw: boolean
   readonly signal: AbortSignal
 }
 
-/**
- * @returns the path of the content
- * @throws ExitError if the content cannot be saved there, and like `restore`
- */
-export async function save(io: Io, { tree, steps }: Location, options: SaveOptions): Promise<string> {
+/** @throws ExitError if the content cannot be saved there, and like `restore` */
+export async function save(client: ClusterClient, io: Io, location: Location, options: SaveOptions): Promise<void> {
+  const { tree, steps, version } = location
   const name = options.tar ? `${options.name}.tar` : options.name
   const selection = await tree.select(steps, options)
   const content = options.tar ? await asArchive(selection, options.name) : selection
@@ -43,11 +46,8 @@ export async function save(io: Io, { tree, steps }: Location, options: SaveOptio
   const onBytes = (path: string, bytes: number): void => transfer.show({ name: path || name, bytes: (total += bytes) })
   try {
     const root = await findRoot(options.output, name, content.type)
-    if (root.isStream) {
-      await content.restore(streamSink(io, root.path, onBytes))
-      return root.path
-    }
-    await restore(content, {
+    if (root.isStream) return await content.restore(streamSink(io, root.path, onBytes))
+    const restoreOptions: RestoreOptions = {
       ...options,
       root: root.path,
       cacheDirectory: cacheDirectory(io),
@@ -55,8 +55,10 @@ export async function save(io: Io, { tree, steps }: Location, options: SaveOptio
       onFailure: (path, error) => print(`failed: ${escapeControls(escapeBytes(`${path}: ${explain(error)}`))}\n`),
       onKept: (path) =>
         print(`Kept ${escapeControls(escapeBytes(path))}. To resume the download, run the command again.\n`)
-    })
-    return root.path
+    }
+    // Neither a part of a version nor its ciphertext is a basis for the next one.
+    if (version === undefined || steps.length > 0 || options.isRaw) await restore(content, restoreOptions)
+    else await downloadCopy({ ...version, client, io, cid: tree.root, print }, content, restoreOptions)
   } finally {
     line.clear()
   }
@@ -85,7 +87,7 @@ function streamSink(io: Io, path: string, onBytes: (path: string, bytes: number)
 }
 
 /**
- * Determines the path of the content, and creates its parent. In an existing directory, a file keeps its name. An earlier `get`
+ * Determines the path of the content, without symbolic links in its parents. In an existing directory, a file keeps its name. An earlier `get`
  * can have left a symbolic link, so one is followed only if `output` names it.
  *
  * @throws ExitError if the content cannot be saved there
@@ -102,16 +104,16 @@ async function findRoot(
   if (type === 'symlink' && output !== '' && named?.isDirectory() !== true)
     // The next `get` with that option would write through it.
     throw new ExitError(`error : ${name} is a symbolic link. Omit --output, or set it to an existing directory.`)
-  if (type === 'file' && named !== undefined && !named.isFile() && !named.isDirectory())
+  if (type === 'file' && named !== undefined && !named.isFile() && !named.isDirectory()) {
+    // A device is opened by its path, which must therefore stay the same.
+    assertExclusive(dirname(resolveLinks(resolve(output))))
     return { path: output, isStream: true }
+  }
   const isLink = named !== undefined && (await lstat(resolve(output))).isSymbolicLink()
-  const chosen = isLink ? await realpath(output) : resolve(output || name)
+  const typed = resolve(output || name)
+  const chosen = isLink ? resolveLinks(typed) : join(resolveLinks(dirname(typed)), basename(typed))
   // The runtime has replaced such bytes in the arguments and in the working directory.
   if ((output === '' ? dirname(chosen) : chosen).includes('\ufffd'))
     throw new ExitError(`error : the path ${chosen} is not valid UTF-8. Choose another one with --output.`)
-  const path = type !== 'directory' && named?.isDirectory() === true ? join(chosen, name) : chosen
-  await mkdir(dirname(path), { recursive: true }).catch((error: unknown) => {
-    throw ExitError.during('creating directory', explainSystemError(error, 'mkdir', dirname(path)))
-  })
-  return { path }
+  return { path: type !== 'directory' && named?.isDirectory() === true ? join(chosen, name) : chosen }
 }

@@ -99,7 +99,7 @@ function stateCell({ state, isEdit, isFork }: AliasVersion): Cell {
 
 function forkText(name: string, version: string): string {
   return (
-    `Version ${version} is a fork: the newest version lacks its edits. Compare them with "alias diff ${name} ${version}". ` +
+    `Version ${version} is a fork: the newest version lacks its changes. Compare them with "alias diff ${name} ${version}". ` +
     `Then drop the fork with "alias rm ${name}@${version}", or switch to it with "alias rollback ${name} ${version}".`
   )
 }

@@ -1,14 +1,16 @@
 import type { AliasVersion } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import type { Io } from '@ipfs-cluster/cli-kit'
+import type { CommandContext } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { isFatal } from '@ipfs-cluster/snapshots/errors'
-import type { Resource } from '@ipfs-cluster/snapshots/tree'
+import type { Member, Resource } from '@ipfs-cluster/snapshots/tree'
 import { LRUCache } from 'lru-cache'
 import { isVersion } from '../alias/arguments.ts'
 import { EXIT } from '../exit-status.ts'
+import { findAlias } from '../find-alias.ts'
 import { locate } from '../get/locate.ts'
 import type { LocateOptions } from '../get/locate.ts'
+import type { Globals } from '../globals.ts'
 import { explain, presented } from '../snapshot-errors.ts'
 import type { Served, Warn } from './interface.ts'
 
@@ -18,10 +20,9 @@ const MAX_OPEN = 16
 /** An alias, and how to read it. */
 export interface AliasSource extends LocateOptions {
   readonly client: ClusterClient
-  readonly io: Io
+  readonly io: CommandContext<Globals>
   /** As the user has typed it. */
   readonly name: string
-  readonly keyFile: string
   /** Ends with the server. */
   readonly signal: AbortSignal
   readonly onWarning: Warn
@@ -36,7 +37,13 @@ export interface AliasSource extends LocateOptions {
 export async function openVersion(source: AliasSource, version?: string): Promise<Served> {
   const { client, io, name } = source
   const { tree } = await locate(client, io, version === undefined ? `@${name}` : `@${name}@${version}`, source)
-  const top = await tree.find([], source.signal)
+  const listed = (await findAlias(client, name))?.versions.filter(({ cid }) => cid.equals(tree.root))
+  const created = (listed?.find((each) => each.version === version) ?? listed?.[0])?.created
+  return withDefaultTime(await asDirectory(tree, source), new Date(created?.toMilliseconds() ?? Date.now()))
+}
+
+async function asDirectory(tree: Served, { name, signal: end }: AliasSource): Promise<Served> {
+  const top = await tree.find([], end)
   if (top?.type !== 'file') return tree
   const { size, tag, modified } = top
   const member = { name: name.slice(name.indexOf(':') + 1), type: 'file', size, tag, modified } as const
@@ -44,6 +51,22 @@ export async function openVersion(source: AliasSource, version?: string): Promis
     async find(steps, signal) {
       if (steps.length === 0) return { type: 'directory', members: () => [member] }
       return steps.join('/') === member.name ? tree.find([], signal) : undefined
+    }
+  }
+}
+
+/** Clients date an entry without a time 1901 or 1970. */
+function withDefaultTime(served: Served, time: Date): Served {
+  return {
+    async find(steps, signal) {
+      const found = await served.find(steps, signal)
+      const modified = found?.modified ?? time
+      if (found?.type !== 'directory') return found && { ...found, modified }
+      const members = found.members.bind(found)
+      async function* dated(): AsyncGenerator<Member, void, void> {
+        for await (const member of members()) yield { ...member, modified: member.modified ?? time }
+      }
+      return { ...found, modified, members: dated }
     }
   }
 }
@@ -78,7 +101,7 @@ export class AllVersions implements Served {
       const members = [...this.#versions].map(
         ([name, { created }]) => ({ name, type: 'directory', modified: new Date(created.toMilliseconds()) }) as const
       )
-      return { type: 'directory', members: () => members }
+      return { type: 'directory', modified: members[0]?.modified, members: () => members }
     }
     const version = this.#versions.get(directory)?.version
     return version === undefined ? undefined : (await this.#treeOf(version)).find(steps, signal)
@@ -94,7 +117,7 @@ export class AllVersions implements Served {
     let tree = this.#open.get(version)
     if (tree === undefined) {
       const onWarning: Warn = (text) => this.#source.onWarning(`version ${version}: ${text}`)
-      tree = openVersion({ ...this.#source, onWarning, isListed: true }, version)
+      tree = openVersion({ ...this.#source, onWarning }, version)
       this.#open.set(version, tree)
       tree.catch(() => this.#open.delete(version))
     }

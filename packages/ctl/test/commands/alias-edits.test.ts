@@ -48,9 +48,9 @@ function write(directory: string, tree: Tree): void {
 }
 
 /** Downloads the alias to `out`. */
-async function restore(env = machine('reader')): Promise<Tree> {
+async function restore(env = machine('reader'), flags = ''): Promise<Tree> {
   rmSync(at('out'), { recursive: true, force: true })
-  await succeed('get -o ~/out @NAME', env)
+  await succeed(`get${flags} -o ~/out @NAME`, env)
   const read = (path: string): string | null => (statSync(path).isFile() ? readFileSync(path, 'utf8') : null)
   const names = readdirSync(at('out'), { recursive: true, encoding: 'utf8' })
   return Object.fromEntries(names.map((name) => [name, read(at(`out/${name}`))]))
@@ -137,8 +137,8 @@ describe.each(['', ' --encrypt'])('an alias with "%s"', (flag) => {
     await succeed('get -o ~/tree @NAME')
     await succeed(upload)
     await succeed('alias rm --wait NAME/b')
-    expect(await run('get -o ~/tree @NAME')).toMatchObject(outcome(0, `an edit has removed ${at('tree/b')}`))
-    expect(await run(upload)).toMatchObject(refusal)
+    expect(await run('get -o ~/tree @NAME')).toMatchObject(outcome(0, 'removed from the alias: b'))
+    expect(await run(upload)).toMatchObject(outcome(2, `has removed: ${at('tree/b')}`))
     await succeed(`${upload} --force`)
   })
 
@@ -242,11 +242,12 @@ describe('an encrypted alias', () => {
     const foreign = { HOME: at('foreign') }
     const other = await succeed('key add', foreign)
     await succeed(`${job} --to ${publicKey} ~/tree`, foreign)
-    expect(await run('alias put NAME/b ~/tree/a')).toMatchObject(outcome(1, `would remove ${other}`))
-    expect(await run(`alias put --to ${other} NAME/b ~/tree/a`)).toMatchObject(outcome(0, 'does not authenticate'))
-    await succeed('alias mv --wait NAME/b c')
+    const put = 'alias put --allow-unauthenticated'
+    expect(await run(`${put} NAME/b ~/tree/a`)).toMatchObject(outcome(1, `would remove ${other}`))
+    expect(await run(`${put} --to ${other} NAME/b ~/tree/a`)).toMatchObject(outcome(0, 'does not authenticate'))
+    await succeed('alias mv --allow-unauthenticated --wait NAME/b c')
     expect((await newestIndex()).isAuthentic).toBe(false)
-    expect(await restore(foreign)).toEqual({ a: 'a', c: 'a' })
+    expect(await restore(foreign, ' --allow-unauthenticated')).toEqual({ a: 'a', c: 'a' })
   })
 
   it('gets no authentication from a version of another alias, and no further recipient', async () => {
@@ -256,7 +257,7 @@ describe('an encrypted alias', () => {
     expect(await run(`alias rm --to ${other} NAME/a`)).toMatchObject(outcome(1, `would add ${other}`))
     alias = `b${randomUUID()}`
     await succeed(`alias set --wait NAME ${root}`)
-    await succeed('alias rm NAME/a')
+    await succeed('alias rm --allow-unauthenticated NAME/a')
     expect((await newestIndex()).isAuthentic).toBe(false)
   })
 

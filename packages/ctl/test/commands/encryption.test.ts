@@ -118,8 +118,8 @@ describe('add --encrypt', () => {
   it.each(['bob', 'constructor'])('trusts the keys of the user %s on first use only', async (user) => {
     const [first, second] = [await otherKey(), await otherKey()]
     const words = ['--encrypt', '--to', user]
-    expect(await add(words, [])).toMatchObject(failure('no public key'))
-    expect(await add(words, ['\u001b[2J'])).toMatchObject(failure('an invalid public key'))
+    expect(await add(words, [])).toMatchObject(failure('no valid public key'))
+    expect(await add(words, ['\u001b[2J'])).toMatchObject(failure('no valid public key'))
     expect(await add(words, [first])).toMatchObject({ status: 0, stderr: expect.stringContaining(first) })
     expect(await add(words, [first])).toMatchObject({ status: 0, recipients: 2, stderr: '' })
     for (const keys of [[second], [first, second]]) {

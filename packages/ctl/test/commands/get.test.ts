@@ -78,7 +78,7 @@ describe('a single file', () => {
     const cid = await add({ f: 'abc' })
     for (const content of ['xyz', 'longer']) {
       writeFileSync(at('f'), content)
-      expect(await get(`${cid}/f`, 'f')).toMatchObject(failure(1, '--force'))
+      expect(await get(`${cid}/f`, 'f')).toMatchObject(failure(1, 'Rename it'))
       expect(read('f')).toBe(content)
     }
     for (const flags of [['--force'], []]) expect(await get(`${cid}/f`, 'f', ...flags)).toMatchObject({ status: 0 })

@@ -148,9 +148,10 @@ describe('small files', () => {
     const foreign = { HOME: at('foreign') }
     const other = await succeed('key add', foreign)
     await succeed(`${JOB} --to ${await succeed('key show')} ~/tree`, foreign)
-    await succeed(`alias put --wait --to ${other} NAME/b -`, {}, 'mine')
+    await succeed(`alias put --allow-unauthenticated --wait --to ${other} NAME/b -`, {}, 'mine')
     expect((await encrypted.objects(await newest())).map(String)).toContain('mine')
-    await expectRestored({ a: 'theirs', b: 'mine', c: 'also theirs' })
+    await succeed('get --allow-unauthenticated -o ~/out @NAME')
+    expect(differing('out', { a: 'theirs', b: 'mine', c: 'also theirs' })).toEqual([])
   })
 })
 
@@ -240,7 +241,7 @@ describe('a large file', () => {
       expect([status, stderr.match(/(?<=^failed: )[^:]+/gm), differing('out', files)]).toEqual([5, ['big'], ['big']])
     }
     await loseObject(`${root}/${INDEX_NAME}`)
-    expect([(await run('get -o ~/out @NAME')).status, differing('out', files)]).toEqual([5, []])
+    expect([(await run('get --allow-unauthenticated -o ~/out @NAME')).status, differing('out', files)]).toEqual([5, []])
 
     served.tamper = (body) => body
     await succeed('alias mv NAME/big moved/big')
@@ -273,7 +274,7 @@ describe('the index', () => {
     expect(await indexOf(`${JOB} ~/tree`, { CLUSTER_TOKEN })).toMatchObject({ alias, owner: name })
   })
 
-  it('of another history is a base only with --force, even if its counter is higher', async () => {
+  it('of another history is never a base, even if its counter is higher', async () => {
     await write({ a: 'a' })
     const first = await indexOf(`${JOB} ~/tree`)
     await succeed('alias rm --force NAME')
@@ -285,10 +286,12 @@ describe('the index', () => {
     for (const line of [`${JOB} ~/tree`, 'alias rm NAME/c'])
       expect(await run(line)).toMatchObject({
         status: 1,
-        stderr: expect.stringContaining('returned to an older version')
+        stderr: expect.stringContaining('belongs to another history')
       })
-    expect((await indexOf(`${JOB} --force ~/tree`)).history).not.toBe(first.history)
-    await succeed(`${JOB} ~/tree`)
+    expect(await indexOf(`${JOB} --force ~/tree`)).toMatchObject({ history: first.history, counter: 2 })
+    expect((await run(`${JOB} ~/tree`, machine)).stderr).toContain('ls --allow-unauthenticated')
+    await succeed('get --allow-unauthenticated -o ~/tree @NAME', machine)
+    expect(await indexOf(`${JOB} ~/tree`, machine)).toMatchObject({ history: first.history })
   })
 })
 

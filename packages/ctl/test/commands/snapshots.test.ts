@@ -218,16 +218,6 @@ describe.each([[[]], [['--encrypt']]])('a job with %j', (flags) => {
 })
 
 describe('an encrypted alias', () => {
-  it('keeps its recipients on a new machine, until --to names others', async () => {
-    await write({ a: 'a' })
-    const recovery = await identityToRecipient(await generateIdentity())
-    await outputOf(job('--encrypt', '--to', recovery))
-    const key = ['--key-file', at('.config/ipfs-cluster-ctl/key.txt')]
-    const recipientsOf = async (...flags: string[]): Promise<number> =>
-      (await indexOf(await outputOf([...key, ...job('--encrypt', ...flags)], { HOME: '' }))).recipients.length
-    expect([await recipientsOf(), await recipientsOf('--to', publicKey), await recipientsOf()]).toEqual([2, 1, 1])
-  })
-
   it('is incremental with a deploy token and only a public key, and says when it is not', async () => {
     await createTree()
     const { token: CLUSTER_TOKEN } = await served.peer.user({}, { scope: 'deploy' })
@@ -241,14 +231,14 @@ describe('an encrypted alias', () => {
     expect(await run()).toMatchObject(outcome(0, 'uploading all files again'))
   })
 
-  it('stays encrypted when the peer has a plain version, which is read only with --force', async () => {
+  it('stays encrypted when the peer has a plain version, which is read only with an override', async () => {
     await write({ a: 'secret' })
     await outputOf(job('--encrypt'))
     await served.peer.root.rest(`PATCH /aliases/${alias}`, { encrypt: false })
     await outputOf(job(), { HOME: at('administrator') })
     for (const command of [['ls'], ['get', '-o', at('out')]]) {
       expect(await ctl([...command, `@${alias}`])).toMatchObject(outcome(1, 'is plaintext'))
-      expect(await ctl([...command, '--force', `@${alias}`])).toMatchObject(outcome(0, 'is plaintext'))
+      expect(await ctl([...command, '--allow-unauthenticated', `@${alias}`])).toMatchObject(outcome(0, 'is plaintext'))
     }
     expect((await indexOf(await outputOf(job()))).counter).toBe(1)
   })
@@ -273,7 +263,7 @@ describe('an encrypted alias', () => {
     const shared = await outputOf(job('--encrypt', '--to', other))
     alias = `b${randomUUID()}`
     await outputOf(['alias', 'set', '--wait', alias, shared])
-    expect(await ctl(['ls', `@${alias}`])).toMatchObject(outcome(0, 'was not written for the alias'))
+    expect(await ctl(['ls', `@${alias}`])).toMatchObject(outcome(1, 'was written for another alias'))
     expect((await indexOf(await outputOf(job('--encrypt')))).recipients).toHaveLength(1)
   })
 
@@ -288,7 +278,8 @@ describe('an encrypted alias', () => {
       header: { ...genuine, counter: 99 }
     })
     await outputOf(['alias', 'set', '--wait', alias, forged])
-    expect(await ctl(['get', '-o', at('copy'), `@${alias}`])).toMatchObject(outcome(5, 'another key has written'))
+    const accepted = await ctl(['get', '--allow-unauthenticated', '-o', at('copy'), `@${alias}`])
+    expect(accepted).toMatchObject(outcome(5, 'written by another key'))
     for (const cache of ['kept', 'lost']) {
       if (cache === 'lost') rmSync(at(CACHE), { recursive: true })
       const root = await outputOf(job('--encrypt'))
@@ -304,7 +295,7 @@ describe('an encrypted alias', () => {
     const other = await outputOf(['key', 'add'], { HOME: at('other') })
     await outputOf(job('--encrypt', '--to', publicKey), { HOME: at('other') })
     renameSync(at('tree'), at('theirs'))
-    await outputOf(['get', '-o', at('tree'), `@${alias}`])
+    await outputOf(['get', '--allow-unauthenticated', '-o', at('tree'), `@${alias}`])
     renameSync(at('tree/a'), at('tree/copy'))
     await outputOf(job('--encrypt', '--to', other))
     expect(Math.round(served.traffic.up / SIZE)).toBe(4)
@@ -343,10 +334,10 @@ describe('an encrypted directory', () => {
     expect(readdirSync(at('out'))).toEqual(names)
   })
 
-  it('warns of a file from a version whose index is withheld', async () => {
+  it('refuses a file from a version whose index is withheld', async () => {
     await write({ a: 'a' })
     served.tamper = corrupting((await bytesOf(`${await outputOf(job('--encrypt'))}/${INDEX_NAME}`)).subarray(40, 90))
-    expect(await ctl(['get', '-o', '-', `@${alias}/a`])).toMatchObject(outcome(0, 'its writer is unknown'))
+    expect(await ctl(['get', '-o', '-', `@${alias}/a`])).toMatchObject(outcome(1, 'its writer is unknown'))
   })
 
   it('refuses pages that have changed places', async () => {

@@ -64,9 +64,9 @@ testReleaseFixtures('encrypted-snapshot', {
     const root = await outputOf(['add', '-Q', '--format', 'car', join(directory, 'snapshot.car')])
     await outputOf(['alias', 'set', '--wait', alias, root])
     const env = { HOME: at('reader'), CLUSTER_KEY_FILE: join(directory, 'key.txt') }
-    // Without a warning, the index is authentic.
     const quiet = { status: 0, stderr: '' }
-    expect(await ctl(['get', '--archive', '-o', at('out'), `@${alias}`], env)).toMatchObject(quiet)
+    const dated = { status: 0, stderr: expect.stringMatching(/^This snapshot is from 20[\d-]+T[\d:]+Z\.\n$/) }
+    expect(await ctl(['get', '--archive', '-o', at('out'), `@${alias}`], env)).toMatchObject(dated)
     const tree = {
       '.': '750',
       bin: '710',
@@ -111,7 +111,8 @@ describe('an encrypted directory of another version', () => {
       header: { alias, counter: 1, options, recipients: [{ key: publicKey, role: 'writer' }] },
       isAuthentic: true,
       encodeIndex: (text) => encode(index(text)),
-      encodePage: (text) => encode(page(text))
+      editPage: page,
+      encodePage: encode
     })
     await outputOf(['alias', 'set', '--wait', alias, root])
   }
@@ -125,6 +126,8 @@ describe('an encrypted directory of another version', () => {
     ['page', [...READS, ...EDITS]]
   ])('is refused if its %s has a newer format', async (part, commands) => {
     await publish({ [part]: raise })
+    // The first read prints the date of the snapshot.
+    await run('ls @NAME')
     for (const line of commands) expect([line, await run(line)]).toEqual([line, { status: 1, stdout: '', stderr }])
     expect(await versionsOf(alias)).toHaveLength(1)
   })

@@ -3,10 +3,12 @@ import { join } from 'node:path'
 import { Alias, AliasVersion, parseCid, VERSION } from '@ipfs-cluster/api'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { NO_RECORD, RECIPIENT_STATES } from '@ipfs-cluster/snapshots/trust'
+import type { TrustRecord } from '@ipfs-cluster/snapshots/trust'
 import { describe, expect, it } from '@jest/globals'
 import { testReleaseFixtures } from '../../../lib/runtime/test/helpers/release-fixtures.ts'
 import { LocalAlias } from '../../src/local-alias.ts'
-import { recordSeen, seenVersion } from '../../src/alias/seen.ts'
+import { findSeen, recordSeen } from '../../src/alias/seen.ts'
 import { CacheStore } from '../../../snapshots/src/cache/store.ts'
 import { SavedContexts } from '../../src/connection/contexts.ts'
 import { SavedLogin } from '../../src/connection/logins.ts'
@@ -31,25 +33,44 @@ const ALIAS: Alias = {
   versions: [{ ...AliasVersion.zero(), version: '7-3f9a1c', cid: parseCid('bafkqaalb') }]
 }
 
+const SEEN = { version: '7-3f9a1c', source: 'laptop', isDownload: true }
+
+const RECORD: TrustRecord = {
+  isEncrypted: true,
+  history: 'a'.repeat(32),
+  counter: 7,
+  recipients: [{ key: KEYS.trusted, role: 'user:bob' }],
+  typed: RECIPIENT_STATES.map((state) => [`${state}-user`, state]),
+  acceptsOtherKeys: true
+}
+
 /** The files of a user. */
 function machineAt(HOME: string) {
   const io = { env: { HOME }, stderr: { write() {} } } as unknown as Io
-  const copy = { local: new LocalAlias(io, [HOST], 'home'), paths: ['/nonexistent/home'] }
+  const copy = { local: new LocalAlias(io, [HOST], 'home'), path: '/nonexistent/home' }
   const peerWith = (key: string): ClusterClient =>
     ({
       version: async () => ({ version: VERSION }),
-      aliases: { get: async () => ALIAS },
       access: { publicKeys: async () => [key] }
     }) as unknown as ClusterClient
   return {
     io,
     local: copy.local,
     login: new SavedLogin(io, [{ address: HOST }]),
-    seenVersion: () => seenVersion(io, copy, ALIAS),
-    recordSeen: () => recordSeen(peerWith(''), io, copy, 'bafkqaalb'),
+    findSeen: () => findSeen(io, copy, ALIAS),
+    recordSeen: () => recordSeen(io, copy, ALIAS, SEEN),
     /** @param key - the one that the peer reports */
     encryptForBob: (key: string) =>
-      resolveRecipients(peerWith(key), io, { to: ['bob'], keyFile: '', known: [], isDryRun: false }),
+      resolveRecipients(peerWith(key), {
+        io,
+        to: ['bob'],
+        record: NO_RECORD,
+        local: undefined,
+        described: undefined,
+        keyFile: undefined,
+        caller: undefined,
+        warn() {}
+      }),
     async ctl(line: string): Promise<string> {
       const { status, stdout, stderr } = await run(line.split(' '), { HOME })
       if (status !== 0) throw new Error(stderr)
@@ -66,9 +87,7 @@ async function use(home: string): Promise<void> {
   await ctl('context use prod')
   await ctl(`key trust bob ${KEYS.trusted}`)
   await login.save('login-token')
-  await local.onIndex({ history: 'a'.repeat(32), counter: 7, recipients: [{ key: KEYS.trusted, role: 'user:bob' }] })
-  await local.share('bob', true)
-  await local.share('eve', false)
+  await local.update(() => RECORD)
   await recordSeen()
 }
 
@@ -78,17 +97,10 @@ testReleaseFixtures('user-files', {
   make: use,
   async check(home) {
     const machine = machineAt(home)
-    expect(await machine.local.read()).toEqual({
-      isEncrypted: true,
-      history: 'a'.repeat(32),
-      counter: 7,
-      recipients: [{ key: KEYS.trusted, role: 'user:bob' }],
-      shared: ['bob'],
-      canceled: ['eve']
-    })
-    expect(await machine.seenVersion()).toBe('7-3f9a1c')
+    expect(await machine.local.read()).toEqual(RECORD)
+    expect(await machine.findSeen()).toEqual(SEEN)
     await expect(machine.encryptForBob(KEYS.other)).rejects.toThrow('the public keys of bob have changed')
-    expect(await machine.encryptForBob(KEYS.trusted)).toEqual([{ key: KEYS.trusted, role: 'named' }])
+    expect((await machine.encryptForBob(KEYS.trusted)).recipients).toEqual(RECORD.recipients)
     expect(await machine.login.read()).toEqual({ token: 'login-token' })
     expect(await new SavedContexts(machine.io).get('prod')).toEqual({
       host: HOST,
@@ -156,7 +168,7 @@ it('takes the format number for neither a user nor an option', async () => {
 it('keeps the unknown keys of each file, and the unknown fields of the records that it rewrites', async () => {
   const machine = machineAt(served.home)
   const later = { $format: 1, $later: { a: [1] }, $none: null }
-  const record = { isEncrypted: false, counter: 0, recipients: [], shared: [], canceled: [] }
+  const record = NO_RECORD
   const files = {
     'config.json': later,
     'logins.json': later,
@@ -168,8 +180,8 @@ it('keeps the unknown keys of each file, and the unknown fields of the records t
   for (const [name, document] of Object.entries(files)) write(name, document)
   await use(served.home)
   await machine.ctl('context set old --token new')
-  await new LocalAlias(machine.io, [HOST, 'other'], 'home').share('carol', true)
-  expect(await machine.seenVersion()).toBe('7-3f9a1c')
+  await new LocalAlias(machine.io, [HOST, 'other'], 'home').update(() => ({ counter: 8 }))
+  expect(await machine.findSeen()).toEqual(SEEN)
   const expected = {
     ...files,
     'aliases.json': { ...later, [`${HOST} home`]: { later: [1] }, 'other home': { own: [2] } }

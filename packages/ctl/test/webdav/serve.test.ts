@@ -9,6 +9,7 @@ import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { runProgram } from '@ipfs-cluster/cli-kit'
 import { beforeEach, describe, expect, it } from '@jest/globals'
+import { Encrypter } from 'age-encryption'
 import { program } from '../../src/program.ts'
 import type { Login } from '../../src/webdav/index.ts'
 import { EncryptedContent, fileIn, pieceOf } from '../encrypted-content.ts'
@@ -253,7 +254,7 @@ it('serves one version, or those that have had their replicas', async () => {
   expect((await server.send(`GET ${directories[0]}file`)).status).toBe(404)
 })
 
-it('needs --force for plaintext in place of an encrypted alias', async () => {
+it('needs --allow-unauthenticated for plaintext in place of an encrypted alias', async () => {
   await add({ file: 'plain' })
   await add({ file: 'encrypted' }, '--encrypt')
   const readOldest = async (...flags: string[]): Promise<Answer> => {
@@ -261,7 +262,7 @@ it('needs --force for plaintext in place of an encrypted alias', async () => {
     return await server.send(`GET ${(await server.list('/')).at(-1)}file`)
   }
   expect(await readOldest()).toMatchObject({ status: 502, text: expect.stringContaining('is plaintext') })
-  expect(await readOldest('--force')).toMatchObject({ status: 200, text: 'plain' })
+  expect(await readOldest('--allow-unauthenticated')).toMatchObject({ status: 200, text: 'plain' })
 
   const [current, old] = (await served.peer.cluster.aliases.get(alias)).versions.map(({ cid }) => String(cid))
   served.tamper = (body, url) => (url.includes('stat') ? Buffer.from(String(body).replaceAll(current!, old!)) : body)
@@ -284,11 +285,33 @@ it('checks the hashes of a file that another key has written, also for a range',
   const forgery = { rows, pieces: { [piece.name]: content }, header: { alias }, first: 'file' }
   await outputOf(['alias', 'set', '--wait', alias, await new EncryptedContent(served).forge(forgery)])
 
-  await using server = await serve(alias)
-  expect(server.warnings()).toBe('warning: another key has written this version\n')
+  await using server = await serve(alias, '--allow-unauthenticated')
+  expect(server.warnings()).toContain('warning: this version was written by another key')
   expect((await server.send('GET /right', { range: 'bytes=0-8' })).bytes).toEqual(LARGE.subarray(0, 9))
   expect((await server.send('GET /piece', { range: 'bytes=0-8' })).text).toContain('does not match the hash')
   expect((await server.send('GET /file')).text).toContain('does not match the hash')
+})
+
+it('dates an entry without a time by its version', async () => {
+  write({ 'tree/d/file': 'content' })
+  await outputOf(['add', '-r', '--wait', '--alias', alias, at('tree')])
+  editVersions((versions) => versions.map((each) => ({ ...each, created: '2020-02-03T04:05:06Z' })))
+  const date = 'Mon, 03 Feb 2020 04:05:06 GMT'
+  for (const flags of [[], ['--all-versions']]) {
+    await using server = await serve(alias, ...flags)
+    const [top] = flags.length === 0 ? ['/'] : await server.list('/')
+    const { text } = await server.send(`PROPFIND ${top}d`, { depth: '1' })
+    expect(text.match(/(?<=<D:getlastmodified>)[^<]*/g)).toEqual([date, date])
+    expect((await server.send(`GET ${top}d/file`)).headers['last-modified']).toBe(date)
+  }
+})
+
+it('refuses an age file whose last chunk is empty, as the stream reader does', async () => {
+  const encrypter = new Encrypter()
+  encrypter.addRecipient(await outputOf(['key', 'show']))
+  write({ file: Buffer.concat([await encrypter.encrypt(LARGE.subarray(0, CHUNK)), Buffer.alloc(16)]) })
+  await outputOf(['add', '--wait', '--alias', alias, at('file')])
+  expect((await ctl(['alias', 'serve', '--allow-unauthenticated', alias])).stderr).toContain('the last chunk is empty')
 })
 
 it('does not start with bad arguments, or without the key', async () => {

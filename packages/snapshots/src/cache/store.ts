@@ -12,7 +12,7 @@ import { crc32 } from 'node:zlib'
 import { escapeBytes } from '@ipfs-cluster/api'
 
 /** Format of the tables, keys and values of all caches. It is in the names of the files, so each format has its own. */
-const CACHE_FORMAT = 1
+const CACHE_FORMAT = 2
 
 /** Milliseconds after which an unused file is removed. */
 const MAX_AGE = 100 * 86_400_000

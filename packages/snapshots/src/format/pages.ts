@@ -47,7 +47,7 @@ const INDEX = new RegExp(
 )
 const INDEX_LINES = {
   recipient: /^recipient\t(age1\w+)\t([^\t]+)$/,
-  page: /^page\t([0-9a-f]{32})\t(\w+)\t(\d{1,15})\t(\d{1,15})\t([^\t]+)$/,
+  page: /^page\t([0-9a-f]{32})\t(\w+)\t(\d{1,15})\t([0-9a-f]{64})\t(\d{1,15})\t([^\t]+)$/,
   mac: /^mac\t([0-9a-f]{64})$/
 }
 
@@ -57,7 +57,7 @@ const UNESCAPES = Object.fromEntries(Object.entries(ESCAPES).map(([character, te
 /** A public key, and why it can decrypt a version. */
 export interface Recipient {
   readonly key: string
-  /** `writer` for a key of the machine that wrote it, `named` for one that was typed, and `user:NAME` for an owner or a member. */
+  /** `writer` for a key of the machine that wrote it, `named` for one that was typed, and `user:NAME` for that of a user. */
   readonly role: string
 }
 
@@ -124,6 +124,8 @@ export interface Page {
   readonly cid: CID
   /** Cumulative size of its blocks in bytes. */
   readonly size: number
+  /** Of its text. An index can link any page that the reader can decrypt, so its writer must prove that it knows the text. */
+  readonly sha256: string
   readonly first: RowPlace
 }
 
@@ -211,11 +213,12 @@ export function formatIndex(index: Index, identities: readonly string[]): string
     ['options', index.options],
     ['root', index.root.type, formatMetadata(index.root)],
     ...index.recipients.map(({ key, role }) => ['recipient', key, escapeName(role)]),
-    ...index.pages.map(({ name, cid, size, first }) => [
+    ...index.pages.map(({ name, cid, size, sha256, first }) => [
       'page',
       name,
       cidToText(cid),
       size,
+      sha256,
       first.position,
       escapeName(first.path)
     ])
@@ -299,10 +302,10 @@ function macOf(body: string, identity: string): Buffer {
   return createHmac('sha256', Buffer.from(key)).update(body).digest()
 }
 
-function parsePageLine([name = '', text = '', size, position, path = '']: string[]): Page {
+function parsePageLine([name = '', text = '', size, sha256 = '', position, path = '']: string[]): Page {
   const cid = tryParseCid(text)
   if (cid === undefined) throw malformed('the index has an invalid CID')
-  return { name, cid, size: Number(size), first: { path: parsePath(path), position: Number(position) } }
+  return { name, cid, size: Number(size), sha256, first: { path: parsePath(path), position: Number(position) } }
 }
 
 function parseRow(line: string, i: number): Row {

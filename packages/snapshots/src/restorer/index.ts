@@ -1,2 +1,5 @@
 /** Writes downloaded content to the file system. */
-export { asArchive, restore } from './restore.ts'
+export { assertExclusive, resolveLinks } from './directories.ts'
+export type { Change } from './merge.ts'
+export { asArchive, isConflict, restore } from './restore.ts'
+export type { RestoreOptions } from './restore.ts'

@@ -6,24 +6,20 @@ import {
   ftruncateSync,
   lstatSync,
   openSync,
-  readSync,
   renameSync,
   rmSync,
   writeSync
 } from 'node:fs'
+import type { Stats } from 'node:fs'
 import { crc32 } from 'node:zlib'
 import { SnapshotError } from '../errors.ts'
+import { chunksOf, FILE_ONLY } from '../files/local-content.ts'
 import { systemPath } from '../system-path.ts'
+import type { Directories } from './directories.ts'
 import process from 'node:process'
 
 /** The usual block of a file system. One of zeros becomes a hole. */
 const ZEROS = Buffer.alloc(4096)
-
-/** Bytes that are read at once. */
-const CHUNK_SIZE = 1 << 20
-
-/** A link or a pipe in place of a file must neither be followed nor block the program. */
-const SAFE = constants.O_NOFOLLOW | constants.O_NONBLOCK
 
 /** Matches the paths of {@link PartialFile.pathOf}. */
 export const PARTIAL_PATH = /\/ipfs-cluster-[0-9a-f]{16}\.part$/
@@ -41,15 +37,44 @@ export class PartialFile implements Disposable {
   readonly path: string
   readonly descriptor: number
   checkpoint: Checkpoint
+  readonly #directories: Directories
 
-  /** @param path - from {@link PartialFile.pathOf} @param checkpoint - one for which {@link PartialFile.has} is true */
-  constructor(path: string, checkpoint = START) {
+  private constructor(directories: Directories, path: string, descriptor: number, checkpoint: Checkpoint) {
+    this.#directories = directories
     this.path = path
+    this.descriptor = descriptor
     this.checkpoint = checkpoint
-    const isNew = checkpoint.position === 0
-    this.descriptor = isNew ? this.#create() : openSync(systemPath(path), constants.O_WRONLY | SAFE)
-    // A hole must not keep the bytes of an earlier run.
-    if (!isNew) ftruncateSync(this.descriptor, checkpoint.position)
+  }
+
+  /** Replaces what a killed run has left. That is rare, so it does not look first. @param path - from {@link pathOf} */
+  static create(directories: Directories, path: string): PartialFile {
+    const address = systemPath(directories.addressOf(path))
+    const open = (): number =>
+      openSync(address, constants.O_RDWR | constants.O_CREAT | constants.O_EXCL | FILE_ONLY, 0o600)
+    try {
+      return new PartialFile(directories, path, open(), START)
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+      rmSync(address, { force: true })
+      return new PartialFile(directories, path, open(), START)
+    }
+  }
+
+  /** @returns undefined unless an earlier run of this account has left exactly the bytes of a checkpoint */
+  static resume(directories: Directories, path: string, checkpoint: Checkpoint): PartialFile | undefined {
+    const address = systemPath(directories.addressOf(path))
+    if (!isOwnFile(lstatSync(address, { throwIfNoEntry: false }))) return undefined
+    const file = new PartialFile(directories, path, openSync(address, constants.O_RDWR | FILE_ONLY), checkpoint)
+    // Another account can have replaced the file in between.
+    const stats = fstatSync(file.descriptor)
+    const checksum = (): number => file.chunks().reduce((sum, chunk) => crc32(chunk, sum), 0)
+    if (isOwnFile(stats) && stats.size >= checkpoint.position && checksum() === checkpoint.checksum) {
+      // A hole must not keep the bytes of an earlier run.
+      ftruncateSync(file.descriptor, checkpoint.position)
+      return file
+    }
+    file[Symbol.dispose]()
+    return undefined
   }
 
   /** It is short, and the same in each run, so that the next one replaces what a killed one has left. */
@@ -59,11 +84,9 @@ export class PartialFile implements Disposable {
     return `${target.slice(0, end)}ipfs-cluster-${hash('sha256', systemPath(target.slice(end))).slice(0, 16)}.part`
   }
 
-  /** True if an earlier run of this account has left exactly these bytes. */
-  static has(path: string, { position, checksum }: Checkpoint): boolean {
-    const stats = lstatSync(systemPath(path), { throwIfNoEntry: false })
-    if (!stats?.isFile() || stats.nlink > 1 || stats.uid !== process.geteuid?.() || stats.size < position) return false
-    return chunksOf(path, position).reduce((sum, chunk) => crc32(chunk, sum), 0) === checksum
+  /** The bytes that it has so far. */
+  chunks(): Generator<Uint8Array, undefined, void> {
+    return chunksOf(this.descriptor, this.checkpoint.position)
   }
 
   write(bytes: Uint8Array): void {
@@ -82,30 +105,19 @@ export class PartialFile implements Disposable {
   /** @throws SnapshotError if another process has written the same file meanwhile */
   commit(target: string): void {
     const { ino, size } = fstatSync(this.descriptor, { bigint: true })
-    const current = lstatSync(systemPath(this.path), { bigint: true, throwIfNoEntry: false })
+    const address = systemPath(this.#directories.addressOf(this.path))
+    const current = lstatSync(address, { bigint: true, throwIfNoEntry: false })
     if (current?.ino !== ino || size !== BigInt(this.checkpoint.position))
       throw new SnapshotError('ERR_FAILED', 'another process is writing the same file')
-    renameSync(systemPath(this.path), systemPath(target))
+    renameSync(address, systemPath(this.#directories.addressOf(target)))
   }
 
   remove(): void {
-    rmSync(systemPath(this.path), { force: true })
+    rmSync(systemPath(this.#directories.addressOf(this.path)), { force: true })
   }
 
   [Symbol.dispose](): void {
     closeSync(this.descriptor)
-  }
-
-  /** Replaces what a killed run has left. That is rare, so it does not look first. */
-  #create(): number {
-    const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | SAFE
-    try {
-      return openSync(systemPath(this.path), flags, 0o600)
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-      this.remove()
-      return openSync(systemPath(this.path), flags, 0o600)
-    }
   }
 
   #writeAt(bytes: Uint8Array, position: number): void {
@@ -114,16 +126,6 @@ export class PartialFile implements Disposable {
   }
 }
 
-/** The first bytes of a regular file. Each chunk is valid until the next one is read. */
-export function* chunksOf(path: string, length: number): Generator<Uint8Array, undefined, void> {
-  const file = openSync(systemPath(path), constants.O_RDONLY | SAFE)
-  try {
-    const buffer = Buffer.allocUnsafe(Math.min(CHUNK_SIZE, length))
-    for (let left = length, count; left > 0; left -= count) {
-      if ((count = readSync(file, buffer, 0, Math.min(buffer.length, left), null)) === 0) return
-      yield buffer.subarray(0, count)
-    }
-  } finally {
-    closeSync(file)
-  }
+function isOwnFile(stats: Stats | undefined): boolean {
+  return stats?.isFile() === true && stats.nlink === 1 && stats.uid === process.geteuid?.()
 }

@@ -1,13 +1,20 @@
-import { dirname } from 'node:path'
+import { basename, dirname, join } from 'node:path'
+import { explainSystemError } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CacheStore } from '../cache/store.ts'
 import { isFatal, SnapshotError } from '../errors.ts'
 import { countOfPaths } from '../system-path.ts'
 import type { Selection } from '../tree/interface.ts'
+import { Directories, resolveLinks } from './directories.ts'
+import { Journal } from './journal.ts'
+import { Merge } from './merge.ts'
+import type { WorkingCopy } from './merge.ts'
 import { Target } from './target.ts'
 
+const REMOVED_BUT_CHANGED = 'it has changed here, but the alias has removed it'
+
 export interface RestoreOptions {
-  /** Absolute path that the selected entry gets. Its parent must exist. */
+  /** Absolute path that the selected entry gets. Missing parents are created. */
   readonly root: string
   /** Replaces files and links that differ. @default false */
   readonly force?: boolean | undefined
@@ -15,6 +22,8 @@ export interface RestoreOptions {
   readonly archive?: boolean | undefined
   /** Absolute path of a private directory for the journal, which resumes a download. @default no journal is kept */
   readonly cacheDirectory?: string | undefined
+  /** Makes the root a working copy. @default only `force` replaces an entry */
+  readonly copy?: WorkingCopy | undefined
   readonly signal?: AbortSignal | undefined
   /** Receives each entry that is not restored. Its path is relative to the root. */
   readonly onFailure?: ((path: string, error: unknown) => void) | undefined
@@ -27,23 +36,60 @@ export interface RestoreOptions {
 /**
  * Writes a selection to the file system. After the failure of one entry, it goes on with the others.
  *
- * @throws SnapshotError `ERR_INCOMPLETE_RESTORE` if only some entries have failed, and the error that ends a download
+ * @throws SnapshotError `ERR_CONFLICT` if only local files are in the way, `ERR_INCOMPLETE_RESTORE` if other entries have failed,
+ *   and the error that ends a download
  */
 export async function restore(selection: Selection, options: RestoreOptions): Promise<void> {
-  const { root, force = false, archive = false, signal, onBytes = () => {}, onKept = () => {} } = options
-  using journal = selection.needsJournal === true ? await openJournal(options) : undefined
+  const { force = false, archive = false, copy, signal, onBytes = () => {}, onKept = () => {} } = options
+  using directories = new Directories()
+  const root = prepareRoot(directories, options.root)
+  // One file for all downloads of a parent directory keeps their number small.
+  using store =
+    selection.needsJournal === true ? await openStore(options.cacheDirectory, `download ${dirname(root)}`) : undefined
+  using index = copy?.manifest === undefined ? undefined : await openStore(undefined, 'merge')
+  const merge = copy && new Merge(copy, root, index)
+  let conflicts = 0
   let failures = 0
   const onFailure = (path: string, error: unknown): void => {
     signal?.throwIfAborted()
     if (path === '' || isFatal(error)) throw error
-    failures++
+    if (isConflict(error)) conflicts++
+    else failures++
     options.onFailure?.(path, error)
   }
-  const target = new Target({ root, force, archive, journal, onFailure, onBytes, onKept })
-  await selection.restore(target).catch(explainWrite)
+  const journal = new Journal(store, archive)
+  const target = new Target({ root, force, archive, directories, journal, merge, onFailure, onBytes, onKept })
+  await selection.restore(target).catch((error: unknown) => {
+    merge?.keepUnsettled()
+    explainWrite(error)
+  })
   target.finish()
-  if (failures > 0)
-    throw new SnapshotError('ERR_INCOMPLETE_RESTORE', `the restore is incomplete: ${countOfPaths(failures)} failed`)
+  // A path that is missing from a damaged version can be in its lost part.
+  const changedAndRemoved = failures === 0 ? (merge?.listRemoved() ?? []) : []
+  if (!force)
+    for (const path of changedAndRemoved) onFailure(path, new SnapshotError('ERR_FILE_DIFFERS', REMOVED_BUT_CHANGED))
+  if (failures + conflicts === 0) return
+  merge?.keepUnsettled()
+  const problem = `the restore is incomplete: ${countOfPaths(failures + conflicts)} failed`
+  throw new SnapshotError(failures === 0 ? 'ERR_CONFLICT' : 'ERR_INCOMPLETE_RESTORE', problem)
+}
+
+/** True if a local entry is in the way of the download. */
+export function isConflict(error: unknown): boolean {
+  return error instanceof SnapshotError && error.code === 'ERR_FILE_DIFFERS'
+}
+
+/** Creates the parent of the root. @returns the root, without symbolic links in its parents */
+function prepareRoot(directories: Directories, path: string): string {
+  try {
+    const root = join(resolveLinks(dirname(path)), basename(path))
+    directories.createParents(root)
+    return root
+  } catch (error) {
+    if (error instanceof SnapshotError) throw error
+    const { message } = explainSystemError(error, 'mkdir', dirname(path))
+    throw new SnapshotError('ERR_FAILED', `creating directory: ${message}`, { cause: error })
+  }
 }
 
 function explainWrite(error: unknown): never {
@@ -52,10 +98,9 @@ function explainWrite(error: unknown): never {
   throw new SnapshotError('ERR_FAILED', `writing output: ${messageOf(error)}`, { cause: error })
 }
 
-async function openJournal({ cacheDirectory, root }: RestoreOptions): Promise<CacheStore> {
+async function openStore(directory: string | undefined, name: string): Promise<CacheStore> {
   const { CacheStore } = await import('../cache/store.ts')
-  // One file for all downloads of a parent directory keeps their number small.
-  return new CacheStore(cacheDirectory, `download ${dirname(root)}`)
+  return new CacheStore(directory, name)
 }
 
 /** Presents a selection as one file: its TAR archive. @param name - path of its root in the archive */

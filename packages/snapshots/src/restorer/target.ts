@@ -2,41 +2,28 @@
  * Writes downloaded content to the file system.
  *
  * Invariants: a path below the root is used only after each of its parents was found to be a directory, and not a link. No
- * directory is ever removed, so that stays true. A file appears only when it is complete. Nothing that differs is replaced
- * without `force`, and nothing else is removed.
+ * directory is ever removed, so that stays true. A file appears only when it is complete. `decide` must allow the replacement of
+ * an entry, and nothing else is removed.
  */
 import { createHash } from 'node:crypto'
-import {
-  chmodSync,
-  fchmodSync,
-  fsyncSync,
-  lchownSync,
-  lstatSync,
-  lutimesSync,
-  mkdirSync,
-  symlinkSync,
-  unlinkSync
-} from 'node:fs'
+import { chmodSync, fsyncSync, lstatSync, symlinkSync, unlinkSync } from 'node:fs'
 import type { BigIntStats } from 'node:fs'
 import { explainSystemError } from '@ipfs-cluster/api'
+import { CONTENT } from '../cache/manifest.ts'
+import type { ManifestEntry } from '../cache/manifest.ts'
 import { stampOf } from '../cache/stamp.ts'
-import type { CacheStore } from '../cache/store.ts'
 import { invalid, SnapshotError } from '../errors.ts'
-import { readTarget, systemPath } from '../system-path.ts'
+import { contentAt, UNKNOWN } from '../files/local-content.ts'
+import { parentOf, systemPath } from '../system-path.ts'
 import type { Expected, FileItem, Item, Plan, Sink } from '../tree/sink.ts'
-import { chunksOf, PARTIAL_PATH, PartialFile } from './partial-file.ts'
-import type { Checkpoint } from './partial-file.ts'
-import process from 'node:process'
-
-/** Permission bits to restore: all but setuid, setgid and the sticky bit. */
-const PERMISSIONS = 0o777
-/** Permissions that the owner needs to write into a directory. */
-const OWNER_ALL = 0o700
-/** Permissions of entries that have none stored. */
-const DEFAULT_MODES = { file: 0o644, directory: 0o755 }
-
-/** Bytes between two checkpoints of a file. */
-const CHECKPOINT_BYTES = 256 << 10
+import { Attributes, isUnfinished, OWNER_ALL, PERMISSIONS } from './attributes.ts'
+import { isSuperuser } from './directories.ts'
+import type { Directories } from './directories.ts'
+import { CHECKPOINT_BYTES } from './journal.ts'
+import type { Journal } from './journal.ts'
+import { decide } from './merge.ts'
+import type { Action, Merge } from './merge.ts'
+import { PARTIAL_PATH, PartialFile } from './partial-file.ts'
 
 export interface TargetInit {
   /** Absolute path of the requested entry. Its parent exists. */
@@ -45,8 +32,10 @@ export interface TargetInit {
   readonly force: boolean
   /** Ignores the umask, and restores owners if the process can. */
   readonly archive: boolean
-  /** Has the CIDs of the files that were restored, and the checkpoints of partial ones. Absent for a small file. */
-  readonly journal?: CacheStore | undefined
+  readonly directories: Directories
+  readonly journal: Journal
+  /** Absent unless the root is a working copy. */
+  readonly merge: Merge | undefined
   /** Reports an entry that is not restored. @throws the error to end the download */
   readonly onFailure: (path: string, error: unknown) => void
   readonly onBytes: (path: string, bytes: number) => void
@@ -54,38 +43,33 @@ export interface TargetInit {
   readonly onKept: (path: string) => void
 }
 
+/** An entry of the download, compared with what its path has. */
+interface Comparison {
+  readonly entry: ManifestEntry
+  readonly existing: BigIntStats | undefined
+  readonly action: Exclude<Action, 'conflict'>
+}
+
 export class Target implements Sink {
   readonly #init: TargetInit
-  readonly #umask = process.umask()
+  readonly #attributes: Attributes
   /** The verified directories, parents first, with the metadata to give them at the end. */
   readonly #directories = new Map<string, Item>()
-  /** Those that could not be created, and whose entries need no error of their own. */
+  /** The directories that were deleted from the working copy. One returns only if a file has to be written into it. */
+  readonly #deleted = new Map<string, Item>()
+  /** The directories that could not be created, and whose entries need no error of their own. */
   readonly #failed = new Set<string>()
   /** Entries that are named like partial files. */
   readonly #reserved = new Set<string>()
 
   constructor(init: TargetInit) {
     this.#init = init
-  }
-
-  /** The path of an entry in the file system. */
-  pathOf(path: string): string {
-    return path === '' ? this.#init.root : `${this.#init.root}/${path}`
+    this.#attributes = new Attributes(init.directories, init.archive)
   }
 
   plan(path: string, expected: Expected): Plan {
     try {
-      const [target, existing] = this.#find(path)
-      if ('cid' in expected) {
-        if (existing?.isDirectory() === true) return 'merge'
-        const isDone =
-          existing && this.#init.journal?.get(`file ${target}`) === this.#doneRecord(expected.cid, existing)
-        return isDone ? 'skip' : (this.#resumable(target, expected.cid) ?? 0)
-      }
-      if (existing?.isFile() === true && hasContent(target, existing, expected))
-        return this.#keep(target, existing, expected) ? 'skip' : 0
-      if (existing !== undefined) this.#checkReplaceable(existing)
-      return expected.size > CHECKPOINT_BYTES ? (this.#resumable(target, expected.sha256) ?? 0) : 0
+      return 'cid' in expected ? this.#planPlain(path, expected.cid) : this.#planEncrypted(expected)
     } catch (error) {
       this.fail(path, error)
       return 'skip'
@@ -94,16 +78,12 @@ export class Target implements Sink {
 
   directory(item: Item): void {
     try {
-      const [target, existing] = this.#find(item.path)
-      if (existing?.isDirectory() === true) return this.#reuse(item, target, existing)
-      if (existing !== undefined) {
-        this.#checkReplaceable(existing)
-        unlinkSync(systemPath(target))
-      }
-      mkdirSync(systemPath(target), ((item.mode ?? DEFAULT_MODES.directory) & PERMISSIONS) | OWNER_ALL)
-      // A later run takes the root for a prepared one.
-      if (item.path === '') this.#setDirectory(target, { ...item, mode: item.mode && item.mode | OWNER_ALL })
-      this.#directories.set(item.path, item)
+      const comparison = this.#compare(entryOf(item, CONTENT.directory))
+      const { action, existing } = comparison
+      if (action === 'keep') this.#deleted.set(item.path, item)
+      else if (action === 'none' && existing !== undefined) this.#reuse(item, existing)
+      else this.#createDirectory(item, existing)
+      this.#settle(comparison)
     } catch (error) {
       this.#failed.add(item.path)
       throw error
@@ -111,66 +91,50 @@ export class Target implements Sink {
   }
 
   symlink(item: Item & { readonly target: string }): void {
-    const [path, existing] = this.#find(item.path)
-    const isSame = existing?.isSymbolicLink() === true && readTarget(path) === item.target
-    if (isSame && !this.#init.archive) return
-    if (existing !== undefined) {
-      if (!isSame) this.#checkReplaceable(existing)
-      unlinkSync(systemPath(path))
+    const comparison = this.#compare(entryOf(item, CONTENT.symlink(item.target)))
+    const { action, existing } = comparison
+    // The existing link can have other names, which must keep their owner.
+    if (action === 'write' || (action === 'none' && this.#init.archive)) {
+      this.#reviveParents(item.path)
+      if (existing !== undefined) unlinkSync(this.#addressOf(item.path))
+      symlinkSync(systemPath(item.target), this.#addressOf(item.path))
+      this.#attributes.setSymlink(this.#pathOf(item.path), item)
     }
-    symlinkSync(systemPath(item.target), systemPath(path))
-    this.#setOwner(path, item)
-    setTime(path, item)
+    this.#settle(comparison)
   }
 
   async file(item: FileItem): Promise<void> {
-    const { journal, force } = this.#init
-    const [target, existing] = this.#find(item.path)
-    const mayBeSame = existing?.isFile() === true && Number(existing.size) === (item.size ?? Number(existing.size))
-    if (existing !== undefined && !mayBeSame) this.#checkReplaceable(existing)
-    const mode = this.#modeOf(item.mode, 'file')
-    const checkpoint = item.offset ? this.#checkpointOf(target, item.cid ?? item.sha256) : undefined
-    if (checkpoint?.position !== (item.offset || undefined))
-      throw new SnapshotError('ERR_FAILED', 'another process is writing the same file')
-    // Until it has its owner, the group of a file can be the wrong one.
-    using file = new PartialFile(this.#partialOf(target), checkpoint)
-    await this.#receive(file, target, item)
+    const { path, cid } = item
+    this.#refuseEarly(item)
+    using file = this.#openPartial(item)
+    const sha256 = await this.#receive(file, item)
     try {
-      // Another version can have claimed the same hash for the first bytes.
-      if (item.offset && item.sha256 && contentOf(file.path, file.checkpoint.position).sha256 !== item.sha256)
-        throw invalid('the resumed file does not match the hash in its page')
-      const isKept = existing !== undefined && !force
-      if (isKept && !hasContent(target, existing, contentOf(file.path, file.checkpoint.position))) throw differs()
-      if (isKept && this.#keep(target, existing, item)) file.remove()
-      else {
-        this.#setOwner(file.path, item)
-        fchmodSync(file.descriptor, mode)
-        setTime(file.path, item)
-        // For a directory, that would take longer than the download. The next run finds what a power cut has damaged.
-        if (item.path === '') fsyncSync(file.descriptor)
-        file.commit(target)
-      }
+      // The download can take long, so the local file is compared only now.
+      const comparison = this.#compare({ ...entryOf(item, sha256), cid }, { size: item.size, canOverwrite: true })
+      if (this.#keep(comparison, item)) file.remove()
+      else this.#commit(file, item, comparison.existing)
+      this.#settle(comparison)
+      const stats = cid === undefined || comparison.action === 'keep' ? undefined : this.#statsOf(path)
+      if (cid !== undefined && stats !== undefined) this.#init.journal.saveHash(this.#pathOf(path), cid, stats, sha256)
     } catch (error) {
       file.remove()
       throw error
     }
-    if (item.cid === undefined) return
-    const record = this.#doneRecord(item.cid, lstatSync(systemPath(target), { bigint: true }))
-    if (file.checkpoint.position < CHECKPOINT_BYTES) journal?.setLater(`file ${target}`, record)
-    else journal?.set(`file ${target}`, record)
   }
 
   fail(path: string, error: unknown): void {
+    this.#init.merge?.fail(path)
     if (error instanceof ParentFailure) return
     const { syscall } = error as NodeJS.ErrnoException
-    this.#init.onFailure(path, syscall === undefined ? error : explainSystemError(error, syscall, this.pathOf(path)))
+    this.#init.onFailure(path, syscall === undefined ? error : explainSystemError(error, syscall, this.#pathOf(path)))
   }
 
-  /** Gives the directories their metadata. Each new entry has changed the time of its directory. */
+  /** Gives the directories their metadata, from the leaves up. Each new entry has changed the time of its directory. */
   finish(): void {
     for (const [path, item] of [...this.#directories].reverse()) {
       try {
-        this.#setDirectory(this.pathOf(path), item)
+        this.#init.merge?.listAdded(path)
+        this.#attributes.setDirectory(this.#pathOf(path), item)
       } catch (error) {
         // A prepared root can belong to another account.
         if (path !== '' || item.mode !== undefined) this.fail(path || '.', error)
@@ -178,18 +142,118 @@ export class Target implements Sink {
     }
   }
 
-  async #receive(file: PartialFile, target: string, item: FileItem): Promise<void> {
+  /** The hash of a plain file is known only if an earlier upload or download has seen its CID. */
+  #planPlain(path: string, cid: string): Plan {
+    const { journal, merge, force, archive } = this.#init
+    const existing = this.#find(path)
+    const base = merge?.baseOf(path)
+    const restored = existing && journal.hashOf(this.#pathOf(path), cid, existing)
+    // The base has no attributes that `force` could restore.
+    const unchanged = base?.cid === cid && !(force && archive) ? base.content : undefined
+    const content = restored ?? unchanged
+    if (content === undefined) {
+      const isDirectory = existing?.isDirectory() === true || base?.content === CONTENT.directory
+      return isDirectory ? 'merge' : this.#resumePosition(path, cid)
+    }
+    const comparison = this.#compare({ path, content, mode: unchanged === undefined ? undefined : base?.mode, cid })
+    if (comparison.action === 'write') return this.#resumePosition(path, cid)
+    this.#settle(comparison)
+    return 'skip'
+  }
+
+  #planEncrypted(item: Item & { readonly size: number; readonly sha256: string }): Plan {
+    const comparison = this.#compare(entryOf(item, item.sha256), item)
+    if (!this.#keep(comparison, item))
+      return item.size > CHECKPOINT_BYTES ? this.#resumePosition(item.path, item.sha256) : 0
+    this.#settle(comparison)
+    return 'skip'
+  }
+
+  /**
+   * Reads the local entry, because its size and its times prove nothing about a disk that rots.
+   *
+   * @param remote - `canOverwrite` is true if the content is at hand, so that `force` needs no comparison
+   * @throws SnapshotError for a conflict
+   */
+  #compare(entry: ManifestEntry, remote: { size?: number | undefined; canOverwrite?: boolean } = {}): Comparison {
+    const { merge, force, directories } = this.#init
+    const existing = this.#find(entry.path)
+    const base = merge?.baseOf(entry.path)?.content
+    const hasOtherSize = base === undefined && remote.size !== undefined && remote.size !== Number(existing?.size)
+    const isUnread = hasOtherSize || (force && remote.canOverwrite === true)
+    const local =
+      existing && (isUnread ? UNKNOWN : contentAt(directories.addressOf(this.#pathOf(entry.path)), existing))
+    const action = decide({ base, local, remote: entry.content }, force)
+    if (existing?.isDirectory() === true && (action === 'write' || action === 'conflict'))
+      throw new SnapshotError('ERR_FILE_DIFFERS', 'a directory has that name')
+    if (action === 'conflict') throw base === undefined ? differs() : changedOnBothSides()
+    return { entry, existing, action }
+  }
+
+  /** Saves the download of a file whose size shows a conflict. */
+  #refuseEarly({ path, size }: FileItem): void {
+    const existing = this.#find(path)
+    if (existing === undefined || this.#init.merge?.baseOf(path) !== undefined) return
+    if (!existing.isFile() || (size !== undefined && size !== Number(existing.size)))
+      this.#compare({ path, content: CONTENT.emptyFile }, { size: size ?? -1 })
+  }
+
+  #settle({ entry, existing, action }: Comparison): void {
+    const kept = existing === undefined ? 'deleted here' : 'changed here'
+    const changes = { none: undefined, write: 'updated', keep: kept } as const
+    this.#init.merge?.settle(entry, changes[action])
+  }
+
+  /** With `archive`, gives a file that has the right bytes its metadata. @returns false if the file has to be written */
+  #keep({ entry, existing, action }: Comparison, item: Item): boolean {
+    const { archive, force, merge } = this.#init
+    if (action !== 'none' || existing === undefined || !archive) return action !== 'write'
+    // If the version has the mode of the base, any other one is a local change.
+    const base = force ? undefined : merge?.baseOf(entry.path)
+    if (base?.content === entry.content && base.mode === entry.mode) return true
+    // Its other names can be outside of the root.
+    if (existing.nlink > 1n) return false
+    this.#attributes.setExistingFile(this.#pathOf(entry.path), existing, item)
+    return true
+  }
+
+  #openPartial({ path, offset, cid, sha256 }: FileItem): PartialFile {
+    if (!offset) return PartialFile.create(this.#init.directories, this.#partialOf(path))
+    const file = this.#resume(path, cid ?? sha256)
+    if (file?.checkpoint.position === offset) return file
+    file?.[Symbol.dispose]()
+    throw new SnapshotError('ERR_FAILED', 'another process is writing the same file')
+  }
+
+  /** @param identity - the CID or the hash of the file */
+  #resume(path: string, identity: string | undefined): PartialFile | undefined {
+    const checkpoint = this.#init.journal.checkpointOf(this.#pathOf(path), identity)
+    return checkpoint && PartialFile.resume(this.#init.directories, this.#partialOf(path), checkpoint)
+  }
+
+  #resumePosition(path: string, identity: string): number {
+    using file = this.#resume(path, identity)
+    return file?.checkpoint.position ?? 0
+  }
+
+  /** @returns the SHA-256 of the file */
+  async #receive(file: PartialFile, item: FileItem): Promise<string> {
     const { path, size = 0, content } = item
-    const identity = item.cid ?? item.sha256
     const { journal, onBytes, onKept } = this.#init
+    const identity = item.cid ?? item.sha256
+    // Another version can have claimed the same hash for the bytes of an earlier run.
+    const verified = item.offset ? undefined : item.sha256
+    const hasher = verified === undefined ? createHash('sha256') : undefined
     let saved = file.checkpoint.position
     try {
+      if (saved > 0) for (const chunk of file.chunks()) hasher?.update(chunk)
       for await (const bytes of content) {
         file.write(bytes)
+        hasher?.update(bytes)
         onBytes(path, bytes.length)
-        const { position, checksum } = file.checkpoint
+        const { position } = file.checkpoint
         if (identity === undefined || position === size || position - saved < CHECKPOINT_BYTES) continue
-        journal?.set(`file ${target}`, `${identity} ${position} ${checksum}`)
+        journal.saveCheckpoint(this.#pathOf(path), identity, file.checkpoint)
         saved = position
       }
     } catch (error) {
@@ -197,116 +261,106 @@ export class Target implements Sink {
       else file.remove()
       throw error
     }
+    const sha256 = verified ?? hasher?.digest('hex')
+    if (sha256 !== undefined && sha256 === (item.sha256 ?? sha256)) return sha256
+    file.remove()
+    throw invalid('the resumed file does not match the hash in its page')
   }
 
-  /** With `archive`, gives a file that has the right bytes its metadata. @returns false if it has to be replaced for that */
-  #keep(target: string, { nlink }: BigIntStats, item: Item): boolean {
-    if (!this.#init.archive) return true
-    // Its other names can be outside of the root.
-    if (nlink > 1n) return false
-    this.#setOwner(target, item)
-    chmodSync(systemPath(target), this.#modeOf(item.mode, 'file'))
-    setTime(target, item)
-    return true
+  /** @param replaced - the entry that was compared */
+  #commit(file: PartialFile, item: Item, replaced: BigIntStats | undefined): void {
+    this.#reviveParents(item.path)
+    this.#attributes.setFile(file.descriptor, item)
+    // For a new directory, that would take longer than the download. The next run finds what a power cut has damaged.
+    if (item.path === '' || this.#init.merge?.baseOf(item.path) !== undefined) fsyncSync(file.descriptor)
+    // Reading a large file takes long enough for a user to save it again.
+    const current = replaced && !this.#init.force ? this.#statsOf(item.path) : undefined
+    if (replaced !== undefined && current !== undefined && stampOf(current) !== stampOf(replaced)) throw differs()
+    file.commit(this.#pathOf(item.path))
   }
 
-  #doneRecord(cid: string, stats: BigIntStats): string {
-    return `${cid} ${stampOf(stats)}:${this.#init.archive}`
+  #createDirectory(item: Item, existing: BigIntStats | undefined): void {
+    this.#reviveParents(item.path)
+    if (existing !== undefined) unlinkSync(this.#addressOf(item.path))
+    this.#attributes.createDirectory(this.#pathOf(item.path), item)
+    this.#directories.set(item.path, item)
   }
 
-  #partialOf(target: string): string {
-    const path = PartialFile.pathOf(target)
-    return this.#reserved.has(path) ? this.#partialOf(path) : path
+  /** Creates the deleted directories above a path again. @throws SnapshotError if a local file has taken the place of one */
+  #reviveParents(path: string): void {
+    const parent = path === '' ? undefined : this.#deleted.get(parentOf(path))
+    if (parent === undefined) return
+    if (this.#find(parent.path) !== undefined)
+      throw new SnapshotError(
+        'ERR_FILE_DIFFERS',
+        `the file ${parent.path || this.#init.root} has the name of its directory`
+      )
+    this.#createDirectory(parent, undefined)
+    this.#deleted.delete(parent.path)
   }
 
-  #checkpointOf(target: string, identity: string | undefined): Checkpoint | undefined {
-    const [saved, position, checksum] = this.#init.journal?.get(`file ${target}`)?.split(' ') ?? []
-    return saved === identity && checksum !== undefined
-      ? { position: Number(position), checksum: Number(checksum) }
-      : undefined
+  /** An existing root keeps its owner and its mode, and so does a directory whose mode has not changed since the base. */
+  #reuse(item: Item, existing: BigIntStats): void {
+    const { path, mtimeNs } = item
+    const base = this.#init.force ? undefined : this.#init.merge?.baseOf(path)
+    const isUnchanged = base !== undefined && base.mode === entryOf(item, CONTENT.directory).mode
+    const mode = Number(existing.mode) & 0o7777
+    const isLocked = path !== '' && item.mode !== undefined && (mode & OWNER_ALL) !== OWNER_ALL && !isSuperuser()
+    if (isLocked) chmodSync(this.#addressOf(path), mode | OWNER_ALL)
+    const isKept = (path === '' || isUnchanged) && !isLocked && !isUnfinished(existing)
+    this.#directories.set(path, isKept ? { path, mtimeNs } : item)
   }
 
-  /** The position from which an earlier download can go on. @param identity - the CID or the hash of the file */
-  #resumable(target: string, identity: string): number | undefined {
-    const checkpoint = this.#checkpointOf(target, identity)
-    return checkpoint !== undefined && PartialFile.has(this.#partialOf(target), checkpoint)
-      ? checkpoint.position
-      : undefined
-  }
-
-  /** Creates the parents that have had no entry of their own, as after a damaged page. @returns the path, and what it has */
-  #find(path: string): [string, BigIntStats | undefined] {
-    const parent = path.slice(0, Math.max(0, path.lastIndexOf('/')))
-    if (path !== '' && !this.#directories.has(parent)) {
+  /** Creates the parents that have had no entry of their own, as after a damaged page. @returns what the path has */
+  #find(path: string): BigIntStats | undefined {
+    const parent = parentOf(path)
+    if (path !== '' && !this.#directories.has(parent) && !this.#deleted.has(parent)) {
       if (this.#failed.has(parent)) throw new ParentFailure()
       this.directory({ path: parent, mode: OWNER_ALL })
-      this.#directories.set(parent, { path: parent })
+      // An existing directory keeps its mode, and a new one stays private.
+      const stats = this.#directories.has(parent) ? this.#statsOf(parent) : undefined
+      if (stats !== undefined && !isUnfinished(stats)) this.#directories.set(parent, { path: parent })
     }
-    const target = this.pathOf(path)
-    if (PARTIAL_PATH.test(target)) this.#reserved.add(target)
-    return [target, lstatSync(systemPath(target), { bigint: true, throwIfNoEntry: false })]
+    if (PARTIAL_PATH.test(this.#pathOf(path))) this.#reserved.add(this.#pathOf(path))
+    return this.#statsOf(path)
   }
 
-  /** An existing root keeps its owner and its mode. */
-  #reuse(item: Item, target: string, { mode }: BigIntStats): void {
-    const { path, mtimeNs } = item
-    if (path !== '' && item.mode !== undefined && (Number(mode) & OWNER_ALL) !== OWNER_ALL)
-      chmodSync(systemPath(target), (Number(mode) & 0o7777) | OWNER_ALL)
-    this.#directories.set(path, path === '' ? { path, mtimeNs } : item)
+  #statsOf(path: string): BigIntStats | undefined {
+    if (path !== '' && this.#deleted.has(parentOf(path))) return undefined
+    return lstatSync(this.#addressOf(path), { bigint: true, throwIfNoEntry: false })
   }
 
-  #checkReplaceable(existing: BigIntStats): void {
-    if (existing.isDirectory()) throw new SnapshotError('ERR_FAILED', 'a directory has that name. Move it away')
-    if (!this.#init.force) throw differs()
+  /** The partial file of an entry in a deleted directory is beside the topmost such directory. */
+  #partialOf(path: string): string {
+    let sibling = path
+    while (sibling !== '' && this.#deleted.has(parentOf(sibling))) sibling = parentOf(sibling)
+    let partial = PartialFile.pathOf(this.#pathOf(sibling))
+    while (this.#reserved.has(partial)) partial = PartialFile.pathOf(partial)
+    return partial
   }
 
-  #modeOf(stored: number | undefined, type: keyof typeof DEFAULT_MODES): number {
-    if (stored !== undefined && this.#init.archive) return stored & PERMISSIONS
-    const mode = (stored ?? DEFAULT_MODES[type]) & PERMISSIONS & ~this.#umask
-    return type === 'directory' ? mode | OWNER_ALL : mode
+  #pathOf(path: string): string {
+    const { root } = this.#init
+    return path === '' ? root : `${root === '/' ? '' : root}/${path}`
   }
 
-  #setDirectory(target: string, item: Item): void {
-    this.#setOwner(target, item)
-    if (item.mode !== undefined) {
-      const current = lstatSync(systemPath(target)).mode & 0o7777
-      // A directory inherits the setgid bit of its parent.
-      const mode = this.#modeOf(item.mode, 'directory') | (current & ~PERMISSIONS)
-      if (mode !== current) chmodSync(systemPath(target), mode)
-    }
-    setTime(target, item)
-  }
-
-  #setOwner(path: string, { owner }: Item): void {
-    if (owner !== undefined && this.#init.archive && process.geteuid?.() === 0)
-      lchownSync(systemPath(path), owner.uid, owner.gid)
+  /** See `Directories.addressOf`. */
+  #addressOf(path: string): string | Buffer {
+    return systemPath(this.#init.directories.addressOf(this.#pathOf(path)))
   }
 }
 
 /** The directory of an entry has failed, and is reported already. */
 class ParentFailure extends Error {}
 
+function entryOf({ path, mode }: Item, content: string): ManifestEntry {
+  return { path, content, mode: mode === undefined ? undefined : mode & PERMISSIONS }
+}
+
 function differs(): SnapshotError {
   return new SnapshotError('ERR_FILE_DIFFERS', 'a different file exists')
 }
 
-function contentOf(path: string, size: number): { size: number; sha256: string } {
-  return {
-    size,
-    sha256: chunksOf(path, size)
-      .reduce((hash, chunk) => hash.update(chunk), createHash('sha256'))
-      .digest('hex')
-  }
-}
-
-function hasContent(path: string, stats: BigIntStats, { size, sha256 }: { size: number; sha256: string }): boolean {
-  return Number(stats.size) === size && contentOf(path, size).sha256 === sha256
-}
-
-/** Node.js rounds to the nearest double, which could be in the next second, so it gets whole microseconds. */
-function setTime(path: string, { mtimeNs }: Item): void {
-  if (mtimeNs === undefined) return
-  const microseconds = (mtimeNs - (((mtimeNs % 1000n) + 1000n) % 1000n)) / 1000n
-  // As a number, a time before 1970 would stand for the present.
-  lutimesSync(systemPath(path), new Date(), (Number(microseconds) / 1e6).toFixed(6))
+function changedOnBothSides(): SnapshotError {
+  return new SnapshotError('ERR_FILE_DIFFERS', 'it has changed both here and in the alias')
 }

@@ -18,6 +18,7 @@ export async function openAgeFile(file: FileResource, keyFile: KeyFile): Promise
   const count = Math.max(1, Math.ceil((file.size - payloadOffset) / SEALED))
   const size = file.size - payloadOffset - count * TAG
   if (size < (count - 1) * CHUNK) throw corrupt('the last chunk is incomplete')
+  if (count > 1 && size === (count - 1) * CHUNK) throw corrupt('the last chunk is empty')
 
   async function* readRange({ first, last }: ByteRange): AsyncGenerator<Uint8Array, void, void> {
     let index = Math.floor(first / CHUNK)

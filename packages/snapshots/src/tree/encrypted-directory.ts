@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { cidToText, compareText, escapeBytes, INDEX_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
 import { LRUCache } from 'lru-cache'
 import { pMapIterable } from 'p-map'
@@ -20,7 +21,7 @@ import {
 import type { EntryRow, Index, Page, Row, RowPlace, StoredRow } from '../format/pages.ts'
 import { isEncrypted, peek } from '../format/signature.ts'
 import type { Download, Entry, Place } from './download.ts'
-import type { ByteRange } from './interface.ts'
+import type { ByteRange, Protection } from './interface.ts'
 import { PieceReader, readObject } from './pieces.ts'
 import type { StoredPiece } from './pieces.ts'
 
@@ -108,6 +109,17 @@ export class EncryptedDirectory {
   /** True if a key of the user has written the index. */
   get isAuthentic(): boolean {
     return this.opened.isAuthentic
+  }
+
+  get protection(): Protection {
+    return { type: 'snapshot', index: this.index, isAuthentic: this.isAuthentic }
+  }
+
+  /** True if the root links nothing but the index and its pages. The MAC covers no other entry. */
+  async hasOnlyPages(): Promise<boolean> {
+    const { entries } = await this.#download.list({ steps: [], cid: this.#download.root })
+    const links = new Map(entries.map(({ name, cid }) => [name, cid]))
+    return entries.length === this.pages.length + 1 && this.pages.every(({ name, cid }) => cid.equals(links.get(name)))
   }
 
   /** @returns undefined if there is no such entry @throws SnapshotError if its page cannot be read */
@@ -232,6 +244,8 @@ export class EncryptedDirectory {
 
   async #fetch(page: PageRange): Promise<LoadedPage> {
     const loaded = await fetchPage(this.#download, this.pieces, page)
+    if (hash('sha256', loaded.text) !== page.sha256)
+      throw invalid('the page does not match the hash in the index, so the index is forged')
     const keyAt = (i: number): string | undefined => {
       const row = loaded.rows.at(i)?.row
       return row && rowKey(placeOf(row))
@@ -285,8 +299,9 @@ async function orderPages(
   const lostPages: Loss[] = []
   for (const entry of entries) {
     try {
-      const [first] = (await fetchPage(download, pieces, entry)).rows
-      if (first !== undefined) pages.push({ ...entry, first: placeOf(first.row) })
+      const { text, rows } = await fetchPage(download, pieces, entry)
+      const [first] = rows
+      if (first !== undefined) pages.push({ ...entry, sha256: hash('sha256', text), first: placeOf(first.row) })
     } catch (error) {
       if (isFatal(error)) throw error
       lostPages.push({ subject: `the entries of the page ${entry.name}`, error })

@@ -115,8 +115,7 @@ export class EncryptedRestore {
   async #write(row: EntryRow, { resume }: Task, content: AsyncIterable<Uint8Array>): Promise<void> {
     const item = this.#itemOf(row)
     try {
-      const sha256 = row.piece === undefined ? row.sha256 : undefined
-      const file = { ...item, size: row.size, sha256, offset: resume?.position }
+      const file = { ...item, size: row.size, sha256: row.sha256, offset: resume?.position }
       await this.#sink.file({ ...file, content: resume === undefined ? verified(row, content) : content })
     } catch (error) {
       this.#sink.fail(item.path, error)

@@ -28,7 +28,6 @@ const TIME_RANGE = { min: -62_135_596_800n, max: 253_402_300_799n }
 /** The plaintext of an encrypted directory. */
 export class EncryptedTree implements Tree {
   readonly root: CID
-  readonly isSnapshot = true
   readonly #directory: EncryptedDirectory
 
   constructor(root: CID, directory: EncryptedDirectory) {
@@ -37,8 +36,7 @@ export class EncryptedTree implements Tree {
   }
 
   async protection(): Promise<Protection> {
-    const { index, isAuthentic } = this.#directory
-    return { type: 'snapshot', index, isAuthentic }
+    return this.#directory.protection
   }
 
   async find(steps: readonly string[], signal: AbortSignal): Promise<Resource | undefined> {

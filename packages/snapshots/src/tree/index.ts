@@ -4,7 +4,9 @@ export type {
   Collection,
   Difference,
   FileResource,
+  Member,
   Properties,
+  Protection,
   Resource,
   Selection,
   Tree

@@ -71,9 +71,7 @@ export type Protection =
  */
 export interface Tree {
   readonly root: CID
-  /** True for an encrypted snapshot that was opened with keys. */
-  readonly isSnapshot: boolean
-  /** Reads the start of the root, unless it is such a snapshot. */
+  /** Reads the start of the root, unless it is an encrypted snapshot that was opened with keys. */
   protection(): Promise<Protection>
   /**
    * Opens an entry for random access.
@@ -93,6 +91,8 @@ export interface Tree {
 export interface TreeOptions {
   /** Supplies the keys once they are needed. Without it, encrypted content is read as it is stored. */
   readonly keys?: ((subject: string) => Promise<KeyFile>) | undefined
+  /** Refuses an encrypted snapshot with entries that its index lacks. A copy of the ciphertext would have them. @default false */
+  readonly isExact?: boolean | undefined
   /** Receives the problems of a listing that goes on. The text can be untrusted. */
   readonly onWarning?: ((text: string) => void) | undefined
   /** Ends all work of the tree. */

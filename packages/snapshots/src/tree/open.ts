@@ -3,7 +3,7 @@ import type { ClusterClient } from '@ipfs-cluster/client'
 import { DAG_PB } from '@ipfs-cluster/dag'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { isFatal } from '../errors.ts'
+import { isFatal, SnapshotError } from '../errors.ts'
 import { Download } from './download.ts'
 import type { Tree, TreeOptions } from './interface.ts'
 import { PlainTree } from './plain-tree.ts'
@@ -24,6 +24,8 @@ export async function openTree(client: ClusterClient, root: CID, options: TreeOp
   if (keys !== undefined && place !== undefined) {
     const { EncryptedDirectory, EncryptedTree } = await import('./encrypted.ts')
     const directory = await EncryptedDirectory.open(download, place, () => keys(cidToText(root)))
+    if (options.isExact === true && (await directory?.hasOnlyPages()) === false)
+      throw new SnapshotError('ERR_NOT_AUTHENTIC', 'the encrypted directory has other entries than its index')
     if (directory !== undefined) return new EncryptedTree(root, directory)
   }
   return new PlainTree(client, root, options)

@@ -33,7 +33,6 @@ type Warn = TreeOptions['onWarning']
 /** UnixFS content. With keys, it decrypts a single age file. */
 export class PlainTree implements Tree {
   readonly root: CID
-  readonly isSnapshot = false
   readonly #client: ClusterClient
   readonly #download: Download
   readonly #options: TreeOptions

@@ -17,7 +17,7 @@ export interface FileItem extends Item {
   readonly size?: number | undefined
   /** Set if the bytes are those of this CID, so that a later run can skip or resume the file. */
   readonly cid?: string | undefined
-  /** Of a large encrypted file, so that a later run can resume it. The sink then checks that the whole file has this hash. */
+  /** Of an encrypted file. If it has an `offset`, the sink checks that the whole file has this hash. */
   readonly sha256?: string | undefined
   /** The position at which `content` begins, from {@link Sink.plan}. @default 0 */
   readonly offset?: number | undefined

@@ -5,6 +5,7 @@ import type { AddedOutput } from '@ipfs-cluster/api'
 import { readContent } from '@ipfs-cluster/client'
 import type { AddEntry } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
+import type { ManifestDraft } from '../cache/manifest.ts'
 import type { Link, UploadCache } from '../cache/upload-cache.ts'
 import { isFatal, reasonOf, SnapshotError } from '../errors.ts'
 import { collectEntries, isStream } from '../files/entries.ts'
@@ -152,9 +153,10 @@ class DirectorySource implements UploadSource, IncrementalSource {
     unchanged: UploadCache | undefined,
     init: Omit<WriterInit, keyof WriterSettings>
   ): Promise<WrittenDirectory> {
-    const written = await new DirectoryWriter({ ...this.#settings, ...init }).write(
-      await filesOf(this.#init, unchanged)
-    )
+    const manifest = await manifestOf(this.#init)
+    manifest?.reset()
+    const writer = new DirectoryWriter({ ...this.#settings, ...init, manifest })
+    const written = await writer.write(await filesOf(this.#init, unchanged))
     // The last piece can have read files after the end of the walk.
     this.#init.walk.live?.check()
     this.#written = written
@@ -185,6 +187,13 @@ async function prepareCache(
   }
   if (cache.isEmpty && liveRoots(alias?.described).length > 0) warn(`uploading all files again: ${reason}`)
   return cache
+}
+
+/** The row of a single file has its name, but that file is the root of its working copy. */
+async function manifestOf(init: EncryptionInit): Promise<ManifestDraft | undefined> {
+  const { manifest } = init
+  if (manifest === undefined || (await isDirectory(init))) return manifest
+  return { ...manifest, add: (entry) => manifest.add({ ...entry, path: '' }) }
 }
 
 function differenceOf(previous: Index, { history, options }: Pick<Index, 'history' | 'options'>): string {

@@ -1,5 +1,7 @@
 import { hash } from 'node:crypto'
 import { cidToText, INDEX_NAME, quote } from '@ipfs-cluster/api'
+import { CONTENT } from '../cache/manifest.ts'
+import type { ManifestDraft, ManifestEntry } from '../cache/manifest.ts'
 import type { Link } from '../cache/upload-cache.ts'
 import { isFatal, reasonOf, SnapshotError } from '../errors.ts'
 import { PAGE_LIMITS, pageBoundaryAt } from '../format/boundaries.ts'
@@ -21,6 +23,8 @@ export interface PageWriterInit {
   readonly hasForeignKey?: boolean
   readonly store: ObjectStore
   readonly cache: ObjectCache
+  /** Receives the entries of all pages that are written. */
+  readonly manifest?: ManifestDraft | undefined
   /** Reads the pieces of the version that an edit changes. */
   readonly base?: PieceReader | undefined
 }
@@ -132,7 +136,8 @@ export class PageWriter {
       const rows = await this.#withoutStrayBytes(this.#current.rows)
       const text = formatPage(rows.map(({ row }) => formatRow(row)))
       const { cid, size } = this.#init.cache.page(text) ?? (await this.#storePage(name, text, rows))
-      this.#pages.push({ name, first: placeOf(first.row), cid, size })
+      this.#pages.push({ name, first: placeOf(first.row), cid, size, sha256: hash('sha256', text) })
+      for (const { row } of rows) if (row.type !== 'part') this.#init.manifest?.add(manifestEntryOf(row))
     }
     this.#open = undefined
   }
@@ -193,6 +198,11 @@ export class PageWriter {
     const contents = slices.map(digestOf)
     return cache.piece(contents) ?? this.storePiece(contents, Buffer.concat(slices))
   }
+}
+
+function manifestEntryOf({ type, path, mode, sha256 = CONTENT.emptyFile, target = '' }: EntryRow): ManifestEntry {
+  const contents = { file: sha256, directory: CONTENT.directory, symlink: CONTENT.symlink(target) }
+  return { path, content: contents[type], mode: mode & 0o777 }
 }
 
 export function digestOf(bytes: Uint8Array): Digest {

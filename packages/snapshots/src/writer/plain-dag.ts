@@ -1,5 +1,5 @@
 /** Builds the DAG of unencrypted files with the importer of the peers. Import this module dynamically. */
-import { MAX_QUERIED_BLOCKS, nameToBytes } from '@ipfs-cluster/api'
+import { cidToText, MAX_QUERIED_BLOCKS, nameToBytes } from '@ipfs-cluster/api'
 import type { AddedOutput } from '@ipfs-cluster/api'
 import { fieldName, readContent } from '@ipfs-cluster/client'
 import { metadataOfField, sizeOf, UnixfsSession } from '@ipfs-cluster/dag'
@@ -11,6 +11,8 @@ import type { UploadCache } from '../cache/upload-cache.ts'
 import type { LocalEntry } from '../files/interface.ts'
 import { SAMPLE_SIZE } from '../files/survey.ts'
 import type { BlockQuery, BuildContext, ChangedFile, IncrementalSource } from './interface.ts'
+import { hashed } from './listing.ts'
+import type { Listing } from './listing.ts'
 import { UnchangedDirectories } from './unchanged-directories.ts'
 
 export interface PlainDagInit {
@@ -20,6 +22,7 @@ export interface PlainDagInit {
   readonly sample: readonly (() => Promise<AsyncIterable<LocalEntry>>)[]
   readonly wrap: boolean
   readonly cache?: UploadCache | undefined
+  readonly listing?: Listing | undefined
   /** For one source: omits the outputs below unchanged directories. @default false */
   readonly needsOnlyRoot?: boolean
 }
@@ -50,20 +53,31 @@ export class PlainDag implements IncrementalSource {
 
   async *build({ target, profile, signal, onEntry }: BuildContext): AsyncGenerator<AddedOutput, void, undefined> {
     const session = new UnixfsSession({ target, wrap: this.#init.wrap, progress: false, signal, profile })
-    const { cache } = this
+    const { cache, listing } = this.#init
+    listing?.reset()
     const unchanged = this.#init.needsOnlyRoot === true && cache ? new UnchangedDirectories(cache) : undefined
     async function* add(entries: readonly LocalEntry[]): AsyncGenerator<AddedOutput, void, undefined> {
       for (const entry of entries) {
         onEntry(entry.name, entry.cached && { skipped: entry.cached.size })
+        const isRead = entry.type === 'file' && entry.cached === undefined
+        // The cache needs the hash too, because the next run lists the file without reading it.
+        const file = isRead && (listing !== undefined || cache !== undefined) ? hashed(entry) : undefined
         let last: AddedOutput | undefined
-        for await (last of session.add(importEntry(entry))) yield last
-        if (entry.origin === undefined || !last?.cid) continue
-        const [stamp, link] = [entry.origin.stamp(), CachedLink.of({ cid: last.cid, size: last.size })]
+        for await (last of session.add(importEntry(file?.entry ?? entry))) yield last
+        const sha256 = file?.sha256()
+        if (sha256 === undefined || !last?.cid) continue
+        const cid = cidToText(last.cid)
+        listing?.add(entry, sha256, cid)
+        if (entry.origin === undefined) continue
+        const stamp = entry.origin.stamp()
+        const link = CachedLink.of({ cid: last.cid, size: last.size }, sha256, cid)
         if (stamp !== undefined) cache?.saveFile(entry.origin.path, stamp, link)
         unchanged?.onFile(entry.name, link)
       }
     }
     for await (const entry of await this.#init.entries()) {
+      const [sha256, cid] = entry.cached?.details ?? []
+      listing?.add(entry, sha256, cid)
       const ready = unchanged?.next(entry) ?? [entry]
       if (ready.length > 0) yield* add(ready)
       else await yieldIfDue()

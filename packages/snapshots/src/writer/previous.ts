@@ -7,49 +7,72 @@ import type { KeyFile } from '../format/key-file.ts'
 import type { Index } from '../format/pages.ts'
 import { Download } from '../tree/download.ts'
 import { EncryptedDirectory } from '../tree/encrypted-directory.ts'
+import { splitAliasName } from '../trust/record.ts'
+import type { TrustRecord } from '../trust/record.ts'
+import { acceptVersion, evidenceOf } from '../trust/versions.ts'
+import type { Doubt } from '../trust/versions.ts'
 import { liveRoots } from './source.ts'
 
 /** The newest versions among which one of the user is searched. */
 const MAX_SEARCHED = 20
 
-/** The newest version that a key of the user has written for the alias, or why there is none. */
-export type Previous =
-  | { readonly directory: EncryptedDirectory; readonly index: Index; readonly root: string }
+const UNKNOWN_RECIPIENTS =
+  'your key cannot read the previous version, whose recipients are therefore lost. Name each further one with --to'
+
+/** The newest version that a key of the user has written for the alias in the recorded history, or why there is none. */
+export type Previous = (
+  | { readonly directory: EncryptedDirectory; readonly index: Index }
   | { readonly index?: undefined; readonly reason: string }
+) & {
+  /** That of the newest version that has not failed. Absent if there is none, or the version cannot be read. */
+  readonly doubt?: Doubt | undefined
+}
 
 export interface PreviousInit {
   /** The name of the alias, as the user has typed it. */
-  readonly name: string | undefined
+  readonly name: string
   /** Absent before its first version. */
   readonly described: Alias | undefined
   readonly keyFile: KeyFile | undefined
+  readonly record: TrustRecord
 }
 
 /** @throws SnapshotError if the newest version has another format, and the errors of the client that are not about one version */
 export async function findPrevious(client: ClusterClient, init: PreviousInit): Promise<Previous> {
-  const { name, described, keyFile } = init
+  const { name, described, keyFile, record } = init
   if (keyFile === undefined) return { reason: 'this machine has neither a cache nor a private key' }
-  let reason = 'your key has not written a recent version of the alias'
+  const typed = { alias: name, isCurrent: true, requiresEncryption: true, allowsUnauthenticated: false }
+  let doubt: Doubt | undefined
+  let isForeign = false
   for (const [position, root] of liveRoots(described).slice(0, MAX_SEARCHED).entries()) {
     try {
       const download = new Download(client, parseCid(root))
       const place = await download.find([INDEX_NAME])
       const directory = place && (await EncryptedDirectory.open(download, place, async () => keyFile))
-      const index = directory?.isAuthentic === true ? directory.index : undefined
-      if (directory === undefined || index === undefined) continue
-      if (index.alias === name) return { directory, index, root }
-      reason = `the previous version was written for the alias "${index.alias}"`
+      const verdict = acceptVersion({
+        typed,
+        recorded: record,
+        ...evidenceOf(directory?.protection ?? { type: 'plain' })
+      })
+      if (position === 0) doubt = verdict.doubt
+      if (verdict.isOwn && directory?.index !== undefined) return { directory, index: directory.index, doubt }
     } catch (error) {
+      const code = error instanceof SnapshotError ? error.code : undefined
+      if (position === 0 && code === 'ERR_WRONG_KEY') {
+        doubt = 'other-key'
+        isForeign = true
+      }
       // The upload replaces only the newest version.
-      if (error instanceof SnapshotError && error.code === 'ERR_NEWER_FORMAT' && position > 0) continue
+      if (position > 0 && code === 'ERR_NEWER_FORMAT') continue
       if (hasCode(error, 'ERR_FORBIDDEN'))
         return { reason: 'this machine has no cache, and its token cannot read content' }
       if (isFatal(error)) throw error
       // A version that only has an unavailable block can take long, and so could all others.
-      if (error instanceof ApiError) return { reason: `cannot read the previous version: ${reasonOf(error)}` }
+      if (error instanceof ApiError) return { reason: `cannot read the previous version: ${reasonOf(error)}`, doubt }
     }
   }
-  return { reason }
+  if (isForeign && record.typed.length === 0) return { reason: UNKNOWN_RECIPIENTS, doubt }
+  return { reason: 'your key has not written a recent version of this history', doubt }
 }
 
 /**
@@ -58,5 +81,5 @@ export async function findPrevious(client: ClusterClient, init: PreviousInit): P
  * @param caller - as the peer has reported it
  */
 export function ownerOf(name: string, caller: Pick<WhoAmI, 'name' | 'role'> | undefined): string {
-  return /^(.+):/.exec(name)?.[1] ?? (caller?.role === 'user' ? caller.name : '')
+  return splitAliasName(name).owner ?? (caller?.role === 'user' ? caller.name : '')
 }

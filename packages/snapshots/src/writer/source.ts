@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { cidToText, importOptionsToParams } from '@ipfs-cluster/api'
 import type { AddParams, Alias } from '@ipfs-cluster/api'
+import type { ManifestDraft } from '../cache/manifest.ts'
 import type { UploadCache } from '../cache/upload-cache.ts'
 import { collectEntries, isStream } from '../files/entries.ts'
 import type { EntryOptions } from '../files/entries.ts'
@@ -8,6 +9,7 @@ import type { Source } from '../files/interface.ts'
 import type { Survey } from '../files/survey.ts'
 import { localEntries } from '../files/walk.ts'
 import type { UploadSource } from './interface.ts'
+import { Listing } from './listing.ts'
 
 /** What an add reads, and where it stores that. */
 export interface SourceInit {
@@ -23,6 +25,8 @@ export interface SourceInit {
   readonly ignoresCache?: boolean
   /** True if the source only has to list its changes. @default false */
   readonly isDryRun?: boolean
+  /** Receives the entries of the upload. The sources must be one path, or wrapped paths of one directory. @default none */
+  readonly manifest?: ManifestDraft | undefined
   /** Allows omitting the outputs of unchanged directories. @default false */
   readonly needsOnlyRoot?: boolean
 }
@@ -30,7 +34,11 @@ export interface SourceInit {
 /** The unencrypted content of the sources. It is uploaded incrementally unless it is small, or has a stream. */
 export async function plainSource(init: SourceInit): Promise<UploadSource> {
   const { sources, walk, params, survey, alias } = init
-  const entries = (): ReturnType<UploadSource['entries']> => collectEntries(sources, walk)
+  const listing = init.manifest && new Listing(init.manifest, params.wrap)
+  async function entries(): ReturnType<UploadSource['entries']> {
+    const all = await collectEntries(sources, walk)
+    return listing?.all(all) ?? all
+  }
   if (!(survey.isLarge || init.isDryRun) || walk.noCopy || sources.some(isStream))
     return { entries, [Symbol.dispose]() {} }
   const { PlainDag } = await import('./plain-dag.ts')
@@ -43,7 +51,8 @@ export async function plainSource(init: SourceInit): Promise<UploadSource> {
       sample,
       wrap: params.wrap,
       needsOnlyRoot: init.needsOnlyRoot === true && sources.length === 1,
-      cache
+      cache,
+      listing
     }),
     [Symbol.dispose]: () => cache?.[Symbol.dispose]()
   }

@@ -35,7 +35,15 @@ const index: Index = {
   options: 'b'.repeat(64),
   root: { type: 'directory', mode: 0o750, uid: 1, gid: 2, mtimeNs: -1_500_000_000n },
   recipients: [{ key: 'age1abc', role: 'user:carol' }],
-  pages: [{ name: 'c'.repeat(32), cid: parseCid('bafkqaaa'), size: 9, first: { path: 'a\nmac\tb', position: 5 } }]
+  pages: [
+    {
+      name: 'c'.repeat(32),
+      cid: parseCid('bafkqaaa'),
+      size: 9,
+      sha256: 'e'.repeat(64),
+      first: { path: 'a\nmac\tb', position: 5 }
+    }
+  ]
 }
 
 it('reads the rows that it has written, with any bytes as names and any time', () => {
@@ -93,8 +101,9 @@ it('accepts no changed index as authentic', () => {
     }
   }
   const replaced = Array.from(text, (each, i) => text.slice(0, i) + (each === '1' ? '2' : '1') + text.slice(i + 1))
-  const appended = ['recipient\tage1evil\tnamed\n', `page\t${'d'.repeat(32)}\tbafkqaaa\t1\t0\tz\n`].map(
-    (line) => text + line
-  )
+  const appended = [
+    'recipient\tage1evil\tnamed\n',
+    `page\t${'d'.repeat(32)}\tbafkqaaa\t1\t${'e'.repeat(64)}\t0\tz\n`
+  ].map((line) => text + line)
   expect([...replaced, ...appended].filter(isAuthentic)).toEqual([])
 })

@@ -3,6 +3,7 @@ import type { Alias } from '@ipfs-cluster/api'
 import { arg, ExitError } from '@ipfs-cluster/cli-kit'
 import { aliasArg, readAliasName } from '../../alias/arguments.ts'
 import type { Difference } from '@ipfs-cluster/snapshots/tree'
+import { readerFlags } from '../../arguments/content.ts'
 import { CtlCommand } from '../../command.ts'
 import type { Printer } from '../../output/printer.ts'
 
@@ -21,6 +22,7 @@ time also modifies a file. By default, the command compares the current version
 with the one before it.
 `
   static override usage = '<alias> [<from> [<to>]]'
+  static override flags = readerFlags
   static override args = {
     alias: aliasArg,
     from: arg({ description: 'number or ID of the earlier version' }),
@@ -28,16 +30,13 @@ with the one before it.
   }
 
   async run(): Promise<number> {
-    const { args } = this.input(AliasDiffCommand)
+    const { args, flags } = this.input(AliasDiffCommand)
     const name = readAliasName(args.alias)
     const { locate } = await import('../../get/locate.ts')
     return this.ask(async (client, output, hosts) => {
       const from = args.from ?? previousOf(await client.aliases.get(name))
       const open = (version: string | undefined): ReturnType<typeof locate> =>
-        locate(client, this.context, version === undefined ? `@${name}` : `@${name}@${version}`, {
-          hosts,
-          keyFile: this.context.globals['key-file']
-        })
+        locate(client, this.context, version === undefined ? `@${name}` : `@${name}@${version}`, { ...flags, hosts })
       const before = await open(from)
       const after = await open(args.to)
       await output.printEach(differencePrinter, after.tree.changesSince(before.tree))

@@ -15,7 +15,7 @@ unreadable or the source is empty, the command changes nothing, and exits with
 status 4.
 
 Concurrent edits are applied one after the other. Afterwards, "add --alias"
-needs --force unless the edited version was downloaded to its path.
+fails until "get" has updated its directory.
 
 This machine edits an encrypted alias, which needs your key, and keeps its
 recipients. The edit is authenticated only if your key has authenticated the

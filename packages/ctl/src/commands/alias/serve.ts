@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import { bool, ExitError } from '@ipfs-cluster/cli-kit'
 import { aliasVersionArg, readAliasVersion } from '../../alias/arguments.ts'
-import { plaintextFlag } from '../../arguments/content.ts'
+import { readerFlags } from '../../arguments/content.ts'
 import { CtlCommand } from '../../command.ts'
 import type { Printer } from '../../output/printer.ts'
 import type { Login } from '../../webdav/index.ts'
@@ -34,18 +34,18 @@ press Ctrl-C. Each run prints a new port and a new password. By default, it
 serves the version that is current when it starts.
 
 With --all-versions, each version is a directory with its date in UTC and its
-ID. Pending and failed versions are omitted. If the alias is encrypted, its
-plaintext versions need --force.
+ID. Pending and failed versions are omitted.
 
-The command decrypts and verifies content as "get" does. For a damaged file, it
-aborts the response and prints a warning.
+The command decrypts, verifies and refuses content as "get" does. For a damaged
+file, it aborts the response and prints a warning. An entry without a stored
+time gets that of its version.
 
 WebDAV has no symbolic links, modes or owners. To restore those, use "get".
 `
   static override args = { alias: aliasVersionArg }
   static override flags = {
     'all-versions': bool({ summary: 'serve each version as a dated directory' }),
-    force: plaintextFlag()
+    ...readerFlags
   }
 
   async run(): Promise<number> {
@@ -59,7 +59,7 @@ WebDAV has no symbolic links, modes or owners. To restore those, use "get".
       const onWarning = (text: string): void => void io.stderr.write(`warning: ${escapeControls(escapeBytes(text))}\n`)
       const stop = new AbortController()
       const { signal } = stop
-      const source = { client, io, hosts, name, keyFile: io.globals['key-file'], force: flags.force, signal, onWarning }
+      const source = { ...flags, client, io, hosts, name, signal, onWarning }
       const tree = await (flags['all-versions'] ? AllVersions.open(source) : openVersion(source, version))
       using server = await serve(tree, onWarning)
       const onStop = (): void => stop.abort()

@@ -1,10 +1,11 @@
-import { bool } from '@ipfs-cluster/cli-kit'
+import { bool, ExitError } from '@ipfs-cluster/cli-kit'
+import { isKey, splitAliasName, withStates } from '@ipfs-cluster/snapshots/trust'
 import { aliasArg, readAliasName } from '../../alias/arguments.ts'
-import { LocalAlias } from '../../local-alias.ts'
-import { aliasPrinter } from '../../output/alias.ts'
 import { readUser, userArg } from '../../arguments/access.ts'
 import { refuseTogether } from '../../arguments/flags.ts'
 import { CtlCommand } from '../../command.ts'
+import { LocalAlias } from '../../local-alias.ts'
+import { aliasPrinter } from '../../output/alias.ts'
 
 export class AliasShareCommand extends CtlCommand {
   static override summary = 'Share an alias with another user'
@@ -17,8 +18,12 @@ From now on, "add --encrypt" on this machine also encrypts the alias for that
 user. They cannot decrypt earlier versions, so add a new one. A change of
 recipients uploads all files again, which needs quota for their full size.
 
-After --cancel, new versions are not encrypted for the user. They can still
-pin and decrypt the earlier versions whose CIDs they have.
+Your key cannot authenticate the versions of another writer. To read them, pass
+--allow-unauthenticated once. This machine remembers that until --cancel.
+
+After --cancel, new versions are not encrypted for the user, even if you have
+named them with --to. They can still pin and decrypt the earlier versions whose
+CIDs they have.
 `
   static override args = { alias: aliasArg, user: userArg }
   static override flags = {
@@ -28,16 +33,22 @@ pin and decrypt the earlier versions whose CIDs they have.
 
   async run(): Promise<number> {
     const { args, flags, given } = this.input(AliasShareCommand)
-    const [name, user] = [readAliasName(args.alias), readUser(args.user)]
+    const name = readAliasName(args.alias)
+    const user = readUser(args.user)
+    if (isKey(user) && !flags.cancel)
+      throw new ExitError('error : that is a key, not a user. To encrypt for it, pass it to "add --to".')
     refuseTogether(given, 'cancel', ['write'])
     return this.ask(async (client, output, hosts) => {
       const alias = flags.cancel
         ? await client.aliases.unshare(name, user)
         : await client.aliases.share(name, user, { write: flags.write })
       // A job can use the other form of the name. The one that the peer reports must not gain a recipient.
-      const bare = name.slice(name.indexOf(':') + 1)
-      for (const each of new Set(flags.cancel ? [name, bare, alias.name] : [name]))
-        await new LocalAlias(this.context, hosts, each).share(user, !flags.cancel)
+      const names = flags.cancel ? [name, splitAliasName(name).name, alias.name] : [name]
+      const access = flags.write ? 'writer' : 'reader'
+      for (const each of new Set(names))
+        await new LocalAlias(this.context, hosts, each).update((record) =>
+          withStates(record, [[user, flags.cancel ? 'canceled' : access]])
+        )
       output.print(aliasPrinter, alias)
     })
   }

@@ -23,7 +23,7 @@ or ~/.config. They apply to that user name in every cluster.
     const [user, ...keys] = this.input(KeyTrustCommand).argv
     if (user === undefined || keys.length === 0)
       throw new ExitError('error : specify a user and at least one public key')
-    const { trustKeys } = await import('../../alias/recipients.ts')
+    const { trustKeys } = await import('../../alias/trusted-keys.ts')
     await trustKeys(this.context, user, keys)
   }
 }

@@ -1,0 +1,111 @@
+/** Downloads a version into a working copy (docs/reference/aliases.md#working-copies). */
+import { lstat, opendir } from 'node:fs/promises'
+import { cidToText, escapeBytes, escapeControls } from '@ipfs-cluster/api'
+import type { Alias, AliasVersion } from '@ipfs-cluster/api'
+import type { Io } from '@ipfs-cluster/cli-kit'
+import { ApiError } from '@ipfs-cluster/client'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { SnapshotError } from '@ipfs-cluster/snapshots/errors'
+import { sourceIdOf } from '@ipfs-cluster/snapshots/files'
+import { isConflict, restore } from '@ipfs-cluster/snapshots/restorer'
+import type { Change, RestoreOptions } from '@ipfs-cluster/snapshots/restorer'
+import type { Selection } from '@ipfs-cluster/snapshots/tree'
+import type { CID } from 'multiformats/cid'
+import { findAlias, versionNumber, versionWith } from '../find-alias.ts'
+import type { AcceptedVersion } from '../get/locate.ts'
+import { openManifests } from './copy-upload.ts'
+import { findSeen, recordSeen } from './seen.ts'
+
+const LABELS: Readonly<Record<Change, string>> = {
+  updated: 'updated',
+  'changed here': 'kept your change',
+  'deleted here': 'kept your deletion',
+  'added here': 'kept your addition',
+  'removed there': 'removed from the alias'
+}
+
+export interface CopyDownload extends AcceptedVersion {
+  readonly client: ClusterClient
+  readonly io: Io
+  /** The root of the version. */
+  readonly cid: CID
+  /** Prints a line on standard error. */
+  readonly print: (text: string) => void
+}
+
+/** Restores a whole version, and records that its path matches it. @throws like `restore` */
+export async function downloadCopy(download: CopyDownload, content: Selection, options: RestoreOptions): Promise<void> {
+  const { client, io, cid, isCurrent, doubt, print } = download
+  const copy = { local: download.alias, path: options.root }
+  const alias = await findAlias(client, copy.local.name).catch(ignoreRefusal)
+  const version = versionWith(alias, cid)
+  if (alias === undefined || version === undefined) return restore(content, options)
+
+  using manifests = await openManifests(io, copy)
+  // Otherwise, the repetition of an interrupted restore would take the missing files for local deletions.
+  if (await isEmpty(copy.path)) manifests.clear()
+  const seen = await findSeen(io, copy, alias)
+  const manifest = seen && manifests.find(seen.version)
+  const isReplay = doubt === 'older' || doubt === 'other-history'
+  const isUpdate = manifest !== undefined && !isReplay && supersedes(version, manifest.version, alias)
+  // The files of an earlier version count as local changes, so that the next upload needs no further download.
+  if (manifest !== undefined && !isUpdate && !isCurrent) return restore(content, options)
+
+  const draft = manifests.draft()
+  let conflict: string | undefined
+  let hasLeftovers = false
+  try {
+    await restore(content, {
+      ...options,
+      onFailure(path, error) {
+        if (isConflict(error)) conflict ??= path
+        options.onFailure?.(path, error)
+      },
+      copy: {
+        manifest,
+        isUpdate,
+        draft,
+        onChange(path, change) {
+          hasLeftovers ||= change === 'removed there'
+          print(`${LABELS[change]}: ${escapeControls(escapeBytes(path || copy.path))}\n`)
+        }
+      }
+    })
+  } catch (error) {
+    if (isConflict(error)) conflict = copy.path
+    const hasEnded = error instanceof SnapshotError && error.code === 'ERR_INCOMPLETE_RESTORE'
+    if (!hasEnded) conflict ??= manifest?.conflict
+    if (isUpdate) draft.commit({ version: manifest.version, conflict }, manifest.version)
+    throw error
+  }
+  draft.commit({ version: version.version }, seen?.version)
+  await recordSeen(io, copy, alias, { version: version.version, source: sourceIdOf(copy.path), isDownload: true })
+  if (hasLeftovers)
+    print(`Before the next "add", delete the removed paths. To add them again, run it with "--if ${cidToText(cid)}".\n`)
+}
+
+/** True if a version is newer than the base, and can have been built on it. */
+function supersedes(version: AliasVersion, baseId: string, { versions }: Alias): boolean {
+  const baseNumber = versionNumber(baseId)
+  if (versionNumber(version.version) <= baseNumber) return false
+  const position = versions.findIndex((each) => each.version === baseId)
+  const base = versions[position]
+  if (base === undefined) return true
+  const later = versions.slice(0, position)
+  // The later versions lack the changes of a base that has failed, or has lost against a concurrent version.
+  const hasLost = base.isFork === true || later.some((each) => versionNumber(each.version) <= baseNumber)
+  return later.includes(version) && !hasLost && base.state !== 'failed'
+}
+
+/** True if a path does not exist, or is a directory without entries besides that of a new file system. */
+async function isEmpty(path: string): Promise<boolean> {
+  const stats = await lstat(path).catch(() => undefined)
+  if (stats?.isDirectory() !== true) return stats === undefined
+  for await (const { name } of await opendir(path).catch(() => [{ name: '' }])) if (name !== 'lost+found') return false
+  return true
+}
+
+/** A token can read content without being able to list versions. */
+function ignoreRefusal(error: unknown): undefined {
+  if (!(error instanceof ApiError && error.status === 403)) throw error
+}

@@ -1,0 +1,121 @@
+/**
+ * The three-way merge of a download into a working copy (docs/reference/aliases.md#working-copies). It merges paths, and never
+ * the lines of a file.
+ */
+import type { Manifest, ManifestDraft, ManifestEntry } from '../cache/manifest.ts'
+import type { CacheStore } from '../cache/store.ts'
+import { findLeftovers } from '../files/local-content.ts'
+import { readNames } from '../system-path.ts'
+import { PARTIAL_PATH } from './partial-file.ts'
+
+/** The content of one path, as in `ManifestEntry.content`. It is undefined where the path does not exist. */
+export interface Sides {
+  /** In the version that the copy has last matched. Undefined too unless the download updates the copy. */
+  readonly base: string | undefined
+  readonly local: string | undefined
+  readonly remote: string
+}
+
+export type Action = 'none' | 'write' | 'keep' | 'conflict'
+
+/** What an update has done with a path that differs between the copy and the version. */
+export type Change = 'updated' | 'changed here' | 'deleted here' | 'added here' | 'removed there'
+
+/** A directory or a file that tracks an alias. */
+export interface WorkingCopy {
+  /** Lists the version that the copy has last matched. Absent if that is unknown. */
+  readonly manifest: Manifest | undefined
+  /** True if the download has a newer version than the manifest. */
+  readonly isUpdate: boolean
+  /** Receives the entries of the next manifest. After a failure, each failed path keeps its former entry. */
+  readonly draft: ManifestDraft
+  readonly onChange: (path: string, change: Change) => void
+}
+
+/** Decides what a download does with a path. Without `force`, it writes only over content that the base has. Pure. */
+export function decide({ base, local, remote }: Sides, force: boolean): Action {
+  if (local === remote) return 'none'
+  if (force) return 'write'
+  if (remote === base) return 'keep'
+  return local === base || local === undefined ? 'write' : 'conflict'
+}
+
+/** Tracks the paths of one download into a working copy. */
+export class Merge {
+  readonly #copy: WorkingCopy
+  readonly #root: string
+  /** Has the entries of the manifest, and the paths of the download. Absent without a manifest. */
+  readonly #index: CacheStore | undefined
+
+  /** @param root - absolute path of the copy @param index - an empty store, if the copy has a manifest */
+  constructor(copy: WorkingCopy, root: string, index: CacheStore | undefined) {
+    this.#copy = copy
+    this.#root = root
+    this.#index = index
+    if (copy.isUpdate) for (const entry of this.#known()) index?.setLater(`base ${entry.path}`, JSON.stringify(entry))
+  }
+
+  baseOf(path: string): ManifestEntry | undefined {
+    const text = this.#copy.isUpdate ? this.#index?.get(`base ${path}`) : undefined
+    return text === undefined ? undefined : (JSON.parse(text) as ManifestEntry)
+  }
+
+  /** Records an entry of the version that the copy has received, or has kept a local change of. */
+  settle(entry: ManifestEntry, change?: Change): void {
+    this.#copy.draft.add(entry)
+    this.#index?.setLater(`remote ${entry.path}`, 'settled')
+    if (change !== undefined && this.#copy.isUpdate) this.#copy.onChange(entry.path, change)
+  }
+
+  /** Records a path of the version that the copy has not received. */
+  fail(path: string): void {
+    this.#index?.setLater(`remote ${path}`, 'failed')
+  }
+
+  /** Reports the entries of a directory that neither version has. */
+  listAdded(directory: string): void {
+    if (!this.#copy.isUpdate) return
+    for (const name of readNames(`${this.#root}/${directory}`)) {
+      const path = directory === '' ? name : `${directory}/${name}`
+      const isKnown = this.#stateOf(path) !== undefined || this.baseOf(path) !== undefined
+      if (!isKnown && !PARTIAL_PATH.test(`/${name}`)) this.#copy.onChange(path, 'added here')
+    }
+  }
+
+  /**
+   * Reports the entries that the version has removed. Call it only if all of its paths are known.
+   *
+   * @returns the paths that have changed locally since
+   */
+  listRemoved(): string[] {
+    const removed = this.#known().filter(({ path }) => this.#stateOf(path) === undefined)
+    const { unchanged, changed } = findLeftovers(this.#root, removed)
+    for (const entry of unchanged) {
+      this.#copy.draft.add(entry, 'removed')
+      this.#index?.setLater(`remote ${entry.path}`, 'settled')
+      this.#copy.onChange(entry.path, 'removed there')
+    }
+    // An entry that was changed after an earlier download had listed it is new content.
+    const listed = new Set(Iterator.from(this.#copy.manifest?.entries('removed') ?? []).map(({ path }) => path))
+    return changed.map(({ path }) => path).filter((path) => !listed.has(path))
+  }
+
+  /** After a failure, keeps the former entries of the paths that the copy has not received. */
+  keepUnsettled(): void {
+    for (const kind of ['matched', 'removed'] as const)
+      for (const entry of this.#copy.manifest?.entries(kind) ?? [])
+        if (this.#stateOf(entry.path) !== 'settled') this.#copy.draft.add(entry, kind)
+  }
+
+  #stateOf(path: string): string | undefined {
+    return this.#index?.get(`remote ${path}`)
+  }
+
+  /** The absence of a path from a version that is not newer shows no removal. */
+  *#known(): Generator<ManifestEntry, undefined, void> {
+    const { manifest, isUpdate } = this.#copy
+    if (manifest === undefined) return
+    if (isUpdate) yield* manifest.entries('matched')
+    yield* manifest.entries('removed')
+  }
+}
