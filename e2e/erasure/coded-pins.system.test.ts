@@ -117,7 +117,7 @@ describe('content stored in replicas', () => {
     if (index === undefined) return []
     const get = async (cid: CID): Promise<Uint8Array> => peer.stored.get(index.allocations![0]!)!.get(blockKey(cid))!
     const lists = await readLists(await readIndex(index.cid, get), get)
-    return lists.map(({ cids }) => cids.map(blockKey))
+    return lists.map((list) => list.cids().map(blockKey))
   }
 
   const directory = (): AddEntry[] => [

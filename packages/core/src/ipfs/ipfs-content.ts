@@ -48,13 +48,13 @@ export async function getVerified(
 /**
  * Reads a block with a timeout. Does not call `read` if the CID contains the block itself.
  *
- * @param read - must check the hash of the block
+ * @param read - must check the hash of the block. It calls `renew` after progress, which restarts the timeout.
  * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if `read` fails or takes too long, `ERR_BAD_CID` if the digest is too large
  */
 export async function readContent(
   cid: CID,
   { signal, timeout = DEFAULT_CONTENT_TIMEOUT }: GetContentOptions,
-  read: (signal: AbortSignal) => Promise<Uint8Array>
+  read: (signal: AbortSignal, renew: () => void) => Promise<Uint8Array>
 ): Promise<Uint8Array> {
   signal?.throwIfAborted()
   assertDigestLimit(cid)

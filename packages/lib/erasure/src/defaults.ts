@@ -15,7 +15,7 @@ export const MAX_BLOCK_BYTES = 2 * 1024 * 1024
 /** Maximum number of blocks of a group. Their CIDs are in memory while the group is written or read. */
 export const MAX_GROUP_BLOCKS = 16 * 1024
 
-/** Maximum size of all nodes that list the blocks of a group. In memory they take about ten times as much. */
+/** Maximum size of all nodes that list the blocks of a group. While they are decoded, they take about ten times as much. */
 export const MAX_LISTS_BYTES = 2 * 1024 * 1024
 
 /**
@@ -30,3 +30,6 @@ export const MAX_CHILD_PINS = 40_000
 
 /** Format of new manifests and shards, and the highest one that this version reads. */
 export const ERASURE_FORMAT = 1
+
+/** Maximum bytes of the CID of a shard, and of the digest of a group. Peers cache them by their number. */
+export const MAX_ID_BYTES = 128

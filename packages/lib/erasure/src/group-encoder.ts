@@ -3,7 +3,7 @@ import * as dagPb from '@ipld/dag-pb'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { identity } from 'multiformats/hashes/identity'
-import { blockKey, partsOf, rawAlias, rawBlock, sizeOf, withPin } from '@ipfs-cluster/dag'
+import { blockKey, partsOf, rawBlock, sizeOf, withPin } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import { shardMultiplier } from './codec/index.ts'
 import { DATA_PER_INDEX_BYTE, MAX_GROUP_BLOCKS, MIN_INDEX_BYTES, PARITY_BLOCK_BYTES } from './defaults.ts'
@@ -118,14 +118,14 @@ export class GroupEncoder {
 
   #place(shard: number, block: Block): ShardBlock {
     this.#blocks++
-    this.#lists[shard]?.add(rawAlias(block.cid), sizeOf(block))
+    this.#lists[shard]?.add(block.cid, sizeOf(block))
     return { shard, block }
   }
 
   #digest(salt: Uint8Array): Uint8Array {
     const hash = createHash('sha256').update(salt)
-    hash.update([this.#code.data, ...this.#lists.map(({ cids }) => cids.length)].join())
-    for (const { cids } of this.#lists) for (const { multihash } of cids) hash.update(multihash.bytes)
+    hash.update([this.#code.data, ...this.#lists.map(({ length }) => length)].join())
+    for (const list of this.#lists) for (let i = 0; i < list.length; i++) hash.update(list.multihashAt(i))
     return hash.digest()
   }
 }

@@ -3,7 +3,7 @@ import { equals } from 'multiformats/bytes'
 import { CID } from 'multiformats/cid'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { badNode, checkBlock } from './checks.ts'
-import { MAX_LISTS_BYTES } from './defaults.ts'
+import { MAX_ID_BYTES, MAX_LISTS_BYTES } from './defaults.ts'
 import type { ErasureCode } from './interface.ts'
 import type { ShardList } from './shard-list.ts'
 import type { ShardPosition } from './shard-node.ts'
@@ -32,10 +32,12 @@ export interface GroupIndex {
 export async function readIndex(indexShard: CID, getBlock: GetBlock, options: AbortOptions = {}): Promise<GroupIndex> {
   const { code, group, index, list } = await readShard(indexShard, getBlock, options)
   const count = code.data + code.parity
-  if (index !== count || list.cids.length < count) throw badNode('it is not an index shard')
-  const listBytes = list.size - list.startOf(list.cids.length - count)
+  if (index !== count || list.length < count) throw badNode('it is not an index shard')
+  const first = list.length - count
+  const listBytes = list.size - list.startOf(first)
   if (listBytes > MAX_LISTS_BYTES) throw badNode(`the lists of its shards have ${listBytes} bytes`)
-  const shards = list.cids.slice(-count).map(({ multihash }) => CID.createV1(dagCbor.code, multihash))
+  const shards = Array.from({ length: count }, (_, i) => CID.createV1(dagCbor.code, list.cidAt(first + i).multihash))
+  if (shards.some(({ bytes }) => bytes.length > MAX_ID_BYTES)) throw badNode('the CID of a shard is too long')
   return { code, group, shards, list }
 }
 
@@ -51,7 +53,7 @@ export async function readLists(
   getBlock: GetBlock,
   options: AbortOptions = {}
 ): Promise<ShardList[]> {
-  const first = list.cids.length - shards.length
+  const first = list.length - shards.length
   const nodes = await Promise.all(shards.map((cid, i) => readShard(cid, getBlock, options, list.sizeOf(first + i))))
   if (nodes.some((node, i) => node.index !== i || !equals(node.group, group) || !isSameCode(node.code, code))) {
     throw badNode('its group does not match the group of its index shard')

@@ -19,12 +19,13 @@
  * const index = await readIndex(groups[0].at(-1), getBlock)
  * const lists = await readLists(index, getBlock)
  * const { rebuild, read: sources } = planRepair(code, ['healthy', 'lost', 'healthy', 'healthy', 'healthy', 'healthy'])
- * const wanted = rebuild.map((shard) => ({ shard, first: 0, end: lists[shard].cids.length }))
+ * const wanted = rebuild.map((shard) => ({ shard, first: 0, end: lists[shard].length }))
  * for await (const { shard, block } of rebuildBlocks({ code, lists, wanted, sources, readBlock })) store(0, shard, block)
  */
 export { DEFAULT_SHARD_SIZE, ERASURE_FORMAT, MAX_SHARDS } from './defaults.ts'
 export { ErasureEncoder } from './erasure-encoder.ts'
 export type { ErasureEncoderInit } from './erasure-encoder.ts'
+export { GroupFilter, GroupLayout } from './group-layout.ts'
 export { readIndex, readLists, readShard } from './group-lists.ts'
 export type { GetBlock, GroupIndex } from './group-lists.ts'
 export type { ErasureCode, CodedBlock, ShardBlock } from './interface.ts'

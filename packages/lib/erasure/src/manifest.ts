@@ -1,9 +1,9 @@
 import * as dagCbor from '@ipld/dag-cbor'
-import type { CID } from 'multiformats/cid'
+import { CID } from 'multiformats/cid'
 import { cborBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import { badNode, checkVersion, decodeMap, isCode, isLink, isMap } from './checks.ts'
-import { ERASURE_FORMAT } from './defaults.ts'
+import { ERASURE_FORMAT, MAX_ID_BYTES } from './defaults.ts'
 import type { ErasureCode } from './interface.ts'
 
 /** The shards of an erasure-coded pin. */
@@ -51,6 +51,7 @@ function parseCode(value: unknown): ErasureCode {
 
 function shardAt(links: Record<string, unknown>, index: number): CID {
   const cid = links[String(index)]
-  if (!isLink(cid, dagCbor.code)) throw badNode(`shard ${index} is missing`)
-  return cid
+  if (!isLink(cid, dagCbor.code) || cid.bytes.length > MAX_ID_BYTES) throw badNode(`shard ${index} is missing`)
+  // A view would keep the whole block in memory.
+  return CID.decode(Uint8Array.from(cid.bytes))
 }

@@ -141,9 +141,7 @@ function emptyBlocks(range: OpenRange): ShardBlock[] {
 }
 
 function rebuiltBlock({ shard, list }: OpenRange, position: number, data: Uint8Array): ShardBlock {
-  const cid = list.cids[position]
-  if (cid === undefined) throw new RangeError(`shard ${shard} has no block ${position}`)
-  const block = { cid, data }
+  const block = { cid: list.cidAt(position), data }
   // The sources were verified, so a mismatch means that the lists are wrong.
   checkBlock(block)
   return { shard, block }

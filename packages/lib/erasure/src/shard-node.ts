@@ -2,7 +2,7 @@ import * as raw from 'multiformats/codecs/raw'
 import { cborBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import { badNode, checkVersion, decodeMap, isCode, isCount, isLink, isMap } from './checks.ts'
-import { MAX_BLOCK_BYTES } from './defaults.ts'
+import { MAX_BLOCK_BYTES, MAX_ID_BYTES } from './defaults.ts'
 import type { ErasureCode } from './interface.ts'
 import { ShardList } from './shard-list.ts'
 
@@ -25,8 +25,8 @@ export function shardNode({ code, group, index }: ShardPosition, list: ShardList
     code: { data, parity },
     group,
     index,
-    blocks: list.cids,
-    sizes: list.cids.map((_, i) => list.sizeOf(i))
+    blocks: list.cids(),
+    sizes: Array.from({ length: list.length }, (_, i) => list.sizeOf(i))
   })
 }
 
@@ -41,18 +41,19 @@ export function parseShardNode(data: Uint8Array): ShardPosition & { list: ShardL
   checkVersion(version)
   const code = isMap(values) ? { data: values.data, parity: values.parity } : undefined
   if (code === undefined || !isCode(code)) throw badNode('the numbers of data and parity shards are invalid')
-  if (!(group instanceof Uint8Array) || !isCount(index, 0, code.data + code.parity)) {
+  if (!(group instanceof Uint8Array) || group.length > MAX_ID_BYTES || !isCount(index, 0, code.data + code.parity)) {
     throw badNode('its group or index is invalid')
   }
   if (!Array.isArray(blocks) || !Array.isArray(sizes) || blocks.length !== sizes.length) {
     throw badNode('it does not have one size for each block')
   }
-  const list = new ShardList()
+  if (!blocks.every((cid) => isLink(cid, raw.code))) throw badNode('it has a link whose codec is not raw')
+  const list = new ShardList(blocks.reduce((sum, { multihash }) => sum + multihash.bytes.length, 0))
   for (const [i, cid] of blocks.entries()) {
     const size: unknown = sizes[i]
-    if (!isLink(cid, raw.code)) throw badNode('it has a link whose codec is not raw')
     if (!isCount(size, 0, MAX_BLOCK_BYTES)) throw badNode('it has a block with an invalid size')
     list.add(cid, size)
   }
-  return { code, group, index, list }
+  // A view would keep the whole block in memory.
+  return { code, group: Uint8Array.from(group), index, list }
 }

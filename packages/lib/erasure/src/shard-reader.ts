@@ -30,13 +30,12 @@ export class ShardReader {
   async read(end: number, options: AbortOptions): Promise<Uint8Array> {
     const start = this.offset
     const index = this.#list.indexAt(start)
-    const cid = this.#list.cids[index]
-    if (cid === undefined) {
+    if (index === this.#list.length) {
       this.offset = Math.min(end, start + PARITY_BLOCK_BYTES)
       return new Uint8Array(this.offset - start)
     }
     const blockStart = this.#list.startOf(index)
-    const data = await this.#readVerified(cid, this.#list.sizeOf(index), options)
+    const data = await this.#readVerified(this.#list.cidAt(index), this.#list.sizeOf(index), options)
     this.offset = Math.min(end, blockStart + data.length)
     return data.subarray(start - blockStart, this.offset - blockStart)
   }

@@ -154,7 +154,7 @@ it('the lists of a group are readable for any number of blocks and roots', async
   for (const shards of groups) {
     const index = await readIndex(shards.at(-1)!, get)
     const lists = await readLists(index, get)
-    count += [...lists.slice(0, 4), index.list].reduce((sum, { cids }) => sum + cids.length, 0) - 6
+    count += [...lists.slice(0, 4), index.list].reduce((sum, { length }) => sum + length, 0) - 6
   }
   expect(count).toBe(blocks.length)
 })

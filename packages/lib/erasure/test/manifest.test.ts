@@ -88,7 +88,7 @@ it('damaged nodes are rejected, unless they are valid by chance', async () => {
 describe('the lists of a group', () => {
   it('are those of its shards', async () => {
     const lists = await coded.lists(0)
-    const listed = lists.slice(0, 4).flatMap(({ cids }) => cids.map(String))
+    const listed = lists.slice(0, 4).flatMap((list) => list.cids().map(String))
     expect(listed.toSorted()).toEqual(
       blocks
         .slice(0, listed.length)

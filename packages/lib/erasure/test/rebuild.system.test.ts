@@ -105,9 +105,9 @@ describe('rebuilding', () => {
       read.push(shard)
       return request.readBlock(shard, cid, options)
     }
-    const first = request.lists[1]!.cids.length - 1
+    const first = request.lists[1]!.length - 1
     const rebuilt = await rebuild({ ...request, wanted: [{ shard: 1, first, end: first + 1 }], readBlock })
-    expect(Object.keys(rebuilt)).toEqual([`1 ${request.lists[1]!.cids[first]!.toString()}`])
+    expect(Object.keys(rebuilt)).toEqual([`1 ${request.lists[1]!.cidAt(first).toString()}`])
     expect(new Set(read)).toEqual(new Set([0, 2, 3, 4]))
     expect(read.length).toBeLessThan(12)
   })
@@ -128,7 +128,7 @@ describe('rebuilding', () => {
       rebuilt.push(block.cid.toString())
     }
     expect(failures).toEqual([3])
-    expect(rebuilt.toSorted()).toEqual(request.lists[1]!.cids.map(String).toSorted())
+    expect(rebuilt.toSorted()).toEqual(request.lists[1]!.cids().map(String).toSorted())
   })
 
   it('reads the intact blocks of shards with damaged blocks', async () => {
@@ -136,7 +136,7 @@ describe('rebuilding', () => {
     const request = await damagedItem.repair(0, [1])
     const expected = await damagedItem.listed(0, [1])
     for (const [i, shard] of [0, 2, 3].entries()) {
-      damagedItem.groups[0]![shard]!.get(blockKey(request.lists[shard]!.cids[4 * i]!))!.fill(0)
+      damagedItem.groups[0]![shard]!.get(blockKey(request.lists[shard]!.cidAt(4 * i)))!.fill(0)
     }
     expect(await rebuild(request)).toEqual(expected)
   })

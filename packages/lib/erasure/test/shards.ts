@@ -51,7 +51,7 @@ export class StoredContent {
     return {
       code,
       lists,
-      wanted: lost.map((shard) => ({ shard, first: 0, end: lists[shard]!.cids.length })),
+      wanted: lost.map((shard) => ({ shard, first: 0, end: lists[shard]!.length })),
       sources: range(0, lists.length).filter((shard) => !lost.includes(shard)),
       readBlock: async (shard, cid) => this.groups[group]![shard]!.get(blockKey(cid))!
     }
@@ -61,7 +61,7 @@ export class StoredContent {
   async listed(group: number, shards: readonly number[]): Promise<Record<string, string>> {
     const lists = await this.lists(group)
     const found = shards.flatMap((shard) =>
-      lists[shard]!.cids.map((cid) => [shard, cid, this.groups[group]![shard]!.get(blockKey(cid))!] as const)
+      lists[shard]!.cids().map((cid) => [shard, cid, this.groups[group]![shard]!.get(blockKey(cid))!] as const)
     )
     return Object.fromEntries(found.map(([shard, cid, data]) => [`${shard} ${cid.toString()}`, digestOf(data)]))
   }

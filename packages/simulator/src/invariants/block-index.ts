@@ -32,7 +32,7 @@ export class BlockIndex {
     const shard = cid.code === DAG_CBOR ? asShardNode(data) : undefined
     if (shard === undefined || shard.index === shard.code.data + shard.code.parity) return
     const group = this.#groups.get(shard.group.join()) ?? { ...shard.code, shards: new Map<string, string[]>() }
-    const blocks = shard.list.cids.map(blockKey)
+    const blocks = shard.list.cids().map(blockKey)
     this.#groups.set(shard.group.join(), group)
     group.shards.set(root, blocks)
     for (const key of [root, ...blocks])

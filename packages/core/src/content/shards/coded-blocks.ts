@@ -4,14 +4,17 @@ import { abortable } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
+import { blockKey } from '@ipfs-cluster/dag'
+import { GroupFilter } from '@ipfs-cluster/erasure'
 import type { Manifest } from '@ipfs-cluster/erasure'
-import { GroupBlocks, LOCATE_TIMEOUT } from './group-blocks.ts'
+import { blockCaches, findGroup, GroupBlocks, LOCATE_TIMEOUT } from './group-blocks.ts'
+import type { ListedGroup } from './group-blocks.ts'
 import type { ShardsComponents } from './interface.ts'
 import { readManifest } from './manifest.ts'
 import type { ShardFinder } from './shard-finder.ts'
 
-/** Maximum number of open groups. Files are read group by group. */
-const MAX_OPEN_GROUPS = 2
+/** Maximum number of groups whose shards a reader has located. Each keeps its layout, about 1 MB, in memory. */
+const MAX_OPEN_GROUPS = 12
 
 export interface CodedContentComponents extends Pick<ShardsComponents, 'logger' | 'state' | 'ipfs'> {
   finder: ShardFinder
@@ -26,19 +29,29 @@ export interface CodedOptions extends AbortOptions {
   usesNode?: boolean
 }
 
+export interface SearchOptions extends AbortOptions {
+  /** Called after each group that was searched in vain. */
+  onProgress?: () => void
+}
+
 /** Reads the blocks of one erasure-coded pin from its peers, and rebuilds lost ones. */
 export class CodedBlocks {
   readonly #components: CodedContentComponents
   readonly #manifest: Manifest
+  readonly #manifestKey: string
   readonly #options: CodedOptions
+  /** By the numbers of the groups, the latest last. */
   readonly #open = new Map<number, Promise<GroupBlocks>>()
-  /** Index of the group that had the latest block. */
-  #current = 0
+  readonly #caches = blockCaches()
+  /** The group that had the latest block. The root of an added DAG is in the last one. */
+  #current: number
 
-  private constructor(components: CodedContentComponents, manifest: Manifest, options: CodedOptions) {
+  private constructor(components: CodedContentComponents, cid: CID, manifest: Manifest, options: CodedOptions) {
     this.#components = components
     this.#manifest = manifest
+    this.#manifestKey = blockKey(cid)
     this.#options = options
+    this.#current = manifest.groups.length - 1
   }
 
   /**
@@ -53,15 +66,20 @@ export class CodedBlocks {
     options: CodedOptions = {}
   ): Promise<CodedBlocks | undefined> {
     const pin = await findPin(components, root, options)
-    const manifest = pin && (await readManifest(components.ipfs, pin, options))
-    return manifest && new CodedBlocks(components, manifest, options)
+    if (pin?.type !== 'meta-pin' || pin.reference === null) return undefined
+    const { finder, ipfs } = components
+    const manifest = await finder.cache.manifest(pin.reference, (each) => readManifest(ipfs, pin, each), options)
+    return manifest && new CodedBlocks(components, pin.reference, manifest, options)
   }
 
   /** True if all data shards are on peers that are up, so that IPFS nodes can read the pin without rebuilt blocks. */
   async isIntact(): Promise<boolean> {
     const { code, groups } = this.#manifest
-    const shards = groups.flatMap((group) => [...group.slice(0, code.data), ...group.slice(-1)])
-    return this.#components.finder.areAvailable(shards, { ...this.#options, timeout: LOCATE_TIMEOUT })
+    const shards = groups.values().flatMap((group) => [...group.slice(0, code.data), ...group.slice(-1)])
+    return this.#components.finder.areAvailable(this.#manifestKey, shards, {
+      ...this.#options,
+      timeout: LOCATE_TIMEOUT
+    })
   }
 
   /**
@@ -70,34 +88,79 @@ export class CodedBlocks {
    * @returns undefined if the pin does not have the block
    * @throws ClusterError `ERR_SHARDS_LOST` if the block is lost and cannot be rebuilt
    */
-  async getBlock(cid: CID, options: AbortOptions = {}): Promise<Uint8Array | undefined> {
-    const { groups } = this.#manifest
-    for (let i = 0; i < groups.length; i++) {
-      const number = (this.#current + i) % groups.length
-      const group = await abortable(this.#group(number), options)
-      if (!group.has(cid)) continue
-      this.#current = number
-      return abortable(group.get(cid), options)
+  async getBlock(cid: CID, { onProgress, ...options }: SearchOptions = {}): Promise<Uint8Array | undefined> {
+    let failure: { err: unknown } | undefined
+    for (const number of this.#candidates(cid)) {
+      try {
+        const data = await abortable(this.#getFrom(number, cid), options)
+        if (data !== undefined) return data
+      } catch (err) {
+        options.signal?.throwIfAborted()
+        // A lost group must not hide the blocks of the others.
+        failure ??= { err }
+      }
+      onProgress?.()
     }
+    if (failure !== undefined) throw failure.err
     return undefined
   }
 
-  async #group(number: number): Promise<GroupBlocks> {
-    const { finder, logger, ipfs } = this.#components
-    const { code, groups } = this.#manifest
-    const { usesNode = false } = this.#options
-    const components = { finder, log: logger.forComponent('shards'), ...(usesNode && { ipfs }) }
-    const group =
-      this.#open.get(number) ?? GroupBlocks.open(components, { code, shards: groups[number] ?? [] }, this.#options)
+  /** Yields the groups whose filters have a block, and then those without a filter. Both begin with the current group. */
+  *#candidates({ multihash }: CID): Generator<number, void, void> {
+    const key = GroupFilter.keyOf(multihash.bytes)
+    const count = this.#manifest.groups.length
+    const start = this.#current
+    const unknown: number[] = []
+    for (let i = 0; i < count; i++) {
+      const number = (start + i) % count
+      const filter = this.#filterOf(number)
+      if (filter === undefined) unknown.push(number)
+      else if (filter.mayHave(key)) yield number
+    }
+    // Another reader can have read a group meanwhile.
+    for (const number of unknown) if (this.#filterOf(number)?.mayHave(key) !== false) yield number
+  }
+
+  async #getFrom(number: number, cid: CID): Promise<Uint8Array | undefined> {
+    // The search of a group needs its lists, but not the locations of its shards.
+    if (!this.#open.has(number) && this.#filterOf(number) === undefined) {
+      const { finder } = this.#components
+      const listed = this.#listed(number)
+      const found = await findGroup(finder, listed, this.#options)
+      const layout = await found.layout(this.#options)
+      if (layout.rankOf(cid) === undefined) return void finder.cache.dropLayout(listed.indexShard)
+    }
+    const group = this.#open.get(number) ?? this.#openGroup(number)
     this.#open.delete(number)
     this.#open.set(number, group)
     for (const old of [...this.#open.keys()].slice(0, -MAX_OPEN_GROUPS)) this.#open.delete(old)
+    this.#current = number
+    return (await group).get(cid)
+  }
+
+  async #openGroup(number: number): Promise<GroupBlocks> {
+    const { finder, logger, ipfs } = this.#components
+    const { usesNode = false } = this.#options
+    const components = { finder, log: logger.forComponent('shards'), caches: this.#caches, ...(usesNode && { ipfs }) }
     try {
-      return await group
+      const found = await findGroup(finder, this.#listed(number), this.#options)
+      return await GroupBlocks.open(components, found, this.#options)
     } catch (err) {
       this.#open.delete(number)
       throw err
     }
+  }
+
+  #filterOf(number: number): GroupFilter | undefined {
+    return this.#components.finder.cache.filter(this.#listed(number).indexShard)
+  }
+
+  #listed(number: number): ListedGroup {
+    const { code, groups } = this.#manifest
+    const shards = groups[number] ?? []
+    const indexShard = shards.at(-1)
+    if (indexShard === undefined) throw new RangeError(`the pin has no group ${number}`)
+    return { code, shards: shards.slice(0, -1), indexShard }
   }
 }
 

@@ -1,5 +1,5 @@
 import { IDENTITY } from '@ipfs-cluster/dag'
-import { abortable, hedge } from '@ipfs-cluster/runtime'
+import { abortable, hedge, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Account } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ContentSource, GetContentOptions } from '../../ipfs/interface.ts'
@@ -7,6 +7,7 @@ import { getVerified, readContent } from '../../ipfs/ipfs-content.ts'
 import { EXPORT_BYTES, ExportedBlocks } from './exported-blocks.ts'
 import type { CodedContentComponents } from './coded-blocks.ts'
 import { CodedBlocks } from './coded-blocks.ts'
+import { BITSWAP_TIMEOUT } from './group-blocks.ts'
 
 /** Bytes that a reader of an erasure-coded pin holds for its open groups. */
 const CODED_READER_BYTES = 24 << 20
@@ -62,8 +63,6 @@ class CodedContent implements ContentSource {
   readonly #memory: Account | undefined
   readonly #fallback: Fallback | undefined
   #exported: ExportedBlocks | undefined
-  /** True once the content is known not to be erasure-coded. */
-  #isReplicated = false
 
   constructor(
     ipfs: CodedContentComponents['ipfs'],
@@ -80,26 +79,48 @@ class CodedContent implements ContentSource {
     if (this.#memory?.isScarce === true) return
     // A further export replaces the one before it.
     if (this.#exported === undefined) this.#memory?.charge(EXPORT_BYTES)
-    const car = this.#ipfs.exportDag?.(root, { signal })
-    this.#exported = car && new ExportedBlocks(car)
+    this.#exported = new ExportedBlocks(this.#export(root, signal))
   }
 
   async getBlock(cid: CID, options: GetContentOptions = {}): Promise<Uint8Array> {
     // A deadline and a hedge cost more than a small block itself.
-    const exported =
-      this.#isReplicated && cid.multihash.code !== IDENTITY ? await this.#exported?.takeSoon(cid) : undefined
+    const exported = cid.multihash.code === IDENTITY ? undefined : await this.#exported?.takeSoon(cid)
     if (exported !== undefined) return exported
     const fallback = async (signal: AbortSignal): Promise<Uint8Array | undefined> => this.#fallback?.(cid, { signal })
-    return readContent(cid, options, (signal) =>
-      hedge((each) => this.#read(cid, each), fallback, { signal, delay: FALLBACK_DELAY })
+    return readContent(cid, options, (signal, renew) =>
+      hedge((each) => this.#read(cid, each, renew), fallback, { signal, delay: FALLBACK_DELAY })
     )
   }
 
-  async #read(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
+  async #read(cid: CID, signal: AbortSignal, onProgress: () => void): Promise<Uint8Array> {
     const codedPin = await abortable(this.#codedPin(), { signal })
-    this.#isReplicated = codedPin === undefined
-    const fetch = (): Promise<Uint8Array> => getVerified(this.#ipfs, cid, { signal })
-    if (codedPin !== undefined) return (await codedPin.getBlock(cid, { signal })) ?? fetch()
+    const fetch = async (): Promise<Uint8Array> =>
+      (await codedPin?.getBlock(cid, { signal, onProgress })) ?? getVerified(this.#ipfs, cid, { signal })
     return this.#exported === undefined ? fetch() : abortable(this.#exported.get(cid, fetch), { signal })
+  }
+
+  /**
+   * No node has all blocks of an erasure-coded pin. The embedded node fetches many at once for an export, while Kubo would wait for
+   * each one.
+   */
+  async *#export(root: CID, signal: AbortSignal): AsyncGenerator<Uint8Array, void, void> {
+    const ipfs = this.#ipfs
+    if (ipfs.exportDag === undefined) return
+    const codedPin = await abortable(this.#codedPin(), { signal })
+    if (codedPin === undefined) return yield* ipfs.exportDag(root, { signal })
+    if ((await ipfs.isEmbedded?.({ signal })) !== true || !(await codedPin.isIntact())) return
+    const stalled = new AbortController()
+    const car = ipfs.exportDag(root, { signal: AbortSignal.any([signal, stalled.signal]), fetches: true })
+    const chunks = car[Symbol.asyncIterator]()
+    try {
+      for (;;) {
+        // The node would wait for a lost block, which the reader can rebuild.
+        const next = await withDeadline(BITSWAP_TIMEOUT, signal, (each) => abortable(chunks.next(), { signal: each }))
+        if (next.done === true) return
+        yield next.value
+      }
+    } finally {
+      stalled.abort()
+    }
   }
 }

@@ -33,7 +33,7 @@ export async function* rebuildDamaged(
   const index = group.shards.findIndex((cid) => cid.equals(shard))
   const blocks =
     index < 0
-      ? readReplicas(group, group.list.cids.filter(isDamaged), options)
+      ? readReplicas(group, group.list.cids().filter(isDamaged), options)
       : rebuildBlocks(components, group, index, isDamaged, options)
   yield* inBatches(blocks, batchBytes, sizeOf)
 }
@@ -54,7 +54,7 @@ async function* rebuildBlocks(
   options: AbortOptions
 ): AsyncGenerator<Block, void, undefined> {
   const group = await StoredGroup.open(components, found, options)
-  const cids = (await group.lists(options))[shard]?.cids ?? []
+  const cids = (await group.lists(options))[shard]?.cids() ?? []
   for (const range of rangesOf(cids.map(isDamaged))) {
     for await (const { block } of group.rebuild({ shard, ...range }, options)) yield block
   }

@@ -3,7 +3,7 @@ import { identity } from 'multiformats/hashes/identity'
 import { readCar } from '../import/index.ts'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { Block } from '../../ipfs/interface.ts'
-import { RecentReads } from './recent-reads.ts'
+import { recentBlocks } from './recent-reads.ts'
 
 /** Limits for blocks that have arrived before they are requested. */
 const MAX_AHEAD_BYTES = 16 << 20
@@ -26,7 +26,7 @@ export class ExportedBlocks {
   readonly #ahead = new Map<string, Uint8Array>()
   /** Blocks that were fetched, and are of no use if the export has them later. Oldest first. */
   readonly #fetched = new Set<string>()
-  readonly #recent = new RecentReads(CACHE_BYTES)
+  readonly #recent = recentBlocks(CACHE_BYTES)
   #aheadBytes = 0
   readonly #received = { bytes: 0, blocks: 0 }
   #reading: Promise<void> | undefined

@@ -3,11 +3,12 @@ import { cidToText } from '@ipfs-cluster/api'
 import { withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { ErasureCode, ShardList } from '@ipfs-cluster/erasure'
+import type { ErasureCode, GroupLayout } from '@ipfs-cluster/erasure'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import { getVerified } from '../../ipfs/ipfs-content.ts'
-import { RecentReads } from './recent-reads.ts'
+import { recentBlocks } from './recent-reads.ts'
+import type { RecentReads } from './recent-reads.ts'
 import type { FoundGroup, ShardFinder } from './shard-finder.ts'
 import { StoredGroup } from './stored-group.ts'
 
@@ -15,7 +16,7 @@ import { StoredGroup } from './stored-group.ts'
 export const LOCATE_TIMEOUT = 3000
 
 /** Milliseconds for the own IPFS node to get a block by Bitswap, before it is requested from the peer. */
-const BITSWAP_TIMEOUT = 2000
+export const BITSWAP_TIMEOUT = 2000
 
 /** Limits of the read-ahead, enough to use the bandwidth to several peers. */
 const AHEAD_BYTES = 4 << 20
@@ -32,15 +33,43 @@ export interface GroupBlocksComponents {
    * are requested from the peers.
    */
   ipfs?: Pick<IpfsConnector, 'getBlock'> | undefined
+  caches: BlockCaches
 }
 
-/** A block with its position in the group. */
-interface PlacedBlock {
-  readonly cid: CID
-  readonly shard: number
-  readonly position: number
-  readonly start: number
-  readonly size: number
+/** The recent blocks of one reader, which all its groups share. */
+export interface BlockCaches {
+  readonly fetched: RecentReads<Uint8Array>
+  readonly rebuilt: RecentReads<Uint8Array>
+}
+
+export function blockCaches(): BlockCaches {
+  return { fetched: recentBlocks(CACHE_BYTES), rebuilt: recentBlocks(AHEAD_BYTES) }
+}
+
+/** A group as its manifest lists it. */
+export interface ListedGroup {
+  readonly code: ErasureCode
+  /** The data and parity shards. */
+  readonly shards: readonly CID[]
+  readonly indexShard: CID
+}
+
+/**
+ * Finds the index shard of a group.
+ *
+ * @throws ClusterError `ERR_SHARDS_LOST` if no peer has it
+ */
+export async function findGroup(finder: ShardFinder, listed: ListedGroup, options: AbortOptions): Promise<FoundGroup> {
+  finder.cache.assertNotInvalid(listed.indexShard)
+  const limited = { ...options, timeout: LOCATE_TIMEOUT }
+  try {
+    return await finder.group(listed.indexShard, limited)
+  } catch (err) {
+    options.signal?.throwIfAborted()
+    // Its peers have other shards as well, so the user may have to start more than one of them.
+    finder.checkEnough(listed.code, await Promise.all(listed.shards.map((shard) => finder.locate(shard, limited))))
+    throw err
+  }
 }
 
 /**
@@ -49,19 +78,17 @@ interface PlacedBlock {
  */
 export class GroupBlocks {
   readonly #found: FoundGroup
-  readonly #stored: StoredGroup
+  readonly #components: GroupBlocksComponents
+  /** Undefined until the first block outside the index shard. The path to a file needs only that shard of most groups. */
+  #located: Promise<StoredGroup> | undefined
   readonly #options: AbortOptions
   /** Undefined once it has failed to get a block. */
   #ipfs: GroupBlocksComponents['ipfs']
-  /** Data blocks in the order of the add, then parity blocks, which IPFS nodes request to pin a lost shard. */
-  readonly #blocks: readonly PlacedBlock[]
-  readonly #dataBlocks: number
-  /** Indices in `#blocks` by block; undefined for blocks of the index shard, which are read from its replicas. */
-  readonly #indexes: ReadonlyMap<string, number | undefined>
-  readonly #fetched = new RecentReads(CACHE_BYTES)
-  readonly #rebuilt = new RecentReads(AHEAD_BYTES)
-  /** Index after the latest requested block. */
+  readonly #layout: GroupLayout
+  /** The rank after that of the latest requested block. */
   #next = 0
+  /** The rank after that of the last block of the read-ahead. */
+  #started = 0
   /** Current size of the read-ahead in bytes. */
   #ahead = 0
   /** Blocks that were requested in this turn of the event loop, and a promise for its end. */
@@ -69,66 +96,38 @@ export class GroupBlocks {
   #turn: Promise<void> | undefined
 
   private constructor(
+    components: GroupBlocksComponents,
     found: FoundGroup,
-    { ipfs, stored, lists }: Pick<GroupBlocksComponents, 'ipfs'> & { stored: StoredGroup; lists: readonly ShardList[] },
+    layout: GroupLayout,
     options: AbortOptions
   ) {
+    this.#components = components
+    this.#ipfs = components.ipfs
     this.#found = found
-    this.#ipfs = ipfs
-    this.#stored = stored
+    this.#layout = layout
     this.#options = options
-    const blocks = sortedBlocks(lists)
-    const data = blocks.filter(({ shard }) => shard < found.code.data)
-    this.#blocks = [...data, ...blocks.filter(({ shard }) => shard >= found.code.data)]
-    this.#dataBlocks = data.length
-    const ofIndex = found.list.cids.map((cid) => [blockKey(cid), undefined] as const)
-    this.#indexes = new Map([...this.#blocks.map(({ cid }, i) => [blockKey(cid), i] as const), ...ofIndex])
+  }
+
+  /** Reads the layout of a group. @param options - the signal aborts all reads */
+  static async open(components: GroupBlocksComponents, found: FoundGroup, options: AbortOptions): Promise<GroupBlocks> {
+    return new GroupBlocks(components, found, await found.layout(options), options)
   }
 
   /**
-   * @param shards - all shards of the group, the index shard last
-   * @param options - the signal aborts all reads
-   * @throws ClusterError `ERR_SHARDS_LOST` if no peer has the index shard
+   * Reads a data block, a block of the index shard, or a parity block, which IPFS nodes request to pin a lost shard.
+   *
+   * @returns undefined if the group lacks the block
+   * @throws ClusterError `ERR_SHARDS_LOST` if the block is lost and cannot be rebuilt
    */
-  static async open(
-    { finder, log, ipfs }: GroupBlocksComponents,
-    { code, shards }: { code: ErasureCode; shards: readonly CID[] },
-    options: AbortOptions
-  ): Promise<GroupBlocks> {
-    const index = shards.at(-1)
-    if (index === undefined) throw new RangeError('the group has no shards')
-    const limited = { ...options, timeout: LOCATE_TIMEOUT }
-    const [group, ...locations] = await Promise.all([
-      finder.group(index, limited).catch((err: unknown) => ({ err })),
-      ...shards.slice(0, -1).map((shard) => finder.locate(shard, limited))
-    ])
-    if ('err' in group) {
-      // Its peers have other shards as well, so the user may have to start more than one of them.
-      finder.checkEnough(code, locations)
-      throw group.err
-    }
-    const stored = new StoredGroup({ finder, log }, group, locations)
-    return new GroupBlocks(group, { ipfs, stored, lists: await stored.lists(options) }, options)
-  }
-
-  /** Opens a group by its index shard, see {@link open}. */
-  static async find(components: GroupBlocksComponents, indexShard: CID, options: AbortOptions): Promise<GroupBlocks> {
-    const { code, shards } = await components.finder.group(indexShard, { ...options, timeout: LOCATE_TIMEOUT })
-    return GroupBlocks.open(components, { code, shards: [...shards, indexShard] }, options)
-  }
-
-  has(cid: CID): boolean {
-    return this.#indexes.has(blockKey(cid))
-  }
-
-  /** @throws ClusterError `ERR_SHARDS_LOST` if the block is lost and cannot be rebuilt */
-  async get(cid: CID): Promise<Uint8Array> {
-    const index = this.#indexes.get(blockKey(cid))
-    const block = index === undefined ? undefined : this.#blocks[index]
-    if (index === undefined || block === undefined) return this.#found.getNode(cid, this.#options)
-    const data = this.#read(block)
-    if (!this.#stored.canRebuild) return this.#allOrNone(data)
-    this.#readAhead(index, block)
+  async get(cid: CID): Promise<Uint8Array | undefined> {
+    const rank = this.#layout.rankOf(cid)
+    if (rank === undefined) return undefined
+    if (rank >= this.#layout.parityEnd) return this.#found.getNode(cid, this.#options)
+    this.#located ??= StoredGroup.open(this.#components, this.#found, { ...this.#options, timeout: LOCATE_TIMEOUT })
+    const stored = await this.#located
+    const data = this.#read(stored, rank)
+    if (!stored.canRebuild) return this.#allOrNone(data)
+    this.#readAhead(stored, rank)
     return data
   }
 
@@ -148,44 +147,50 @@ export class GroupBlocks {
   }
 
   /** Doubles the read-ahead with each sequential read, like an operating system does for files. */
-  #readAhead(index: number, { size }: PlacedBlock): void {
-    if (index === this.#next - 1) return
-    this.#ahead = index === this.#next ? Math.min(AHEAD_BYTES, 2 * this.#ahead + size) : 0
-    this.#next = index + 1
+  #readAhead(stored: StoredGroup, rank: number): void {
+    if (rank === this.#next - 1) return
+    const isSequential = rank === this.#next
+    this.#ahead = isSequential ? Math.min(AHEAD_BYTES, 2 * this.#ahead + this.#layout.sizeAt(rank)) : 0
+    if (!isSequential) this.#started = 0
+    this.#next = rank + 1
+    const { dataEnd, parityEnd } = this.#layout
+    const end = Math.min(rank < dataEnd ? dataEnd : parityEnd, this.#next + AHEAD_BLOCKS)
     let bytes = 0
-    const end = index < this.#dataBlocks ? this.#dataBlocks : this.#blocks.length
-    for (const block of this.#blocks.slice(this.#next, Math.min(end, this.#next + AHEAD_BLOCKS))) {
-      bytes += block.size
+    for (let next = this.#next; next < end; next++) {
+      bytes += this.#layout.sizeAt(next)
       if (bytes > this.#ahead) return
+      if (next < this.#started) continue
+      this.#started = next + 1
       // A failure is reported when the block is requested.
-      this.#read(block).catch(() => {})
+      this.#read(stored, next).catch(() => {})
     }
   }
 
-  async #read({ cid, shard, position }: PlacedBlock): Promise<Uint8Array> {
+  async #read(stored: StoredGroup, rank: number): Promise<Uint8Array> {
+    const { cid, shard, position } = this.#layout.blockAt(rank)
+    const { fetched, rebuilt } = this.#components.caches
     const { signal } = this.#options
+    // Blocks are rebuilt from others that the reader requests as well.
+    const readStored = (from: number, each: CID): Promise<Uint8Array> =>
+      fetched.get(blockKey(each), () => this.#fetch(stored, from, each))
     try {
-      return await this.#readStored(shard, cid)
+      return await readStored(shard, cid)
     } catch (err) {
       signal?.throwIfAborted()
-      this.#stored.recordFailure(shard, err)
+      stored.recordFailure(shard, err)
     }
     const wanted = { shard, first: position, end: position + 1 }
-    return this.#rebuilt.get(blockKey(cid), async () => {
-      const [rebuilt] = await Array.fromAsync(this.#stored.rebuild(wanted, this.#options, this.#readStored))
-      if (rebuilt === undefined) throw new RangeError(`block ${cidToText(cid)} was not rebuilt`)
-      return rebuilt.block.data
+    return rebuilt.get(blockKey(cid), async () => {
+      const [result] = await Array.fromAsync(stored.rebuild(wanted, this.#options, readStored))
+      if (result === undefined) throw new RangeError(`block ${cidToText(cid)} was not rebuilt`)
+      return result.block.data
     })
   }
 
-  /** Caches the block, since blocks are rebuilt from others that the reader requests as well. */
-  readonly #readStored = (shard: number, cid: CID): Promise<Uint8Array> =>
-    this.#fetched.get(blockKey(cid), () => this.#fetch(shard, cid))
-
-  async #fetch(shard: number, cid: CID): Promise<Uint8Array> {
+  async #fetch(stored: StoredGroup, shard: number, cid: CID): Promise<Uint8Array> {
     const ipfs = this.#ipfs
     const { signal } = this.#options
-    if (ipfs !== undefined && this.#stored.isAvailable(shard)) {
+    if (ipfs !== undefined && stored.isAvailable(shard)) {
       try {
         return await withDeadline(BITSWAP_TIMEOUT, signal, (limited) => getVerified(ipfs, cid, { signal: limited }))
       } catch {
@@ -194,16 +199,6 @@ export class GroupBlocks {
         this.#ipfs = undefined
       }
     }
-    return this.#stored.read(shard, cid, this.#options)
+    return stored.read(shard, cid, this.#options)
   }
-}
-
-/** Sorts blocks in the order in which they were added: each was placed in the shard with the fewest bytes. */
-function sortedBlocks(lists: readonly ShardList[]): PlacedBlock[] {
-  const blocks = lists.flatMap((list, shard) =>
-    list.cids.map((cid, position) => {
-      return { cid, shard, position, start: list.startOf(position), size: list.sizeOf(position) }
-    })
-  )
-  return blocks.sort((a, b) => a.start - b.start || a.shard - b.shard || a.position - b.position)
 }

@@ -109,15 +109,15 @@ export class LocalShards {
     const damaged: DamagedBlockInfo[] = []
     let size = 0
     let damagedSize = 0
-    for (const [position, cid] of [...list.cids, shard].entries()) {
+    for (const [position, cid] of [...list.cids(), shard].entries()) {
       const block = await checkBlock(this.#components, cid, options)
       if (typeof block === 'string') {
         damaged.push({ cid, state: block })
-        if (position < list.cids.length) damagedSize += list.sizeOf(position)
+        if (position < list.length) damagedSize += list.sizeOf(position)
       } else size += block.length
     }
     this.#recordDamage({ shard, blocks: damaged.length, size: damagedSize })
-    return { blocks: list.cids.length + 1, size, damaged }
+    return { blocks: list.length + 1, size, damaged }
   }
 
   /** Reads the list of blocks of a shard, which the index shard has as well. */

@@ -3,7 +3,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { GroupBlocksComponents } from './group-blocks.ts'
-import { GroupBlocks } from './group-blocks.ts'
+import { blockCaches, GroupBlocks, LOCATE_TIMEOUT } from './group-blocks.ts'
 import type { ShardsComponents } from './interface.ts'
 import type { ShardFinder } from './shard-finder.ts'
 
@@ -30,7 +30,7 @@ interface OpenGroup {
  * while idle.
  */
 export class LostBlocks {
-  readonly #components: GroupBlocksComponents
+  readonly #components: Omit<GroupBlocksComponents, 'caches'>
   /** Groups by index shard, the oldest first. */
   readonly #open = new Map<string, OpenGroup>()
 
@@ -51,7 +51,7 @@ export class LostBlocks {
     const key = blockKey(indexShard)
     while (!this.#open.has(key) && this.#open.size >= MAX_OPEN) await this.#closeOne()
     const group = this.#open.get(key) ?? this.#openGroup(key, indexShard)
-    const read = group.blocks.then((blocks) => (blocks.has(cid) ? blocks.get(cid) : undefined))
+    const read = group.blocks.then((blocks) => blocks.get(cid))
     group.reads.add(read)
     try {
       return await read
@@ -73,7 +73,10 @@ export class LostBlocks {
   }
 
   #openGroup(key: string, indexShard: CID): OpenGroup {
-    const group: OpenGroup = { blocks: GroupBlocks.find(this.#components, indexShard, {}), reads: new Set() }
+    const blocks = this.#components.finder
+      .group(indexShard, { timeout: LOCATE_TIMEOUT })
+      .then((found) => GroupBlocks.open({ ...this.#components, caches: blockCaches() }, found, {}))
+    const group: OpenGroup = { blocks, reads: new Set() }
     setTimeout(() => this.#close(key, group), OPEN_TIME).unref()
     this.#open.set(key, group)
     return group

@@ -2,11 +2,18 @@ import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { ErrorCode, PeerId, Pin } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
-import type { ErasureCode, GetBlock, GroupIndex, ShardState } from '@ipfs-cluster/erasure'
-import { readIndex } from '@ipfs-cluster/erasure'
+import type { ErasureCode, GetBlock, GroupIndex, GroupLayout, ShardState } from '@ipfs-cluster/erasure'
 import { verifyBlock } from '@ipfs-cluster/dag'
+import { GroupCache } from './group-cache.ts'
 import type { AskOptions, ShardsComponents } from './interface.ts'
+
+/** Milliseconds for which `areAvailable` reuses the allocations of a pin. It always asks the peers. */
+const ALLOCATIONS_TTL = 30_000
+
+/** Pins of shards that it keeps for that time. */
+const MAX_SAMPLES = 10_000
 
 /** The peers of a shard. */
 export interface ShardLocation {
@@ -20,6 +27,8 @@ export interface ShardLocation {
 /** The index shard of a group, and a function that reads its blocks from the peers that have it. */
 export interface FoundGroup extends GroupIndex {
   readonly getNode: GetBlock
+  /** @throws like `readLists` */
+  layout(options: AbortOptions): Promise<GroupLayout>
 }
 
 /** The other shards of the group of a shard. */
@@ -32,10 +41,14 @@ export interface ShardNeighbours {
 
 /** Locates the shards of erasure-coded pins by their pins. */
 export class ShardFinder {
+  readonly cache: GroupCache
+  /** One shard for each distinct list of allocations of a pin, by the key of its manifest. */
+  readonly #samples = new LRUCache<string, readonly Pin[]>({ maxSize: MAX_SAMPLES, ttl: ALLOCATIONS_TTL })
   readonly #components: Omit<ShardsComponents, 'ipfs'>
   readonly #log: Logger
 
-  constructor(components: Omit<ShardsComponents, 'ipfs'>) {
+  constructor(components: Omit<ShardsComponents, 'ipfs'>, cache: GroupCache = new GroupCache()) {
+    this.cache = cache
     this.#components = components
     this.#log = components.logger.forComponent('shards')
   }
@@ -64,7 +77,8 @@ export class ShardFinder {
       throw new ClusterError('ERR_SHARDS_LOST', `${reason}: ${this.#adviceFor(1, unreachable)}`)
     }
     const getNode: GetBlock = (cid, each) => this.read(holders, cid, each)
-    return { ...(await readIndex(indexShard, getNode, options)), getNode }
+    const layout: FoundGroup['layout'] = (each) => this.cache.layout(indexShard, getNode, each)
+    return { ...(await this.cache.index(indexShard, getNode, options)), getNode, layout }
   }
 
   /** Asks the peers of a shard if they have it. */
@@ -82,18 +96,37 @@ export class ShardFinder {
     return { state: shardState, holders, unreachable: allocations.filter((peer) => !holders.includes(peer)) }
   }
 
-  /** True if all shards are on peers that are up. Each peer is asked for one of its shards only. */
-  async areAvailable(shards: readonly CID[], options: AskOptions): Promise<boolean> {
-    const { state, livePeers, hasContent } = this.#components
+  /**
+   * True if all shards are on peers that are up. Each peer is asked for one of its shards only.
+   *
+   * @param key - identifies the shards
+   */
+  async areAvailable(key: string, shards: Iterable<CID>, options: AskOptions): Promise<boolean> {
+    const { livePeers, hasContent } = this.#components
+    const samples = this.#samples.get(key) ?? (await this.#sample(key, shards, options))
+    if (samples === undefined) return false
     const up = new Set(livePeers())
     const asked = new Map<PeerId, CID>()
-    for (const shard of shards) {
-      const holder = (await state.get(shard, options))?.allocations?.find((peer) => up.has(peer))
+    for (const { cid, allocations } of samples) {
+      const holder = allocations?.find((peer) => up.has(peer))
       if (holder === undefined) return false
-      if (!asked.has(holder)) asked.set(holder, shard)
+      if (!asked.has(holder)) asked.set(holder, cid)
     }
     const answers = await Promise.all(Array.from(asked, ([peer, shard]) => hasContent(peer, shard, options)))
     return answers.every((answer) => answer === true)
+  }
+
+  /** @returns undefined if the pinset lacks a shard */
+  async #sample(key: string, shards: Iterable<CID>, options: AbortOptions): Promise<Pin[] | undefined> {
+    const distinct = new Map<string, Pin>()
+    for (const shard of shards) {
+      const pin = await this.#components.state.get(shard, options)
+      if (pin === undefined) return undefined
+      distinct.set(String(pin.allocations?.toSorted()), pin)
+    }
+    const samples = [...distinct.values()]
+    this.#samples.set(key, samples, { size: samples.length })
+    return samples
   }
 
   /**

@@ -80,7 +80,7 @@ export class ShardRebuilder {
     options: AbortOptions
   ): Promise<BlockRange | undefined> {
     const shard = shards.findIndex((each) => each.equals(cid))
-    const cids = lists[shard]?.cids ?? []
+    const cids = lists[shard]?.cids() ?? []
     let [first, end] = [0, cids.length]
     while (first < end && (await this.#has(cids[first], options))) first++
     while (first < end && (await this.#has(cids[end - 1], options))) end--

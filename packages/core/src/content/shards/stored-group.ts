@@ -4,7 +4,8 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { BlockRange, ReadBlock, RepairPlan, ShardBlock, ShardList } from '@ipfs-cluster/erasure'
-import { planRepair, readLists, rebuildBlocks } from '@ipfs-cluster/erasure'
+import { planRepair, rebuildBlocks } from '@ipfs-cluster/erasure'
+import type { AskOptions } from './interface.ts'
 import type { FoundGroup, ShardFinder, ShardLocation } from './shard-finder.ts'
 
 const LOST: ShardLocation = { state: 'lost', holders: [], unreachable: [] }
@@ -24,10 +25,10 @@ export class StoredGroup {
   readonly #unreachable = new Set<PeerId>()
   /** Shards with blocks that could not be read. Other shards are preferred to them. */
   readonly #failed = new Set<number>()
-  #lists: Promise<readonly ShardList[]> | undefined
+  #lists: readonly ShardList[] | undefined
 
   /** @param locations - locations of the data and parity shards */
-  constructor({ finder, log }: StoredGroupComponents, group: FoundGroup, locations: readonly ShardLocation[]) {
+  private constructor({ finder, log }: StoredGroupComponents, group: FoundGroup, locations: readonly ShardLocation[]) {
     this.#finder = finder
     this.#log = log
     this.#group = group
@@ -38,7 +39,7 @@ export class StoredGroup {
   static async open(
     components: StoredGroupComponents,
     group: FoundGroup,
-    { lost, ...options }: AbortOptions & { lost?: CID } = {}
+    { lost, ...options }: AskOptions & { lost?: CID } = {}
   ): Promise<StoredGroup> {
     const locate = async (cid: CID): Promise<ShardLocation> =>
       lost?.equals(cid) === true ? LOST : components.finder.locate(cid, options)
@@ -62,7 +63,7 @@ export class StoredGroup {
 
   /** Reads the lists of blocks of all shards. */
   async lists(options: AbortOptions): Promise<readonly ShardList[]> {
-    this.#lists ??= readLists(this.#group, this.#group.getNode, options)
+    this.#lists ??= (await this.#group.layout(options)).lists
     return this.#lists
   }
 

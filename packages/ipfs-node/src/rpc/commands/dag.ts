@@ -131,18 +131,22 @@ export const dagImport: Command = {
   }
 }
 
-/** `dag/export`: responds with a DAG as a CAR. */
+/** Blocks of one parent that an export with `prefetch` requests at once. */
+const PREFETCH = 64
+
+/** `dag/export`: responds with a DAG as a CAR. The option `prefetch`, which Kubo lacks, is for a DAG on other nodes. */
 export const dagExport: Command<ReadContext> = {
   isBinary: true,
   args: { name: 'root', min: 1, max: 1 },
-  options: { progress: 'bool', p: '=progress', 'local-only': 'bool' },
+  options: { progress: 'bool', p: '=progress', 'local-only': 'bool', prefetch: 'bool' },
   async run({ blocksOf, args: [path = ''], options, read, reply }) {
     const blocks = blocksOf(path)
     const localOnly = options.bool('local-only') === true
     const from = localOnly ? { ...read, offline: true, onMissing: skipMissing } : read
     const root = await resolveBlock(blocks, path, from)
     await blocks.get(root, from)
-    await reply.stream(writeCar(blocks, root, from), { contentType: 'application/vnd.ipld.car' })
+    const ahead = options.bool('prefetch') === true && !localOnly ? { readAhead: PREFETCH } : {}
+    await reply.stream(writeCar(blocks, root, { ...from, ...ahead }), { contentType: 'application/vnd.ipld.car' })
   }
 }
 

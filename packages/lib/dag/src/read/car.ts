@@ -6,6 +6,7 @@ import type { Car } from '../car/parse-car.ts'
 import { KuboError } from './errors.ts'
 import { HeldBlock } from './held-block.ts'
 import type { DagBlocks, ReadOptions } from './interface.ts'
+import { selectBlocks } from './select.ts'
 import { walkDepthFirst } from './walk.ts'
 
 /** Reads a CAR without verifying its blocks. @throws KuboError with Kubo's message if it is malformed */
@@ -30,9 +31,16 @@ async function* blocksOf(source: Car['blocks']): Car['blocks'] {
   }
 }
 
-/** Encodes a DAG as a CAR of version 1, in depth-first order and without duplicates. */
+/** Encodes a DAG as a CAR of version 1, in depth-first order and without duplicates. With `readAhead`, it has the limits of `selectBlocks`. */
 export async function* writeCar(blocks: DagBlocks, root: CID, options: ReadOptions = {}): AsyncGenerator<Uint8Array> {
   yield encodeCarHeader([root])
+  if (options.readAhead !== undefined) {
+    for await (const { cid, bytes } of selectBlocks(blocks, root, { scope: 'all', duplicates: false }, options)) {
+      yield encodeSectionHeader(cid.bytes, bytes.length)
+      yield bytes
+    }
+    return
+  }
   for await (const cid of walkDepthFirst(blocks, root, options)) {
     using block = new HeldBlock(blocks, cid, options)
     const bytes = await block.bytes

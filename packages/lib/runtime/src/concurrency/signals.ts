@@ -7,12 +7,12 @@ export function withTimeout(milliseconds: number, ...signals: (AbortSignal | und
 
 /**
  * Calls `run` with a signal that aborts with the given one, or after the timeout. Unlike {@link withTimeout} it
- * releases its timer when the run ends: for frequent and mostly short runs.
+ * releases its timer when the run ends: for frequent and mostly short runs. The run can call `renew` to restart the timeout.
  */
 export async function withDeadline<T>(
   milliseconds: number,
   signal: AbortSignal | undefined,
-  run: (signal: AbortSignal) => Promise<T>
+  run: (signal: AbortSignal, renew: () => void) => Promise<T>
 ): Promise<T> {
   signal?.throwIfAborted()
   const end = new AbortController()
@@ -21,7 +21,7 @@ export async function withDeadline<T>(
   const timer = setTimeout(onTimeout, milliseconds).unref()
   signal?.addEventListener('abort', onAbort, { once: true })
   try {
-    return await run(end.signal)
+    return await run(end.signal, () => void timer.refresh())
   } finally {
     clearTimeout(timer)
     signal?.removeEventListener('abort', onAbort)

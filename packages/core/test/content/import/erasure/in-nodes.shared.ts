@@ -113,7 +113,7 @@ export function testCodedFile(startNode: () => Promise<Omit<TestNode, 'repo'>>):
     const lists = await readLists(await readIndex(manifest.groups[0]!.at(-1)!, get), get)
     const states = nodes.map((_, shard) => (lost.includes(shard) ? 'lost' : 'healthy'))
     const { rebuild: shards, read: sources } = planRepair(CODE, states)
-    const wanted = shards.map((shard) => ({ shard, first: 0, end: lists[shard]!.cids.length }))
+    const wanted = shards.map((shard) => ({ shard, first: 0, end: lists[shard]!.length }))
     const readBlock = async (shard: number, cid: CID): Promise<Uint8Array> => getBlock(cid, [nodes[shard]!])
     return Array.fromAsync(rebuildBlocks({ code: CODE, lists, wanted, sources, readBlock }))
   }
