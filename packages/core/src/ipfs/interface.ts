@@ -32,6 +32,8 @@ export interface IpfsPinOptions extends AbortOptions {
   name?: string
   /** Gives `name` to an existing pin too. Kubo can lose that pin if the call fails. @default false */
   renames?: boolean
+  /** A recursive pin of the node, whose subtrees it need not visit again. It hides the bytes. Only for the embedded node. @default none */
+  base?: CID
   /** Receives the number of blocks so far. */
   onProgress?(blocks: number): void
   /**
@@ -45,6 +47,11 @@ export interface IpfsPinOptions extends AbortOptions {
   onFetchedAll?(): void
   /** Called before the pin succeeds, if the node has omitted blocks whose loss is accepted. */
   onLoss?(lost: LostList): void
+}
+
+export interface ExportOptions extends AbortOptions {
+  /** Fetches the blocks that the node lacks, instead of failing at the first one. Only the embedded node can. @default false */
+  fetches?: boolean
 }
 
 /** Lost blocks of a pin. */
@@ -246,8 +253,8 @@ export interface IpfsConnector extends Startable {
   getBlock(cid: CID, options?: AbortOptions & { isLocal?: boolean; isUncached?: boolean }): Promise<Uint8Array>
   /** True if the node is the IPFS proxy of another cluster. */
   isCluster?(options?: AbortOptions): Promise<boolean>
-  /** Streams a DAG as a CAR in depth-first order, not verified. Fails at the first block that the node lacks. */
-  exportDag?(root: CID, options?: AbortOptions): AsyncIterable<Uint8Array>
+  /** Streams a DAG as a CAR in depth-first order, not verified. */
+  exportDag?(root: CID, options?: ExportOptions): AsyncIterable<Uint8Array>
   /** Bytes of the distinct blocks of a DAG. Fails if the node lacks a block. Absent: the peer reads each block. */
   dagSize?(root: CID, options?: AbortOptions): Promise<number>
   /** Absent: uploads to this node include the blocks that it has. */

@@ -51,6 +51,7 @@ import type {
   IpfsPin,
   IpfsPinOptions,
   IpfsPinStatus,
+  ExportOptions,
   IpnsRouting,
   StoredBlocks
 } from './interface.ts'
@@ -316,8 +317,8 @@ export class IpfsHttp implements IpfsConnector {
     return Buffer.from(body).includes(notPinned().message)
   }
 
-  exportDag(root: CID, options: AbortOptions = {}): AsyncIterable<Uint8Array> {
-    const path = `dag/export?arg=${cidToText(root)}&offline=true` as const
+  exportDag(root: CID, { fetches = false, ...options }: ExportOptions = {}): AsyncIterable<Uint8Array> {
+    const path = `dag/export?arg=${cidToText(root)}&${fetches ? 'prefetch' : 'offline'}=true` as const
     return this.#rpc.stream(path, options)
   }
 

@@ -32,7 +32,8 @@ export class Pinner {
   async add(cid: string, maxDepth: number, options: IpfsPinOptions): Promise<void> {
     const depth = maxDepth > 0 ? `max-depth=${maxDepth}&` : ''
     const name = options.name === undefined ? '' : `&name=${encodeURIComponent(options.name)}`
-    const path = `pin/add?arg=${cid}&${depth}recursive=${maxDepth !== 0}&progress=true${name}` as const
+    const base = options.base === undefined ? '' : `&base=${cidToText(options.base)}`
+    const path = `pin/add?arg=${cid}&${depth}recursive=${maxDepth !== 0}&progress=true${name}${base}` as const
     const timeout = this.#rpc.startTimeout(path, options)
     let progress = 0
     let isPinned = false

@@ -17,7 +17,7 @@ import type { LocalTrash } from '../tracker/trash/local-trash.ts'
 import { ClusterAdder } from './add/cluster-adder.ts'
 import type { ClusterAdderComponents } from './add/cluster-adder.ts'
 import { untilPinned } from './add/converting.ts'
-import { AliasEdits, Aliases, AliasTable, Publishing } from './aliases/index.ts'
+import { AliasEdits, Aliases, AliasTable, Publishing, VersionBases } from './aliases/index.ts'
 import { Backups } from './backup/backups.ts'
 import { Confirmations } from './pin/confirmations.ts'
 import { DEFAULT_GRACE_PERIOD, DEFAULT_REPLICATION_FACTOR } from './pin/defaults.ts'
@@ -75,6 +75,7 @@ export interface OperationsParts {
   readonly recentUploads: RecentUploads
   readonly reusableBlocks: ReusableBlocks
   readonly aliasTable: AliasTable
+  readonly versionBases: VersionBases
   readonly aliases: Aliases
   readonly edits: AliasEdits
   readonly publishing: Publishing
@@ -212,6 +213,7 @@ export function createOperations(
     recentUploads: new RecentUploads(),
     reusableBlocks: new ReusableBlocks({ state, holders }),
     aliasTable: table,
+    versionBases: new VersionBases({ table, records, ipfs }),
     aliases,
     edits: new AliasEdits({
       peers,

@@ -222,7 +222,9 @@ export function createTracking(
       await localTrash.beforePin(pin, options)
       // Another pin can be stored for a long time before a release depends on it.
       const onFetchedAll = (): void => (isMoving(pin) ? later.useCases().proofs.onFetched(pin.cid) : undefined)
-      await (share?.pin(pin, options) ?? later.useCases().sizes.fetch(pin, { ...options, onFetchedAll }))
+      if (share !== undefined) return share.pin(pin, options)
+      const { versionBases, sizes } = later.useCases()
+      await versionBases.pin(pin, { ...options, onFetchedAll }, (each) => sizes.fetch(pin, each))
     },
     unpin: (cid, options) => share?.unpin(cid, options) ?? localTrash.discard(cid, options)
   }

@@ -5,6 +5,7 @@ import type { CID } from 'multiformats/cid'
 import { FOLLOW_FAILURES, requestKey, REQUESTS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import type { ClusterEvents } from '../../members/events.ts'
+import { pinKey } from '../../state/codec/index.ts'
 import { History } from './history.ts'
 import { IpnsTable } from './ipns/table.ts'
 import { fullName } from './names.ts'
@@ -26,6 +27,8 @@ export class AliasTable {
   readonly #records: Records
   readonly #events: EventBus<ClusterEvents>
   readonly #histories = new Map<string, History>()
+  /** One alias with a version of each root, by its key in the pinset. */
+  readonly #byRoot = new Map<string, string>()
   /** The versions that readers get. */
   readonly #published = new Map<string, Version>()
   readonly #unpublished = new Set<string>()
@@ -84,6 +87,11 @@ export class AliasTable {
     return this.#histories.get(name) ?? new History()
   }
 
+  /** The name of an alias that has a version with a root. It can miss a root that several aliases have had. */
+  aliasWith(root: CID): string | undefined {
+    return this.#byRoot.size === 0 ? undefined : this.#byRoot.get(pinKey(root))
+  }
+
   /** Resolves when the aliases are loaded. The APIs and the gateway can receive requests before that. */
   loaded(): Promise<void> {
     return this.#loaded.promise
@@ -122,10 +130,13 @@ export class AliasTable {
   }
 
   /** @returns the full name of the alias */
-  #store({ owner, id, alias }: Version, value: PinRequest | undefined): string {
+  #store({ owner, id, alias, cid }: Version, value: PinRequest | undefined): string {
     const name = fullName({ owner, name: alias.name })
     const others = this.history(name).versions.filter((each) => each.id !== id)
     this.#set(name, isVersion(value) ? [value, ...others] : others)
+    if (isVersion(value)) this.#byRoot.set(pinKey(cid), name)
+    else if (this.aliasWith(cid) === name && !others.some((each) => each.cid.equals(cid)))
+      this.#byRoot.delete(pinKey(cid))
     return name
   }
 

@@ -17,11 +17,12 @@ const MAX_LOST_BLOCKS = 1000
 /**
  * `pin/add`. Unlike in Kubo, a progress report has the member `Waiting`, with the reason, while no block arrives. The last
  * one has `FetchedAll` if no block was stored before, so that all were verified just now. With `progress`, the pin omits
- * blocks whose loss is accepted: the result then has their number as `Lost`, and the first of them as `LostBlocks`.
+ * blocks whose loss is accepted: the result then has their number as `Lost`, and the first of them as `LostBlocks`. If
+ * the option `base` is a complete recursive pin, the subtrees that it shares are skipped.
  */
 export const pinAdd: Command = {
   args: { name: 'ipfs-path', min: 1 },
-  options: { recursive: 'bool', r: '=recursive', name: 'string', n: '=name', progress: 'bool' },
+  options: { recursive: 'bool', r: '=recursive', name: 'string', n: '=name', progress: 'bool', base: 'string' },
   async run(context) {
     const { options, reply } = context
     checkPinName(options.string('name') ?? '')
@@ -156,11 +157,13 @@ async function pinAll(
 ): Promise<string[]> {
   const { node, args, options, read, encode } = context
   const mode = options.bool('recursive') === false ? 'direct' : 'recursive'
+  const baseText = options.string('base')
+  const base = baseText === undefined ? undefined : await resolveBlock(node.blocks, baseText, read)
   const pinned: string[] = []
   for (const path of args) {
     const cid = await resolveBlock(node.blocks, path, read)
     try {
-      await node.pins.add(cid, mode, { ...read, ...hooks, name: options.string('name') })
+      await node.pins.add(cid, mode, { ...read, ...hooks, base, name: options.string('name') })
       pinned.push(encode(cid))
     } catch (err) {
       throw new KuboError(`pin: ${messageOf(err)}`, { cause: err })
