@@ -13,7 +13,7 @@ import type { Leases } from './leases.ts'
 import type { Pins } from './pins.ts'
 
 /** Blocks removed with one sync of the disk. */
-const BATCH = 256
+const BATCH = 2048
 
 /** Missing blocks that a collection reports. */
 const MAX_OBSTACLES = 1000

@@ -303,7 +303,7 @@ export class BlockStore {
     const key = keyOf(entry.multihash)
     if (this.#pending.has(key)) return
     await this.#enqueue(key, entry.multihash, data, entry.location).written.promise
-    if (this.#unflushedBytes > FLUSH_BYTES) await this.flush()
+    if (this.#unflushedBytes > FLUSH_BYTES || this.#pending.size > FLUSH_BLOCKS) await this.flush()
   }
 
   /** Stops appending to a segment, and indexes all its blocks. */

@@ -1,5 +1,6 @@
+import { inBatches } from '@ipfs-cluster/runtime'
 import { isBucketFault } from '../errors.ts'
-import type { BlockStore } from './block-store.ts'
+import type { BlockStore, Entry } from './block-store.ts'
 import { scanSegment } from './scan.ts'
 import type { Segment } from './segment.ts'
 
@@ -9,6 +10,13 @@ const MAX_WASTE = 1 / 8
 const MIN_WASTE = 1 / 1000
 /** Number of undersized objects in a bucket at which they are merged. */
 const MIN_MERGE = 4
+/** Limits of the blocks that are moved together. */
+const MOVE_BYTES = 4 << 20
+const MOVE_BLOCKS = 512
+
+interface LiveBlock extends Entry {
+  bytes: Uint8Array
+}
 
 /**
  * Frees the disk space of removed blocks: deletes empty segments, and moves the remaining blocks out of segments with
@@ -56,21 +64,30 @@ async function rewrite(store: BlockStore, segment: Segment): Promise<void> {
 }
 
 async function moveBlocks(store: BlockStore, segment: Segment): Promise<void> {
-  for await (const { multihash, offset, bytes } of scanSegment(segment)) {
-    const location = store.locate(multihash)
-    if (location?.segment !== segment.id || location.offset !== offset) continue
-    await store.move({ multihash, location }, bytes)
-  }
-  await store.flush()
-  if (segment.row.count > 0) await moveRemaining(store, segment)
+  await moveAll(store, scannedBlocks(store, segment))
+  if (segment.row.count > 0) await moveAll(store, remainingBlocks(store, segment))
 }
 
-/** Moves blocks that the scan missed as their section headers are damaged. The index still has their location. */
-async function moveRemaining(store: BlockStore, segment: Segment): Promise<void> {
+/** The store writes the blocks that it gets in one turn together. */
+async function moveAll(store: BlockStore, blocks: AsyncIterable<LiveBlock>): Promise<void> {
+  const weightOf = ({ bytes }: LiveBlock): number => Math.max(bytes.length, MOVE_BYTES / MOVE_BLOCKS)
+  for await (const batch of inBatches(blocks, MOVE_BYTES, weightOf))
+    await Promise.all(batch.map((block) => store.move(block, block.bytes)))
+  await store.flush()
+}
+
+async function* scannedBlocks(store: BlockStore, segment: Segment): AsyncGenerator<LiveBlock> {
+  for await (const { multihash, offset, bytes } of scanSegment(segment)) {
+    const location = store.locate(multihash)
+    if (location?.segment === segment.id && location.offset === offset) yield { multihash, location, bytes }
+  }
+}
+
+/** The blocks that the scan missed as their section headers are damaged. The index still has their location. */
+async function* remainingBlocks(store: BlockStore, segment: Segment): AsyncGenerator<LiveBlock> {
   for await (const entry of store.entries()) {
     if (entry.location.segment !== segment.id) continue
     const bytes = await store.get(entry.multihash)
-    if (bytes !== undefined) await store.move(entry, bytes)
+    if (bytes !== undefined) yield { ...entry, bytes }
   }
-  await store.flush()
 }

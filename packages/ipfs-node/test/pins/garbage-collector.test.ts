@@ -105,7 +105,7 @@ describe('GarbageCollector', () => {
   it('considers pins that are added while it runs', async () => {
     const { blocks, pins, collector } = await setup()
     // More than one batch of garbage, so that the collection pauses before the root.
-    for (let i = 0; i < 600; i++) await put(blocks, { garbage: i })
+    for (let i = 0; i < 3000; i++) await put(blocks, { garbage: i })
     const leaf = await put(blocks, 'leaf')
     const root = await put(blocks, { leaf })
     const collecting = collector.collect()
@@ -140,7 +140,7 @@ describe('GarbageCollector', () => {
 
   it('releases its lock if the results are not read to the end', async () => {
     const { blocks, collector } = await setup()
-    for (let i = 0; i < 600; i++) await put(blocks, { garbage: i })
+    for (let i = 0; i < 3000; i++) await put(blocks, { garbage: i })
     for await (const _ of collector.collect()) break
     expect((await collect(collector.collect())).length).toBeGreaterThan(0)
     expect(blocks.store.segments.totals().count).toBe(0)
