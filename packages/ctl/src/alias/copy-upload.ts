@@ -111,7 +111,7 @@ export class CopyUpload implements Disposable {
   explain(error: unknown): unknown {
     const download = `run "${this.#getCommand}", which keeps your changes. Then repeat this command.`
     const canDownload = this.#manifests !== undefined && this.#coversCopy()
-    const newest = this.#init.described?.requested
+    const newest = this.#init.described?.versions.find(({ state }) => state !== 'failed')?.cid
     if (hasCode(error, 'ERR_UNSEEN_VERSION'))
       return refusal(messageOf(error), [
         ...(canDownload ? [`To receive it, ${download}`] : []),

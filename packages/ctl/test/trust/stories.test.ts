@@ -159,8 +159,8 @@ describe('a version that the key of the user has not written', () => {
 
   it('is refused by a line for each command that can read it', async () => {
     const readers: string[] = []
-    for (const [id] of (await laptop.succeed('commands')).matchAll(/(?<=^ipfs-cluster-ctl ).+/gm))
-      if (/^ +--allow-unauthenticated /m.test(await laptop.succeed(`help ${id}`))) readers.push(id)
+    for (const [id] of (await laptop.succeed('commands --all')).matchAll(/(?<=^ipfs-cluster-ctl ).+/gm))
+      if (/^ +--allow-unauthenticated /m.test((await laptop.run(`${id} --help`)).stdout)) readers.push(id)
     expect(readers.sort()).toEqual(Object.keys(READERS).sort())
   })
 

@@ -63,7 +63,9 @@ describe.each([
       `get --archive ${flag} --output ${laptop.at('tree')} @${alias}`.replace('  ', ' ')
     )
     const { status, stderr } = await laptop.run(get)
-    expect([status, served.traffic.down < 100_000]).toEqual([0, true])
+    expect(status).toBe(0)
+    const requested = served.traffic.requests.map((url) => /entries=([\w-]+)/.exec(url)?.[1] ?? '')
+    expect(requested.map((each) => String(Buffer.from(each, 'base64url'))).join()).not.toContain('large')
     for (const line of [
       'updated: theirs',
       'kept your change: mine',
@@ -188,6 +190,7 @@ it('advises no download into a directory of which the job has only some entries'
   await laptop.succeed(job)
   await desktop.succeed('alias put --wait NAME/docs/c -', '2')
   const { stderr } = await laptop.run(job)
+  expect(stderr).toContain('--if')
   expect(stderr).not.toContain('ipfs-cluster-ctl get')
   await laptop.succeed(`${job} ${/--if \w+/.exec(stderr)![0]}`)
 })
