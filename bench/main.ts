@@ -19,6 +19,9 @@ import { backup } from './scenarios/backup.ts'
 import { cluster } from './scenarios/cluster.ts'
 import { webConsole } from './scenarios/console.ts'
 import { codedAdds } from './scenarios/coded-adds.ts'
+import { codedReads, codedRestore } from './scenarios/coded-reads.ts'
+import { commands } from './scenarios/commands.ts'
+import { aliasRefill, growth } from './scenarios/growth.ts'
 import { ctlStart } from './scenarios/ctl-start.ts'
 import { drain } from './scenarios/drain.ts'
 import { gateway } from './scenarios/gateway.ts'
@@ -42,6 +45,7 @@ import { snapshot } from './scenarios/snapshot.ts'
 import { replacement } from './scenarios/replacement.ts'
 
 const SCENARIOS: readonly Scenario[] = [
+  commands,
   ctlStart,
   idle,
   neighbours,
@@ -68,7 +72,11 @@ const SCENARIOS: readonly Scenario[] = [
   replacement,
   drain,
   codedAdds,
+  codedReads,
+  codedRestore,
   repairs,
+  growth,
+  aliasRefill,
   tenants,
   webConsole
 ]

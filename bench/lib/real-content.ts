@@ -1,4 +1,4 @@
-/** Real files for the snapshot scenario. Random bytes would hide what compression and chunking do. */
+/** Real files for snapshots and restores. Random bytes would hide what compression and chunking do. */
 import { appendFileSync, copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import process from 'node:process'
@@ -15,6 +15,11 @@ const MAX_SMALL = 64 << 10
 /** Rows of the database that a day changes, and also those that it adds. */
 const DAILY_ROWS = 20
 
+/** Fills a new directory. @param count - files of the tree */
+export function copyRealTree(tree: string, count: number): void {
+  for (const path of spaced(filesBelow(TREE_SOURCE), count)) cpSync(path, join(tree, relative(TREE_SOURCE, path)))
+}
+
 export class RealContent {
   /** The paths of a directory, a large program, an SQLite database and a TAR archive. */
   readonly paths: Readonly<Record<'tree' | 'file' | 'database' | 'tar', string>>
@@ -24,8 +29,7 @@ export class RealContent {
   constructor(directory: string, count: number) {
     const at = (name: string): string => join(directory, name)
     this.paths = { tree: at('tree'), file: at('file'), database: at('database'), tar: at('tar') }
-    for (const path of spaced(filesBelow(TREE_SOURCE), count))
-      cpSync(path, join(this.paths.tree, relative(TREE_SOURCE, path)))
+    copyRealTree(this.paths.tree, count)
     copyFileSync(FILE_SOURCE, this.paths.file)
     this.#small = filesBelow(this.paths.tree).filter((path) => statSync(path).size <= MAX_SMALL)
     mkdirSync(this.paths.database)

@@ -50,17 +50,28 @@ export class Stack implements AsyncDisposable {
    * @param env - for this peer only
    */
   async add(roundTrip = 0, env: Record<string, string> = {}): Promise<Peer> {
-    const others = this.cluster.peers.filter(({ running }) => running)
     const kubo = this.#bins === OUR_BINS ? undefined : await this.#startKubo()
     const peer = await this.cluster.add(this.#bins, { ipfsPort: kubo?.port, env })
     if (kubo !== undefined) this.#kubos.set(peer, kubo)
-    for (const other of others) {
+    await this.#connect(peer, roundTrip)
+    return peer
+  }
+
+  /** Restarts a peer with its embedded node, and waits until it knows which others are up. */
+  async restart(peer: Peer): Promise<void> {
+    await peer.stop()
+    await this.cluster.join(peer)
+    await this.#connect(peer, 0)
+    await this.cluster.settled()
+  }
+
+  async #connect(peer: Peer, roundTrip: number): Promise<void> {
+    for (const other of this.cluster.peers.filter((each) => each.running && each !== peer)) {
       const { Addresses } = JSON.parse(await ipfs(other, 'id')) as { Addresses: string[] }
       const [, port = '', id = ''] = /\/tcp\/(\d+)\/p2p\/(\w+)/.exec(Addresses.join()) ?? []
       const reached = roundTrip === 0 ? port : await this.#relay(Number(port), roundTrip / 2)
       await ipfs(peer, `swarm/connect?arg=/ip4/127.0.0.1/tcp/${reached}/p2p/${id}`)
     }
-    return peer
   }
 
   /** The port of the gateway of the IPFS node of a peer. */
@@ -70,17 +81,21 @@ export class Stack implements AsyncDisposable {
 
   /** Wall time of an action, the CPU time of all peers and nodes, and the peak memory of the busiest pair. */
   async measure(name: string, action: () => Promise<unknown>): Promise<Figure[]> {
-    const cpu = (): number => sum(this.#hosts().flat().map(cpuSeconds))
     let peak = 0
     // Linux records no peak of the PSS.
     const sampling = setInterval(() => (peak = Math.max(peak, this.memory())), MEMORY_INTERVAL)
-    const [start, before] = [performance.now(), cpu()]
+    const [start, before] = [performance.now(), this.cpu()]
     await action().finally(() => clearInterval(sampling))
     return [
       { name, value: (performance.now() - start) / 1000, unit: 's' },
-      { name: `${name}: CPU`, value: cpu() - before, unit: 's' },
+      { name: `${name}: CPU`, value: this.cpu() - before, unit: 's' },
       { name: `${name}: peak memory`, value: Math.max(peak, this.memory()), unit: 'MiB' }
     ]
+  }
+
+  /** CPU seconds that the running peers and nodes have used. */
+  cpu(): number {
+    return sum(this.#hosts().flat().map(cpuSeconds))
   }
 
   /** The PSS of the largest pair of a peer and its node, in MiB. */
@@ -139,6 +154,11 @@ export async function post(url: string, body?: FormData): Promise<string> {
 /** Calls the IPFS node of a peer. */
 export function ipfs(peer: Peer, command: string, body?: FormData): Promise<string> {
   return post(`${peer.ipfsRpc}/${command}`, body)
+}
+
+/** The number of blocks in the IPFS node of a peer. */
+export async function blockCount(peer: Peer): Promise<number> {
+  return (JSON.parse(await ipfs(peer, 'repo/stat')) as { NumObjects: number }).NumObjects
 }
 
 function sum(values: readonly number[]): number {

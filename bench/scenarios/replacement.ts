@@ -5,7 +5,7 @@ import type { Peer } from '../../e2e/harness/peer.ts'
 import { noise } from '../lib/noise.ts'
 import { childrenOf, cpuSeconds, peakMemory } from '../lib/process-cost.ts'
 import type { Figure, Scenario } from '../lib/scenario.ts'
-import { ipfs, Stack } from '../lib/stack.ts'
+import { blockCount, ipfs, Stack } from '../lib/stack.ts'
 import { formOf } from './content.ts'
 
 const PINS = { small: 200, full: 20_000, large: 200_000 }
@@ -66,8 +66,4 @@ async function fill(peers: readonly [Peer, Peer], count: number): Promise<void> 
     while ((await (await fetch(`${peer.rest}/pins?local=true&filter=queued,pinning&limit=1`)).text()) !== '')
       await sleep(2000)
   }
-}
-
-async function blockCount(peer: Peer): Promise<number> {
-  return (JSON.parse(await ipfs(peer, 'repo/stat')) as { NumObjects: number }).NumObjects
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { root } from './project.ts'
 
 const RESULTS = 'bench/results/go.json'
+const COMMAND_RESULTS = 'bench/results/commands.json'
 const CONTENT_RESULTS = 'bench/results/content.json'
 const RATE_RESULTS = 'bench/results/pin-rates.json'
 const TENANT_RESULTS = 'bench/results/tenants.json'
@@ -46,11 +47,7 @@ const FIGURES: readonly (readonly [label: string, scenario: string, figure: stri
 const TIME_TARGETS: Readonly<Record<string, number>> = {
   'pin a file of 128 MiB': 1.5,
   'read a file of 128 MiB 4 times through the gateway': 1.5,
-  'add 1000 files of 8 KiB one by one': 1.3,
-  'one peer, 32 clients, warm': 1,
-  'three CRDT peers, 32 clients, warm': 1,
-  'three Raft peers, 32 clients, warm': 1,
-  'three Raft peers, one client': 2.5
+  'add 1000 files of 8 KiB one by one': 1.3
 }
 
 /** Upper limit for the latency under attack, relative to that of an idle cluster. */
@@ -122,10 +119,30 @@ function finder(all: readonly Row[]): (name: string) => Row {
   }
 }
 
+const commands = read(COMMAND_RESULTS)
+
+/** The label and the name of each figure. */
+const COMMAND_FIGURES = [
+  ['`pin add --rmin 2 --rmax 3`', 'pin add --rmin 2 --rmax 3'],
+  ['With `--wait`', 'pin add --rmin 2 --rmax 3 --wait'],
+  ['With `--no-status`', 'pin add --rmin 2 --rmax 3 --no-status'],
+  ['First sync of a follower, 4,000 pins', 'first sync of 4000 pins'],
+  ['Memory of that follower when idle', 'memory when idle'],
+  ['Memory of one idle peer', 'memory of one idle host']
+] as const
+
+function commandTable(): string {
+  const lines = COMMAND_FIGURES.map(([label, name]) => {
+    const { ours, theirs, ratios } = finder(commands.rows)(name)
+    const values = [ours.value, theirs?.value ?? NaN].map((value) => `${format(value)} ${ours.unit}`)
+    return [label, ...values, times(median(ratios))]
+  })
+  return figureTable(['Measurement', 'This project', 'Go and Kubo', 'Ratio'], lines)
+}
+
 /** Has three rows for each step: its time, its CPU time and its peak memory. */
 const content = read(CONTENT_RESULTS)
 const contentRow = finder(content.rows)
-const idleMemory = contentRow('idle: memory')
 
 function contentTable(): string {
   const lines = content.rows
@@ -147,10 +164,9 @@ function rateTable(): string {
     if (name === undefined) return []
     const [acknowledged, pinned] = [finder(all)(`${name}: acknowledged`), finder(all)(ours.name)]
     const rates = [acknowledged, pinned].map((row) => `${format(row.ours.value)} / ${format(row.theirs?.value ?? NaN)}`)
-    const time = 1 / median(pinned.ratios)
-    return [[capitalized(name), ...rates, times(time), limitOf(time, TIME_TARGETS[name])]]
+    return [[capitalized(name), ...rates, times(1 / median(pinned.ratios))]]
   })
-  return figureTable(['Setup', 'Acknowledged', 'Pinned', 'Time until pinned', 'Target'], lines)
+  return figureTable(['Setup', 'Acknowledged', 'Pinned', 'Time until pinned'], lines)
 }
 
 function tenantTable(): string {
@@ -197,11 +213,23 @@ export function performancePage(): string {
 <!-- Generated from bench/results by npm run docs. The text is in scripts/lib/performance-page.ts. -->
 
 Compare this project with the Go release v1.1.6 on the operations that users wait for. Both ran with their default settings, in
-turn, on one machine (${machine.cpu}, ${machine.cores} cores) over loopback, on ${date.slice(0, 10)}. Adds went to Kubo; the other measurements used
-a mock IPFS node. Each figure is the median of three runs. Absolute figures vary on a shared machine, so compare the ratios.
+turn, on one machine (${machine.cpu}, ${machine.cores} cores) over loopback. Unless noted, each figure is the median of three runs.
+Absolute figures vary on a shared machine, so compare the ratios.
+
+## Everyday commands
+
+Each peer has a real IPFS node: the embedded one, or Kubo for the Go release. The commands run on three peers, from the start of the
+process to its end. Memory is the proportional set size (PSS) of a program with its node, alone on its host. A lower ratio is better.
+
+${commandTable()}
+
+Go's \`pin add\` sleeps for a second before it reads the status, so \`--no-status\` shows the cost of the request alone. For the follower,
+both clusters set \`rebroadcast_interval\` to two seconds. With the default, a Go follower can wait a minute for its first pin. The
+figures are from one run on ${commands.date.slice(0, 10)}, which repeated each command 15 times.
 
 ## Speed
 
+Here and in the next section, adds went to Kubo, and the other measurements used a mock IPFS node, on ${date.slice(0, 10)}.
 A higher ratio is better. Go's optional CRDT batching was off. It raises Go's pin rate and shortens its replication time, but
 acknowledges pins before they are stored.
 
@@ -217,7 +245,7 @@ ${table(true)}
 
 ## Pin rates
 
-The rates are pins per second, ours and then Go's, until the API has acknowledged them and until all IPFS nodes have them. A new
+These rates are against a mock IPFS node, so they have no targets. They are pins per second, ours and then Go's, until the API has acknowledged them and until all IPFS nodes have them. A new
 process is measured for its first 1,000 pins, and a warm one after 5,000. Here and below, Go's CRDT batching was on, so it
 acknowledged pins before it had stored them. A lower ratio is better.
 
@@ -227,7 +255,7 @@ ${rateTable()}
 
 This table compares the default setups on three peers with three replicas: this project with its embedded IPFS node, and the Go
 release with Kubo. Each operation ends when all three nodes have the pin. CPU time covers all peers and nodes. Memory is the
-proportional set size (PSS) of the busiest peer with its node: ${format(idleMemory.ours.value)} MiB when idle, and ${format(idleMemory.theirs?.value ?? NaN)} MiB with Go and Kubo.
+PSS of the busiest peer with its node. On one machine, the Go programs share most of their pages, which raises that ratio.
 
 ${contentTable()}
 
@@ -265,6 +293,7 @@ the path of Kubo. Go peers search the local network for gateways, so use a netwo
 <!-- not run: needs the Go release, and takes a long time -->
 
 \`\`\`sh
+npm run bench -- --against DIR --json ${COMMAND_RESULTS} commands follower
 npm run bench -- --against DIR --runs 3 --json ${RESULTS} \\
   ${[...new Set(results.map(({ scenario }) => scenario))].join(' ')}
 for scenario in pin-rates content; do
