@@ -21,7 +21,7 @@ import { webConsole } from './scenarios/console.ts'
 import { codedAdds } from './scenarios/coded-adds.ts'
 import { codedReads, codedRestore } from './scenarios/coded-reads.ts'
 import { commands } from './scenarios/commands.ts'
-import { aliasRefill, growth } from './scenarios/growth.ts'
+import { aliasReplacement, growth } from './scenarios/growth.ts'
 import { ctlStart } from './scenarios/ctl-start.ts'
 import { drain } from './scenarios/drain.ts'
 import { gateway } from './scenarios/gateway.ts'
@@ -76,7 +76,7 @@ const SCENARIOS: readonly Scenario[] = [
   codedRestore,
   repairs,
   growth,
-  aliasRefill,
+  aliasReplacement,
   tenants,
   webConsole
 ]

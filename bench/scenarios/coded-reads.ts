@@ -17,6 +17,8 @@ const SIZES = {
 }
 const REDUNDANCY = { replicated: '--replication 3', 'erasure-coded': '--redundancy standard' }
 const BLOCK_SIZE = 32
+/** Content below 1 MiB would be replicated instead, and then read from the local node. */
+const SMALL_PIN = { blocks: 100, blockSize: 32 << 10 }
 /** Files of one block. They lie in the middle of the pin, so that neither end of it is a shortcut. */
 const PROBES = 21
 
@@ -30,7 +32,10 @@ export const codedReads: Scenario = {
     for (let i = 0; i < 6; i++) await stack.add()
     await stack.cluster.settled()
     const reader = stack.cluster.at(0)
-    const pins = { small: await addProbes(reader, 100), [`${blocks} blocks`]: await addProbes(reader, blocks) }
+    const pins = {
+      small: await addProbes(reader, SMALL_PIN),
+      [`${blocks} blocks`]: await addProbes(reader, { blocks, blockSize: BLOCK_SIZE })
+    }
     const figures: Figure[] = []
     for (const state of ['healthy', 'two peers lost']) {
       if (state !== 'healthy') for (const peer of stack.cluster.peers.slice(4)) await peer.killWithNode()
@@ -70,13 +75,13 @@ export const codedRestore: Scenario = {
   }
 }
 
-async function addProbes(peer: Peer, blocks: number): Promise<string> {
+async function addProbes(peer: Peer, { blocks, blockSize }: typeof SMALL_PIN): Promise<string> {
   const tree = join(peer.directory, `tree${blocks}`)
   mkdirSync(join(tree, 'b'), { recursive: true })
   for (const [i, name] of ['a', 'c'].entries())
-    writeFileSync(join(tree, name), noise(blocks + i, (blocks * BLOCK_SIZE) / 2))
+    writeFileSync(join(tree, name), noise(blocks + i, (blocks * blockSize) / 2))
   for (let i = 0; i < PROBES; i++) writeFileSync(join(tree, `b/${i}`), noise(blocks + 2 + i, BLOCK_SIZE))
-  return ctl(peer, `add -r -Q --wait --data-shards 4 --parity-shards 2 --chunker size-${BLOCK_SIZE} ${tree}`)
+  return ctl(peer, `add -r -Q --wait --data-shards 4 --parity-shards 2 --chunker size-${blockSize} ${tree}`)
 }
 
 /** Reads from the pins in turn, so that the background work after a restart affects all of them. */

@@ -45,12 +45,12 @@ export const growth: Scenario = {
 }
 
 /** An empty peer fetches an alias with all its versions, and one that has the same changes in a single version. */
-export const aliasRefill: Scenario = {
-  name: 'alias-refill',
+export const aliasReplacement: Scenario = {
+  name: 'alias-replacement',
   async run(context) {
     if (context.bins !== OUR_BINS) return []
     const { files } = SIZES[context.scale === 'small' ? 'small' : 'full']
-    return [...(await refill(context, files, 1)), ...(await refill(context, files, HISTORY))]
+    return [...(await replaceHolder(context, files, 1)), ...(await replaceHolder(context, files, HISTORY))]
   }
 }
 
@@ -156,7 +156,7 @@ async function versionCosts(context: ScenarioContext, versions: number): Promise
   return costs
 }
 
-async function refill(context: ScenarioContext, files: number, versions: number): Promise<Figure[]> {
+async function replaceHolder(context: ScenarioContext, files: number, versions: number): Promise<Figure[]> {
   await using stack = new Stack(context)
   const first = await stack.add()
   await stack.cluster.settled()
@@ -172,7 +172,7 @@ async function refill(context: ScenarioContext, files: number, versions: number)
   }
   const hasAll = (peer: Peer): Promise<void> => until(async () => (await ipfsPins(peer.ipfsRpc)).length === versions)
   await hasAll(first)
-  return stack.measure(`refill ${versions} of ${HISTORY} versions`, async () => hasAll(await stack.add()))
+  return stack.measure(`fetch ${versions} of ${HISTORY} versions`, async () => hasAll(await stack.add()))
 }
 
 function steps(stack: Stack): { costs: Costs; step: <T>(name: string, action: () => Promise<T>) => Promise<T> } {

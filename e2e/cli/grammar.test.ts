@@ -29,8 +29,8 @@ const FORBIDDEN_FLAGS = words('plan preview apply simulate stop end abort undo u
 
 /** Flags that several commands have. Add one only if it means the same in all of them. */
 const SHARED_FLAGS =
-  words(`after all allocations allow-policies allow-untrusted archive ca-file cancel changes-per-hour cid count
-  default dry-run embedded-ipfs enc encrypt expire-in file forbid force gateway if keep max-bytes max-in-progress max-pins
+  words(`after all allocations allow-policies allow-unauthenticated allow-untrusted archive ca-file cancel changes-per-hour
+  cid count default dry-run embedded-ipfs enc encrypt expire-in file forbid force gateway if keep max-bytes max-in-progress max-pins
   metadata mode name peer peers policy print-only quiet redundancy replication replication-max replication-min require revoke
   role secrets since spread status stop-with-stdin storage tag to unpin user wait wait-timeout watch
   consensus local filter no-status wait-limit keep-daily keep-monthly keep-weekly keep-yearly`)
@@ -84,7 +84,7 @@ writeFileSync(FILE, 'content')
 const CLOSED_PORT = '/ip4/127.0.0.1/tcp/1'
 
 /** The errors of a complete command line without a peer, a home directory and real inputs. */
-const AFTER_PARSING = /nothing is listening|connection refused|nonexistent|is not a backup|type of key|^$/
+const AFTER_PARSING = /nothing is listening|connection refused|nonexistent|is not a backup|type of key|no key file|^$/
 
 /** Valid values for placeholders and names of arguments. The first match counts. */
 const SAMPLES: readonly (readonly [RegExp, string])[] = [

@@ -78,7 +78,7 @@ export function findUnsupported(facts: Pick<ClusterFacts, 'requiredFeatures'>): 
   if (first === undefined) return undefined
   const problem = `the cluster requires the feature ${quote(first.name)} of ${first.version}`
   const invented =
-    'If a compromised peer has invented the feature, run "ipfs-cluster-ctl access new-epoch" on this machine'
+    'If a compromised peer has invented the feature, run "ipfs-cluster-service access new-epoch NUMBER" on this machine'
   return {
     reason: `${problem}, but this peer runs ${VERSION}. Upgrade this peer. ${invented}`,
     concernsAccess: first.concernsAccess

@@ -107,7 +107,10 @@ class CodedContent implements ContentSource {
     const ipfs = this.#ipfs
     if (ipfs.exportDag === undefined) return
     const codedPin = await abortable(this.#codedPin(), { signal })
-    if (codedPin === undefined) return yield* ipfs.exportDag(root, { signal })
+    if (codedPin === undefined) {
+      yield* ipfs.exportDag(root, { signal })
+      return
+    }
     if ((await ipfs.isEmbedded?.({ signal })) !== true || !(await codedPin.isIntact())) return
     const stalled = new AbortController()
     const car = ipfs.exportDag(root, { signal: AbortSignal.any([signal, stalled.signal]), fetches: true })
