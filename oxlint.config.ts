@@ -218,7 +218,7 @@ export default defineConfig({
     },
     {
       // Tests and scripts print their results, and an assertion has often just shown that a value is there.
-      files: ['**/test/**', '**/test-suites/**', 'e2e/**', 'bench/**', 'scripts/**', '*.{mjs,cjs}'],
+      files: ['**/test/**', '**/test-suites/**', 'testing/**', 'e2e/**', 'bench/**', 'scripts/**', '*.{mjs,cjs}'],
       rules: {
         'no-console': 'off',
         'typescript/no-non-null-assertion': 'off',

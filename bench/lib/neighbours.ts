@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { encodeMetric, METRICS_TOPIC } from '@ipfs-cluster/core/internal/allocation/monitor'
+import { encodeMetric, METRICS_TOPIC } from '@ipfs-cluster/core/internal-do-not-import/allocation/monitor'
 import { privateStream } from '@ipfs-cluster/p2p/encryption'
 import { frame, libp2pByteStream, readFrames, STREAM_OPTIONS } from '@ipfs-cluster/p2p'
 import type { ByteStream } from '@ipfs-cluster/p2p'

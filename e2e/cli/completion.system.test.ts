@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process'
+import { program } from '@ipfs-cluster/testing/cli-kit/completion.shared'
 import { expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { completionScript } from '../../packages/lib/cli-kit/src/index.ts'
-import { program } from '../../packages/lib/cli-kit/test/completion.shared.ts'
 
 needs('bash').describe('completionScript', () => {
   it.each<[words: string[], expected: string]>([

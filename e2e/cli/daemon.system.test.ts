@@ -5,12 +5,12 @@ import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { MockIpfs } from '@ipfs-cluster/testing/service/mock-ipfs'
+import { runHere } from '@ipfs-cluster/testing/service/run-here'
+import { Service } from '@ipfs-cluster/testing/service/service'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { VERSION } from '@ipfs-cluster/api'
 import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
-import { MockIpfs } from '../../packages/service/test/helpers/mock-ipfs.ts'
-import { Service } from '../../packages/service/test/helpers/service.ts'
-import { runHere } from '../../packages/service/test/helpers/run-here.ts'
 
 let root: string
 let directory: string

@@ -1,4 +1,5 @@
 import { VERSION } from '@ipfs-cluster/api/version'
+import { followTranscripts } from '@ipfs-cluster/testing/follow/transcripts'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { once } from 'node:events'
@@ -10,7 +11,6 @@ import { differences } from '../../packages/lib/cli-kit/test-suites/replay/diffe
 import type { Outcome } from '../../packages/lib/cli-kit/test-suites/replay/differences.ts'
 import { fillIn } from '../../packages/lib/cli-kit/test-suites/replay/transcript.ts'
 import type { Placeholders, Transcript } from '../../packages/lib/cli-kit/test-suites/replay/transcript.ts'
-import { followTranscripts } from '../../packages/follow/test/transcripts.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import type { Peer } from '../harness/peer.ts'

@@ -2,13 +2,13 @@ import { access, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { spawnMain, startChild } from '@ipfs-cluster/testing/ipfs-node/child'
+import { CodedGroup } from '@ipfs-cluster/testing/ipfs-node/exchange/coded-group'
+import { after, startNode, temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { Channel } from '../../packages/ipfs-node/src/channel.ts'
 import type { NodeCalls, PeerCalls } from '../../packages/ipfs-node/src/channel.ts'
-import { spawnMain, startChild } from '../../packages/ipfs-node/test/child.ts'
-import { CodedGroup } from '../../packages/ipfs-node/test/exchange/coded-group.ts'
-import { after, startNode, temporaryDirectory } from '../../packages/ipfs-node/test/helpers.ts'
 
 describe('the program', () => {
   it('prints its addresses, and keeps its identity', async () => {

@@ -1,5 +1,5 @@
+import { Simulation } from '@ipfs-cluster/testing/raft/core/simulation'
 import { expect, it } from '@jest/globals'
-import { Simulation } from '../../packages/lib/raft/test/core/simulation.ts'
 import { seeds } from '../harness/seeds.ts'
 
 // The simulation throws if an invariant of Raft is violated, or if the results of its clients are not linearizable.

@@ -1,13 +1,13 @@
+import { startChild } from '@ipfs-cluster/testing/child'
+import { testReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { pinKeyToCid } from '@ipfs-cluster/core/internal/state/codec'
+import { pinKeyToCid } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { readBlock } from '@ipfs-cluster/merkle-crdt'
 import type { DeltaBlock } from '@ipfs-cluster/merkle-crdt'
 import { decodeVarint } from '../../packages/lib/merkle-crdt/src/set/varint.ts'
-import { startChild } from '../../packages/lib/runtime/test/helpers/child.ts'
-import { removeDirectory, temporaryDirectory } from '../../packages/lib/runtime/test/helpers/temp-directory.ts'
-import { testReplica } from '../../packages/core/test/consensus/crdt/helpers.ts'
 
 let location: string
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { emptyPin } from '@ipfs-cluster/api'
-import { encodePin, pinKey } from '@ipfs-cluster/core/internal/state/codec'
+import { encodePin, pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import { levelDatastore } from '@ipfs-cluster/datastore'
-import { addRawEntries } from '../../packages/core/test/helpers/raw-entries.ts'
+import { addRawEntries } from '@ipfs-cluster/testing/core/raw-entries'
 import { rawCid } from '../harness/cids.ts'
 import type { Peer } from '../harness/peer.ts'
 

@@ -1,3 +1,8 @@
+import { carOf } from '@ipfs-cluster/testing/core/content/import/car/cars'
+import { file, noise, runAdd, toAsync } from '@ipfs-cluster/testing/core/content/import/support'
+import { CodedPeer, FORGOTTEN, HOLDERS } from '@ipfs-cluster/testing/core/peer/coded-peer'
+import { PEER, testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { isDeepStrictEqual } from 'node:util'
 import { ClusterError, defaultPinOptions, PinTypeBits, Time, TrackerStatusBits } from '@ipfs-cluster/api'
@@ -9,11 +14,6 @@ import { readIndex, readLists } from '../../packages/lib/erasure/src/index.ts'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import { isExpired } from '../../packages/core/src/state/index.ts'
-import { carOf } from '../../packages/core/test/content/import/car/cars.ts'
-import { file, noise, runAdd, toAsync } from '../../packages/core/test/content/import/support.ts'
-import { until } from '../../packages/lib/runtime/test/helpers/until.ts'
-import { PEER, testCid } from '../../packages/core/test/tracker/fakes.ts'
-import { CodedPeer, FORGOTTEN, HOLDERS } from '../../packages/core/test/peer/coded-peer.ts'
 
 const MIB = 1024 * 1024
 const PARTS = ['shard-pin', 'clusterdag-pin'] as const

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { poll } from '@ipfs-cluster/testing/until'
 import type { CID } from 'multiformats/cid'
-import { poll } from '../../packages/lib/runtime/test/helpers/until.ts'
 import { rawCid } from './cids.ts'
 import type { Peer } from './peer.ts'
 

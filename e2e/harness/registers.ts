@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Operation } from '../../packages/core/test/consensus/history.ts'
-import { History } from '../../packages/core/test/consensus/history.ts'
+import type { Operation } from '@ipfs-cluster/testing/core/consensus/history'
+import { History } from '@ipfs-cluster/testing/core/consensus/history'
 import { rawCid } from './cids.ts'
 import type { Peer } from './peer.ts'
 

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { poll } from '../../packages/lib/runtime/test/helpers/until.ts'
+import { poll } from '@ipfs-cluster/testing/until'
 import type { Peer } from './peer.ts'
 
 /** Environment variables of peers that keep two to three replicas of each pin and replace lost ones quickly. */

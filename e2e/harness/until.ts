@@ -1,4 +1,4 @@
-import { poll } from '../../packages/lib/runtime/test/helpers/until.ts'
+import { poll } from '@ipfs-cluster/testing/until'
 
 /** Milliseconds, generous for conditions that take seconds on an idle machine. */
 const DEFAULT_TIMEOUT = 120_000

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs'
 import { messageOf } from '@ipfs-cluster/runtime'
-import { poll } from '../../packages/lib/runtime/test/helpers/until.ts'
+import { poll } from '@ipfs-cluster/testing/until'
 import { discardUnpinned } from '../harness/garbage.ts'
 import { Survey } from './checker.ts'
 import { Edits } from './edits.ts'

@@ -1,11 +1,11 @@
+import type { AttackJob } from '@ipfs-cluster/testing/core/hostile/attacker'
+import { TRUSTED_ATTACKS, UNTRUSTED_ATTACKS } from '@ipfs-cluster/testing/core/hostile/attacks/index'
+import { Victim } from '@ipfs-cluster/testing/core/hostile/victim'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { fork } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import type { AttackJob } from '../../packages/core/test/hostile/attacker.ts'
-import { TRUSTED_ATTACKS, UNTRUSTED_ATTACKS } from '../../packages/core/test/hostile/attacks/index.ts'
-import { Victim } from '../../packages/core/test/hostile/victim.ts'
 import { seeds } from '../harness/seeds.ts'
 
 const ATTACKER = join(import.meta.dirname, '../../packages/core/test/hostile/attacker.ts')

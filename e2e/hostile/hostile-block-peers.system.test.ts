@@ -1,6 +1,18 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { BitswapClient } from '@ipfs-cluster/testing/ipfs-node/exchange/bitswap/bitswap-client'
+import {
+  connect,
+  dial,
+  exchangeWith,
+  rawBlock,
+  ServingHost,
+  testHost
+} from '@ipfs-cluster/testing/ipfs-node/exchange/direct/support'
+import { Neighbors } from '@ipfs-cluster/testing/ipfs-node/exchange/neighbors'
+import { collect, startNode, until } from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import type { Libp2p, Stream } from '@libp2p/interface'
 import { Uint8ArrayList } from 'uint8arraylist'
@@ -26,18 +38,6 @@ import {
 import { BYTE_BUDGET } from '../../packages/ipfs-node/src/exchange/reputation.ts'
 import { readMessages, sendAll } from '../../packages/ipfs-node/src/exchange/stream.ts'
 import { keyOf } from '../../packages/ipfs-node/src/store/block-store.ts'
-import { BitswapClient } from '../../packages/ipfs-node/test/exchange/bitswap/bitswap-client.ts'
-import { Neighbors } from '../../packages/ipfs-node/test/exchange/neighbors.ts'
-import { collect, startNode, until } from '../../packages/ipfs-node/test/helpers.ts'
-import type { TestNode } from '../../packages/ipfs-node/test/helpers.ts'
-import {
-  connect,
-  dial,
-  exchangeWith,
-  rawBlock,
-  ServingHost,
-  testHost
-} from '../../packages/ipfs-node/test/exchange/direct/support.ts'
 
 const wanted = rawBlock('wanted')
 const never = new AbortController().signal

@@ -1,7 +1,7 @@
+import { BitswapClient } from '@ipfs-cluster/testing/ipfs-node/exchange/bitswap/bitswap-client'
 import { expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { CID } from 'multiformats/cid'
-import { BitswapClient } from '../../packages/ipfs-node/test/exchange/bitswap/bitswap-client.ts'
 import { needs } from '../../scripts/jest/needs.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'

@@ -1,12 +1,12 @@
+import { SEED } from '@ipfs-cluster/testing/core/hostile/attack'
+import { HUGE_HEIGHTS } from '@ipfs-cluster/testing/core/hostile/attacks/delta-blocks'
+import { TRUSTED_ATTACKS } from '@ipfs-cluster/testing/core/hostile/attacks/index'
+import { dagBlock, numberField } from '@ipfs-cluster/testing/core/hostile/bytes'
+import { announceHead } from '@ipfs-cluster/testing/core/hostile/gossip'
+import { HostilePeer } from '@ipfs-cluster/testing/core/hostile/hostile-peer'
+import { expectNoHarm } from '@ipfs-cluster/testing/core/hostile/no-harm'
+import { Victim } from '@ipfs-cluster/testing/core/hostile/victim'
 import { afterAll, beforeAll, it } from '@jest/globals'
-import { SEED } from '../../packages/core/test/hostile/attack.ts'
-import { HUGE_HEIGHTS } from '../../packages/core/test/hostile/attacks/delta-blocks.ts'
-import { TRUSTED_ATTACKS } from '../../packages/core/test/hostile/attacks/index.ts'
-import { dagBlock, numberField } from '../../packages/core/test/hostile/bytes.ts'
-import { announceHead } from '../../packages/core/test/hostile/gossip.ts'
-import { HostilePeer } from '../../packages/core/test/hostile/hostile-peer.ts'
-import { expectNoHarm } from '../../packages/core/test/hostile/no-harm.ts'
-import { Victim } from '../../packages/core/test/hostile/victim.ts'
 
 let both: Victim
 let hostile: HostilePeer

@@ -1,13 +1,13 @@
+import { SEED } from '@ipfs-cluster/testing/core/hostile/attack'
+import { UNTRUSTED_ATTACKS } from '@ipfs-cluster/testing/core/hostile/attacks/index'
+import { header, METHODS } from '@ipfs-cluster/testing/core/hostile/attacks/rpc'
+import { HostilePeer } from '@ipfs-cluster/testing/core/hostile/hostile-peer'
+import { expectNoHarm } from '@ipfs-cluster/testing/core/hostile/no-harm'
+import { Victim } from '@ipfs-cluster/testing/core/hostile/victim'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { RPC_PROTOCOL } from '@ipfs-cluster/gorpc'
 import { DELTAS_PROTOCOL } from '@ipfs-cluster/merkle-crdt'
-import { until } from '../../packages/lib/runtime/test/helpers/until.ts'
-import { SEED } from '../../packages/core/test/hostile/attack.ts'
-import { UNTRUSTED_ATTACKS } from '../../packages/core/test/hostile/attacks/index.ts'
-import { header, METHODS } from '../../packages/core/test/hostile/attacks/rpc.ts'
-import { HostilePeer } from '../../packages/core/test/hostile/hostile-peer.ts'
-import { expectNoHarm } from '../../packages/core/test/hostile/no-harm.ts'
-import { Victim } from '../../packages/core/test/hostile/victim.ts'
 
 /** Milliseconds; enough for a busy machine. */
 const TIMEOUT = 120_000

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { cannedPeer } from '../../packages/ctl/test/canned-peer.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'

@@ -1,5 +1,5 @@
-import { asVersion2, blockOf, carOf } from '../../packages/core/test/content/import/car/cars.ts'
 import { cborBlock } from '@ipfs-cluster/dag'
+import { asVersion2, blockOf, carOf } from '@ipfs-cluster/testing/core/content/import/car/cars'
 import { hasherOf } from '../../packages/lib/dag/src/hashers.ts'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'

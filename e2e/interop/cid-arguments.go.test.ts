@@ -1,7 +1,7 @@
+import { FakeCluster } from '@ipfs-cluster/testing/http/fake-cluster'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { EventFeed, pinsvcRoutes, restRoutes } from '../../packages/http/src/index.ts'
-import { FakeCluster } from '../../packages/http/test/fake-cluster.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
 import { temporaryDirectory } from '../harness/directory.ts'

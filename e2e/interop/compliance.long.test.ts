@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { expect, it } from '@jest/globals'
-import { ServedPeer } from '../../packages/http/test/access/served-peer.ts'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { runProgram } from '../harness/process.ts'

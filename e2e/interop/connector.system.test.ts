@@ -1,8 +1,8 @@
+import { dagStatSuite } from '@ipfs-cluster/testing/core/controllers/sizes/dag-stat.shared'
+import { setupOf } from '@ipfs-cluster/testing/core/ipfs/conformance.shared'
+import { startKubo } from '@ipfs-cluster/testing/core/kubo'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { ipfsConnectorSuite } from '../../packages/core/test-suites/ipfs-connector.ts'
-import { startKubo } from '../../packages/core/test/helpers/kubo.ts'
-import { setupOf } from '../../packages/core/test/ipfs/conformance.shared.ts'
-import { dagStatSuite } from '../../packages/core/test/controllers/sizes/dag-stat.shared.ts'
 
 needs('kubo').describe('ipfsHttp', () => {
   ipfsConnectorSuite('with Kubo', async () => {

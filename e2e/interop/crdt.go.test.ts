@@ -1,3 +1,7 @@
+import { pinOf } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { SECRET, TestNetworks } from '@ipfs-cluster/testing/core/network/networks'
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, expect, it } from '@jest/globals'
 import { crdt, crdtTopic } from '@ipfs-cluster/core/consensus/crdt'
 import type { CrdtConsensus } from '@ipfs-cluster/core/consensus/crdt'
@@ -7,10 +11,6 @@ import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import { needs } from '../../scripts/jest/needs.ts'
 import { startGoPeer } from './go-peer.ts'
-import { SECRET, TestNetworks } from '../../packages/core/test/network/networks.ts'
-import { someCid } from '../../packages/lib/merkle-crdt/test/support.ts'
-import { until } from '../../packages/lib/runtime/test/helpers/until.ts'
-import { pinOf } from '../../packages/core/test/consensus/crdt/helpers.ts'
 
 needs('go-release').describe('a peer of the Go release', () => {
   const cleanups: (() => Promise<void>)[] = []

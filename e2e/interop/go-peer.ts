@@ -3,10 +3,10 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
+import { until } from '@ipfs-cluster/testing/until'
 import { freePorts } from '../harness/ports.ts'
 import { pathOf } from '../../scripts/jest/needs.ts'
-import { removeDirectory, temporaryDirectory } from '../../packages/lib/runtime/test/helpers/temp-directory.ts'
-import { until } from '../../packages/lib/runtime/test/helpers/until.ts'
 
 /** A running peer of the Go release. Its IPFS node is not there. */
 export interface GoPeer {

@@ -1,15 +1,15 @@
 import { startAll, stopAll } from '@ipfs-cluster/runtime'
+import { metricOf } from '@ipfs-cluster/testing/core/allocation/monitor/metrics'
+import { SECRET, TestNetworks } from '@ipfs-cluster/testing/core/network/networks'
+import { RawPeer } from '@ipfs-cluster/testing/core/network/raw-peer'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterAll, afterEach, beforeAll, expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
 import { monitor } from '../../packages/core/src/allocation/monitor/index.ts'
 import { encodeMetric, METRICS_TOPIC } from '../../packages/core/src/allocation/monitor/metric-message.ts'
-import { metricOf } from '../../packages/core/test/allocation/monitor/metrics.ts'
-import { RawPeer } from '../../packages/core/test/network/raw-peer.ts'
 import { startGoPeer } from './go-peer.ts'
 import type { GoPeer } from './go-peer.ts'
-import { memoryLogger } from '../../packages/lib/runtime/test/helpers/memory-logger.ts'
-import { until } from '../../packages/lib/runtime/test/helpers/until.ts'
-import { SECRET, TestNetworks } from '../../packages/core/test/network/networks.ts'
 
 const networks = new TestNetworks()
 let peer: GoPeer

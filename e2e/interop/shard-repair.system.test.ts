@@ -1,14 +1,14 @@
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
+import { CodedCluster } from '@ipfs-cluster/testing/core/content/shards/support'
+import { startKubo } from '@ipfs-cluster/testing/core/kubo'
 import { expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import * as Digest from 'multiformats/hashes/digest'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
-import { startKubo } from '../../packages/core/test/helpers/kubo.ts'
 import { LocalShards, ShardFinder } from '../../packages/core/src/content/shards/index.ts'
-import { CodedCluster } from '../../packages/core/test/content/shards/support.ts'
 
 /** Paths of the block files of a Kubo, by their content in hex. */
 async function blockFiles(repo: string): Promise<Map<string, string>> {

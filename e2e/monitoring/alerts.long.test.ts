@@ -1,5 +1,5 @@
+import { poll } from '@ipfs-cluster/testing/until'
 import { it } from '@jest/globals'
-import { poll } from '../../packages/lib/runtime/test/helpers/until.ts'
 import { needs } from '../../scripts/jest/needs.ts'
 import { readAlertRules } from '../../scripts/lib/metrics-page.ts'
 import type { Sample } from '../harness/prometheus.ts'

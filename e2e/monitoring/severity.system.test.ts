@@ -1,5 +1,5 @@
+import { poll } from '@ipfs-cluster/testing/until'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals'
-import { poll } from '../../packages/lib/runtime/test/helpers/until.ts'
 import { needs } from '../../scripts/jest/needs.ts'
 import type { SeverityEvent } from './severity-events.shared.ts'
 import { SEVERITY_GROUPS } from './severity-events.shared.ts'

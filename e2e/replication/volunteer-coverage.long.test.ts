@@ -1,6 +1,6 @@
+import { Volunteer } from '@ipfs-cluster/testing/core/tracker/volunteer/volunteer'
 import { expect, it } from '@jest/globals'
 import { coverageOf } from '../../packages/core/src/tracker/volunteer/index.ts'
-import { Volunteer } from '../../packages/core/test/tracker/volunteer/volunteer.ts'
 
 it('20 volunteers with a tenth of the archive each reach the expected coverage', async () => {
   const shares = new Map<string, number>()

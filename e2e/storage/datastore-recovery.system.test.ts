@@ -1,15 +1,15 @@
 import { mkdir, open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { FakeIpfsNode } from '@ipfs-cluster/testing/core/peer/fakes'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { defaultPinOptions } from '@ipfs-cluster/api'
 import { createIdentity, defaultServiceConfig } from '@ipfs-cluster/config'
 import type { Peer } from '../../packages/core/src/peer/index.ts'
 import { createPeer, peerInitFromConfig } from '../../packages/core/src/peer/index.ts'
-import { removeDirectory, temporaryDirectory } from '../../packages/lib/runtime/test/helpers/temp-directory.ts'
-import { until } from '../../packages/lib/runtime/test/helpers/until.ts'
-import { testCid } from '../../packages/core/test/tracker/fakes.ts'
-import { memoryLogger } from '../../packages/lib/runtime/test/helpers/memory-logger.ts'
-import { FakeIpfsNode } from '../../packages/core/test/peer/fakes.ts'
 
 const SECRET = new Uint8Array(32).fill(7)
 

@@ -1,7 +1,7 @@
+import { startChild } from '@ipfs-cluster/testing/ipfs-node/child'
+import { form, joined, lines, pseudoRandom, temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import { create } from 'kubo-rpc-client'
-import { startChild } from '../../packages/ipfs-node/test/child.ts'
-import { form, joined, lines, pseudoRandom, temporaryDirectory } from '../../packages/ipfs-node/test/helpers.ts'
 
 /** Number of times that the node is killed while it adds files. */
 const ROUNDS = 4

@@ -1,7 +1,7 @@
+import { startChild } from '@ipfs-cluster/testing/child'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { expect } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
-import { startChild } from '../../packages/lib/runtime/test/helpers/child.ts'
-import { removeDirectory, temporaryDirectory } from '../../packages/lib/runtime/test/helpers/temp-directory.ts'
 
 // `ulimit` counts in blocks, which are larger than the header.
 needs('prlimit').it('a segment is not created if its header does not fit on the disk', async () => {

@@ -1,5 +1,10 @@
-import { clusterChecks, comparisons, deadlinesCheck, peerChecks } from '@ipfs-cluster/core/internal/health'
-import type { PeerCheck } from '@ipfs-cluster/core/internal/health'
+import {
+  clusterChecks,
+  comparisons,
+  deadlinesCheck,
+  peerChecks
+} from '@ipfs-cluster/core/internal-do-not-import/health'
+import type { PeerCheck } from '@ipfs-cluster/core/internal-do-not-import/health'
 
 const HEADING = `# Health checks
 

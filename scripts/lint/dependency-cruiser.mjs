@@ -121,7 +121,14 @@ export default {
       name: 'not-to-test',
       severity: 'error',
       from: { path: '^packages/(lib/|)[^/]+/src/' },
-      to: { path: '/(test|test-suites)/' }
+      to: { path: '^testing/|/(test|test-suites)/' }
+    },
+    {
+      name: 'not-to-other-tests',
+      comment: 'A helper that tests of several packages use belongs in the testing package.',
+      severity: 'error',
+      from: { path: '^(packages/lib/[^/]+|packages/[^/]+|[^/]+)/' },
+      to: { path: '^packages/(lib/|)[^/]+/test/', pathNot: '^$1/' }
     },
     { name: 'not-to-unresolvable', severity: 'error', from: { path: '/src/' }, to: { couldNotResolve: true } },
     {

@@ -1,6 +1,6 @@
 // Runs the compaction model for the seeds from the first argument to the second. It is faster outside Jest.
 import { messageOf } from '@ipfs-cluster/runtime'
-import { Model } from '../../../packages/lib/merkle-crdt/test/history/model.ts'
+import { Model } from '@ipfs-cluster/testing/merkle-crdt/history/model'
 
 const [first = 1, last = first] = process.argv.slice(2).map(Number)
 let failures = 0

@@ -2,10 +2,10 @@ import { createServer } from 'node:http'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { closedPort, readBody, sendStream, serve, serveRaw } from '@ipfs-cluster/testing/client/server'
 import { describe, expect, it } from '@jest/globals'
 import { parseEndpoint, TransportError } from '../src/index.ts'
 import type { Endpoint, Transport, TransportRequest } from '../src/index.ts'
-import { closedPort, readBody, sendStream, serve, serveRaw } from '../test/server.ts'
 
 /** Capabilities of a transport under test. */
 export interface TransportTraits {

@@ -1,3 +1,4 @@
+import { readBody, sendJson, sendStream, serve } from '@ipfs-cluster/testing/client/server'
 import { describe, expect, it } from '@jest/globals'
 import { parseCid, Time } from '@ipfs-cluster/api'
 import fc from 'fast-check'
@@ -7,7 +8,6 @@ import type { BatchChange, BatchPin, ClusterClient, ClusterEvent } from '../src/
 import { nodeClient } from '../src/node.ts'
 import { parseEvents } from '../src/sse.ts'
 import { all, open } from './open.ts'
-import { readBody, sendJson, sendStream, serve } from './server.ts'
 
 const PEER = '12D3KooWKmHBwzDQUeKJhWjDEuDmvwCApkFrFRLWRuqmCCPT2eSG'
 const TEXT = 'bafkreiakgkiepncpc7upcd5yyxeheubn4iahbqcsiyqlh56ioccufs7ogq'

@@ -1,10 +1,10 @@
+import { readBody, sendJson, sendStream, serve } from '@ipfs-cluster/testing/client/server'
 import { describe, expect, it } from '@jest/globals'
 import { parseCid, Time, TrackerStatusBits } from '@ipfs-cluster/api'
 import { ApiError, TransportError } from '../src/index.ts'
 import type { ClusterClient } from '../src/index.ts'
 import { nodeClient } from '../src/node.ts'
 import { all, open } from './open.ts'
-import { readBody, sendJson, sendStream, serve } from './server.ts'
 
 const PEER = '12D3KooWKmHBwzDQUeKJhWjDEuDmvwCApkFrFRLWRuqmCCPT2eSG'
 const TEXT = 'bafkreiakgkiepncpc7upcd5yyxeheubn4iahbqcsiyqlh56ioccufs7ogq'

@@ -1,7 +1,7 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { VERSION } from '@ipfs-cluster/api'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
-import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
 import { checkFormat, lockDirectory, peerDirectory, raiseFormat } from '../src/index.ts'
 import type { PeerDirectory } from '../src/index.ts'
 

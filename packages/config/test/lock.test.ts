@@ -1,12 +1,12 @@
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import process from 'node:process'
+import { startChild } from '@ipfs-cluster/testing/child'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { lockDirectory, peerDirectory } from '@ipfs-cluster/config'
 import { needs } from '../../../scripts/jest/needs.ts'
 import { lockingProcess } from '../src/lock.ts'
-import { startChild } from '../../lib/runtime/test/helpers/child.ts'
-import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
 
 let path: string
 

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { describe, expect, it } from '@jest/globals'
 import { SHARED_ENV } from '../../lib/cli-kit/test-suites/environment.ts'
-import { cannedPeer } from './canned-peer.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 const COUNT = 20_000

@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { nameToBytes } from '@ipfs-cluster/api'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, afterEach, beforeAll, beforeEach } from '@jest/globals'
-import { ServedPeer } from '../../http/test/access/served-peer.ts'
-import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
 import { run } from './run.ts'
 
 /** Changes the body of a response. Undefined breaks the connection. */

@@ -1,12 +1,12 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
+import type { CannedResponse } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { afterAll, afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { differences } from '../../lib/cli-kit/test-suites/replay/differences.ts'
 import { fillIn, readTranscripts } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
 import type { Placeholders, Transcript } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
-import { cannedPeer } from './canned-peer.ts'
-import type { CannedResponse } from './canned-peer.ts'
 import { run } from './run.ts'
 
 /** Valid IDs in the same order as the peers of the transcripts. */

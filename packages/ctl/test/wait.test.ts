@@ -1,8 +1,8 @@
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
+import type { CannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { describe, expect, it } from '@jest/globals'
 import { GlobalPinInfo } from '@ipfs-cluster/api'
 import { hasFailed, isReached, outcomeOf, withoutUncountedPeers } from '../src/wait.ts'
-import { cannedPeer } from './canned-peer.ts'
-import type { CannedPeer } from './canned-peer.ts'
 import { run } from './run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'

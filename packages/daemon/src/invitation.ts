@@ -39,7 +39,7 @@ export async function openInvitation(
   { isFollower, env, peers = '' }: Pick<Io, 'env'> & { isFollower: boolean; peers?: string | undefined }
 ): Promise<PendingInvitation> {
   // Loads libp2p, which the other commands do not need.
-  const { parseInvitation, redeemInvitation } = await import('@ipfs-cluster/core/internal/peer')
+  const { parseInvitation, redeemInvitation } = await import('@ipfs-cluster/core/internal-do-not-import/peer')
   const token = await during(STEP, () => parseInvitation(tokenText))
   if (token.isFollower !== isFollower) {
     const other = isFollower

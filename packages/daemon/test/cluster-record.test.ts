@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { defaultServiceConfig, peerDirectory } from '@ipfs-cluster/config'
 import type { PeerDirectory } from '@ipfs-cluster/config'
 import { nullLogger } from '@ipfs-cluster/runtime'
-import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
 import { StoreGuard, warnIfReplaced } from '../src/index.ts'
 
 const A = '12D3KooWA768LzHMatxkjD1f9DrYW375GZJr6MHPCNEdDtHeTNRt'

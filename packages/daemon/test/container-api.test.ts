@@ -1,7 +1,7 @@
+import { RecordingLog } from '@ipfs-cluster/testing/daemon/recording-log'
 import { expect, it } from '@jest/globals'
 import { defaultServiceConfig } from '@ipfs-cluster/config'
 import { logContainerApiHint } from '../src/container-api.ts'
-import { RecordingLog } from './helpers/recording-log.ts'
 
 function loggedHint(addresses: readonly string[], env: Record<string, string>): string {
   const config = defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb' })

@@ -1,18 +1,18 @@
 import { cp, link, mkdir, mkdtemp, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { RecordingLog } from '@ipfs-cluster/testing/daemon/recording-log'
 import { afterAll, afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { defaultServiceConfig, formatServiceConfig, parseServiceConfig, peerDirectory } from '@ipfs-cluster/config'
 import type { PeerDirectory, ServiceConfigInit } from '@ipfs-cluster/config'
 import { crdt } from '@ipfs-cluster/core/consensus/crdt'
-import { exportState } from '@ipfs-cluster/core/internal/state'
+import { exportState } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { unpackFixtures } from '../../lib/go-datastores/test-suites/fixtures.ts'
 import type { Fixture } from '../../lib/go-datastores/test-suites/fixtures.ts'
 import { prepareDatastore } from '../src/datastore/prepare.ts'
 import type { PreparedDatastore } from '../src/datastore/prepare.ts'
-import { RecordingLog } from './helpers/recording-log.ts'
 
 const fixtures = await unpackFixtures('pebble-24', 'badger3-gc', 'badger-gc', 'pebble-24-minlz-refuse')
 

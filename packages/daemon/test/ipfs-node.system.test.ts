@@ -5,10 +5,10 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
+import { RecordingLog } from '@ipfs-cluster/testing/daemon/recording-log'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { peerDirectory } from '@ipfs-cluster/config'
 import { IpfsNodeProcess, ipfsNodeProcess } from '../src/ipfs-node.ts'
-import { RecordingLog } from './helpers/recording-log.ts'
 
 const NO_NETWORK = {
   s3: { bucket: '', prefix: '', endpoint: '', region: '', takeOver: '', cacheSize: 1 << 30 },

@@ -1,8 +1,8 @@
 import { Time } from '@ipfs-cluster/api'
+import { TestPeer } from '@ipfs-cluster/testing/core/peer/fakes'
+import { OTHER_PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, expect, it } from '@jest/globals'
-import { TestPeer } from '../../core/test/peer/fakes.ts'
-import { OTHER_PEER, testCid, testPin } from '../../core/test/tracker/fakes.ts'
-import { until } from '../../lib/runtime/test/helpers/until.ts'
 import { settledPins } from '../src/settled-pins.ts'
 
 const peer = new TestPeer()

@@ -1,8 +1,8 @@
 import { cp, mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { defaultServiceConfig, peerDirectory } from '@ipfs-cluster/config'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
-import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
 import { chooseConsensus, StoreGuard } from '../src/datastore/store-guard.ts'
 
 const NO_LOSS = { datastore: false, raft: false }

@@ -1,5 +1,5 @@
 import { parseByteSize } from '@ipfs-cluster/api'
-import type { VolunteerInit } from '@ipfs-cluster/core/internal/tracker/volunteer'
+import type { VolunteerInit } from '@ipfs-cluster/core/internal-do-not-import/tracker/volunteer'
 
 /** Bytes. A lower value is a missing unit, or a 0 that was meant as "no limit". Either would delete the share. */
 const MIN_BUDGET = 1_000_000

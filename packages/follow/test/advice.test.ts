@@ -1,6 +1,6 @@
+import { testHealth } from '@ipfs-cluster/testing/core/health/support'
 import { expect, it } from '@jest/globals'
 import { clusterChecks } from '../../core/src/health/cluster-checks.ts'
-import { testHealth } from '../../core/test/health/support.ts'
 import { forVolunteer } from '../src/advice.ts'
 
 const COMMAND = 'ipfs-cluster-follow friends'

@@ -1,12 +1,12 @@
 import { mkdir, mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { followTranscripts } from '@ipfs-cluster/testing/follow/transcripts'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { VERSION } from '@ipfs-cluster/api'
 import { differences } from '../../lib/cli-kit/test-suites/replay/differences.ts'
 import { fillIn } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
 import { runHere } from './run-here.ts'
-import { followTranscripts } from './transcripts.ts'
 
 let root: string
 let directory: string

@@ -1,7 +1,7 @@
+import { pseudoRandom, startNode, until } from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import type { IpfsNodeInit } from '../src/index.ts'
-import { pseudoRandom, startNode, until } from './helpers.ts'
-import type { TestNode } from './helpers.ts'
 
 type Stat = Record<'RepoSize' | 'CacheHits' | 'CacheMisses' | 'CacheEvictions', number>
 

@@ -1,9 +1,9 @@
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { damage } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
+import { form, lines, pseudoRandom, startNode, trailersOf, until } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
-import type { TestNode } from './helpers.ts'
-import { form, lines, pseudoRandom, startNode, trailersOf, until } from './helpers.ts'
-import { damage } from './store/support.ts'
 
 const CONTENT = pseudoRandom(1_000_000)
 

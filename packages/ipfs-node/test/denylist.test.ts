@@ -1,11 +1,18 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { BitswapClient } from '@ipfs-cluster/testing/ipfs-node/exchange/bitswap/bitswap-client'
+import {
+  collect,
+  joined,
+  pseudoRandom,
+  startNode,
+  temporaryDirectory,
+  until
+} from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import type { Message } from '../src/exchange/bitswap/message.ts'
-import { BitswapClient } from './exchange/bitswap/bitswap-client.ts'
-import { collect, joined, pseudoRandom, startNode, temporaryDirectory, until } from './helpers.ts'
-import type { TestNode } from './helpers.ts'
 
 const BLOCKED = 'blocked and cannot be provided'
 const SECRET = pseudoRandom(600_000)

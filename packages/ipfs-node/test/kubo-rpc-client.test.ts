@@ -1,5 +1,5 @@
+import { startNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { kuboRpcSuite } from '../test-suites/kubo-rpc.ts'
-import { startNode } from './helpers.ts'
 
 kuboRpcSuite('the embedded node', async () => {
   const { client, node } = await startNode()

@@ -1,6 +1,6 @@
+import { form, joined, lines, pseudoRandom, startNode } from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
-import { form, joined, lines, pseudoRandom, startNode } from './helpers.ts'
-import type { TestNode } from './helpers.ts'
 
 async function twoNodes(): Promise<[TestNode, TestNode]> {
   const [a, b] = [await startNode({ profile: 'loopback' }), await startNode({ profile: 'loopback' })]

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { runHere } from '@ipfs-cluster/testing/service/run-here'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { parseServiceConfig } from '@ipfs-cluster/config'
-import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
-import { runHere } from './helpers/run-here.ts'
 
 let directory: string
 

@@ -1,7 +1,7 @@
+import { runHere } from '@ipfs-cluster/testing/service/run-here'
 import { describe, expect, it } from '@jest/globals'
 import { VERSION } from '@ipfs-cluster/api'
 import { differences } from '../../lib/cli-kit/test-suites/replay/differences.ts'
-import { runHere } from './helpers/run-here.ts'
 import { readTranscripts } from '../../lib/cli-kit/test-suites/replay/transcript.ts'
 
 const transcripts = readTranscripts(import.meta.dirname, 'service-help')

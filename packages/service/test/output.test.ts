@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process'
 import { lstat, open, readFile, rm, stat, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { expect, it } from '@jest/globals'
 import { needs } from '../../../scripts/jest/needs.ts'
 import { SlowSink } from '../../lib/cli-kit/test-suites/slow-sink.ts'
 import { openOutput } from '../src/output.ts'
-import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
 
 it('standard output waits for a slow reader before it requests the next piece', async () => {
   let made = 0

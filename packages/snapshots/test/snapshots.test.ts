@@ -2,10 +2,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { nodeClient } from '@ipfs-cluster/client/node'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
-import { ServedPeer } from '../../http/test/access/served-peer.ts'
-import { removeDirectory, temporaryDirectory } from '../../lib/runtime/test/helpers/temp-directory.ts'
-import { until } from '../../lib/runtime/test/helpers/until.ts'
 import { createKeyFile, restoreSnapshot, writeSnapshot } from '../src/index.ts'
 import type { KeyFile } from '../src/index.ts'
 

@@ -4,6 +4,8 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { readBody, sendJson, serve, serveRaw } from '@ipfs-cluster/testing/client/server'
+import type { Answer, TestServer } from '@ipfs-cluster/testing/client/server'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { fetchTransport } from '../../src/browser.ts'
 import { clusterClient, failover, parseEndpoint, roundRobin } from '../../src/index.ts'
@@ -13,8 +15,6 @@ import { libp2pTransport } from '../../src/transport/libp2p/index.ts'
 import { ONLY_INTERVALS } from '../../test-suites/fake-intervals.ts'
 import { bridgeTo } from '../libp2p-bridge.ts'
 import { all, open } from '../open.ts'
-import { readBody, sendJson, serve, serveRaw } from '../server.ts'
-import type { Answer, TestServer } from '../server.ts'
 
 const GET: TransportRequest = { method: 'GET', path: '/x', headers: { authorization: 'Bearer secret' } }
 const POST: TransportRequest = { ...GET, method: 'POST' }

@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { serve } from '@ipfs-cluster/testing/client/server'
+import type { Answer } from '@ipfs-cluster/testing/client/server'
 import { describe, expect, it } from '@jest/globals'
 import { parseEndpoint } from '../../src/index.ts'
 import type { Endpoint, Transport } from '../../src/index.ts'
 import { socketTransport, undiciTransport } from '../../src/node.ts'
 import type { TlsTrust } from '../../src/transport/socket/connect.ts'
-import { serve } from '../server.ts'
-import type { Answer } from '../server.ts'
 
 type Open = (init: { endpoint: Endpoint; tls?: TlsTrust }) => Transport
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { nullLogger } from '@ipfs-cluster/runtime'
+import { PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { crdt } from '../../src/consensus/crdt/index.ts'
 import { raft } from '../../src/consensus/raft/index.ts'
-import { PEER } from '../tracker/fakes.ts'
 import { consensusSuite } from '@ipfs-cluster/core/test-suites/consensus'
 
 const QUICK = { heartbeatTimeout: 20, electionTimeout: 20 }

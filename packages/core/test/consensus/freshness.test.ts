@@ -1,8 +1,8 @@
+import { testFreshness } from '@ipfs-cluster/testing/core/controllers'
+import { SyncingConsensus } from '@ipfs-cluster/testing/core/peer/fakes'
+import { PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it } from '@jest/globals'
 import type { FreshnessComponents, Store } from '../../src/consensus/index.ts'
-import { testFreshness } from '../helpers/controllers.ts'
-import { SyncingConsensus } from '../peer/fakes.ts'
-import { PEER } from '../tracker/fakes.ts'
 
 const records = { caughtUp: async () => {}, isComplete: true, pollFault: () => undefined }
 const pending = (): Promise<void> => new Promise(() => {})

@@ -1,7 +1,7 @@
+import type { Operation } from '@ipfs-cluster/testing/core/consensus/history'
+import { History, isLinearizable } from '@ipfs-cluster/testing/core/consensus/history'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import type { Operation } from './history.ts'
-import { History, isLinearizable } from './history.ts'
 
 const write = (value: string | undefined, invokedAt: number, returnedAt = Infinity): Operation => ({
   type: 'write',

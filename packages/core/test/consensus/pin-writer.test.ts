@@ -1,8 +1,8 @@
+import { FakeConsensus } from '@ipfs-cluster/testing/core/peer/fakes'
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { beforeEach, expect, it, jest } from '@jest/globals'
 import { PinWriter } from '../../src/consensus/index.ts'
 import type { Consensus } from '../../src/consensus/index.ts'
-import { FakeConsensus } from '../peer/fakes.ts'
-import { testCid, testPin } from '../tracker/fakes.ts'
 
 const PIN = testPin(testCid(1), { name: '' })
 let consensus: FakeConsensus

@@ -1,7 +1,7 @@
 import { withControl } from '@ipfs-cluster/api'
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it } from '@jest/globals'
 import { isRepinned, timesPinnedSoFar } from '../../src/consensus/repins.ts'
-import { testCid, testPin } from '../tracker/fakes.ts'
 
 it('does not take an original that arrives after the start of a replacement for a re-pin', () => {
   const pin = testPin(testCid(1))

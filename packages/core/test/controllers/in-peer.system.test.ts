@@ -1,10 +1,10 @@
 import { cidToText, defaultPinOptions, Time } from '@ipfs-cluster/api'
+import { declaredPing, WRITER } from '@ipfs-cluster/testing/core/members'
+import { TestPeer } from '@ipfs-cluster/testing/core/peer/fakes'
+import { OTHER_PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, expect, it } from '@jest/globals'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { MAX_PARALLEL_CHANGES } from '../../src/operations/pin/defaults.ts'
-import { declaredPing, WRITER } from '../helpers/members.ts'
-import { TestPeer } from '../peer/fakes.ts'
-import { OTHER_PEER, testCid, testPin } from '../tracker/fakes.ts'
 
 let peer: TestPeer
 

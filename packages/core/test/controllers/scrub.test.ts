@@ -2,15 +2,15 @@ import { ClusterError } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
+import { CodedCluster } from '@ipfs-cluster/testing/core/content/shards/support'
+import { TestRuntime } from '@ipfs-cluster/testing/core/controllers'
+import { until } from '@ipfs-cluster/testing/until'
 import { beforeEach, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import type { LocalReplicas } from '../../src/content/verify/index.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { Scrub } from '../../src/controllers/scrub.ts'
-import { CodedCluster } from '../content/shards/support.ts'
 import { holderOf, LEAF, replicate, TOP } from '../content/verify/support.ts'
 import type { Holder } from '../content/verify/support.ts'
-import { TestRuntime } from '../helpers/controllers.ts'
 
 let cluster: CodedCluster
 let holder: Holder

@@ -1,9 +1,9 @@
 import { HistoryInfo, Time } from '@ipfs-cluster/api'
 import type { HealthCheck, PeerOverview, PinsOverview } from '@ipfs-cluster/api'
+import { EMPTY_POLICY_REPORT, NO_FACTS, testHealth } from '@ipfs-cluster/testing/core/health/support'
 import { describe, expect, it } from '@jest/globals'
 import { findHistoryFaults, healthChecks, nextSteps } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
-import { EMPTY_POLICY_REPORT, NO_FACTS, testHealth } from './support.ts'
 
 const NO_CODED_PINS = { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
 const REPLACE =

@@ -1,10 +1,10 @@
 import type { Time } from '@ipfs-cluster/api'
+import { EMPTY_POLICY_REPORT, NO_FACTS, testHealth } from '@ipfs-cluster/testing/core/health/support'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
-import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { HealthWatch } from '../../src/health/index.ts'
 import type { ClusterState } from '../../src/health/index.ts'
-import { EMPTY_POLICY_REPORT, NO_FACTS, testHealth } from './support.ts'
 
 const none = { everywhere: 0, reduced: 0, underReplicated: 0, unavailable: 0, neverStored: 0, uncertain: 0 }
 const pins = {

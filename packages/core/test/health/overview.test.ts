@@ -1,16 +1,16 @@
 import { ClusterError, ClusterFacts, Id, isDrained, isRetired, Time } from '@ipfs-cluster/api'
 import type { Overview, PeerId } from '@ipfs-cluster/api'
+import { PEER_A, PEER_B } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { EMPTY_POLICY_REPORT, testHealth } from '@ipfs-cluster/testing/core/health/support'
+import { declaredPing, testPeerTable } from '@ipfs-cluster/testing/core/members'
+import { FakeState, OTHER_PEER as DOWN, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { groupsOf, overviewOf, readState } from '../../src/health/overview.ts'
 import type { OverviewComponents } from '../../src/health/overview.ts'
 import type { PeerReport } from '../../src/members/peer-report.ts'
 import { pinKey } from '../../src/state/codec/index.ts'
-import { PEER_A, PEER_B } from '../consensus/crdt/helpers.ts'
-import { declaredPing, testPeerTable } from '../helpers/members.ts'
 import { healthyHolders } from '../peer/holders.ts'
 import { pingFrom } from '../peer/ping.ts'
-import { FakeState, OTHER_PEER as DOWN, PEER, testCid, testPin } from '../tracker/fakes.ts'
-import { EMPTY_POLICY_REPORT, testHealth } from './support.ts'
 
 const DRAIN = { peer: PEER_A, kind: 'drain', at: 1, until: 0, toMinimum: false } as const
 

@@ -1,9 +1,9 @@
 import { Time } from '@ipfs-cluster/api'
+import { testHealth } from '@ipfs-cluster/testing/core/health/support'
 import { describe, expect, it } from '@jest/globals'
 import type { PeerFacts } from '../../src/health/index.ts'
 import { disk } from '../../src/health/peer-checks.ts'
 import { testCid } from '../../test-suites/support.ts'
-import { testHealth } from './support.ts'
 
 const START = 1_766_000_000_000
 const MINUTE = 60_000

@@ -1,9 +1,9 @@
+import { PEER_A as B, PEER_B as C } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { FakeState, PEER as SELF, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import type { CodedOverview } from '@ipfs-cluster/api'
 import { assessSafety } from '../../src/health/safety.ts'
 import type { SafetyComponents } from '../../src/health/safety.ts'
-import { PEER_A as B, PEER_B as C } from '../consensus/crdt/helpers.ts'
-import { FakeState, PEER as SELF, testCid, testPin } from '../tracker/fakes.ts'
 import { healthyHolders } from '../peer/holders.ts'
 
 const coded: CodedOverview = { total: 9, reduced: 4, critical: 0, lost: 0, unknown: 0 }

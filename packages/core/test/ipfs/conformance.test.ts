@@ -1,8 +1,8 @@
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
+import { setupOf } from '@ipfs-cluster/testing/core/ipfs/conformance.shared'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { ipfsConnectorSuite } from '../../test-suites/ipfs-connector.ts'
-import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
 import { FakeKubo } from './fake-kubo.ts'
-import { setupOf } from './conformance.shared.ts'
 
 ipfsConnectorSuite('ipfsHttp with a fake node', async () => {
   const node = await FakeKubo.start()

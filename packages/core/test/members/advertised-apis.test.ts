@@ -1,6 +1,6 @@
+import { testPeerTable } from '@ipfs-cluster/testing/core/members'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { AdvertisedApis } from '../../src/members/advertised-apis.ts'
-import { testPeerTable } from '../helpers/members.ts'
 import { ADVERTISED_APIS_TTL } from '../../src/members/defaults.ts'
 import { pingFrom } from '../peer/ping.ts'
 

@@ -1,9 +1,9 @@
 import { TrackerStatusBits } from '@ipfs-cluster/api'
+import { TestPeer } from '@ipfs-cluster/testing/core/peer/fakes'
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, expect, it } from '@jest/globals'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { infoOf } from '../../src/tracker/index.ts'
-import { TestPeer } from '../peer/fakes.ts'
-import { testCid, testPin } from '../tracker/fakes.ts'
 
 const peer = new TestPeer()
 afterEach(() => peer.stop())

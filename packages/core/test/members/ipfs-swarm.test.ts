@@ -1,9 +1,9 @@
+import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError, peerIdFromBytes } from '@ipfs-cluster/api'
 import type { Id, Metric, PeerId } from '@ipfs-cluster/api'
 import { IpfsSwarm, nodeAddresses } from '../../src/members/ipfs-swarm.ts'
 import { formatPing } from '../../src/members/metrics.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
 
 const SELF = 'self'
 const MINUTE = 60_000

@@ -1,10 +1,10 @@
 import { parseCid } from '@ipfs-cluster/api'
+import { testOwnership } from '@ipfs-cluster/testing/core/controllers'
+import { declaredPing, FOLLOWER, testPeerTable, WRITER } from '@ipfs-cluster/testing/core/members'
+import { OTHER_PEER, PEER, testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { readVector } from '@ipfs-cluster/testing/core/vectors'
 import { describe, expect, it } from '@jest/globals'
 import type { OwnershipComponents } from '../../src/members/ownership.ts'
-import { testOwnership } from '../helpers/controllers.ts'
-import { declaredPing, FOLLOWER, testPeerTable, WRITER } from '../helpers/members.ts'
-import { readVector } from '../helpers/vectors.ts'
-import { OTHER_PEER, PEER, testCid } from '../tracker/fakes.ts'
 
 interface Vector {
   name: string

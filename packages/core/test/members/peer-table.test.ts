@@ -1,3 +1,6 @@
+import { FOLLOWER, WRITER } from '@ipfs-cluster/testing/core/members'
+import { OTHER_PEER, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
 import { ClusterFacts, isDown, Time } from '@ipfs-cluster/api'
 import type { Metric, PeerId } from '@ipfs-cluster/api'
@@ -7,9 +10,6 @@ import { nullLogger, startAll } from '@ipfs-cluster/runtime'
 import { formatPing } from '../../src/members/metrics.ts'
 import type { Declaration } from '../../src/members/metrics.ts'
 import { PeerTable } from '../../src/members/peer-table.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { FOLLOWER, WRITER } from '../helpers/members.ts'
-import { OTHER_PEER, PEER } from '../tracker/fakes.ts'
 
 const DAY = 24 * 60 * 60 * 1000
 

@@ -2,14 +2,14 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { Time } from '@ipfs-cluster/api'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
 import { nullLogger, stopAll } from '@ipfs-cluster/runtime'
+import { scratchDatastore } from '@ipfs-cluster/testing/core/datastore'
+import { declaredPing, FOLLOWER, testPeerTable, WRITER } from '@ipfs-cluster/testing/core/members'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import type { ReceivedMetric } from '../../src/allocation/monitor/index.ts'
 import type { RemovalGateComponents } from '../../src/members/removal-gate.ts'
 import { RemovalGate } from '../../src/members/removal-gate.ts'
 import type { SyncMessage } from '../../src/members/rpc/sync-message.ts'
-import { scratchDatastore } from '../helpers/datastore.ts'
-import { declaredPing, FOLLOWER, testPeerTable, WRITER } from '../helpers/members.ts'
-import { testCid } from '../tracker/fakes.ts'
 
 const DAY = 86_400_000
 const gates: RemovalGate[] = []

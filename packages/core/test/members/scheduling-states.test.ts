@@ -1,7 +1,7 @@
+import { testFacts } from '@ipfs-cluster/testing/core/members'
+import { OTHER_PEER, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { SchedulingStates } from '../../src/members/scheduling-states.ts'
-import { testFacts } from '../helpers/members.ts'
-import { OTHER_PEER, PEER } from '../tracker/fakes.ts'
 
 const DAY = 86_400_000
 const MAINTENANCE = { peer: PEER, kind: 'maintenance', until: 0, toMinimum: false } as const

@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { collect, OTHER_PEER as FOLLOWER, PEER, testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { MemoryNetwork } from '@ipfs-cluster/testing/p2p/memory-streams'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { emptyPin, Time } from '@ipfs-cluster/api'
 import type { Id, PinInfo } from '@ipfs-cluster/api'
 import { EXTENSION_PROTOCOL, RPC_PROTOCOL, rpcClient } from '@ipfs-cluster/gorpc'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
-import { MemoryNetwork } from '../../../lib/p2p/test/helpers/memory-streams.ts'
 import { MAX_UNTRUSTED_REPLY } from '../../src/members/defaults.ts'
 import { EXTENSIONS } from '../../src/members/rpc/extensions.ts'
 import { encodeListing } from '../../src/members/rpc/listing-messages.ts'
@@ -15,7 +16,6 @@ import { msgpack, pinKey } from '../../src/state/codec/index.ts'
 import { detailedEntry, infoOf } from '../../src/tracker/index.ts'
 import { pinInfo } from '../../src/tracker/status.ts'
 import { responseHeaderMsgpack } from '../../../lib/gorpc/src/header.ts'
-import { collect, OTHER_PEER as FOLLOWER, PEER, testCid } from '../tracker/fakes.ts'
 
 const { encodeMsgpack, pinInfoMsgpack } = msgpack
 const CID = testCid(1)

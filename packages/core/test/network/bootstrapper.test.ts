@@ -1,9 +1,9 @@
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { AddressBook } from '../../src/network/addresses/address-book.ts'
 import type { BootstrapperInit } from '../../src/network/bootstrapper.ts'
 import { Bootstrapper } from '../../src/network/bootstrapper.ts'
-import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
 
 const PEERS = Array.from({ length: 20 }, (_, index) => `peer${index}`)
 

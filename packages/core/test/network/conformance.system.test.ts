@@ -1,6 +1,6 @@
 import { networkSuite } from '@ipfs-cluster/core/test-suites/network'
+import { SECRET } from '@ipfs-cluster/testing/core/network/networks'
 import { network } from '../../src/network/index.ts'
-import { SECRET } from './networks.ts'
 
 networkSuite(
   'libp2p',

@@ -1,9 +1,9 @@
+import type { TestNetwork } from '@ipfs-cluster/testing/core/network/networks'
+import { TestNetworks } from '@ipfs-cluster/testing/core/network/networks'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { stopAll } from '@ipfs-cluster/runtime'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import type { TestNetwork } from './networks.ts'
-import { TestNetworks } from './networks.ts'
 
 const networks = new TestNetworks()
 afterEach(() => networks.stop())

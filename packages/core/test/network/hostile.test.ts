@@ -1,10 +1,10 @@
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 import { once } from 'node:events'
+import { TestNetworks } from '@ipfs-cluster/testing/core/network/networks'
+import type { TestNetwork } from '@ipfs-cluster/testing/core/network/networks'
+import { readVector } from '@ipfs-cluster/testing/core/vectors'
 import { afterEach, expect, it } from '@jest/globals'
-import { readVector } from '../helpers/vectors.ts'
-import { TestNetworks } from './networks.ts'
-import type { TestNetwork } from './networks.ts'
 
 const networks = new TestNetworks()
 const sockets: Socket[] = []

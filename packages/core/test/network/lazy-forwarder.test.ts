@@ -1,10 +1,10 @@
+import type { TestNetwork } from '@ipfs-cluster/testing/core/network/networks'
+import { TestNetworks } from '@ipfs-cluster/testing/core/network/networks'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, expect, it, jest } from '@jest/globals'
 import type { RPC } from '@libp2p/gossipsub/message'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import type { Topic } from '../../src/network/index.ts'
 import type { ValidatingGossipSub } from '../../src/network/pubsub/gossip-options.ts'
-import type { TestNetwork } from './networks.ts'
-import { TestNetworks } from './networks.ts'
 
 const TOPIC = 'test.topic'
 

@@ -1,7 +1,7 @@
+import { readVectors, toHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
 import { ProtobufReader } from '@ipfs-cluster/p2p/protobuf'
 import { messageId } from '../../src/network/index.ts'
-import { readVectors, toHex } from '../state/codec/vectors.ts'
 
 const FROM = 1
 const SEQNO = 3

@@ -1,5 +1,6 @@
 import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { frame, libp2pByteStream } from '@ipfs-cluster/p2p'
+import { OTHER_PEER, PEER } from '@ipfs-cluster/testing/peers'
 import { describe, expect, it } from '@jest/globals'
 import type { Connection, Stream } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
@@ -9,7 +10,6 @@ import { withoutUnusableRelays } from '../../src/network/nat/addresses.ts'
 import { AutoNatServer, requestDialBack } from '../../src/network/nat/autonat.ts'
 import type { Reachability } from '../../src/network/nat/autonat.ts'
 import { ExternalAddress } from '../../src/network/nat/external-address.ts'
-import { OTHER_PEER, PEER } from '../../../lib/runtime/test/helpers/peers.ts'
 
 const id = peerIdFromString(PEER)
 const OWN = ['/ip4/192.168.1.2/tcp/9096']

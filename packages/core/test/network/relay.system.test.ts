@@ -1,8 +1,8 @@
+import { TestNetworks } from '@ipfs-cluster/testing/core/network/networks'
+import type { TestNetwork } from '@ipfs-cluster/testing/core/network/networks'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { peerIdFromString } from '@libp2p/peer-id'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { TestNetworks } from './networks.ts'
-import type { TestNetwork } from './networks.ts'
 
 const PROTOCOL = '/test/1.0.0'
 const networks = new TestNetworks()

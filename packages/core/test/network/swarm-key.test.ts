@@ -1,6 +1,6 @@
+import { swarmKey } from '@ipfs-cluster/testing/core/network/swarm-key'
+import { readVector } from '@ipfs-cluster/testing/core/vectors'
 import { expect, it } from '@jest/globals'
-import { readVector } from '../helpers/vectors.ts'
-import { swarmKey } from './swarm-key.ts'
 
 interface SecretVector {
   json_value: { swarm_key_file?: string }

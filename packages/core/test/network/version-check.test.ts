@@ -1,7 +1,7 @@
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { VERSION_CHECK_DELAY } from '../../src/network/defaults.ts'
 import { VersionCheck } from '../../src/network/version-check.ts'
-import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
 
 const RPC = '/ipfscluster/1.0/rpc'
 

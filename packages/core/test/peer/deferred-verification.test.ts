@@ -1,5 +1,9 @@
 import { readdir, readFile, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { FakeIpfsNode } from '@ipfs-cluster/testing/core/peer/fakes'
+import { PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
+import { until } from '@ipfs-cluster/testing/until'
 import { expect, it, jest } from '@jest/globals'
 import { createIdentity, defaultServiceConfig } from '@ipfs-cluster/config'
 import { levelDatastore } from '@ipfs-cluster/datastore'
@@ -7,10 +11,6 @@ import type { FileDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import { crdtSetup } from '../../src/peer/consensus-setup.ts'
 import { createPeer, peerInitFromConfig } from '../../src/peer/index.ts'
-import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { PEER, testCid, testPin } from '../tracker/fakes.ts'
-import { FakeIpfsNode } from './fakes.ts'
 
 /** A closed datastore with a table that was damaged after its last verification. */
 async function damagedDatastore(location: string): Promise<FileDatastore> {

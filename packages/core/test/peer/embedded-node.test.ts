@@ -1,5 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { collect, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { defaultAddParams, defaultPinOptions, parseCid } from '@ipfs-cluster/api'
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
@@ -7,9 +10,6 @@ import type { IpfsNode } from '@ipfs-cluster/ipfs-node'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry, Peer } from '../../src/peer/index.ts'
 import { createPeer } from '../../src/peer/index.ts'
-import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { collect, PEER } from '../tracker/fakes.ts'
 
 const ABSENT = parseCid('QmP63DkAFEnDYNjDYBpyNDfttu1fvUw99x1brscPzpqmmq')
 

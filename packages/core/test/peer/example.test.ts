@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { describe, expect, it } from '@jest/globals'
-import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
-import { testCid } from '../tracker/fakes.ts'
 import { pinOnce } from './example.ts'
 
 describe('the example in the package documentation', () => {

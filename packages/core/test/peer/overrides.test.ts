@@ -1,12 +1,12 @@
+import { FakeConsensus, FakeIpfsNode } from '@ipfs-cluster/testing/core/peer/fakes'
+import { collect, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { defaultPinOptions } from '@ipfs-cluster/api'
 import { createIdentity } from '@ipfs-cluster/config'
 import { createPeer, memoryDatastore, network, pinTracker } from '../../src/index.ts'
 import type { Network, Peer, PeerInit } from '../../src/index.ts'
-import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { collect, testCid, testPin } from '../tracker/fakes.ts'
-import { FakeConsensus, FakeIpfsNode } from './fakes.ts'
 
 const CID = testCid(1)
 const peers: Peer[] = []

@@ -1,15 +1,15 @@
 import { join } from 'node:path'
+import { FakeIpfsNode } from '@ipfs-cluster/testing/core/peer/fakes'
+import { collect, testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { defaultAddParams, defaultPinOptions } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
 import { createIdentity, defaultServiceConfig } from '@ipfs-cluster/config'
 import type { AddEntry, Peer, PeerInit } from '../../src/peer/index.ts'
 import { createPeer, peerInitFromConfig } from '../../src/peer/index.ts'
-import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { collect, testCid } from '../tracker/fakes.ts'
-import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
-import { FakeIpfsNode } from './fakes.ts'
 
 const identity = await createIdentity()
 const PEER = identity.id

@@ -1,3 +1,6 @@
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { defaultPinOptions } from '@ipfs-cluster/api'
 import { createIdentity, parseServiceConfig } from '@ipfs-cluster/config'
@@ -6,9 +9,6 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createPeer, loadPlugins, peerInitFromConfig } from '../../src/peer/index.ts'
 import type { Peer } from '../../src/peer/index.ts'
-import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { testCid } from '../tracker/fakes.ts'
 
 const docs = await readFile(new URL('../../../../docs/how-to/embedding.md', import.meta.url), 'utf8')
 

@@ -1,10 +1,10 @@
 import { EventBus } from '@ipfs-cluster/runtime'
+import { IPFS_ID, OTHER_PEER, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { until } from '@ipfs-cluster/testing/until'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { Readiness } from '../../src/peer/readiness.ts'
 import type { Outage } from '../../../lib/raft/src/outage.ts'
-import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { IPFS_ID, OTHER_PEER, PEER } from '../tracker/fakes.ts'
 
 /** Stages of the start, completed by the test. */
 class Stages {

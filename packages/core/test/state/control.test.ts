@@ -1,13 +1,13 @@
 import { controlKey, controlOf, defaultPinOptions, Pin, withControl } from '@ipfs-cluster/api'
 import type { PinOptions } from '@ipfs-cluster/api'
+import { testReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { TestPeer } from '@ipfs-cluster/testing/core/peer/fakes'
+import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { decodePin, encodePin } from '../../src/state/codec/index.ts'
 import { importState, isRequested } from '../../src/state/index.ts'
-import { testReplica } from '../consensus/crdt/helpers.ts'
-import { TestPeer } from '../peer/fakes.ts'
-import { OTHER_PEER, PEER, testCid, testPin } from '../tracker/fakes.ts'
 
 const [A, B] = [testCid(1), testCid(2)]
 const STATE = { replicas: 2, replacedBy: { cid: B, timesPinned: 1, timestamp: 0 } }

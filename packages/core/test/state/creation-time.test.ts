@@ -1,8 +1,8 @@
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
-import { pinKey } from '@ipfs-cluster/core/internal/state/codec'
-import { creationTime } from '@ipfs-cluster/core/internal/state'
-import { someCid } from '../../../lib/merkle-crdt/test/support.ts'
+import { pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
+import { creationTime } from '@ipfs-cluster/core/internal-do-not-import/state'
 
 const SECOND = new Time(1_795_253_828)
 

@@ -1,17 +1,17 @@
+import { pinOf } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { PinTypeBits, Time } from '@ipfs-cluster/api'
 import type { PinType } from '@ipfs-cluster/api'
-import { encodePin, pinKey } from '@ipfs-cluster/core/internal/state/codec'
-import { datastorePinState, linesOfPins, PageLoader, PinIndex } from '@ipfs-cluster/core/internal/state'
-import type { ListOptions, PinLines, PinState } from '@ipfs-cluster/core/internal/state'
+import { encodePin, pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
+import { datastorePinState, linesOfPins, PageLoader, PinIndex } from '@ipfs-cluster/core/internal-do-not-import/state'
+import type { ListOptions, PinLines, PinState } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import fc from 'fast-check'
-import { someCid } from '../../../lib/merkle-crdt/test/support.ts'
 import { compactPages } from '../../src/state/pages/compaction.ts'
 import { PAGE_SIZE, PageCodec } from '../../src/state/pages/page.ts'
-import { pinOf } from '../consensus/crdt/helpers.ts'
 
 const PINS = { prefix: '/r/', suffix: '/v' }
 const TYPES: PinType[] = ['pin', 'meta-pin', 'clusterdag-pin', 'shard-pin']

@@ -1,17 +1,17 @@
 import { controlKey, peerIdFromBytes, peerIdToBytes, PinTypeBits, REPLICATION_STATES, Time } from '@ipfs-cluster/api'
 import type { Pin, PinsOverview, PinType } from '@ipfs-cluster/api'
-import { encodePin, pinKey } from '@ipfs-cluster/core/internal/state/codec'
-import { creationTime, datastorePinState, PinIndex, ROOT_TYPES } from '@ipfs-cluster/core/internal/state'
-import type { CreationListOptions, PinState } from '@ipfs-cluster/core/internal/state'
+import { encodePin, pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
+import { creationTime, datastorePinState, PinIndex, ROOT_TYPES } from '@ipfs-cluster/core/internal-do-not-import/state'
+import type { CreationListOptions, PinState } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
+import { PEER_A, PEER_B, pinOf } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it, jest } from '@jest/globals'
 import fc from 'fast-check'
-import { someCid } from '../../../lib/merkle-crdt/test/support.ts'
 import { countReplicas, Holders, listByReplicas } from '../../src/content/replicas/index.ts'
 import type { HolderState } from '../../src/content/replicas/index.ts'
-import { PEER_A, PEER_B, pinOf } from '../consensus/crdt/helpers.ts'
 
 /** Fields by kind of pin. */
 const KINDS = {

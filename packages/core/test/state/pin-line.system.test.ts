@@ -1,10 +1,10 @@
+import { storedPins } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { compareText, emptyPin, Pin, Time } from '@ipfs-cluster/api'
 import fc from 'fast-check'
 import { encodePin, LineBuffer, pinKey, putStoredPin } from '../../src/state/codec/index.ts'
 import { joinPinLines, keyOfLine, searchTextOf, seekPinLine, splitPinLines } from '../../src/state/pages/pin-line.ts'
-import { testCid } from '../tracker/fakes.ts'
-import { storedPins } from './codec/arbitraries.ts'
 
 function bytesOf(pins: readonly Pin[]): Buffer {
   const buffer = new LineBuffer()

@@ -1,15 +1,15 @@
+import { pinOf } from '@ipfs-cluster/testing/core/consensus/crdt/support'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { Pin, PinTypeBits } from '@ipfs-cluster/api'
 import type { PinType } from '@ipfs-cluster/api'
-import { decodePin, encodePin, pinKey, pinKeyToCid } from '@ipfs-cluster/core/internal/state/codec'
-import { PinIndex, datastorePinState } from '@ipfs-cluster/core/internal/state'
-import type { PinState } from '@ipfs-cluster/core/internal/state'
+import { decodePin, encodePin, pinKey, pinKeyToCid } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
+import { PinIndex, datastorePinState } from '@ipfs-cluster/core/internal-do-not-import/state'
+import type { PinState } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
-import { pinOf } from '../consensus/crdt/helpers.ts'
 
 const cidOf = (n: number): CID =>
   CID.createV1(0x55, Digest.create(0x12, new Uint8Array(32).fill(n, 0, 2).fill(n >> 8, 2, 4)))

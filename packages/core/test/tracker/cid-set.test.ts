@@ -1,11 +1,11 @@
 import { FingerprintSet } from '@ipfs-cluster/dag'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { create } from 'multiformats/hashes/digest'
 import { cidOfKey, keyOfCid } from '../../src/state/cid-key.ts'
-import { testCid } from './fakes.ts'
 
 const digest = fc.uint8Array({ minLength: 32, maxLength: 32 })
 const cids: fc.Arbitrary<CID> = fc.oneof(

@@ -1,8 +1,8 @@
+import { FakeIpfs, testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
 import { keyOfCid } from '../../src/state/cid-key.ts'
 import { IpfsPinset } from '../../src/tracker/ipfs-pinset.ts'
-import { FakeIpfs, testCid } from './fakes.ts'
 
 const PINNED = { cid: testCid(1).toString(), maxDepth: -1 }
 

@@ -1,3 +1,12 @@
+import {
+  collect,
+  FakeState,
+  IPFS_ID,
+  OTHER_PEER,
+  PEER,
+  testCid,
+  testPin
+} from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import type { Pin } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
@@ -11,7 +20,6 @@ import type { IpfsPin, IpfsPinStatus } from '../../src/ipfs/interface.ts'
 import type { PinTrackerComponents } from '../../src/tracker/index.ts'
 import { operationFor } from '../../src/tracker/placement.ts'
 import { StatelessTracker } from '../../src/tracker/tracker.ts'
-import { collect, FakeState, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from './fakes.ts'
 
 /** CIDs of the cluster. The user has pinned others on the same IPFS node. */
 const CIDS = 4

@@ -1,11 +1,11 @@
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
+import { collect, FakeState, OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { pinKey } from '../../src/state/codec/index.ts'
 import type { StoppedPeerComponents } from '../../src/tracker/stopped-peer.ts'
 import { keepUnpins } from '../../src/tracker/stopped-peer.ts'
 import { unpinRecord } from '../../src/tracker/queue/retry-store.ts'
-import { collect, FakeState, OTHER_PEER, PEER, testCid, testPin } from './fakes.ts'
 
 const ELSEWHERE = { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [OTHER_PEER] }
 

@@ -1,10 +1,19 @@
+import {
+  collect,
+  FakeIpfs,
+  FakeState,
+  IPFS_ID,
+  OTHER_PEER,
+  PEER,
+  testCid,
+  testPin
+} from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { cidToText } from '@ipfs-cluster/api'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { KuboError } from '../../src/ipfs/index.ts'
 import { StatelessTracker } from '../../src/tracker/tracker.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { collect, FakeIpfs, FakeState, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from './fakes.ts'
 
 let lines: string[]
 let state: FakeState

@@ -3,8 +3,19 @@ import type { Pin, PinInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/ap
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, EventBus, FifoSet, nullLogger } from '@ipfs-cluster/runtime'
+import { scratchDatastore } from '@ipfs-cluster/testing/core/datastore'
+import {
+  collect,
+  FakeIpfs,
+  FakeState,
+  IPFS_ID,
+  OTHER_PEER,
+  PEER,
+  testCid,
+  testPin
+} from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, jest } from '@jest/globals'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { DamageRecord, DamageReports } from '../../src/content/verify/index.ts'
 import { KuboError } from '../../src/ipfs/index.ts'
 import { encodePin, pinKey } from '../../src/state/codec/index.ts'
@@ -14,8 +25,6 @@ import type { PinTrackerComponents, PinTrackerEvents, PinTrackerInit } from '../
 import { infoOf } from '../../src/tracker/listing/status-entry.ts'
 import { FULL_QUEUE } from '../../src/tracker/queue/operation.ts'
 import { StatelessTracker } from '../../src/tracker/tracker.ts'
-import { scratchDatastore } from '../helpers/datastore.ts'
-import { collect, FakeIpfs, FakeState, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from './fakes.ts'
 
 const DOWN = 'Post "http://127.0.0.1:5001/api/v0/pin/ls": dial tcp 127.0.0.1:5001: connect: connection refused'
 const ELSEWHERE = { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [OTHER_PEER] }

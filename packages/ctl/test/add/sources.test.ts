@@ -1,9 +1,9 @@
 import process from 'node:process'
 import { text } from 'node:stream/consumers'
 import { isStream } from '@ipfs-cluster/snapshots/files'
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { describe, expect, it } from '@jest/globals'
 import { sourceOf } from '../../src/add/sources.ts'
-import { cannedPeer } from '../canned-peer.ts'
 
 async function fetched(url: string): Promise<string> {
   const source = sourceOf(process, url)

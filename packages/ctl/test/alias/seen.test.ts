@@ -1,7 +1,7 @@
 import { Alias, AliasVersion, parseCid } from '@ipfs-cluster/api'
 import type { Io } from '@ipfs-cluster/cli-kit'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
-import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
 import { LocalAlias } from '../../src/local-alias.ts'
 import { findSeen, recordSeen } from '../../src/alias/seen.ts'
 

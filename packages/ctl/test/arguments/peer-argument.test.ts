@@ -1,9 +1,9 @@
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
+import type { CannedResponse } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { findPeer } from '../../src/arguments/peer-argument.ts'
 import { nameOfPeers } from '../../src/peer-names.ts'
-import { cannedPeer } from '../canned-peer.ts'
-import type { CannedResponse } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'

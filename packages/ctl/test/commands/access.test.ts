@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { ServedPeer } from '../../../http/test/access/served-peer.ts'
-import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
-import { cannedPeer } from '../canned-peer.ts'
 import { rowsOf, run } from '../run.ts'
 
 const served = new ServedPeer()

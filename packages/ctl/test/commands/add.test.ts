@@ -1,8 +1,8 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
-import { cannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
 const FIRST = { name: 'a', cid: 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm', size: 3 }

@@ -1,8 +1,8 @@
 import { mkdir, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { ServedPeer } from '../../../http/test/access/served-peer.ts'
-import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
 import { run } from '../run.ts'
 
 /** The files `a`, `b` and `c`, which need no blocks. */

@@ -1,6 +1,6 @@
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
+import type { CannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { describe, expect, it } from '@jest/globals'
-import { cannedPeer } from '../canned-peer.ts'
-import type { CannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
 const GO_PEER = '12D3KooWMAWNNLgRRsWu5Ah4hd6ecnoWGg78kCGpHaY7UAAJiLrF'

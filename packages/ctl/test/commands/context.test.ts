@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
+import type { CannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { cannedPeer } from '../canned-peer.ts'
-import type { CannedPeer } from '../canned-peer.ts'
 import { rowsOf, run } from '../run.ts'
 
 let HOME: string

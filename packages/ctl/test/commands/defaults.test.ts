@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { cannedPeer } from '../canned-peer.ts'
 import { objectsOf, run } from '../run.ts'
 
 describe('defaults of the global options', () => {

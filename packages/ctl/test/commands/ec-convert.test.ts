@@ -1,5 +1,5 @@
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { expect, it } from '@jest/globals'
-import { cannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'

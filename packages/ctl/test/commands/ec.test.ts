@@ -1,6 +1,6 @@
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
+import type { CannedResponse } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { describe, expect, it } from '@jest/globals'
-import { cannedPeer } from '../canned-peer.ts'
-import type { CannedResponse } from '../canned-peer.ts'
 import { rowsOf, run } from '../run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'

@@ -1,5 +1,5 @@
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { expect, it } from '@jest/globals'
-import { cannedPeer } from '../canned-peer.ts'
 import { objectsOf, rowsOf, run } from '../run.ts'
 
 it('health ready has the exit status and the reason', async () => {

@@ -1,5 +1,5 @@
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { describe, expect, it, jest } from '@jest/globals'
-import { cannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
 const ID = {

@@ -1,6 +1,6 @@
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
+import type { CannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { describe, expect, it } from '@jest/globals'
-import { cannedPeer } from '../canned-peer.ts'
-import type { CannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
 const ID = '12D3KooWHVXoJnv2ifmr9K6LWwJPXxkfvzZRHzjiTZMvybeTnwPy'

@@ -1,6 +1,6 @@
+import { randomBlock } from '@ipfs-cluster/testing/core/controllers/sizes/dags'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { expect, it } from '@jest/globals'
-import { ServedPeer } from '../../../http/test/access/served-peer.ts'
-import { randomBlock } from '../../../core/test/controllers/sizes/dags.ts'
 import { rowsOf, run } from '../run.ts'
 
 const served = new ServedPeer()

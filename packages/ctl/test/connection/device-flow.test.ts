@@ -1,8 +1,8 @@
 import { ERROR_CODE_HEADER } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
+import type { CannedResponse } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { expect, it } from '@jest/globals'
-import { cannedPeer } from '../canned-peer.ts'
-import type { CannedResponse } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
 const ISSUER = 'https://id.example.org'

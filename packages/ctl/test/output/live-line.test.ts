@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { afterAll, describe, expect, it } from '@jest/globals'
 import { LiveLine } from '@ipfs-cluster/cli-kit'
 import { TransferLine } from '../../src/transfer-line.ts'
-import { cannedPeer } from '../canned-peer.ts'
 import { run } from '../run.ts'
 import { surveyOf } from '../../../snapshots/src/files/survey.ts'
 

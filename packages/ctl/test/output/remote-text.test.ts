@@ -1,7 +1,7 @@
+import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
+import type { CannedResponse } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { expect, it } from '@jest/globals'
 import { ENCODINGS } from '../../src/output/form.ts'
-import { cannedPeer } from '../canned-peer.ts'
-import type { CannedResponse } from '../canned-peer.ts'
 import { run } from '../run.ts'
 
 const cid = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'

@@ -1,9 +1,9 @@
 import { mkdir, readFile, rename } from 'node:fs/promises'
 import { join } from 'node:path'
+import { RecordingLog } from '@ipfs-cluster/testing/daemon/recording-log'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
-import { removeDirectory, temporaryDirectory } from '../../../lib/runtime/test/helpers/temp-directory.ts'
 import { AuditWriter } from '../../src/log/audit-writer.ts'
-import { RecordingLog } from '../helpers/recording-log.ts'
 
 const ALICE = { api: 'restapi', user: 'alice', address: '10.0.0.7' }
 const PIN = { operation: 'pin', target: 'bafkqaaa', status: 200 }

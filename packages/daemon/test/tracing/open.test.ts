@@ -1,8 +1,8 @@
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { PEER } from '@ipfs-cluster/testing/peers'
 import { describe, expect, it } from '@jest/globals'
 import { defaultServiceConfig } from '@ipfs-cluster/config'
 import type { Tracer } from '@ipfs-cluster/runtime'
-import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
-import { PEER } from '../../../lib/runtime/test/helpers/peers.ts'
 import { openTracer } from '../../src/tracing/open.ts'
 import type { TracerInit } from '../../src/tracing/open.ts'
 

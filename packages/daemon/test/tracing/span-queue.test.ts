@@ -1,6 +1,6 @@
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { describe, expect, it } from '@jest/globals'
 import type { ReadableSpan, SpanExporter } from '@opentelemetry/sdk-trace'
-import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
 import { spanQueue } from '../../src/tracing/span-queue.ts'
 
 type Export = Parameters<SpanExporter['export']>

@@ -1,6 +1,6 @@
 import type { Pin } from '@ipfs-cluster/api'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
-import { ShareLedger, undoPin } from '@ipfs-cluster/core/internal/tracker/volunteer'
+import { ShareLedger, undoPin } from '@ipfs-cluster/core/internal-do-not-import/tracker/volunteer'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 

@@ -1,5 +1,5 @@
+import { MockIpfs } from '@ipfs-cluster/testing/service/mock-ipfs'
 import { describe, expect, it } from '@jest/globals'
-import { MockIpfs } from '../../../service/test/helpers/mock-ipfs.ts'
 import { isIpfsOnline, waitForIpfs } from '../../src/ipfs/wait.ts'
 
 /** An address on which nothing listens. */

@@ -1,7 +1,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { ClusterError, TOKEN_PREFIX } from '@ipfs-cluster/api'
-import { refusalOf } from '@ipfs-cluster/core/internal/peer'
+import { refusalOf } from '@ipfs-cluster/core/internal-do-not-import/peer'
 import type { Caller, Cluster } from '@ipfs-cluster/core'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { HeaderList } from '../reply/reply.ts'

@@ -1,4 +1,4 @@
-import type { CreationPlace } from '@ipfs-cluster/core/internal/state'
+import type { CreationPlace } from '@ipfs-cluster/core/internal-do-not-import/state'
 
 /** Bytes of pins after which a page ends. Only pins with much metadata reach it. */
 export const MAX_PAGE_BYTES: number = 1 << 20

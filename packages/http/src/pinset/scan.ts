@@ -1,9 +1,14 @@
 import { controlKey, parseCid, quote, Time } from '@ipfs-cluster/api'
 import type { PeerId, PinType } from '@ipfs-cluster/api'
-import { keyOfCidText } from '@ipfs-cluster/core/internal/state/codec'
+import { keyOfCidText } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import type { Cluster } from '@ipfs-cluster/core'
-import { creationTime, typeBitsOf } from '@ipfs-cluster/core/internal/state'
-import type { CreationPlace, ListOptions, NamePredicate, PinState } from '@ipfs-cluster/core/internal/state'
+import { creationTime, typeBitsOf } from '@ipfs-cluster/core/internal-do-not-import/state'
+import type {
+  CreationPlace,
+  ListOptions,
+  NamePredicate,
+  PinState
+} from '@ipfs-cluster/core/internal-do-not-import/state'
 import { pinPredicate } from './pin-predicate.ts'
 import type { PinFilter } from './pin-predicate.ts'
 

@@ -1,5 +1,5 @@
 import { ClusterError, labelsSize, Time } from '@ipfs-cluster/api'
-import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/internal/state/codec'
+import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import type { Cluster, OwnedPin, OwnedRequests, RequestLabels } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'

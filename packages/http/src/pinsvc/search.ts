@@ -1,5 +1,5 @@
-import { ROOT_TYPES } from '@ipfs-cluster/core/internal/state'
-import type { CreationPlace, PinState } from '@ipfs-cluster/core/internal/state'
+import { ROOT_TYPES } from '@ipfs-cluster/core/internal-do-not-import/state'
+import type { CreationPlace, PinState } from '@ipfs-cluster/core/internal-do-not-import/state'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { compareNewest, TopK } from '../pinset/creation-order.ts'
 import type { PinFilter } from '../pinset/pin-predicate.ts'

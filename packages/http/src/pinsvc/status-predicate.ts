@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { decodeStatusEntry } from '@ipfs-cluster/core/internal/peer'
+import { decodeStatusEntry } from '@ipfs-cluster/core/internal-do-not-import/peer'
 import type { Cluster } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { LivePeers } from './live-peers.ts'

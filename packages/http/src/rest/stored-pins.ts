@@ -1,7 +1,13 @@
 import { ClusterError, SizedPin } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { decodePin, keyToText, LineBuffer, pinKeyToCid, putStoredPin } from '@ipfs-cluster/core/internal/state/codec'
-import type { PinLines, StoredPin } from '@ipfs-cluster/core/internal/state'
+import {
+  decodePin,
+  keyToText,
+  LineBuffer,
+  pinKeyToCid,
+  putStoredPin
+} from '@ipfs-cluster/core/internal-do-not-import/state/codec'
+import type { PinLines, StoredPin } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { ItemsLeftOutError } from '../reply/failure.ts'
 import type { LineBytes } from '../reply/reply.ts'

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { rawBlock } from '@ipfs-cluster/dag'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Result, Session } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it, jest } from '@jest/globals'
 import { Aliases } from '../../../core/src/operations/aliases/index.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { ServedPeer } from './served-peer.ts'
-import type { Result, Session } from './served-peer.ts'
 
 const served = new ServedPeer()
 

@@ -4,10 +4,10 @@ import { Readable } from 'node:stream'
 import { parseCid } from '@ipfs-cluster/api'
 import type { UserSettings } from '@ipfs-cluster/api'
 import { rawBlock } from '@ipfs-cluster/dag'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Result } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { ServedPeer } from './served-peer.ts'
-import type { Result } from './served-peer.ts'
 
 const served = new ServedPeer({}, { trashRetention: 3_600_000 })
 

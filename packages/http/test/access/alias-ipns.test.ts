@@ -3,12 +3,12 @@ import { Readable } from 'node:stream'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { IpnsRouting } from '@ipfs-cluster/core/ipfs'
 import type { PeerInit } from '@ipfs-cluster/core'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Session } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import { createIPNSRecord, marshalIPNSRecord, unmarshalIPNSRecord } from 'ipns'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { ServedPeer } from './served-peer.ts'
-import type { Session } from './served-peer.ts'
 
 /** Keeps the last record of each name, so that it shows any attempt to go back. */
 const network = new Map<string, Uint8Array>()

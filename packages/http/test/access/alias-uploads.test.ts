@@ -3,11 +3,11 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { AGE_VERSION_LINE, defaultAddParams, INDEX_NAME, parseCid } from '@ipfs-cluster/api'
 import { cborBlock, encodeCarHeader, encodeSectionHeader, rawBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Result, Session } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { ServedPeer } from './served-peer.ts'
-import type { Result, Session } from './served-peer.ts'
 
 const served = new ServedPeer()
 

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Session } from '@ipfs-cluster/testing/http/access/served-peer'
 import { expect, it } from '@jest/globals'
-import { ServedPeer } from './served-peer.ts'
-import type { Session } from './served-peer.ts'
 
 const served = new ServedPeer()
 

@@ -1,10 +1,10 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Result, Session } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { beforeAll, describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { ServedPeer } from './served-peer.ts'
-import type { Result, Session } from './served-peer.ts'
 
 const served = new ServedPeer()
 const BLOCKED = 'blocked and cannot be provided'

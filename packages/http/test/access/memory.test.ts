@@ -3,10 +3,10 @@ import { once } from 'node:events'
 import { request } from 'node:http'
 import type { ClientRequest } from 'node:http'
 import { memoryBudget } from '@ipfs-cluster/runtime'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { ApiName, Session } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, expect, it } from '@jest/globals'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { ServedPeer } from './served-peer.ts'
-import type { ApiName, Session } from './served-peer.ts'
 
 const MIB = 1 << 20
 const budgets = { tenants: memoryBudget(24 * MIB, 10 * MIB), operators: memoryBudget(200 * MIB) }

@@ -2,10 +2,10 @@
 import { hash } from 'node:crypto'
 import { ClusterFacts, VERSION } from '@ipfs-cluster/api'
 import type { PeerInit } from '@ipfs-cluster/core'
-import { Records, REQUESTS } from '@ipfs-cluster/core/internal/consensus/records'
+import { Records, REQUESTS } from '@ipfs-cluster/core/internal-do-not-import/consensus/records'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { beforeAll, describe, expect, it, jest } from '@jest/globals'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { ServedPeer } from './served-peer.ts'
 
 function requiring(json: object): ServedPeer {
   const configure = (init: PeerInit): PeerInit => ({ ...init, facts: { configured: ClusterFacts.fromJSON(json) } })

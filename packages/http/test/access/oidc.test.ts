@@ -5,14 +5,14 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { JsonObject } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import { LONG_DEADLINES } from '@ipfs-cluster/testing/http/deadlines'
 import { afterAll, beforeAll, expect, it, jest } from '@jest/globals'
 import { SignJWT, UnsecuredJWT } from 'jose'
 import { oidcIssuers } from '../../../config/src/sections/oidc.ts'
 import { LoginThrottle } from '../../src/auth/login-throttle.ts'
 import { restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'
-import { ServedPeer } from './served-peer.ts'
-import { LONG_DEADLINES } from '../deadlines.ts'
 
 const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'P-256' })
 const { publicKey, privateKey } = newKeys()

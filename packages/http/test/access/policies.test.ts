@@ -1,6 +1,6 @@
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { expect, it } from '@jest/globals'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { ServedPeer } from './served-peer.ts'
 
 const served = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
 const replicas = { min: 1, max: 1 }

@@ -4,12 +4,12 @@ import { defaultAddParams } from '@ipfs-cluster/api'
 import type { Usage } from '@ipfs-cluster/api'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { Block } from '@ipfs-cluster/dag'
+import { carOf, falseRoot, randomBlock } from '@ipfs-cluster/testing/core/controllers/sizes/dags'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Session } from '@ipfs-cluster/testing/http/access/served-peer'
+import { PEER } from '@ipfs-cluster/testing/http/fake-cluster'
+import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
-import { carOf, falseRoot, randomBlock } from '../../../core/test/controllers/sizes/dags.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { PEER } from '../fake-cluster.ts'
-import { ServedPeer } from './served-peer.ts'
-import type { Session } from './served-peer.ts'
 
 const served = new ServedPeer()
 

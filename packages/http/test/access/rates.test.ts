@@ -1,7 +1,7 @@
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { UserRates } from '../../../core/src/access/index.ts'
-import { testCid } from '../../../core/test/tracker/fakes.ts'
-import { ServedPeer } from './served-peer.ts'
 
 const served = new ServedPeer()
 

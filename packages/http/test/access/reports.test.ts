@@ -1,11 +1,11 @@
 /** What operators learn about users from the health checks and the access log. */
 import { createPeer, memoryDatastore } from '@ipfs-cluster/core'
 import { startAll, stopAll } from '@ipfs-cluster/runtime'
+import { RecordingLog } from '@ipfs-cluster/testing/daemon/recording-log'
+import { LONG_DEADLINES } from '@ipfs-cluster/testing/http/deadlines'
+import { PEER } from '@ipfs-cluster/testing/http/fake-cluster'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
-import { RecordingLog } from '../../../daemon/test/helpers/recording-log.ts'
 import { restApi } from '../../src/index.ts'
-import { PEER } from '../fake-cluster.ts'
-import { LONG_DEADLINES } from '../deadlines.ts'
 
 let peer: ReturnType<typeof createPeer>
 let api: ReturnType<ReturnType<typeof restApi>>

@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { parseCid } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import { PEER } from '@ipfs-cluster/testing/http/fake-cluster'
+import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { code as RAW } from 'multiformats/codecs/raw'
 import { identity } from 'multiformats/hashes/identity'
 import { sha256 } from 'multiformats/hashes/sha2'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { PEER } from '../fake-cluster.ts'
-import { ServedPeer } from './served-peer.ts'
 
 const served = new ServedPeer()
 

@@ -1,13 +1,13 @@
 /** Calls every route with every role and scope. The expected access is listed here, independently of the routes. */
 import type { Role, Scope } from '@ipfs-cluster/api'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Session } from '@ipfs-cluster/testing/http/access/served-peer'
+import { FakeCluster, PEER } from '@ipfs-cluster/testing/http/fake-cluster'
+import { RELAYED_COMMANDS } from '@ipfs-cluster/testing/http/proxy/relayed-commands'
 import { expect, it } from '@jest/globals'
 import { pinsvcRoutes } from '../../src/pinsvc/index.ts'
 import { ipfsProxyRoutes } from '../../src/proxy/index.ts'
 import { EventFeed, restRoutes } from '../../src/rest/index.ts'
-import { FakeCluster, PEER } from '../fake-cluster.ts'
-import { RELAYED_COMMANDS } from '../proxy/relayed-commands.ts'
-import { ServedPeer } from './served-peer.ts'
-import type { Session } from './served-peer.ts'
 
 const served = new ServedPeer()
 const POLICY = { name: 'single', replicas: { min: 1, max: 1 } }

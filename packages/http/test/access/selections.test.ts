@@ -1,5 +1,5 @@
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { expect, it } from '@jest/globals'
-import { ServedPeer } from './served-peer.ts'
 
 const served = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
 const OTHER_PEER = '12D3KooWG3ySxUXCtRdZEN8H7uEmHXydFJMhZJHnf1neJr5Fm5Rg'

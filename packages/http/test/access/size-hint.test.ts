@@ -1,5 +1,5 @@
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { expect, it } from '@jest/globals'
-import { ServedPeer } from './served-peer.ts'
 
 const peer = new ServedPeer()
 

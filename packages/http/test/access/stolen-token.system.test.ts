@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Session } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, expect, it, jest } from '@jest/globals'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { ServedPeer } from './served-peer.ts'
-import type { Session } from './served-peer.ts'
 
 const served = new ServedPeer()
 

@@ -1,6 +1,6 @@
 import { ClusterError } from '@ipfs-cluster/api'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { expect, it, jest } from '@jest/globals'
-import { ServedPeer } from './served-peer.ts'
 
 const served = new ServedPeer()
 const cid = 'bafkqaalb'

@@ -1,11 +1,11 @@
 /** Whatever an API accepts has to survive the stores, a backup and a restore into another cluster. */
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Session } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { ServedPeer } from './served-peer.ts'
-import type { Session } from './served-peer.ts'
 
 const [source, target] = [new ServedPeer(), new ServedPeer()]
 

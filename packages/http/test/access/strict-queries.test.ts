@@ -1,10 +1,10 @@
 /** Sends every changing route of the REST API a query that it would misread, and checks the codes of errors. */
 import { ERRORS } from '@ipfs-cluster/api'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Session } from '@ipfs-cluster/testing/http/access/served-peer'
+import { FakeCluster, PEER } from '@ipfs-cluster/testing/http/fake-cluster'
 import { describe, expect, it } from '@jest/globals'
 import { EventFeed, restRoutes } from '../../src/rest/index.ts'
-import { FakeCluster, PEER } from '../fake-cluster.ts'
-import { ServedPeer } from './served-peer.ts'
-import type { Session } from './served-peer.ts'
 
 const served = new ServedPeer()
 

@@ -1,7 +1,7 @@
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Result, Session } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { expect, it, jest } from '@jest/globals'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { ServedPeer } from './served-peer.ts'
-import type { Result, Session } from './served-peer.ts'
 
 const served = new ServedPeer()
 

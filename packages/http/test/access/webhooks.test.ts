@@ -4,9 +4,9 @@ import type { RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterAll, afterEach, beforeAll, expect, it } from '@jest/globals'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
-import { ServedPeer } from './served-peer.ts'
 
 /** Inline content that is not valid DAG-PB, so that pinning fails at once. */
 const UNPINNABLE = 'bafyaaalb'

@@ -1,14 +1,14 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { FakeCluster } from '@ipfs-cluster/testing/http/fake-cluster'
+import { send, targetOf } from '@ipfs-cluster/testing/http/raw-client'
+import { serve } from '@ipfs-cluster/testing/http/serve'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { describe, expect, it } from '@jest/globals'
-import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
 import { signToken, verifyToken } from '../../src/auth/jwt.ts'
 import { ipfsProxy, pinsvcApi, restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'
-import { FakeCluster } from '../fake-cluster.ts'
-import { send, targetOf } from '../raw-client.ts'
-import { serve } from '../serve.ts'
 
 const LISTEN = ['/ip4/127.0.0.1/tcp/0']
 const USERS = { basicAuthCredentials: { user: 'secret' } }

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
-import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
 import { LoginThrottle } from '../../src/auth/login-throttle.ts'
 import type { LoginThrottleInit } from '../../src/auth/login-throttle.ts'
 import { StreamSocket } from '../../src/server/stream-socket.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import type { CreationPlace } from '@ipfs-cluster/core/internal/state'
+import type { CreationPlace } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { compareNewest, TopK, pageOf } from '../../src/pinset/creation-order.ts'
 
 const pins = fc.uniqueArray(fc.record({ created: fc.nat(20), key: fc.string({ minLength: 1, maxLength: 4 }) }), {

@@ -1,4 +1,9 @@
 import { randomBytes } from 'node:crypto'
+import { send } from '@ipfs-cluster/testing/http/raw-client'
+import { replayPeer } from '@ipfs-cluster/testing/http/replay/replay-peer'
+import type { ReplayPeer } from '@ipfs-cluster/testing/http/replay/replay-peer'
+import { joinedPeers } from '@ipfs-cluster/testing/http/replay/replay-suite'
+import { until } from '@ipfs-cluster/testing/http/serve'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import {
   Configuration,
@@ -7,11 +12,6 @@ import {
   TextMatchingStrategy
 } from '@ipfs-shipyard/pinning-service-client'
 import type { Pin, PinStatus } from '@ipfs-shipyard/pinning-service-client'
-import { send } from '../raw-client.ts'
-import { replayPeer } from '../replay/replay-peer.ts'
-import type { ReplayPeer } from '../replay/replay-peer.ts'
-import { joinedPeers } from '../replay/replay-suite.ts'
-import { until } from '../serve.ts'
 import { cidTextOf } from './service.ts'
 
 const EVERY_STATUS = [Status.Queued, Status.Pinning, Status.Pinned, Status.Failed]

@@ -1,7 +1,7 @@
+import { PEER, rowOf } from '@ipfs-cluster/testing/http/fake-cluster'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { emptyPin } from '@ipfs-cluster/api'
 import fc from 'fast-check'
-import { PEER, rowOf } from '../fake-cluster.ts'
 import { cidOf, cidTextOf, pinOf, servePinsvc } from './service.ts'
 import type { Results, ServedPinsvc } from './service.ts'
 

@@ -2,13 +2,13 @@ import { createHash } from 'node:crypto'
 import { cidToText, emptyPin, Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
+import { LONG_DEADLINES } from '@ipfs-cluster/testing/http/deadlines'
+import { FakeCluster } from '@ipfs-cluster/testing/http/fake-cluster'
+import { send, targetOf } from '@ipfs-cluster/testing/http/raw-client'
+import type { RawResponse, RawRequest } from '@ipfs-cluster/testing/http/raw-client'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { pinsvcApi } from '../../src/index.ts'
-import { FakeCluster } from '../fake-cluster.ts'
-import { send, targetOf } from '../raw-client.ts'
-import type { RawResponse, RawRequest } from '../raw-client.ts'
-import { LONG_DEADLINES } from '../deadlines.ts'
 
 /** Documents of the service. */
 export interface Status {

@@ -1,12 +1,12 @@
+import { PEER } from '@ipfs-cluster/testing/http/fake-cluster'
+import { send } from '@ipfs-cluster/testing/http/raw-client'
+import { replayPeer } from '@ipfs-cluster/testing/http/replay/replay-peer'
+import type { ReplayPeer } from '@ipfs-cluster/testing/http/replay/replay-peer'
+import { until } from '@ipfs-cluster/testing/http/serve'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { create } from 'kubo-rpc-client'
 import type { KuboRPCClient } from 'kubo-rpc-client'
 import { CID } from 'multiformats/cid'
-import { PEER } from '../fake-cluster.ts'
-import { replayPeer } from '../replay/replay-peer.ts'
-import type { ReplayPeer } from '../replay/replay-peer.ts'
-import { send } from '../raw-client.ts'
-import { until } from '../serve.ts'
 
 const CONTENT = 'content of a file\n'
 

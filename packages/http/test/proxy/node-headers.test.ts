@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http'
+import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
 import { MAX_ORIGINS } from '../../src/proxy/defaults.ts'
 import { NodeHeaders } from '../../src/proxy/node-headers.ts'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
 
 /** A node that allows all origins while it is up. */
 function open(ttl: number): {

@@ -1,6 +1,6 @@
+import type { RawResponse } from '@ipfs-cluster/testing/http/raw-client'
 import { describe, expect, it } from '@jest/globals'
 import type { IpfsProxyInit } from '../../src/index.ts'
-import type { RawResponse } from '../raw-client.ts'
 import { FRIEND } from './fake-node.ts'
 import { header, serveProxy } from './serve-proxy.ts'
 

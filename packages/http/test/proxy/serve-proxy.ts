@@ -1,11 +1,11 @@
 import { nullLogger } from '@ipfs-cluster/runtime'
+import { LONG_DEADLINES } from '@ipfs-cluster/testing/http/deadlines'
+import { FakeCluster } from '@ipfs-cluster/testing/http/fake-cluster'
+import { send, targetOf } from '@ipfs-cluster/testing/http/raw-client'
+import type { RawResponse, RawRequest, Target } from '@ipfs-cluster/testing/http/raw-client'
 import { ipfsProxy } from '../../src/index.ts'
 import type { IpfsProxyInit } from '../../src/index.ts'
-import { FakeCluster } from '../fake-cluster.ts'
-import { send, targetOf } from '../raw-client.ts'
-import type { RawResponse, RawRequest, Target } from '../raw-client.ts'
 import { FakeNode } from './fake-node.ts'
-import { LONG_DEADLINES } from '../deadlines.ts'
 
 export interface ServedProxy extends AsyncDisposable {
   cluster: FakeCluster

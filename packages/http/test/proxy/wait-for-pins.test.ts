@@ -1,13 +1,13 @@
 import { defaultPinOptions } from '@ipfs-cluster/api'
+import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
+import type { Session } from '@ipfs-cluster/testing/http/access/served-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { beforeAll, describe, expect, it } from '@jest/globals'
 import { randomUUID } from 'node:crypto'
 import { CID } from 'multiformats/cid'
 import { code as RAW } from 'multiformats/codecs/raw'
 import { sha256 } from 'multiformats/hashes/sha2'
-import { until } from '../../../lib/runtime/test/helpers/until.ts'
 import { untilConfirmed } from '../../src/proxy/wait-for-pins.ts'
-import { ServedPeer } from '../access/served-peer.ts'
-import type { Session } from '../access/served-peer.ts'
 
 const peer = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } }, { waitForPins: true })
 

@@ -1,7 +1,7 @@
+import type { RawResponse } from '@ipfs-cluster/testing/http/raw-client'
+import { compare } from '@ipfs-cluster/testing/http/replay/compare'
+import type { Recorded } from '@ipfs-cluster/testing/http/replay/vectors'
 import { describe, expect, it } from '@jest/globals'
-import type { RawResponse } from '../raw-client.ts'
-import { compare } from './compare.ts'
-import type { Recorded } from './vectors.ts'
 
 const PEER = '12D3KooWMAWNNLgRRsWu5Ah4hd6ecnoWGg78kCGpHaY7UAAJiLrF'
 

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url'
 import { parseGoDuration } from '@ipfs-cluster/api'
+import type { Case } from '@ipfs-cluster/testing/http/replay/vectors'
 import type { HttpApiInit } from '../../src/index.ts'
-import type { Case } from './vectors.ts'
 
 const FILES: Readonly<Record<string, string>> = { 'c.pem': 'cert.pem', 'k.pem': 'key.pem' }
 

@@ -1,3 +1,3 @@
-import { replayTranscript } from './replay-suite.ts'
+import { replayTranscript } from '@ipfs-cluster/testing/http/replay/replay-suite'
 
 replayTranscript('rest-crdt-single')

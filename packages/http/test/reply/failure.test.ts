@@ -1,12 +1,12 @@
+import { FakeCluster } from '@ipfs-cluster/testing/http/fake-cluster'
+import { send, targetOf } from '@ipfs-cluster/testing/http/raw-client'
+import { serve } from '@ipfs-cluster/testing/http/serve'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { ipfsProxy, restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'
-import { FakeCluster } from '../fake-cluster.ts'
 import { FakeNode } from '../proxy/fake-node.ts'
-import { send, targetOf } from '../raw-client.ts'
-import { serve } from '../serve.ts'
 
 const CID = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 const LISTEN = ['/ip4/127.0.0.1/tcp/0']

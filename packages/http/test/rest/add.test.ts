@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { open, parse } from '@ipfs-cluster/testing/http/raw-client'
+import type { RawResponse } from '@ipfs-cluster/testing/http/raw-client'
+import { serve, until } from '@ipfs-cluster/testing/http/serve'
+import type { Served } from '@ipfs-cluster/testing/http/serve'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals'
 import { once } from 'node:events'
 import { ClusterError } from '@ipfs-cluster/api'
 import { LINGER_TIMEOUT } from '../../src/reply/defaults.ts'
-import { open, parse } from '../raw-client.ts'
-import type { RawResponse } from '../raw-client.ts'
-import { serve, until } from '../serve.ts'
-import type { Served } from '../serve.ts'
 
 const TYPE = { 'Content-Type': 'multipart/form-data; boundary=XX' }
 

@@ -1,3 +1,6 @@
+import { FakeCluster, PEER } from '@ipfs-cluster/testing/http/fake-cluster'
+import { open, send, targetOf } from '@ipfs-cluster/testing/http/raw-client'
+import { serve, until } from '@ipfs-cluster/testing/http/serve'
 import { describe, expect, it } from '@jest/globals'
 import { createHmac } from 'node:crypto'
 import { once } from 'node:events'
@@ -8,9 +11,6 @@ import type { Socket } from 'node:net'
 import type { ComponentLogger, Logger } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { restApi } from '../../src/index.ts'
-import { FakeCluster, PEER } from '../fake-cluster.ts'
-import { open, send, targetOf } from '../raw-client.ts'
-import { serve, until } from '../serve.ts'
 
 const HELLO = CID.parse('bafkqabtimvwgy3yk')
 const SECRET = 'correct horse battery'

@@ -1,10 +1,10 @@
+import { open } from '@ipfs-cluster/testing/http/raw-client'
+import { serve, until } from '@ipfs-cluster/testing/http/serve'
 import { describe, expect, it } from '@jest/globals'
 import { once } from 'node:events'
 import { pinWithOptions } from '@ipfs-cluster/api'
 import fc from 'fast-check'
 import { textLines } from '../../src/rest/text-lines.ts'
-import { open } from '../raw-client.ts'
-import { serve, until } from '../serve.ts'
 
 const HELLO = 'bafkqabtimvwgy3yk'
 const OTHER = 'bafkqaalb'

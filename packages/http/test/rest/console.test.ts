@@ -1,10 +1,10 @@
+import { serve } from '@ipfs-cluster/testing/http/serve'
+import type { Served } from '@ipfs-cluster/testing/http/serve'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { brotliCompressSync } from 'node:zlib'
-import { serve } from '../serve.ts'
-import type { Served } from '../serve.ts'
 
 const PAGE = '<!doctype html><script type="module" src="main-ABCDEFGH.js"></script>'
 const SCRIPT = 'export {}'

@@ -1,3 +1,7 @@
+import { open } from '@ipfs-cluster/testing/http/raw-client'
+import type { RawResponse } from '@ipfs-cluster/testing/http/raw-client'
+import { serve, until } from '@ipfs-cluster/testing/http/serve'
+import type { Served } from '@ipfs-cluster/testing/http/serve'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -9,10 +13,6 @@ import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import type { IpfsNode } from '@ipfs-cluster/ipfs-node'
 import { create } from 'kubo-rpc-client'
-import { open } from '../raw-client.ts'
-import type { RawResponse } from '../raw-client.ts'
-import { serve, until } from '../serve.ts'
-import type { Served } from '../serve.ts'
 
 const LARGE = randomBytes(3_000_000)
 const PAGE = '<!DOCTYPE html><script>fetch("/pins")</script>'

@@ -1,7 +1,7 @@
+import { PEER } from '@ipfs-cluster/testing/http/fake-cluster'
+import { serve } from '@ipfs-cluster/testing/http/serve'
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
-import { PEER } from '../fake-cluster.ts'
-import { serve } from '../serve.ts'
 import { HELLO } from './described-api.ts'
 
 describe('converting a pin', () => {

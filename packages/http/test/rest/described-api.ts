@@ -1,9 +1,9 @@
+import { PEER } from '@ipfs-cluster/testing/http/fake-cluster'
+import type { RawResponse, RawRequest } from '@ipfs-cluster/testing/http/raw-client'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import type { ValidateFunction } from 'ajv/dist/2020.js'
 import addFormats from 'ajv-formats'
 import fc from 'fast-check'
-import { PEER } from '../fake-cluster.ts'
-import type { RawResponse, RawRequest } from '../raw-client.ts'
 
 export const HELLO = 'bafkqabtimvwgy3yk'
 export const NDJSON = 'application/x-ndjson'

@@ -1,9 +1,9 @@
+import { PEER } from '@ipfs-cluster/testing/http/fake-cluster'
+import { serve } from '@ipfs-cluster/testing/http/serve'
+import type { Served } from '@ipfs-cluster/testing/http/serve'
 import { describe, expect, it } from '@jest/globals'
 import type { CodedStatusInfo } from '@ipfs-cluster/api'
 import { CID } from 'multiformats/cid'
-import { PEER } from '../fake-cluster.ts'
-import { serve } from '../serve.ts'
-import type { Served } from '../serve.ts'
 
 const ROOT = CID.parse('bafkqabtimvwgy3yk')
 const SHARD = CID.parse('bafyreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy')

@@ -1,13 +1,13 @@
+import { FakeCluster, PEER, rowOf } from '@ipfs-cluster/testing/http/fake-cluster'
+import { open } from '@ipfs-cluster/testing/http/raw-client'
+import { serve, until } from '@ipfs-cluster/testing/http/serve'
+import type { Served } from '@ipfs-cluster/testing/http/serve'
 import { describe, expect, it } from '@jest/globals'
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { emptyPin, Time } from '@ipfs-cluster/api'
 import { CID } from 'multiformats/cid'
 import { EventFeed } from '../../src/index.ts'
-import { FakeCluster, PEER, rowOf } from '../fake-cluster.ts'
-import { open } from '../raw-client.ts'
-import { serve, until } from '../serve.ts'
-import type { Served } from '../serve.ts'
 
 const HELLO = CID.parse('bafkqabtimvwgy3yk')
 const OTHER = '12D3KooWQ4gyJHKpUJXkaHt6BcyyGz9vuyZ7Ws61ApmaUHX7cTZc'

@@ -1,8 +1,8 @@
 import { GlobalRepoGc, joinRepoGc, parseCid, parseJSON } from '@ipfs-cluster/api'
 import type { RepoGc } from '@ipfs-cluster/api'
+import { PEER } from '@ipfs-cluster/testing/http/fake-cluster'
 import { expect, it } from '@jest/globals'
 import { gcReply } from '../../src/rest/gc-reply.ts'
-import { PEER } from '../fake-cluster.ts'
 
 const OTHER = '12D3KooWS1U5APEJXHyfunr2rYAeNWYPwm8aTXb1nEXfTBJRM12R'
 const keys = Array.from({ length: 3000 }, () => ({ key: parseCid('bafkqabtimvwgy3yk'), error: '' }))

@@ -1,14 +1,14 @@
+import { IPFS, PEER } from '@ipfs-cluster/testing/http/fake-cluster'
+import type { RawResponse } from '@ipfs-cluster/testing/http/raw-client'
+import { serve } from '@ipfs-cluster/testing/http/serve'
+import type { Served } from '@ipfs-cluster/testing/http/serve'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals'
 import { emptyPin, parseStatusFilter, Time } from '@ipfs-cluster/api'
-import { pinKey } from '@ipfs-cluster/core/internal/state/codec'
-import type { HolderState } from '@ipfs-cluster/core/internal/content/replicas'
+import { pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
+import type { HolderState } from '@ipfs-cluster/core/internal-do-not-import/content/replicas'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
-import { IPFS, PEER } from '../fake-cluster.ts'
-import type { RawResponse } from '../raw-client.ts'
-import { serve } from '../serve.ts'
-import type { Served } from '../serve.ts'
 
 let served: Served
 beforeAll(async () => {

@@ -1,13 +1,13 @@
 import { once } from 'node:events'
+import { FakeCluster } from '@ipfs-cluster/testing/http/fake-cluster'
+import { open, send, targetOf } from '@ipfs-cluster/testing/http/raw-client'
+import type { RawRequest, RawResponse } from '@ipfs-cluster/testing/http/raw-client'
 import { afterAll, beforeAll, beforeEach, expect, it } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { LogLine } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { restApi } from '../../src/index.ts'
 import type { HttpApi } from '../../src/index.ts'
-import { FakeCluster } from '../fake-cluster.ts'
-import { open, send, targetOf } from '../raw-client.ts'
-import type { RawRequest, RawResponse } from '../raw-client.ts'
 
 const LINE: LogLine = {
   time: '2026-01-02T03:04:05.678Z',

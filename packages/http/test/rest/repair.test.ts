@@ -1,9 +1,9 @@
+import { PEER, rowOf } from '@ipfs-cluster/testing/http/fake-cluster'
+import { serve } from '@ipfs-cluster/testing/http/serve'
+import type { Served } from '@ipfs-cluster/testing/http/serve'
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError, emptyPin, Time } from '@ipfs-cluster/api'
 import { CID } from 'multiformats/cid'
-import { PEER, rowOf } from '../fake-cluster.ts'
-import { serve } from '../serve.ts'
-import type { Served } from '../serve.ts'
 
 const HELLO = CID.parse('bafkqabtimvwgy3yk')
 const EMPTY = CID.parse('bafkqaaa')

@@ -1,5 +1,5 @@
+import { serve } from '@ipfs-cluster/testing/http/serve'
 import { describe, expect, it } from '@jest/globals'
-import { serve } from '../serve.ts'
 
 describe('GET /sync', () => {
   it('returns the progress', async () => {

@@ -1,12 +1,12 @@
+import { PEER } from '@ipfs-cluster/testing/http/fake-cluster'
+import { open, send } from '@ipfs-cluster/testing/http/raw-client'
+import { serve, until } from '@ipfs-cluster/testing/http/serve'
 import { describe, expect, it } from '@jest/globals'
 import { once } from 'node:events'
 import { emptyPin } from '@ipfs-cluster/api'
-import { encodePin, pinKey } from '@ipfs-cluster/core/internal/state/codec'
-import type { StoredPin } from '@ipfs-cluster/core/internal/state'
+import { encodePin, pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
+import type { StoredPin } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { CID } from 'multiformats/cid'
-import { PEER } from '../fake-cluster.ts'
-import { open, send } from '../raw-client.ts'
-import { serve, until } from '../serve.ts'
 
 const HELLO = CID.parse('bafkqabtimvwgy3yk')
 const REQUEST = 'GET /allocations HTTP/1.1\r\nHost: a\r\n\r\n'

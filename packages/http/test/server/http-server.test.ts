@@ -1,3 +1,6 @@
+import { FakeCluster } from '@ipfs-cluster/testing/http/fake-cluster'
+import { open, send, targetOf } from '@ipfs-cluster/testing/http/raw-client'
+import { serve, until } from '@ipfs-cluster/testing/http/serve'
 import { describe, expect, it } from '@jest/globals'
 import { once } from 'node:events'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
@@ -6,9 +9,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { restApi } from '../../src/index.ts'
-import { FakeCluster } from '../fake-cluster.ts'
-import { open, send, targetOf } from '../raw-client.ts'
-import { serve, until } from '../serve.ts'
 
 const COMPONENTS = { cluster: new FakeCluster(), logger: nullLogger }
 

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from 'node:tls'
+import { open } from '@ipfs-cluster/testing/http/raw-client'
+import { serve, until } from '@ipfs-cluster/testing/http/serve'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { memoryLogger } from '../../../lib/runtime/test/helpers/memory-logger.ts'
 import { tlsReloader } from '../../src/server/tls.ts'
 import type { TlsFiles } from '../../src/server/tls.ts'
-import { open } from '../raw-client.ts'
-import { serve, until } from '../serve.ts'
 
 const fixture = (name: string): Buffer => readFileSync(join(import.meta.dirname, '../fixtures/tls', name))
 const FIRST = { cert: fixture('cert.pem'), key: fixture('key.pem') }

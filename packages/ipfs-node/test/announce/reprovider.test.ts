@@ -1,3 +1,5 @@
+import { openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { after, temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import * as dagCbor from '@ipld/dag-cbor'
 import { DAG_CBOR, RAW, SHA2_256 } from '@ipfs-cluster/dag'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
@@ -18,8 +20,6 @@ import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
 import type { Database } from '../../src/store/database.ts'
 import { pinKey } from '../../src/store/rows.ts'
-import { after, temporaryDirectory } from '../helpers.ts'
-import { openStore } from '../store/support.ts'
 
 let database: Database
 let blocks: Blocks

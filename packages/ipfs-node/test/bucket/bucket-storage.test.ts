@@ -1,3 +1,8 @@
+import { BLOCKS, FIRST, hasAll, openStorage, settle, TIMES } from '@ipfs-cluster/testing/ipfs-node/bucket/support'
+import type { Opened } from '@ipfs-cluster/testing/ipfs-node/bucket/support'
+import { block } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import type { TestBlock } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { after, collect, startNode, temporaryDirectory, until } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it, jest } from '@jest/globals'
 import { cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -9,12 +14,7 @@ import { finishRestore } from '../../src/pins/finish-restore.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
 import { compact } from '../../src/store/compact.ts'
-import { after, collect, startNode, temporaryDirectory, until } from '../helpers.ts'
-import { block } from '../store/support.ts'
-import type { TestBlock } from '../store/support.ts'
 import { leaseOf, MemoryBucket } from './memory-bucket.ts'
-import { BLOCKS, FIRST, hasAll, openStorage, settle, TIMES } from './support.ts'
-import type { Opened } from './support.ts'
 
 function log(): void {}
 

@@ -3,9 +3,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
+import { after } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it, jest } from '@jest/globals'
 import { S3Bucket } from '../../src/bucket/s3-bucket.ts'
-import { after } from '../helpers.ts'
 
 function bucketBehind(proxy: string, scheme = 'http'): S3Bucket {
   const env = { HTTP_PROXY: proxy, HTTPS_PROXY: proxy, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'key' }

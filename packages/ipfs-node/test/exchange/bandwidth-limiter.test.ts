@@ -1,3 +1,4 @@
+import { rawBlock, ServingHost } from '@ipfs-cluster/testing/ipfs-node/exchange/direct/support'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { streamPair } from '@libp2p/utils'
 import { Uint8ArrayList } from 'uint8arraylist'
@@ -7,7 +8,6 @@ import { BlockServer } from '../../src/exchange/direct/block-server.ts'
 import { SharedWants } from '../../src/exchange/shared-wants.ts'
 import { BandwidthLimiter } from '../../src/exchange/bandwidth-limiter.ts'
 import { keyOf } from '../../src/store/block-store.ts'
-import { rawBlock, ServingHost } from './direct/support.ts'
 
 beforeEach(() => void jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate'] }))
 afterEach(() => void jest.useRealTimers())

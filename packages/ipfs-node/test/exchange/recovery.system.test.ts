@@ -1,14 +1,14 @@
+import { BitswapClient } from '@ipfs-cluster/testing/ipfs-node/exchange/bitswap/bitswap-client'
+import { CodedGroup } from '@ipfs-cluster/testing/ipfs-node/exchange/coded-group'
+import { connect as connectHost, rawBlock, testHost } from '@ipfs-cluster/testing/ipfs-node/exchange/direct/support'
+import { Neighbors } from '@ipfs-cluster/testing/ipfs-node/exchange/neighbors'
+import { form, startNode, until } from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it, jest } from '@jest/globals'
 import type { Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import type { Message } from '../../src/exchange/bitswap/message.ts'
 import { Recovery } from '../../src/exchange/recovery.ts'
-import { form, startNode, until } from '../helpers.ts'
-import type { TestNode } from '../helpers.ts'
-import { BitswapClient } from './bitswap/bitswap-client.ts'
-import { CodedGroup } from './coded-group.ts'
-import { connect as connectHost, rawBlock, testHost } from './direct/support.ts'
-import { Neighbors } from './neighbors.ts'
 
 /** Starts a node with the index shard of a group, and records the CIDs of the blocks that it has rebuilt. */
 async function indexNode(group: CodedGroup): Promise<{ node: TestNode; rebuilt: string[] }> {

@@ -1,8 +1,8 @@
+import { Neighbors } from '@ipfs-cluster/testing/ipfs-node/exchange/neighbors'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { BYTE_BUDGET } from '../../src/exchange/reputation.ts'
 import { MAX_MEMBERS } from '../../src/network/defaults.ts'
 import { Rank } from '../../src/network/members.ts'
-import { Neighbors } from './neighbors.ts'
 
 beforeEach(() => void jest.useFakeTimers())
 afterEach(() => void jest.useRealTimers())

@@ -1,12 +1,12 @@
 import { encodeCarHeader, encodeSectionHeader, rawBlock } from '@ipfs-cluster/dag'
 import { frame } from '@ipfs-cluster/p2p'
+import { testHost } from '@ipfs-cluster/testing/ipfs-node/exchange/direct/support'
+import { form, startNode } from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import { multiaddr } from '@multiformats/multiaddr'
 import { once } from 'node:events'
 import { TRANSFER_PROTOCOL } from '../../src/exchange/transfers.ts'
-import { form, startNode } from '../helpers.ts'
-import type { TestNode } from '../helpers.ts'
-import { testHost } from './direct/support.ts'
 
 const BLOCK = rawBlock(Buffer.from('transferred'))
 

@@ -1,16 +1,16 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { VERSION } from '@ipfs-cluster/api'
+import { hasAll, openStorage } from '@ipfs-cluster/testing/ipfs-node/bucket/support'
+import type { Opened } from '@ipfs-cluster/testing/ipfs-node/bucket/support'
+import { SHA2_256 } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { temporaryDirectory, until } from '@ipfs-cluster/testing/ipfs-node/support'
+import { testReleaseFixtures } from '@ipfs-cluster/testing/release-fixtures'
 import { expect, it, jest } from '@jest/globals'
-import { testReleaseFixtures } from '../../../lib/runtime/test/helpers/release-fixtures.ts'
 import type { BucketStorageInit } from '../../src/bucket/bucket-storage.ts'
 import { digest } from '../../src/dag/hashes.ts'
 import { BUCKET_FORMAT } from '../../src/index.ts'
 import { leaseOf, MemoryBucket } from '../bucket/memory-bucket.ts'
-import { hasAll, openStorage } from '../bucket/support.ts'
-import type { Opened } from '../bucket/support.ts'
-import { temporaryDirectory, until } from '../helpers.ts'
-import { SHA2_256 } from '../store/support.ts'
 
 /** The last one is a dag-pb node without links. */
 const BLOCKS = ['first block', 'second block', '\n\x02\b\x01'].map((text) => {

@@ -1,9 +1,20 @@
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { VERSION } from '@ipfs-cluster/api'
+import { CodedGroup } from '@ipfs-cluster/testing/ipfs-node/exchange/coded-group'
+import { rawBlock } from '@ipfs-cluster/testing/ipfs-node/exchange/direct/support'
+import {
+  collect,
+  form,
+  joined,
+  lines,
+  startNode,
+  temporaryDirectory,
+  until
+} from '@ipfs-cluster/testing/ipfs-node/support'
+import { testReleaseFixtures } from '@ipfs-cluster/testing/release-fixtures'
 import { describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
-import { testReleaseFixtures } from '../../../lib/runtime/test/helpers/release-fixtures.ts'
 import { readRecords } from '../../src/announce/queue.ts'
 import { Reprovider } from '../../src/announce/reprovider.ts'
 import { Blocks } from '../../src/dag/blocks.ts'
@@ -18,9 +29,6 @@ import { CarBlockstore } from '../../src/store/car-blockstore.ts'
 import { ANNOUNCE_PREFIXES, BACKUP_PEERS_KEY, decodeScrubRow, RENEWAL_KEY, SCRUB_KEY } from '../../src/store/rows.ts'
 import { segmentName } from '../../src/store/segment.ts'
 import { Segments } from '../../src/store/segments.ts'
-import { CodedGroup } from '../exchange/coded-group.ts'
-import { rawBlock } from '../exchange/direct/support.ts'
-import { collect, form, joined, lines, startNode, temporaryDirectory, until } from '../helpers.ts'
 
 const OWNER = 'second-peer'
 const BACKUP_PEER = '/ip4/192.0.2.1/tcp/4001'

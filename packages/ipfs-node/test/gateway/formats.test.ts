@@ -1,4 +1,5 @@
 import { readFile, selectBlocks, unixfsNode } from '@ipfs-cluster/dag/read'
+import { collect } from '@ipfs-cluster/testing/ipfs-node/support'
 import { CarBlockIterator } from '@ipld/car/iterator'
 import * as dagCbor from '@ipld/dag-cbor'
 import { describe, expect, it } from '@jest/globals'
@@ -9,7 +10,6 @@ import { createIPNSRecord, marshalIPNSRecord } from 'ipns'
 import { CID } from 'multiformats/cid'
 import { negotiate } from '../../src/gateway/formats.ts'
 import { Names } from '../../src/names/names.ts'
-import { collect } from '../helpers.ts'
 import { DagBuilder } from '../unixfs/support.ts'
 import { ipfs, startGateway } from './support.ts'
 

@@ -1,11 +1,11 @@
 import { connect } from 'node:net'
+import { joined } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it, jest } from '@jest/globals'
 import fc from 'fast-check'
 import { GatewayError } from '../../src/gateway/errors.ts'
 import type { GatewayInit } from '../../src/gateway/interface.ts'
 import { applyRules } from '../../src/gateway/redirects.ts'
 import { Names } from '../../src/names/names.ts'
-import { joined } from '../helpers.ts'
 import { DagBuilder } from '../unixfs/support.ts'
 import { ipfs, startGateway } from './support.ts'
 

@@ -1,11 +1,11 @@
 import { request } from 'node:http'
 import type { IncomingMessage } from 'node:http'
 import { connect } from 'node:net'
+import { collect, joined, pseudoRandom, startNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { CarBlockIterator } from '@ipld/car/iterator'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { parseRange } from '../../src/gateway/range.ts'
-import { collect, joined, pseudoRandom, startNode } from '../helpers.ts'
 import { DagBuilder } from '../unixfs/support.ts'
 
 describe('the gateway', () => {

@@ -1,11 +1,11 @@
 import { request } from 'node:http'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { after, joined } from '@ipfs-cluster/testing/ipfs-node/support'
 import type { CID } from 'multiformats/cid'
 import type { GatewayInit } from '../../src/gateway/interface.ts'
 import { gatewayServer } from '../../src/gateway/server.ts'
 import { closeServer, listen } from '../../src/http/server.ts'
 import type { Names } from '../../src/names/names.ts'
-import { after, joined } from '../helpers.ts'
 import type { DagBuilder } from '../unixfs/support.ts'
 
 type Headers = Record<string, string>

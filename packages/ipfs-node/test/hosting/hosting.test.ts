@@ -1,3 +1,5 @@
+import { startNode, until } from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { createIPNSRecord, marshalIPNSRecord } from 'ipns'
@@ -5,8 +7,6 @@ import { base36 } from 'multiformats/bases/base36'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import type { Catalog } from '../../src/index.ts'
-import { startNode, until } from '../helpers.ts'
-import type { TestNode } from '../helpers.ts'
 
 async function status({ gateway }: TestNode, path: string, headers: Record<string, string> = {}): Promise<number> {
   const response = await fetch(`${gateway}/ipfs/${path}`, { headers })

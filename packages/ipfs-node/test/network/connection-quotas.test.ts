@@ -1,9 +1,9 @@
+import { Neighbors } from '@ipfs-cluster/testing/ipfs-node/exchange/neighbors'
 import { describe, expect, it } from '@jest/globals'
 import type { Connection } from '@libp2p/interface'
 import { enforceQuotas } from '../../src/network/connection-quotas.ts'
 import { MAX_CONNECTIONS_PER_PEER, MAX_INBOUND_CONNECTIONS } from '../../src/network/defaults.ts'
 import { Rank } from '../../src/network/members.ts'
-import { Neighbors } from '../exchange/neighbors.ts'
 
 /** Opens an inbound connection for each peer ID. @returns the indices of those that were closed */
 function accept(ids: readonly string[], neighbors: Neighbors): number[] {

@@ -1,3 +1,6 @@
+import { rawBlock } from '@ipfs-cluster/testing/ipfs-node/exchange/direct/support'
+import { Neighbors } from '@ipfs-cluster/testing/ipfs-node/exchange/neighbors'
+import { after } from '@ipfs-cluster/testing/ipfs-node/support'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import type { PeerInfo } from '@libp2p/interface'
 import { defaultLogger } from '@libp2p/logger'
@@ -6,9 +9,6 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { MAX_UNPROVEN_REQUESTS } from '../../src/network/defaults.ts'
 import { Gateways } from '../../src/network/gateways.ts'
 import type { GatewaysInit } from '../../src/network/gateways.ts'
-import { rawBlock } from '../exchange/direct/support.ts'
-import { Neighbors } from '../exchange/neighbors.ts'
-import { after } from '../helpers.ts'
 
 const { cid, bytes } = rawBlock('block')
 

@@ -1,4 +1,6 @@
 import { cborBlock, rawBlock } from '@ipfs-cluster/dag'
+import { openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { collect, temporaryDirectory, until } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { Blocks } from '../../src/dag/blocks.ts'
@@ -6,8 +8,6 @@ import type { BlocksComponents } from '../../src/dag/blocks.ts'
 import { GarbageCollector } from '../../src/pins/garbage-collector.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
-import { collect, temporaryDirectory, until } from '../helpers.ts'
-import { openStore } from '../store/support.ts'
 
 const KEPT = rawBlock(Buffer.from('kept'))
 const BELOW = rawBlock(Buffer.from('below the lost block'))

@@ -1,4 +1,6 @@
 import { codecByCode } from '@ipfs-cluster/dag/read'
+import { damage, openStore, SHA2_256 } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { after, collect, temporaryDirectory, until } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import type { BlocksComponents } from '../../src/dag/blocks.ts'
@@ -7,8 +9,6 @@ import { digest } from '../../src/dag/hashes.ts'
 import { BlockRepair } from '../../src/pins/block-repair.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
-import { after, collect, temporaryDirectory, until } from '../helpers.ts'
-import { damage, openStore, SHA2_256 } from '../store/support.ts'
 
 const DAG_CBOR = 0x71
 

@@ -1,9 +1,9 @@
 import type { BlockReader } from '@ipfs-cluster/dag/read'
+import { CodedGroup } from '@ipfs-cluster/testing/ipfs-node/exchange/coded-group'
 import * as dagCbor from '@ipld/dag-cbor'
 import { describe, expect, it } from '@jest/globals'
 import { codedRows, cidsToProvide } from '../../src/pins/coded-blocks.ts'
 import { keyOf } from '../../src/store/block-store.ts'
-import { CodedGroup } from '../exchange/coded-group.ts'
 
 const group = new CodedGroup()
 

@@ -1,6 +1,19 @@
 import { readdir, statfs, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codecByCode } from '@ipfs-cluster/dag/read'
+import { openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import {
+  after,
+  collect,
+  form,
+  joined,
+  lines,
+  pseudoRandom,
+  startNode,
+  temporaryDirectory,
+  until
+} from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { Blocks } from '../../src/dag/blocks.ts'
@@ -11,9 +24,6 @@ import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
 import { WatermarkCollector } from '../../src/pins/watermark-collector.ts'
 import { BlockStore } from '../../src/store/block-store.ts'
-import { after, collect, form, joined, lines, pseudoRandom, startNode, temporaryDirectory, until } from '../helpers.ts'
-import type { TestNode } from '../helpers.ts'
-import { openStore } from '../store/support.ts'
 
 const SHA2_256 = 0x12
 const DAG_CBOR = 0x71

@@ -1,6 +1,8 @@
 import { join } from 'node:path'
 import { DAG_PB, RAW, SHA2_256 } from '@ipfs-cluster/dag'
 import { codecByCode } from '@ipfs-cluster/dag/read'
+import { damage, openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { collect, temporaryDirectory, until } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { Blocks } from '../../src/dag/blocks.ts'
@@ -9,8 +11,6 @@ import { digest } from '../../src/dag/hashes.ts'
 import { GarbageCollector } from '../../src/pins/garbage-collector.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
-import { collect, temporaryDirectory, until } from '../helpers.ts'
-import { damage, openStore } from '../store/support.ts'
 
 /** A store, and a source that has all blocks which the test has built. */
 class Setup {

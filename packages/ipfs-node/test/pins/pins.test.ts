@@ -1,3 +1,5 @@
+import { openStore, SHA2_256 } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
@@ -5,8 +7,6 @@ import { Blocks } from '../../src/dag/blocks.ts'
 import { digest } from '../../src/dag/hashes.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
-import { temporaryDirectory } from '../helpers.ts'
-import { openStore, SHA2_256 } from '../store/support.ts'
 
 async function setup(): Promise<{ blocks: Blocks; pins: Pins; cid: CID }> {
   const { store, database } = await openStore(await temporaryDirectory())

@@ -1,12 +1,12 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { after, collect, form, joined, pseudoRandom, startNode, until } from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import type { IpfsNodeInit } from '../../src/index.ts'
 import { BlockStore } from '../../src/store/block-store.ts'
 import { Segments } from '../../src/store/segments.ts'
-import { after, collect, form, joined, pseudoRandom, startNode, until } from '../helpers.ts'
-import type { TestNode } from '../helpers.ts'
 
 const MB = 1_000_000
 const CAPACITY = 20 * MB

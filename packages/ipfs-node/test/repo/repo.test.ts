@@ -1,12 +1,20 @@
 import { execSync } from 'node:child_process'
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import {
+  after,
+  form,
+  lines,
+  pseudoRandom,
+  startNode,
+  temporaryDirectory,
+  until
+} from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { Repo } from '../../src/repo/repo.ts'
 import { Stamp } from '../../src/repo/stamp.ts'
-import { after, form, lines, pseudoRandom, startNode, temporaryDirectory, until } from '../helpers.ts'
-import type { TestNode } from '../helpers.ts'
 
 async function add({ post }: TestNode, seed: number): Promise<string> {
   const [added] = await lines(await post('add?progress=false', { body: form({ f: pseudoRandom(2000, seed) }) }))

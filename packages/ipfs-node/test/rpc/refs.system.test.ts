@@ -1,8 +1,8 @@
+import { form, lines, startNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { digest } from '../../src/dag/hashes.ts'
-import { form, lines, startNode } from '../helpers.ts'
 
 const SHA2_256 = 0x12
 

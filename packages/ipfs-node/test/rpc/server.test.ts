@@ -1,5 +1,5 @@
+import { form, lines, startNode, trailersOf } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
-import { form, lines, startNode, trailersOf } from '../helpers.ts'
 
 const MISSING = 'QmdfTbBqBPQ7VNxZEYEj14VmRuZBkqFbiwReogJgS1zR1n'
 

@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { startNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it } from '@jest/globals'
-import { startNode } from '../helpers.ts'
 
 it('finds no block in a deleted file that is still open, until the block is stored again', async () => {
   const { client, post, repo } = await startNode({ profile: 'loopback' })

@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import { Agent, request } from 'node:http'
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import { connect } from 'node:net'
+import { pseudoRandom, startNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
-import { pseudoRandom, startNode } from '../helpers.ts'
 
 const PIECE = pseudoRandom(1 << 20)
 const HEAD = '--b\r\nContent-Disposition: form-data; name="file"; filename="f"\r\n\r\n'

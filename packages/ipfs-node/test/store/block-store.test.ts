@@ -1,6 +1,8 @@
 import { open, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
+import { block, openStore, SHA2_256 } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { collect, temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import { CarBlockIterator } from '@ipld/car/iterator'
 import { describe, expect, it, jest } from '@jest/globals'
 import { ClassicLevel } from 'classic-level'
@@ -8,8 +10,6 @@ import fc from 'fast-check'
 import { digest } from '../../src/dag/hashes.ts'
 import { decodeSectionHeader, encodeSectionHeader } from '../../src/store/car-section.ts'
 import { compact } from '../../src/store/compact.ts'
-import { collect, temporaryDirectory } from '../helpers.ts'
-import { block, openStore, SHA2_256 } from './support.ts'
 
 async function diskSize(directory: string): Promise<number> {
   const names = await readdir(join(directory, 'blocks'))

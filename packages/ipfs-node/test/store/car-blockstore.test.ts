@@ -1,12 +1,12 @@
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { SHA2_256 } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { after, collect, joined, pseudoRandom, temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import { interfaceBlockstoreTests } from 'interface-blockstore-tests'
 import { CID } from 'multiformats/cid'
 import { digest } from '../../src/dag/hashes.ts'
 import { CarBlockstore } from '../../src/store/car-blockstore.ts'
-import { after, collect, joined, pseudoRandom, temporaryDirectory } from '../helpers.ts'
-import { SHA2_256 } from './support.ts'
 
 const DAG_PB = 0x70
 

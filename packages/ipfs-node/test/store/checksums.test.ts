@@ -1,10 +1,10 @@
 import { join } from 'node:path'
+import { block, damage, openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import type { OpenStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it } from '@jest/globals'
 import { blockKey, checksumOf, encodeLocation } from '../../src/store/rows.ts'
 import { segmentName } from '../../src/store/segment.ts'
-import { temporaryDirectory } from '../helpers.ts'
-import { block, damage, openStore } from './support.ts'
-import type { OpenStore } from './support.ts'
 
 const FAST = { acceptsChecksum: true }
 const [first, second] = [block(1, 100), block(2, 100)]

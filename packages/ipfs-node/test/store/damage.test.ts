@@ -1,14 +1,14 @@
 import { readdir, rm, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { TestBlock } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { block, damage, openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { collect, temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import type { BlockStore } from '../../src/store/block-store.ts'
 import { compact } from '../../src/store/compact.ts'
 import { scanSegment } from '../../src/store/scan.ts'
 import { Segment } from '../../src/store/segment.ts'
-import { collect, temporaryDirectory } from '../helpers.ts'
-import type { TestBlock } from './support.ts'
-import { block, damage, openStore } from './support.ts'
 
 const SEGMENT = 'blocks/00000001.car'
 

@@ -1,8 +1,8 @@
+import { after, temporaryDirectory, until } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it, jest } from '@jest/globals'
 import { ClassicLevel } from 'classic-level'
 import { join } from 'node:path'
 import { Database } from '../../src/store/database.ts'
-import { after, temporaryDirectory, until } from '../helpers.ts'
 
 describe('entries with a prefix', () => {
   it.each([

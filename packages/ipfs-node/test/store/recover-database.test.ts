@@ -1,11 +1,18 @@
 import { readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { startChild } from '@ipfs-cluster/testing/ipfs-node/child'
+import { damage } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import {
+  lines,
+  form,
+  pseudoRandom,
+  startNode,
+  temporaryDirectory,
+  until
+} from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
-import { startChild } from '../child.ts'
-import { lines, form, pseudoRandom, startNode, temporaryDirectory, until } from '../helpers.ts'
-import type { TestNode } from '../helpers.ts'
-import { damage } from './support.ts'
 
 /** Adds files and pins them. @returns their CIDs */
 async function fill({ post }: Pick<TestNode, 'post'>, count: number): Promise<string[]> {

@@ -1,9 +1,9 @@
 import { readdir } from 'node:fs/promises'
+import { block, openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { compact } from '../../src/store/compact.ts'
-import { temporaryDirectory } from '../helpers.ts'
-import { block, openStore } from './support.ts'
 
 it('keeps a bounded number of files open, however many it writes and reads', async () => {
   const before = (await readdir('/dev/fd')).length

@@ -1,11 +1,11 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { block, damage, openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import type { OpenStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { after, temporaryDirectory, until } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import { Scrubber } from '../../src/store/scrubber.ts'
 import type { ScrubberInit } from '../../src/store/scrubber.ts'
-import { after, temporaryDirectory, until } from '../helpers.ts'
-import { block, damage, openStore } from './support.ts'
-import type { OpenStore } from './support.ts'
 
 const BLOCKS = Array.from({ length: 40 }, (_, i) => block(i + 1))
 

@@ -1,10 +1,10 @@
 import { open, readdir, rename } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
+import { block, openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
+import { temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it, jest } from '@jest/globals'
 import { compact } from '../../src/store/compact.ts'
-import { temporaryDirectory } from '../helpers.ts'
-import { block, openStore } from './support.ts'
 
 /** Two blocks fit in a segment. */
 const INIT = { segmentSize: 2500 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
+import { lines, startNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
-import { lines, startNode } from '../helpers.ts'
 
 interface Case {
   name: string

@@ -1,7 +1,7 @@
 import { listDirectory, unixfsNode } from '@ipfs-cluster/dag/read'
+import { collect } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { collect } from '../helpers.ts'
 import { DagBuilder } from './support.ts'
 
 const digits = (value: number): string => value.toString(16).toUpperCase().padStart(2, '0')

@@ -1,11 +1,11 @@
 import { readFile, unixfsNode } from '@ipfs-cluster/dag/read'
 import type { RangeOptions } from '@ipfs-cluster/dag/read'
+import { joined } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
-import { joined } from '../helpers.ts'
 import { DagBuilder } from './support.ts'
 
 const MIB = 1 << 20

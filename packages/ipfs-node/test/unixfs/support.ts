@@ -1,3 +1,5 @@
+import { form } from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import * as dagPb from '@ipld/dag-pb'
 import type { PBLink } from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
@@ -7,8 +9,6 @@ import { digest } from '../../src/dag/hashes.ts'
 import type { BlockStore } from '../../src/store/block-store.ts'
 import { RecentBlocks } from '../../src/store/recent-blocks.ts'
 import { keyOf } from '../../src/store/block-store.ts'
-import { form } from '../helpers.ts'
-import type { TestNode } from '../helpers.ts'
 
 const SHA2_256 = 0x12
 const RAW = 0x55

@@ -1,7 +1,7 @@
 import { gunzipSync } from 'node:zlib'
 import { unixfsNode, writeTar } from '@ipfs-cluster/dag/read'
+import { collect, startNode, trailersOf } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
-import { collect, startNode, trailersOf } from '../helpers.ts'
 import { DagBuilder } from './support.ts'
 
 interface Entry {

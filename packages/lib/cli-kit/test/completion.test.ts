@@ -1,6 +1,6 @@
+import { program } from '@ipfs-cluster/testing/cli-kit/completion.shared'
 import { describe, expect, it } from '@jest/globals'
 import { completionScript, SHELLS } from '../src/index.ts'
-import { program } from './completion.shared.ts'
 
 describe('completionScript', () => {
   it.each(SHELLS)('completes all visible commands and flags in %s', async (shell) => {

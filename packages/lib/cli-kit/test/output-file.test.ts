@@ -1,9 +1,9 @@
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { execFileSync } from 'node:child_process'
 import { constants } from 'node:fs'
 import { lstat, open, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
 import { openOutputFile } from '../src/output-file.ts'
 
 async function writeNew(path: string, mode?: number): Promise<void> {

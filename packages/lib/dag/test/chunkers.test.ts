@@ -1,8 +1,8 @@
+import { noise } from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { ChunkBuffer } from '../src/chunkers/chunk-buffer.ts'
 import { parseChunker } from '../src/chunkers/parse.ts'
-import { noise } from '../../../core/test/content/import/support.ts'
 import type { Chunker } from '../src/chunkers/chunker.ts'
 
 /** Returns the sizes of chunks for content that arrives in pieces of the given sizes, in turn. */

@@ -1,7 +1,7 @@
+import { file, noise, runAdd } from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
 import { hasherOf } from '../src/hashers.ts'
 import { cidToText } from '@ipfs-cluster/api'
-import { file, noise, runAdd } from '../../../core/test/content/import/support.ts'
 
 // Digests of `abc` from the specifications of the hash functions.
 const ABC = [

@@ -1,8 +1,8 @@
 import { readdir, readFile, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { findDamage, levelDatastore } from '../src/index.ts'
-import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
 
 const MARK = 'HIGH-WATER-MARK'
 

@@ -1,3 +1,6 @@
+import { startChild } from '@ipfs-cluster/testing/child'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { ClassicLevel } from 'classic-level'
 import { randomBytes } from 'node:crypto'
@@ -9,9 +12,6 @@ import { countFullCollections } from '@ipfs-cluster/runtime'
 import { CHUNK_BYTES, CHUNK_ENTRIES, ENTRY_BYTES, FIRST_CHUNK_ENTRIES } from '../src/defaults.ts'
 import { NativeGarbage } from '../src/native-garbage.ts'
 import { datastoreSuite } from '../test-suites/datastore.ts'
-import { startChild } from '../../runtime/test/helpers/child.ts'
-import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
-import { until } from '../../runtime/test/helpers/until.ts'
 
 let directory = ''
 

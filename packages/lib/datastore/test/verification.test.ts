@@ -1,10 +1,10 @@
 import { readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { ClassicLevel } from 'classic-level'
 import { findDamage, levelDatastore } from '../src/index.ts'
 import type { FileDatastore } from '../src/index.ts'
-import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
 
 const DEFER = { defersOldTables: true }
 const CORRUPT = { code: 'ERR_DATASTORE_CORRUPT' }

@@ -1,9 +1,9 @@
 import { appendFile, mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
-import { removeDirectory, temporaryDirectory } from '../../runtime/test/helpers/temp-directory.ts'
-import { until } from '../../runtime/test/helpers/until.ts'
 import { denylistDirectories, DenylistFiles, formatHeader, formatRule } from '../src/index.ts'
 
 let directory: string

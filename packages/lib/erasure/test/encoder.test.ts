@@ -1,3 +1,6 @@
+import { blockOf } from '@ipfs-cluster/testing/core/content/import/car/cars'
+import { file, noise, runAdd } from '@ipfs-cluster/testing/core/content/import/support'
+import { range, StoredContent } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
 import { decodeManifest, ErasureEncoder, readIndex, readLists } from '@ipfs-cluster/erasure'
 import type { CodedBlock } from '@ipfs-cluster/erasure'
@@ -7,9 +10,6 @@ import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
-import { blockOf } from '../../../core/test/content/import/car/cars.ts'
-import { file, noise, runAdd } from '../../../core/test/content/import/support.ts'
-import { range, StoredContent } from './shards.ts'
 
 const KIB = 1024
 const UNIT = 256 * KIB

@@ -1,9 +1,9 @@
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
+import { range, StoredContent } from '@ipfs-cluster/testing/erasure/shards'
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { GroupFilter, GroupLayout } from '../src/group-layout.ts'
 import { ShardList } from '../src/shard-list.ts'
-import { range, StoredContent } from './shards.ts'
 
 const CODE = { data: 3, parity: 2 }
 const blockOf = (number: number, size = 8): ReturnType<typeof rawBlock> =>

@@ -1,4 +1,8 @@
 import { VERSION } from '@ipfs-cluster/api'
+import { noise } from '@ipfs-cluster/testing/core/content/import/support'
+import type { ForgedGroup } from '@ipfs-cluster/testing/erasure/forged'
+import { forgeGroup } from '@ipfs-cluster/testing/erasure/forged'
+import { range, StoredContent } from '@ipfs-cluster/testing/erasure/shards'
 import * as dagCbor from '@ipld/dag-cbor'
 import { describe, expect, it } from '@jest/globals'
 import { decodeManifest, ERASURE_FORMAT, readIndex, readLists } from '@ipfs-cluster/erasure'
@@ -8,10 +12,6 @@ import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import { encodeManifest } from '../src/manifest.ts'
 import { ShardList } from '../src/shard-list.ts'
 import { parseShardNode, shardNode } from '../src/shard-node.ts'
-import { noise } from '../../../core/test/content/import/support.ts'
-import type { ForgedGroup } from './forged.ts'
-import { forgeGroup } from './forged.ts'
-import { range, StoredContent } from './shards.ts'
 
 const CODE = { data: 4, parity: 2 }
 const blocks = range(0, 30).map((i) => rawBlock(noise(5000 + i, i + 1)))

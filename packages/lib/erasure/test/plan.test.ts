@@ -1,3 +1,4 @@
+import { choices, range } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
 import {
   compareUrgency,
@@ -9,7 +10,6 @@ import {
 } from '@ipfs-cluster/erasure'
 import type { ShardSite, ShardState } from '@ipfs-cluster/erasure'
 import fc from 'fast-check'
-import { choices, range } from './shards.ts'
 
 /** @param regions - number of peers in each region */
 function sites(regions: readonly number[]): ShardSite[] {

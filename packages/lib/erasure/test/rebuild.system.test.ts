@@ -1,3 +1,5 @@
+import { file, noise, runAdd } from '@ipfs-cluster/testing/core/content/import/support'
+import { choices, range, rebuild, StoredContent } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
 import type { AddParams } from '@ipfs-cluster/api'
 import { rebuildBlocks } from '@ipfs-cluster/erasure'
@@ -5,8 +7,6 @@ import type { RebuildRequest } from '@ipfs-cluster/erasure'
 import fc from 'fast-check'
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
-import { file, noise, runAdd } from '../../../core/test/content/import/support.ts'
-import { choices, range, rebuild, StoredContent } from './shards.ts'
 
 const KIB = 1024
 const UNIT = 256 * KIB

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, truncateSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { GoEngine } from '@ipfs-cluster/go-datastores'
-import { unpackArchive } from '../../runtime/test/helpers/archive.ts'
+import { unpackArchive } from '@ipfs-cluster/testing/archive'
 
 const ARCHIVE = new URL('../test/fixtures/datastores.tar.br', import.meta.url)
 

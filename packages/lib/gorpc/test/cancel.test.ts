@@ -1,9 +1,9 @@
+import { fromHex, Slow, TwoPeers } from '@ipfs-cluster/testing/gorpc/support'
+import { PEER } from '@ipfs-cluster/testing/peers'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
 import { serve } from '../src/index.ts'
-import { until } from '../../runtime/test/helpers/until.ts'
-import { PEER } from '../../runtime/test/helpers/peers.ts'
-import { fromHex, Slow, TwoPeers } from './helpers.ts'
 
 const BIG = 'x'.repeat(8 * 1024)
 

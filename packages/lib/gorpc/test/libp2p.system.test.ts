@@ -1,3 +1,6 @@
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { libp2pHost } from '@ipfs-cluster/testing/p2p/libp2p-hosts'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import type { Libp2p } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
@@ -5,9 +8,6 @@ import * as msgpack from '../src/msgpack/index.ts'
 import { libp2pByteStream } from '@ipfs-cluster/p2p'
 import type { RpcClient, RpcNetwork, RpcServer } from '../src/index.ts'
 import { defineService, rpcClient, rpcServer, serve, streaming, unary } from '../src/index.ts'
-import { memoryLogger } from '../../runtime/test/helpers/memory-logger.ts'
-import { libp2pHost } from '../../p2p/test/helpers/libp2p-hosts.ts'
-import { until } from '../../runtime/test/helpers/until.ts'
 
 const Test = defineService('Test', {
   WhoAmI: unary(msgpack.empty, msgpack.text, 'open'),

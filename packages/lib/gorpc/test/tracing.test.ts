@@ -1,8 +1,8 @@
+import { Slow, TwoPeers } from '@ipfs-cluster/testing/gorpc/support'
+import { PEER } from '@ipfs-cluster/testing/peers'
 import { describe, expect, it } from '@jest/globals'
 import type { Span, SpanInit, Tracer } from '@ipfs-cluster/runtime'
-import { PEER } from '../../runtime/test/helpers/peers.ts'
 import { serve } from '../src/index.ts'
-import { Slow, TwoPeers } from './helpers.ts'
 
 const TRACEPARENT = `00-${'ab'.repeat(16)}-${'cd'.repeat(8)}-01`
 

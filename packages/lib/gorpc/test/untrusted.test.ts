@@ -1,10 +1,10 @@
+import { clientOn, TwoPeers } from '@ipfs-cluster/testing/gorpc/support'
+import { MemoryStream } from '@ipfs-cluster/testing/p2p/memory-streams'
+import { PEER } from '@ipfs-cluster/testing/peers'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
-import { MemoryStream } from '../../p2p/test/helpers/memory-streams.ts'
-import { PEER } from '../../runtime/test/helpers/peers.ts'
-import { until } from '../../runtime/test/helpers/until.ts'
 import { defineService, serve, streaming, unary } from '../src/index.ts'
 import { text } from '../src/msgpack/index.ts'
-import { clientOn, TwoPeers } from './helpers.ts'
 
 const Store = defineService('Store', { Put: unary(text, text, 'trusted'), PutAll: streaming(text, text, 'trusted') })
 

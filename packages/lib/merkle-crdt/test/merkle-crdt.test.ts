@@ -1,11 +1,11 @@
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { dump, PEER_A, PEER_B, TestBlocks, testSet, TestTopic } from '@ipfs-cluster/testing/merkle-crdt/replicas'
+import type { TestSet } from '@ipfs-cluster/testing/merkle-crdt/replicas'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { MAX_CHANGES_PER_TURN } from '../src/defaults.ts'
 import type { Change, Element, SetIndex } from '../src/index.ts'
 import { encodeBroadcast } from '../src/sync/broadcast.ts'
-import { memoryLogger } from '../../runtime/test/helpers/memory-logger.ts'
-import { dump, PEER_A, PEER_B, TestBlocks, testSet, TestTopic } from './replicas.ts'
-import type { TestSet } from './replicas.ts'
 
 const running: TestSet[] = []
 

@@ -1,3 +1,13 @@
+import { readVector } from '@ipfs-cluster/testing/core/vectors'
+import {
+  dump,
+  PEER_B,
+  TestBlocks,
+  testSet,
+  TestTopic,
+  withoutRevoked
+} from '@ipfs-cluster/testing/merkle-crdt/replicas'
+import type { TestSet } from '@ipfs-cluster/testing/merkle-crdt/replicas'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { parseCid } from '@ipfs-cluster/api'
 import { readBlock } from '../src/blocks/delta-block.ts'
@@ -5,9 +15,6 @@ import { decodeDelta, encodeDelta } from '../src/blocks/delta.ts'
 import type { Element } from '../src/blocks/delta.ts'
 import { blockIdOf } from '../src/index.ts'
 import { decodeBroadcast, encodeBroadcast } from '../src/sync/broadcast.ts'
-import { readVector } from '../../../core/test/helpers/vectors.ts'
-import { dump, PEER_B, TestBlocks, testSet, TestTopic, withoutRevoked } from './replicas.ts'
-import type { TestSet } from './replicas.ts'
 
 type Dump = Record<string, string>
 

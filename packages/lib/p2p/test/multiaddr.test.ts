@@ -1,9 +1,9 @@
+import { multiaddrs } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
+import { fromHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { multiaddrFromBytes, multiaddrToBytes } from '../src/multiaddr/index.ts'
-import { multiaddrs } from '../../../core/test/state/codec/arbitraries.ts'
-import { fromHex } from '../../../core/test/state/codec/vectors.ts'
 
 describe('multiaddresses in binary', () => {
   it('round-trip', () => {

@@ -1,7 +1,7 @@
+import { fromHex, toHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { ProtobufReader, ProtobufWriter } from '../src/protobuf/index.ts'
-import { fromHex, toHex } from '../../../core/test/state/codec/vectors.ts'
 
 /** Reads the only field of a message with `read`. */
 function only<T>(bytes: Uint8Array, read: (reader: ProtobufReader) => T): T {

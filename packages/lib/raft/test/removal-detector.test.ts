@@ -1,7 +1,7 @@
+import { until } from '@ipfs-cluster/testing/until'
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { membersWithout, RemovalDetector } from '../src/removal-detector.ts'
-import { until } from '../../runtime/test/helpers/until.ts'
 
 /** Knowledge of the server `x`. */
 const known = (members: readonly string[], newer = ''): Parameters<typeof membersWithout>[0] => ({

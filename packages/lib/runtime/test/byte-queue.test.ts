@@ -1,8 +1,8 @@
+import { noise } from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { ByteQueue } from '../src/byte-queue.ts'
 import { joined } from '../../dag/src/pieces.ts'
-import { noise } from '../../../core/test/content/import/support.ts'
 
 type Step = { do: 'push' | 'take'; bytes: number } | { do: 'putBack' }
 

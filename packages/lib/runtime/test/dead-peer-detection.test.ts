@@ -1,8 +1,8 @@
+import { PEER } from '@ipfs-cluster/testing/peers'
 import { describe, expect, it } from '@jest/globals'
 import type { DeadPeerDetectionInit } from '../src/dead-peer-detection.ts'
 import { endIfDead } from '../src/dead-peer-detection.ts'
 import type { AbortOptions } from '../src/startable.ts'
-import { PEER } from './helpers/peers.ts'
 
 /** Waits until the signal aborts, like a call to a process that is stopped. */
 function never({ signal }: AbortOptions): Promise<never> {

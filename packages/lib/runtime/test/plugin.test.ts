@@ -1,8 +1,8 @@
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { callPlugin, loadPlugin, pluginError } from '../src/plugin.ts'
-import { removeDirectory, temporaryDirectory } from './helpers/temp-directory.ts'
 
 let directory: string
 

@@ -1,5 +1,5 @@
 import { stat, statfs } from 'node:fs/promises'
-import { MIN_FREE_DISK } from '@ipfs-cluster/core/internal/health'
+import { MIN_FREE_DISK } from '@ipfs-cluster/core/internal-do-not-import/health'
 import { adviceFor, checkCurrent, findDatastore, hasOtherWriters, StoreGuard } from '@ipfs-cluster/daemon'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { fail, ok, warn } from './finding.ts'

@@ -1,6 +1,6 @@
 import { expiryWarning } from '@ipfs-cluster/api'
-import { decodePin } from '@ipfs-cluster/core/internal/state/codec'
-import type { PinState, StoredPin } from '@ipfs-cluster/core/internal/state'
+import { decodePin } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
+import type { PinState, StoredPin } from '@ipfs-cluster/core/internal-do-not-import/state'
 
 const MAX_WARNINGS = 10
 

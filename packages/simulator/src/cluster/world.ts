@@ -1,7 +1,7 @@
 import { cidToText, controlKey, controlOf } from '@ipfs-cluster/api'
 import type { BackupContent, PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import type { Identity, ServiceConfig } from '@ipfs-cluster/config'
-import { createPeer, peerInitFromConfig } from '@ipfs-cluster/core/internal/peer'
+import { createPeer, peerInitFromConfig } from '@ipfs-cluster/core/internal-do-not-import/peer'
 import type { Peer, PeerOverrides } from '@ipfs-cluster/core'
 import { EventBus, toError } from '@ipfs-cluster/runtime'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'

@@ -1,7 +1,7 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { Pin, Safety } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
-import { isReplicated } from '@ipfs-cluster/core/internal/state'
+import { isReplicated } from '@ipfs-cluster/core/internal-do-not-import/state'
 import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'
 import type { Durability } from './durability.ts'

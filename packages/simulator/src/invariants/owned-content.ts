@@ -1,6 +1,6 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { Pin, PinRequest } from '@ipfs-cluster/api'
-import { retentionOf } from '@ipfs-cluster/core/internal/state'
+import { retentionOf } from '@ipfs-cluster/core/internal-do-not-import/state'
 import type { CID } from 'multiformats/cid'
 import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'

@@ -1,6 +1,6 @@
 import { cidToText, controlOf, Policy } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { isCodedPin, isCodedShard } from '@ipfs-cluster/core/internal/state'
+import { isCodedPin, isCodedShard } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { Machine } from '../cluster/machine.ts'
 import { describePin } from '../cluster/world.ts'

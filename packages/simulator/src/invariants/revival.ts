@@ -1,4 +1,4 @@
-import { RECORDS_NAMESPACE } from '@ipfs-cluster/core/internal/consensus/records'
+import { RECORDS_NAMESPACE } from '@ipfs-cluster/core/internal-do-not-import/consensus/records'
 import { CrdtKeys, DEFAULT_NAMESPACE } from '@ipfs-cluster/merkle-crdt'
 import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'

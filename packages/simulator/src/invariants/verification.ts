@@ -1,5 +1,5 @@
 import { cidToText } from '@ipfs-cluster/api'
-import { isPinnedEverywhere } from '@ipfs-cluster/core/internal/state'
+import { isPinnedEverywhere } from '@ipfs-cluster/core/internal-do-not-import/state'
 import type { Machine } from '../cluster/machine.ts'
 import type { World } from '../cluster/world.ts'
 

@@ -1,4 +1,4 @@
-import { loadPlugins } from '@ipfs-cluster/core/internal/peer'
+import { loadPlugins } from '@ipfs-cluster/core/internal-do-not-import/peer'
 import { World } from '../cluster/world.ts'
 import { sumOfChecks } from '../invariants/checks.ts'
 import type { Platform } from '../platform/platform.ts'

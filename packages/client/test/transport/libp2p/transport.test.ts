@@ -1,3 +1,4 @@
+import { closedPort, sendJson, serve } from '@ipfs-cluster/testing/client/server'
 import { describe, expect, it } from '@jest/globals'
 import type { DNS } from '@multiformats/dns'
 import { clusterClient } from '../../../src/index.ts'
@@ -5,7 +6,6 @@ import type { Transport } from '../../../src/index.ts'
 import { libp2pTransport } from '../../../src/transport/libp2p/index.ts'
 import { testTransport } from '../../../test-suites/transport.ts'
 import { bridgeTo } from '../../libp2p-bridge.ts'
-import { closedPort, sendJson, serve } from '../../server.ts'
 
 /** A transport to a libp2p host of its own, which is stopped with it. */
 function bridged(port: number): Transport {

@@ -1,12 +1,12 @@
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setImmediate } from 'node:timers/promises'
+import { serve, serveRaw } from '@ipfs-cluster/testing/client/server'
+import type { TestServer } from '@ipfs-cluster/testing/client/server'
 import { describe, expect, it } from '@jest/globals'
 import { parseEndpoint } from '../../../src/index.ts'
 import type { TransportRequest, TransportResponse } from '../../../src/index.ts'
 import { socketTransport } from '../../../src/transport/socket/index.ts'
-import { serve, serveRaw } from '../../server.ts'
-import type { TestServer } from '../../server.ts'
 
 const HEAD = 'HTTP/1.1 200 OK\r\n'
 const CHUNKED = `${HEAD}Transfer-Encoding: chunked\r\n\r\n`

@@ -3,11 +3,11 @@ import { createServer } from 'node:http'
 import { connect } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { serve, serveRaw } from '@ipfs-cluster/testing/client/server'
 import { describe, expect, it } from '@jest/globals'
 import { parseEndpoint } from '../../../src/index.ts'
 import { socketTransport } from '../../../src/transport/socket/index.ts'
 import type { SocketTransportInit } from '../../../src/transport/socket/index.ts'
-import { serve, serveRaw } from '../../server.ts'
 
 const pem = await readFile(join(import.meta.dirname, '../../fixtures/tls.pem'), 'utf8')
 const GET = { method: 'GET', path: '/x', headers: {} } as const

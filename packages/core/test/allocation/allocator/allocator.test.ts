@@ -1,10 +1,10 @@
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import type { Metric, PeerId } from '@ipfs-cluster/api'
 import { defaultPinOptions, pinWithOptions } from '@ipfs-cluster/api'
 import fc from 'fast-check'
 import { metricsAllocator } from '../../../src/allocation/allocator/index.ts'
 import { MetricStore } from '../../../src/allocation/monitor/index.ts'
-import { testCid, testPin } from '../../tracker/fakes.ts'
 import { metric, peer, published } from './metrics.ts'
 
 const [A, B, C, D, GONE] = [peer(1), peer(2), peer(3), peer(4), peer(99)]

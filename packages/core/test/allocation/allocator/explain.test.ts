@@ -1,8 +1,8 @@
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { defaultPinOptions, pinWithOptions } from '@ipfs-cluster/api'
 import { metricsAllocator, verdictReason, verdictText } from '../../../src/allocation/allocator/index.ts'
 import type { AllocationRequest } from '../../../src/allocation/allocator/index.ts'
-import { testCid, testPin } from '../../tracker/fakes.ts'
 import { metric, peer, published } from './metrics.ts'
 
 const options = { ...defaultPinOptions(), replicationFactorMin: 2, replicationFactorMax: 3 }

@@ -1,9 +1,9 @@
+import { PEER_A as A, PEER_B as B } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { PEER as C, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it } from '@jest/globals'
 import { metricsAllocator } from '../../../src/allocation/allocator/index.ts'
 import { keepHolders } from '../../../src/allocation/allocator/keep-holders.ts'
-import { PEER_A as A, PEER_B as B } from '../../consensus/crdt/helpers.ts'
 import { pingFrom } from '../../peer/ping.ts'
-import { PEER as C, testCid, testPin } from '../../tracker/fakes.ts'
 
 const byMetrics = metricsAllocator({ allocateBy: ['ping'] })({ metrics: { latest: () => [A, B, C].map(pingFrom) } })
 const existing = testPin(testCid(1), { replicationFactorMin: 1, replicationFactorMax: 4, allocations: [A, B, C] })

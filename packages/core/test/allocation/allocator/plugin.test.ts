@@ -1,3 +1,4 @@
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError, defaultPinOptions, pinWithOptions } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
@@ -7,7 +8,6 @@ import type {
   PluginAllocatorComponents,
   PluginAllocatorInit
 } from '../../../src/allocation/allocator/index.ts'
-import { testCid, testPin } from '../../tracker/fakes.ts'
 import { metric, peer, published } from './metrics.ts'
 
 const [A, B, C, UNKNOWN] = [1, 2, 3, 99].map(peer) as [PeerId, PeerId, PeerId, PeerId]

@@ -1,11 +1,11 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
+import { PEER_A, PEER_B } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it } from '@jest/globals'
 import type { Allocator } from '../../../src/allocation/allocator/index.ts'
 import { metricsAllocator } from '../../../src/allocation/allocator/index.ts'
 import { skipPeers } from '../../../src/allocation/allocator/skip-peers.ts'
-import { PEER_A, PEER_B } from '../../consensus/crdt/helpers.ts'
-import { PEER, testCid, testPin } from '../../tracker/fakes.ts'
 import { pingFrom } from '../../peer/ping.ts'
 
 const NAMES: Record<PeerId, string> = { [PEER]: 'self', [PEER_A]: 'a', [PEER_B]: 'b' }

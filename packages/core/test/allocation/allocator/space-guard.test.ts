@@ -1,11 +1,11 @@
 import { defaultAddParams, UNDEFINED_CID } from '@ipfs-cluster/api'
 import { rawBlock } from '@ipfs-cluster/dag'
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { ReservingSink } from '../../../src/operations/add/reserving-sink.ts'
 import { checkFits } from '../../../src/operations/add/size-hint.ts'
 import { metricsAllocator, SpaceGuard, verdictReason } from '../../../src/allocation/allocator/index.ts'
 import type { AllocationRequest } from '../../../src/allocation/allocator/index.ts'
-import { testCid, testPin } from '../../tracker/fakes.ts'
 import { metric, peer, published } from './metrics.ts'
 import { testSizes } from './pin-sizes.ts'
 

@@ -1,7 +1,7 @@
+import { metricOf } from '@ipfs-cluster/testing/core/allocation/monitor/metrics'
 import { describe, expect, it } from '@jest/globals'
 import type { Metric } from '@ipfs-cluster/api'
 import { ClockCheck } from '../../../src/allocation/monitor/clock-check.ts'
-import { metricOf } from './metrics.ts'
 
 const SECOND = 1_000_000_000n
 const HOUR = 3600n * SECOND

@@ -1,6 +1,6 @@
+import { metricOf, PEERS } from '@ipfs-cluster/testing/core/allocation/monitor/metrics'
 import { describe, expect, it } from '@jest/globals'
 import { FailureDetector } from '../../../src/allocation/monitor/index.ts'
-import { metricOf, PEERS } from './metrics.ts'
 
 describe('Failures', () => {
   it('reports an expired metric once', () => {

@@ -1,9 +1,9 @@
+import { readVectors, toHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import type { Metric } from '@ipfs-cluster/api'
 import { ClusterError } from '@ipfs-cluster/api'
 import { decodeMetric, encodeMetric } from '../../../src/allocation/monitor/index.ts'
-import { readVectors, toHex } from '../../state/codec/vectors.ts'
 
 const metric: Metric = {
   name: 'freespace',

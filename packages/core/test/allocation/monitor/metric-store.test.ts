@@ -1,9 +1,9 @@
+import { metricOf, PEERS } from '@ipfs-cluster/testing/core/allocation/monitor/metrics'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import type { Metric } from '@ipfs-cluster/api'
 import { comparePeerIds } from '@ipfs-cluster/api'
 import { MetricStore } from '../../../src/allocation/monitor/index.ts'
-import { metricOf, PEERS } from './metrics.ts'
 
 const values = (metrics: readonly Metric[]): string[] => metrics.map(({ value }) => value)
 

@@ -1,3 +1,5 @@
+import { metricOf, PEERS } from '@ipfs-cluster/testing/core/allocation/monitor/metrics'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { peerIdFromBytes } from '@ipfs-cluster/api'
 import type { Metric } from '@ipfs-cluster/api'
@@ -7,8 +9,6 @@ import { PUBLISH_DELAY, SPREAD_PER_MEMBER } from '../../../src/allocation/monito
 import type { Monitor, MonitorComponents, MonitorInit } from '../../../src/allocation/monitor/index.ts'
 import { decodeMetric, encodeMetric, monitor } from '../../../src/allocation/monitor/index.ts'
 import type { Pubsub, PubsubMessage } from '../../../src/network/index.ts'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
-import { metricOf, PEERS } from './metrics.ts'
 
 const [SELF, OTHER] = PEERS
 const SECOND = 1_000_000_000n

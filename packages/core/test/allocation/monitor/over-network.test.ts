@@ -1,11 +1,11 @@
 import { startAll, stopAll } from '@ipfs-cluster/runtime'
+import type { TestNetwork } from '@ipfs-cluster/testing/core/network/networks'
+import { TestNetworks } from '@ipfs-cluster/testing/core/network/networks'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, expect, it } from '@jest/globals'
 import type { Monitor } from '../../../src/allocation/monitor/index.ts'
 import { monitor } from '../../../src/allocation/monitor/index.ts'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
-import type { TestNetwork } from '../../network/networks.ts'
-import { TestNetworks } from '../../network/networks.ts'
 
 const networks = new TestNetworks()
 const monitors: Monitor[] = []

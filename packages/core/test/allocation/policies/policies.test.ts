@@ -1,13 +1,13 @@
 import { controlOf, defaultPinOptions } from '@ipfs-cluster/api'
 import type { Metric, PeerOverview, Pin, PinOptions, Policy } from '@ipfs-cluster/api'
+import { HOLDERS } from '@ipfs-cluster/testing/core/peer/coded-peer'
+import { TestPeer } from '@ipfs-cluster/testing/core/peer/fakes'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import type { ClusterState } from '../../../src/health/index.ts'
 import { policyCheck } from '../../../src/health/policy-check.ts'
 import type { Cluster } from '../../../src/peer/index.ts'
-import { HOLDERS } from '../../peer/coded-peer.ts'
-import { TestPeer } from '../../peer/fakes.ts'
 
 /** In the order of their free space. */
 const [US1 = '', US2 = '', PARIS1 = '', PARIS2 = '', BERLIN = ''] = HOLDERS

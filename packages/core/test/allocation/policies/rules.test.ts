@@ -1,3 +1,4 @@
+import { toAsync } from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
 import { emptyPin, parsePolicy, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type { Pin, Policy } from '@ipfs-cluster/api'
@@ -13,7 +14,6 @@ import {
 import type { PeerProfiles } from '../../../src/allocation/policies/index.ts'
 import { planPolicyMoves, whyForbidden } from '../../../src/controllers/placement/policy-moves.ts'
 import type { RebalancePlan } from '../../../src/controllers/placement/index.ts'
-import { toAsync } from '../../content/import/support.ts'
 
 const PLAIN = { name: 'p', replicas: { min: 2, max: 3 } }
 const EU: Policy = { ...PLAIN, require: { region: ['eu', 'ch'] }, forbid: { disk: ['sd'] } }

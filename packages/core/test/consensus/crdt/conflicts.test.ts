@@ -1,9 +1,19 @@
 import { controlOf, defaultPinOptions, Time, withControl } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { decodePin, encodePin } from '@ipfs-cluster/core/internal/state/codec'
+import { decodePin, encodePin } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import type { CrdtConsensus } from '@ipfs-cluster/core/consensus/crdt'
+import {
+  PEER_A,
+  PEER_B,
+  pinOf,
+  TestBlocks,
+  testReplica,
+  TestTopic
+} from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import type { TestReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { mergeValues } from '../../../src/consensus/crdt/merge-values.ts'
 import type { Cause } from '../../../src/consensus/interface.ts'
 import { PinWriter } from '../../../src/consensus/pin-writer.ts'
@@ -13,9 +23,6 @@ import { PERMANENT, retentionOf } from '../../../src/state/retention.ts'
 import type { Retention } from '../../../src/state/retention.ts'
 import { replacingPeer } from '../../controllers/retention/replacing-peer.ts'
 import type { ReplacingPeer } from '../../controllers/retention/replacing-peer.ts'
-import { testCid } from '../../tracker/fakes.ts'
-import { PEER_A, PEER_B, pinOf, TestBlocks, testReplica, TestTopic } from './helpers.ts'
-import type { TestReplica } from './helpers.ts'
 
 const CID = testCid(1)
 const running: TestReplica[] = []

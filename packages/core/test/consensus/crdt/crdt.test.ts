@@ -1,17 +1,17 @@
+import { dump, PEER_A, PEER_B, pinOf, testReplica, TestTopic } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import type { TestReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { createHash } from 'node:crypto'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { ClusterError, Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { decodePin, encodePin, pinKey } from '@ipfs-cluster/core/internal/state/codec'
+import { decodePin, encodePin, pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import type { ConsensusHooks } from '@ipfs-cluster/core/consensus'
-import { exportState } from '@ipfs-cluster/core/internal/state'
+import { exportState } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
-import { dump, PEER_A, PEER_B, pinOf, testReplica, TestTopic } from './helpers.ts'
-import type { TestReplica } from './helpers.ts'
 
 const cidOf = (name: string): CID => CID.createV1(0x55, Digest.create(0x12, createHash('sha256').update(name).digest()))
 

@@ -1,11 +1,11 @@
+import { dump, pinOf, TestBlocks, testReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import type { TestReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
-import { someCid } from '../../../../lib/merkle-crdt/test/support.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
-import { dump, pinOf, TestBlocks, testReplica } from './helpers.ts'
-import type { TestReplica } from './helpers.ts'
 
 const BLOCKS = '/c/b/blocks/'
 

@@ -1,12 +1,19 @@
+import {
+  PEER_A,
+  PEER_B,
+  pinOf,
+  TestBlocks,
+  testReplica,
+  TestTopic
+} from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { until } from '@ipfs-cluster/testing/until'
 import { expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { encodeBroadcast } from '../../../../lib/merkle-crdt/src/sync/broadcast.ts'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { FirstSync } from '../../../src/consensus/crdt/first-sync.ts'
-import { PEER_A, PEER_B, pinOf, TestBlocks, testReplica, TestTopic } from './helpers.ts'
 
 const cidOf = (n: number): CID => CID.createV1(0x55, Digest.create(0x12, new Uint8Array(32).fill(n)))
 

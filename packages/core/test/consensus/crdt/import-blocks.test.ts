@@ -1,11 +1,11 @@
+import { dump, pinOf, testReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import type { TestReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { encodePin, pinKey } from '../../../src/state/codec/index.ts'
 import { Journal } from '../../../src/consensus/crdt/journal.ts'
-import { someCid } from '../../../../lib/merkle-crdt/test/support.ts'
-import { dump, pinOf, testReplica } from './helpers.ts'
-import type { TestReplica } from './helpers.ts'
 
 const JOURNAL = '/ts/crdt/c/journal/'
 

@@ -1,10 +1,18 @@
+import {
+  dump,
+  PEER_A,
+  PEER_B,
+  pinOf,
+  TestBlocks,
+  testReplica,
+  TestTopic
+} from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { addRawEntries } from '@ipfs-cluster/testing/core/raw-entries'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { expect, it } from '@jest/globals'
-import { encodePin, pinKey } from '@ipfs-cluster/core/internal/state/codec'
+import { encodePin, pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
-import { addRawEntries } from '../../helpers/raw-entries.ts'
-import { testCid } from '../../tracker/fakes.ts'
-import { dump, PEER_A, PEER_B, pinOf, TestBlocks, testReplica, TestTopic } from './helpers.ts'
 
 const [good, unreadable] = [testCid(1), testCid(2)]
 const INVALID = Array.from({ length: 50 }, (_, i) => `no CID ${String(i).padStart(2, '0')}\n\u001b[2J`)

@@ -1,6 +1,7 @@
 import { controlOf, Time, withControl } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { Delta } from '@ipfs-cluster/merkle-crdt'
+import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { deltasFor } from '../../../../lib/merkle-crdt/src/set/changes.ts'
@@ -10,7 +11,6 @@ import { setChange } from '../../../src/consensus/crdt/local-changes.ts'
 import type { LocalChange } from '../../../src/consensus/crdt/local-changes.ts'
 import { covers, isRevision, revisionOf, withRevision } from '../../../src/consensus/crdt/revision.ts'
 import type { Revision } from '../../../src/consensus/crdt/revision.ts'
-import { OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
 
 async function deltasOf(
   changes: readonly LocalChange[],

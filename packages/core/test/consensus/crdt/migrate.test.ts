@@ -1,7 +1,7 @@
+import { dump, testReplica, withoutRevoked } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { readVector } from '@ipfs-cluster/testing/core/vectors'
 import { describe, expect, it } from '@jest/globals'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
-import { readVector } from '../../helpers/vectors.ts'
-import { dump, testReplica, withoutRevoked } from './helpers.ts'
 
 describe('a store of another version', () => {
   it('of the first version gets the right values for keys with tombstones', async () => {

@@ -1,11 +1,11 @@
+import { dump, pinOf, testReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import type { TestReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { pinKey } from '@ipfs-cluster/core/internal/state/codec'
+import { pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import { someCid } from '../../../../lib/merkle-crdt/test/support.ts'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
-import { dump, pinOf, testReplica } from './helpers.ts'
-import type { TestReplica } from './helpers.ts'
 
 const NAMES = ['a', 'b', 'c']
 

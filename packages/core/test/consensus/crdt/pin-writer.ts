@@ -1,9 +1,9 @@
 // Pins and unpins as fast as possible until killed. Prints each acknowledged change.
 import { createHash } from 'node:crypto'
+import { pinOf, testReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { levelDatastore } from '@ipfs-cluster/datastore'
-import { pinOf, testReplica } from './helpers.ts'
 
 const [location = '', round = '', batchSize = '0'] = process.argv.slice(2)
 const batching = { maxBatchSize: Number(batchSize), maxBatchAge: 20 }

@@ -4,6 +4,8 @@ import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { readBlock } from '@ipfs-cluster/merkle-crdt'
 import { nullLogger } from '@ipfs-cluster/runtime'
+import { dump, PEER_A, PEER_B } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { applyForeignBlocks } from '../../../../lib/merkle-crdt/src/set/apply.ts'
@@ -17,8 +19,6 @@ import type { LocalChange } from '../../../src/consensus/crdt/local-changes.ts'
 import { PinSetIndex } from '../../../src/consensus/crdt/pin-set-index.ts'
 import { Reconciler } from '../../../src/consensus/crdt/reconciler.ts'
 import { PinIndex } from '../../../src/state/index.ts'
-import { testCid, testPin } from '../../tracker/fakes.ts'
-import { dump, PEER_A, PEER_B } from './helpers.ts'
 
 const log = nullLogger.forComponent('')
 const CIDS = [1, 2].map(testCid)

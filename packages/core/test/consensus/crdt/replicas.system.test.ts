@@ -1,19 +1,27 @@
+import {
+  dump,
+  PEER_A,
+  PEER_B,
+  pinOf,
+  TestBlocks,
+  testReplica,
+  TestTopic
+} from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import type { TestReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { blockUpon } from '@ipfs-cluster/testing/merkle-crdt/support'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { pinKey } from '@ipfs-cluster/core/internal/state/codec'
+import { pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import { blockIdOf, cidOfBlockId, readBlock } from '@ipfs-cluster/merkle-crdt'
-import { creationTime, setOfPin } from '@ipfs-cluster/core/internal/state'
+import { creationTime, setOfPin } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { decodeBroadcast, encodeBroadcast } from '../../../../lib/merkle-crdt/src/sync/broadcast.ts'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
-import { blockUpon } from '../../../../lib/merkle-crdt/test/support.ts'
-import { dump, PEER_A, PEER_B, pinOf, TestBlocks, testReplica, TestTopic } from './helpers.ts'
-import type { TestReplica } from './helpers.ts'
 
 const CIDS = [1, 2, 3].map((n) => CID.createV1(0x55, Digest.create(0x12, new Uint8Array(32).fill(n))))
 

@@ -1,8 +1,15 @@
+import {
+  PEER_A,
+  PEER_B,
+  pinOf,
+  testReplica,
+  TestBlocks,
+  TestTopic
+} from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import type { TestReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it } from '@jest/globals'
-import { exportState, importState } from '@ipfs-cluster/core/internal/state'
-import { testCid } from '../../tracker/fakes.ts'
-import { PEER_A, PEER_B, pinOf, testReplica, TestBlocks, TestTopic } from './helpers.ts'
-import type { TestReplica } from './helpers.ts'
+import { exportState, importState } from '@ipfs-cluster/core/internal-do-not-import/state'
 
 it.each([
   ['', async () => {}, {}],

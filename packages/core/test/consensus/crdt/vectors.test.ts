@@ -1,14 +1,23 @@
+import {
+  dump,
+  PEER_B,
+  pinOf,
+  TestBlocks,
+  testReplica,
+  TestTopic,
+  vectorPin,
+  withoutRevoked
+} from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import type { TestReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { readVector } from '@ipfs-cluster/testing/core/vectors'
 import { describe, expect, it } from '@jest/globals'
 import { parseCid } from '@ipfs-cluster/api'
-import { decodePin, encodePin } from '@ipfs-cluster/core/internal/state/codec'
+import { decodePin, encodePin } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import { crdtTopic } from '@ipfs-cluster/core/consensus/crdt'
 import { readBlock } from '@ipfs-cluster/merkle-crdt'
 import type { Delta } from '@ipfs-cluster/merkle-crdt'
 import { decodeBroadcast, encodeBroadcast } from '../../../../lib/merkle-crdt/src/sync/broadcast.ts'
 import { stampOf } from '../../../src/consensus/crdt/retention-stamps.ts'
-import { readVector } from '../../helpers/vectors.ts'
-import { dump, PEER_B, pinOf, TestBlocks, testReplica, TestTopic, vectorPin, withoutRevoked } from './helpers.ts'
-import type { TestReplica } from './helpers.ts'
 
 type Dump = Record<string, string>
 

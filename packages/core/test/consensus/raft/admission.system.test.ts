@@ -1,9 +1,9 @@
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { EntryType } from '../../../../lib/raft/src/core/types.ts'
 import type { Request } from '../../../../lib/raft/src/core/types.ts'
 import { encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
 import { RaftServer } from '../../../../lib/raft/src/server.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { Cluster, pin } from './raft-cluster.ts'
 import type { Server } from './raft-cluster.ts'
 

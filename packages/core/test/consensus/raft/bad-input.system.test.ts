@@ -1,10 +1,10 @@
 import { readdir, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, expect, it, jest } from '@jest/globals'
 import type { Entry, Request, SnapshotPosition } from '../../../../lib/raft/src/core/types.ts'
 import { SnapshotFiles } from '../../../../lib/raft/src/storage/snapshot-files.ts'
 import { encodeStatePins, verifyStatePins } from '../../../src/consensus/raft/state-file.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { Cluster, pin } from './raft-cluster.ts'
 import type { Server } from './raft-cluster.ts'
 

@@ -1,10 +1,10 @@
 import { Readable } from 'node:stream'
 import { ClusterError } from '@ipfs-cluster/api'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { encodePin, pinKey } from '../../../src/state/codec/index.ts'
 import { encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
 import { RaftLogStore } from '../../../../lib/raft/src/storage/raft-log-store.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { Cluster, pin } from './raft-cluster.ts'
 import type { Server } from './raft-cluster.ts'
 

@@ -1,11 +1,11 @@
+import { PEER_A, pinOf } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { expect, it } from '@jest/globals'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
-import { someCid } from '../../../../lib/merkle-crdt/test/support.ts'
 import { encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
 import { RaftState } from '../../../src/consensus/raft/raft-state.ts'
 import { shortIdOfPeer } from '../../../src/state/index.ts'
-import { PEER_A, pinOf } from '../crdt/helpers.ts'
 
 it('a pinset whose index is of another version is indexed again', async () => {
   const datastore = memoryDatastore()

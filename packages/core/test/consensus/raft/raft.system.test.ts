@@ -1,11 +1,11 @@
 import { Readable } from 'node:stream'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { encodePin, pinKey } from '../../../src/state/codec/index.ts'
 import { BoltFile } from '../../../../lib/raft/src/bolt/write.ts'
 import { encodeLogOp } from '../../../src/consensus/raft/log-op.ts'
 import { encodeStatePins } from '../../../src/consensus/raft/state-file.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
-import { testCid } from '../../tracker/fakes.ts'
 import { Cluster, pin } from './raft-cluster.ts'
 
 describe('three peers', () => {

@@ -1,11 +1,11 @@
 import { PinRequest } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it, jest } from '@jest/globals'
 import fc from 'fast-check'
 import { pinKey } from '../../../src/state/codec/index.ts'
 import { Records, requestKey, REQUESTS, SIZES } from '../../../src/consensus/records/index.ts'
-import { testCid } from '../../tracker/fakes.ts'
 
 const OWNERS = ['a', 'a.b']
 const CIDS = [testCid(1), testCid(2)]

@@ -1,9 +1,17 @@
 import { readFileSync } from 'node:fs'
 import { addParamsFromQuery, cidToText, defaultAddParams } from '@ipfs-cluster/api'
 import { adder } from '@ipfs-cluster/core/adder'
+import {
+  file,
+  MemorySink,
+  multipartEntries,
+  NO_SHARDS,
+  noise,
+  runAdd,
+  toAsync
+} from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
 import { verifyBlock } from '@ipfs-cluster/dag'
-import { file, MemorySink, multipartEntries, NO_SHARDS, noise, runAdd, toAsync } from './support.ts'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
 import type { AddEntry } from '../../../src/content/import/interface.ts'
 

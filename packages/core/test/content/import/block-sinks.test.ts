@@ -1,8 +1,8 @@
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import type { BlockSink } from '../../../src/content/import/index.ts'
 import { BlockSinks } from '../../../src/content/import/block-sinks.ts'
 import type { Block } from '../../../src/ipfs/interface.ts'
-import { testCid } from '../../tracker/fakes.ts'
 
 class FakeSink implements BlockSink {
   readonly allocations: readonly string[] = []

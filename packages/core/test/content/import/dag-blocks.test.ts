@@ -1,10 +1,10 @@
+import { blockOf } from '@ipfs-cluster/testing/core/content/import/car/cars'
 import * as dagCbor from '@ipld/dag-cbor'
 import { describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { dagBlocks } from '../../../src/content/import/dag-blocks.ts'
 import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import type { Block } from '../../../src/ipfs/interface.ts'
-import { blockOf } from './car/cars.ts'
 
 /** Traverses a DAG, and counts the concurrent reads. */
 async function read(blocks: readonly Block[], root: CID): Promise<{ cids: string[]; most: number }> {

@@ -1,10 +1,10 @@
 import { cidToText } from '@ipfs-cluster/api'
+import { file, noise, runAdd, toAsync } from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { importer } from 'ipfs-unixfs-importer'
 import { fixedSize } from 'ipfs-unixfs-importer/chunker'
 import { balanced, trickle } from 'ipfs-unixfs-importer/layout'
-import { file, noise, runAdd, toAsync } from './support.ts'
 import type { AddParams } from '@ipfs-cluster/api'
 import type { ImporterOptions } from 'ipfs-unixfs-importer'
 

@@ -4,9 +4,9 @@ import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
 import type { IpfsNode } from '@ipfs-cluster/ipfs-node'
+import { file, NO_SHARDS, noise, PEER, toAsync } from '@ipfs-cluster/testing/core/content/import/support'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { removeDirectory, temporaryDirectory } from '../../../../lib/runtime/test/helpers/temp-directory.ts'
-import { file, NO_SHARDS, noise, PEER, toAsync } from './support.ts'
 
 let repo: string
 let node: IpfsNode

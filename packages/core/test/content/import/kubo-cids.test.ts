@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { cidToText } from '@ipfs-cluster/api'
+import { file, noise, runAdd } from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
-import { file, noise, runAdd } from './support.ts'
 import type { AddParams } from '@ipfs-cluster/api'
 import type { AddEntry } from '../../../src/content/import/interface.ts'
 

@@ -1,8 +1,8 @@
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
+import { testSameCids } from '@ipfs-cluster/testing/core/content/import/other-nodes.shared'
+import { noise } from '@ipfs-cluster/testing/core/content/import/support'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, describe } from '@jest/globals'
-import { removeDirectory, temporaryDirectory } from '../../../../lib/runtime/test/helpers/temp-directory.ts'
-import { noise } from './support.ts'
-import { testSameCids } from './other-nodes.shared.ts'
 
 describe('the embedded node', () => {
   let close = async (): Promise<void> => {}

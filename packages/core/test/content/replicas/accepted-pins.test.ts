@@ -1,3 +1,5 @@
+import { DOWN, holdersOf, nodeUp, UNKNOWN } from '@ipfs-cluster/testing/core/content/replicas/support'
+import { scratchDatastore } from '@ipfs-cluster/testing/core/datastore'
 import { describe, expect, it } from '@jest/globals'
 import { emptyPin } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
@@ -7,8 +9,6 @@ import { replicationStateOf } from '../../../src/content/replicas/holders.ts'
 import { AcceptedPins } from '../../../src/content/replicas/index.ts'
 import type { HolderState } from '../../../src/content/replicas/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
-import { scratchDatastore } from '../../helpers/datastore.ts'
-import { DOWN, holdersOf, nodeUp, UNKNOWN } from './support.ts'
 
 const cid = CID.parse('bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi')
 const key = pinKey(cid)

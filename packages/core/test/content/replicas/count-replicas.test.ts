@@ -1,5 +1,7 @@
 import { controlKey, REPLICATION_STATES } from '@ipfs-cluster/api'
 import type { PeerId, Pin, ReplicationState } from '@ipfs-cluster/api'
+import { holdersOf, nodeUp, UNKNOWN } from '@ipfs-cluster/testing/core/content/replicas/support'
+import { FakeState, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { countReplicas, findLastReplicas, Holders, listByReplicas } from '../../../src/content/replicas/index.ts'
@@ -8,8 +10,6 @@ import { pinKey } from '../../../src/state/codec/index.ts'
 import type { AllocationCounts } from '../../../src/state/index.ts'
 import { splitPinLines } from '../../../src/state/pages/pin-line.ts'
 import { PEERS } from '../../controllers/placement/simulation.ts'
-import { FakeState, testCid, testPin } from '../../tracker/fakes.ts'
-import { holdersOf, nodeUp, UNKNOWN } from './support.ts'
 
 const [A, B, C, D] = PEERS
 const NODES: readonly PeerId[] = [A, B, C, D]

@@ -1,3 +1,5 @@
+import { DOWN, nodeUp, UNKNOWN } from '@ipfs-cluster/testing/core/content/replicas/support'
+import { FakeState, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
@@ -11,9 +13,7 @@ import { FULL_TIME, MAX_CHANGES, POLL_TIMEOUT, REFRESH_TIMEOUT } from '../../../
 import { HoldingsWatch, noHoldings } from '../../../src/content/replicas/index.ts'
 import type { HoldingsSource, PeerHoldings } from '../../../src/content/replicas/index.ts'
 import type { HoldingsWatchInit } from '../../../src/content/replicas/holdings-watch.ts'
-import { FakeState, testCid, testPin } from '../../tracker/fakes.ts'
 import { PEERS } from '../../controllers/placement/simulation.ts'
-import { DOWN, nodeUp, UNKNOWN } from './support.ts'
 
 /** A is this peer. C is not trusted. */
 const [A, B, C] = PEERS

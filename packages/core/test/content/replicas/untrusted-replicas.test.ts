@@ -1,10 +1,10 @@
+import { nodeUp } from '@ipfs-cluster/testing/core/content/replicas/support'
+import { FakeState, OTHER_PEER as FOLLOWER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it } from '@jest/globals'
 import type { PinsOverview } from '@ipfs-cluster/api'
 import { storageTrust } from '../../../src/allocation/allocator/index.ts'
 import { countReplicas, Holders } from '../../../src/content/replicas/index.ts'
 import type { HolderState } from '../../../src/content/replicas/index.ts'
-import { FakeState, OTHER_PEER as FOLLOWER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
-import { nodeUp } from './support.ts'
 
 /** Counts a pin on the follower alone, one that needs it for its minimum, and one that does not. */
 async function count(follower: HolderState, pinOnlyOnUntrustedPeers = false): Promise<PinsOverview> {

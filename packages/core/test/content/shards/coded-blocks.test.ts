@@ -1,12 +1,12 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { CodedCluster, HOLDERS, ROOT } from '@ipfs-cluster/testing/core/content/shards/support'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { choices } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { IpfsConnector } from '../../../src/ipfs/interface.ts'
-import { choices } from '../../../../lib/erasure/test/shards.ts'
-import { testCid } from '../../tracker/fakes.ts'
 import { openContent, wrongBlocks } from './reading.ts'
-import { CodedCluster, HOLDERS, ROOT } from './support.ts'
 
 describe('the blocks of a coded pin', () => {
   it('can be read whichever two peers are lost', async () => {

@@ -1,10 +1,10 @@
+import { file, noise, runAdd } from '@ipfs-cluster/testing/core/content/import/support'
+import type { CodedClusterInit } from '@ipfs-cluster/testing/core/content/shards/support'
+import { CodedCluster, HOLDERS, SPARE } from '@ipfs-cluster/testing/core/content/shards/support'
+import { choices, range } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { file, noise, runAdd } from '../import/support.ts'
-import { choices, range } from '../../../../lib/erasure/test/shards.ts'
 import { wrongBlocks } from './reading.ts'
-import type { CodedClusterInit } from './support.ts'
-import { CodedCluster, HOLDERS, SPARE } from './support.ts'
 
 const UNIT = 256 * 1024
 

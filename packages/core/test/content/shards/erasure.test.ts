@@ -1,3 +1,6 @@
+import { CodedCluster, ROOT, SPARE } from '@ipfs-cluster/testing/core/content/shards/support'
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import type { CodedOverview, PeerId, Pin, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
 import { cborBlock } from '@ipfs-cluster/dag'
@@ -7,9 +10,6 @@ import { Erasure, LocalShards, ShardFinder } from '../../../src/content/shards/i
 import type { CodedCounts, ErasureEvents, ReallocateOptions } from '../../../src/content/shards/index.ts'
 import { convert } from '../../../src/operations/add/converting.ts'
 import type { ConvertingComponents } from '../../../src/operations/add/converting.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
-import { testCid, testPin } from '../../tracker/fakes.ts'
-import { CodedCluster, ROOT, SPARE } from './support.ts'
 
 type Events = ErasureEvents & { 'pin:put': { pin: Pin }; 'pin:delete': { cid: Pin['cid'] } }
 

@@ -1,15 +1,15 @@
+import { noise } from '@ipfs-cluster/testing/core/content/import/support'
+import { CodedCluster, HOLDERS, SPARE } from '@ipfs-cluster/testing/core/content/shards/support'
+import type { ForgedGroup, ForgedLink } from '@ipfs-cluster/testing/erasure/forged'
+import { forgeGroup } from '@ipfs-cluster/testing/erasure/forged'
+import { range } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { ErasureCode } from '@ipfs-cluster/erasure'
 import fc from 'fast-check'
 import { encodeManifest } from '../../../../lib/erasure/src/manifest.ts'
 import { blockKey, rawBlock, verifyBlock } from '@ipfs-cluster/dag'
-import { noise } from '../import/support.ts'
-import type { ForgedGroup, ForgedLink } from '../../../../lib/erasure/test/forged.ts'
-import { forgeGroup } from '../../../../lib/erasure/test/forged.ts'
-import { range } from '../../../../lib/erasure/test/shards.ts'
 import { openContent } from './reading.ts'
-import { CodedCluster, HOLDERS, SPARE } from './support.ts'
 
 /** Blocks that all holders have. */
 const EXISTING = [0, 1, 500, 3000, 70_000].map((size) => rawBlock(noise(size, size + 1)))

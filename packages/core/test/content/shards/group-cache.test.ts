@@ -1,4 +1,6 @@
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
+import { CODE, CodedCluster, ROOT } from '@ipfs-cluster/testing/core/content/shards/support'
+import { testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it, jest } from '@jest/globals'
 import { encodeManifest } from '../../../../lib/erasure/src/manifest.ts'
 import { ShardList } from '../../../../lib/erasure/src/shard-list.ts'
@@ -6,9 +8,7 @@ import { shardNode } from '../../../../lib/erasure/src/shard-node.ts'
 import { ShardFinder } from '../../../src/content/shards/index.ts'
 import { CodedBlocks } from '../../../src/content/shards/coded-blocks.ts'
 import { GROUP_CACHE_LIMITS, GroupCache } from '../../../src/content/shards/group-cache.ts'
-import { testPin } from '../../tracker/fakes.ts'
 import { wrongBlocks } from './reading.ts'
-import { CODE, CodedCluster, ROOT } from './support.ts'
 
 const ABSENT = rawBlock(Buffer.from('absent')).cid
 

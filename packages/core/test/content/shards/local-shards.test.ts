@@ -1,7 +1,7 @@
+import { CodedCluster } from '@ipfs-cluster/testing/core/content/shards/support'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { LocalShards, ShardFinder } from '../../../src/content/shards/index.ts'
-import { CodedCluster } from './support.ts'
 
 let cluster: CodedCluster
 let shards: LocalShards

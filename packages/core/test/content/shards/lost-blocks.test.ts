@@ -1,12 +1,12 @@
+import { CodedCluster, HOLDERS } from '@ipfs-cluster/testing/core/content/shards/support'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { choices } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { decode as decodeDigest } from 'multiformats/hashes/digest'
 import type { Block } from '../../../src/ipfs/interface.ts'
 import { LostBlocks, ShardFinder } from '../../../src/content/shards/index.ts'
-import { choices } from '../../../../lib/erasure/test/shards.ts'
-import { testCid } from '../../tracker/fakes.ts'
-import { CodedCluster, HOLDERS } from './support.ts'
 
 /** Requests blocks like an IPFS node that has the index shard. */
 function reader(cluster: CodedCluster): (cid: Block['cid']) => Promise<Uint8Array | undefined> {

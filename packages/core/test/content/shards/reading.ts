@@ -1,12 +1,12 @@
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CodedCluster } from '@ipfs-cluster/testing/core/content/shards/support'
+import { ROOT } from '@ipfs-cluster/testing/core/content/shards/support'
+import { testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import type { CID } from 'multiformats/cid'
 import type { Block, IpfsConnector } from '../../../src/ipfs/interface.ts'
 import type { ShardsComponents } from '../../../src/content/shards/index.ts'
 import { ShardFinder } from '../../../src/content/shards/index.ts'
 import { CodedBlocks } from '../../../src/content/shards/coded-blocks.ts'
-import { testPin } from '../../tracker/fakes.ts'
-import type { CodedCluster } from './support.ts'
-import { ROOT } from './support.ts'
 
 export interface OpenOptions {
   signal?: AbortSignal

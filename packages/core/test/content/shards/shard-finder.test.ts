@@ -1,7 +1,7 @@
+import { CodedCluster } from '@ipfs-cluster/testing/core/content/shards/support'
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it } from '@jest/globals'
 import { ShardFinder } from '../../../src/content/shards/index.ts'
-import { testCid, testPin } from '../../tracker/fakes.ts'
-import { CodedCluster } from './support.ts'
 
 it('finds the peers of the other shards of a group, and the number of shards that is needed', async () => {
   const cluster = new CodedCluster()

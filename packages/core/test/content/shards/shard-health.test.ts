@@ -1,10 +1,10 @@
+import { DOWN, holdersOf, nodeUp, UNKNOWN } from '@ipfs-cluster/testing/core/content/replicas/support'
+import { choices } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import type { HolderState } from '../../../src/content/replicas/index.ts'
 import { assessCodedPin, shardHealth, toleratedLosses } from '../../../src/content/shards/shard-health.ts'
 import type { Assessment, KeyedShard } from '../../../src/content/shards/shard-health.ts'
-import { choices } from '../../../../lib/erasure/test/shards.ts'
-import { DOWN, holdersOf, nodeUp, UNKNOWN } from '../replicas/support.ts'
 
 const CODE = { data: 4, parity: 2 }
 const PEERS = ['a', 'b', 'c', 'd', 'e', 'f']

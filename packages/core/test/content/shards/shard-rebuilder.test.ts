@@ -1,6 +1,6 @@
+import { CodedCluster, SPARE } from '@ipfs-cluster/testing/core/content/shards/support'
+import { testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { beforeEach, describe, expect, it } from '@jest/globals'
-import { testPin } from '../../tracker/fakes.ts'
-import { CodedCluster, SPARE } from './support.ts'
 
 let cluster: CodedCluster
 

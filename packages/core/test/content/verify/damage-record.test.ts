@@ -1,5 +1,7 @@
 import { cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import { nullLogger } from '@ipfs-cluster/runtime'
+import { scratchDatastore } from '@ipfs-cluster/testing/core/datastore'
+import { PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
@@ -7,8 +9,6 @@ import { noHoldings } from '../../../src/content/replicas/index.ts'
 import { DamageRecord, DamageReports } from '../../../src/content/verify/index.ts'
 import type { StoredBlocks } from '../../../src/ipfs/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
-import { scratchDatastore } from '../../helpers/datastore.ts'
-import { PEER, testCid, testPin } from '../../tracker/fakes.ts'
 
 const DAY = 24 * 3_600_000
 const [FIRST, SECOND] = [testCid(1), testCid(2)]

@@ -1,10 +1,10 @@
 import { EventBus } from '@ipfs-cluster/runtime'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import type { ReplicaReading } from '../../../src/content/verify/index.ts'
 import { ReplicaProofs } from '../../../src/content/verify/index.ts'
 import type { LocalReplicas } from '../../../src/content/verify/local-replicas.ts'
 import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
-import { testCid } from '../../tracker/fakes.ts'
 
 const INTACT: ReplicaReading = { blocks: 1, size: 1, found: 0, repaired: 0, accepted: 0, damaged: [], error: '' }
 const [CID, HOUR] = [testCid(1), 3_600_000]

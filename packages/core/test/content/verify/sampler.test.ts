@@ -2,11 +2,11 @@ import { ClusterError, emptyPin } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import { nullLogger } from '@ipfs-cluster/runtime'
+import { FakeState, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { Sampler } from '../../../src/content/verify/sampler.ts'
 import { KuboError } from '../../../src/ipfs/index.ts'
-import { FakeState, PEER } from '../../tracker/fakes.ts'
 
 const LEAF = rawBlock(Buffer.from('leaf'))
 const ROOT = cborBlock({ leaf: LEAF.cid })

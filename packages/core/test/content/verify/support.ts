@@ -2,11 +2,11 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import type { Datastore } from '@ipfs-cluster/datastore'
+import type { CodedCluster } from '@ipfs-cluster/testing/core/content/shards/support'
+import { scratchDatastore } from '@ipfs-cluster/testing/core/datastore'
+import { testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { LocalShards, ShardFinder } from '../../../src/content/shards/index.ts'
 import { DamageRecord, LocalReplicas } from '../../../src/content/verify/index.ts'
-import { scratchDatastore } from '../../helpers/datastore.ts'
-import { testPin } from '../../tracker/fakes.ts'
-import type { CodedCluster } from '../shards/support.ts'
 
 export const LEAF: Block = rawBlock(Buffer.from('a leaf that occurs twice'))
 const DEEP = rawBlock(Buffer.from('a leaf below the interior block'))

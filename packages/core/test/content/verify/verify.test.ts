@@ -1,3 +1,5 @@
+import { CodedCluster, ROOT } from '@ipfs-cluster/testing/core/content/shards/support'
+import { testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { PinInfo } from '@ipfs-cluster/api'
 import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
@@ -10,8 +12,6 @@ import { pinKey } from '../../../src/state/codec/index.ts'
 import { noHoldings } from '../../../src/content/replicas/index.ts'
 import { DamageReports, verifyPins } from '../../../src/content/verify/index.ts'
 import type { VerifyComponents } from '../../../src/content/verify/index.ts'
-import { testPin } from '../../tracker/fakes.ts'
-import { CodedCluster, ROOT } from '../shards/support.ts'
 import { BLOCKS, holderOf, LEAF, replicate, TOP } from './support.ts'
 
 let cluster: CodedCluster

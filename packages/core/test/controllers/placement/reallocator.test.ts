@@ -1,12 +1,12 @@
 import type { Pin } from '@ipfs-cluster/api'
+import { testOwnership, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
+import { testPin, viewOf } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { PeerStates } from '../../../src/controllers/placement/peer-states.ts'
 import { PlacementRules } from '../../../src/controllers/placement/placement-rules.ts'
 import { encodePin, pinKey } from '../../../src/state/codec/index.ts'
-import { testOwnership, TestRuntime } from '../../helpers/controllers.ts'
 import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
-import { testPin, viewOf } from '../../tracker/fakes.ts'
 import { PEERS, Simulation } from './simulation.ts'
 
 const [A, B, C, D, E] = PEERS

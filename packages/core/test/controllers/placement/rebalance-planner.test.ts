@@ -1,3 +1,4 @@
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { Readable } from 'node:stream'
 import type { SizedPin } from '@ipfs-cluster/api'
@@ -5,7 +6,6 @@ import fc from 'fast-check'
 import type { PeerStorage, RebalancePlan } from '../../../src/controllers/placement/index.ts'
 import { pinnedLoads } from '../../../src/controllers/placement/peer-loads.ts'
 import { planMoves } from '../../../src/controllers/placement/rebalance-planner.ts'
-import { testCid, testPin } from '../../tracker/fakes.ts'
 
 const SIZE = 10
 

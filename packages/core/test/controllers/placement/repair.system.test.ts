@@ -1,7 +1,7 @@
 import { Time } from '@ipfs-cluster/api'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
 import { healthyHolders } from '../../peer/holders.ts'
 import { PEERS, Simulation } from './simulation.ts'

@@ -1,6 +1,6 @@
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { PEERS, Simulation } from './simulation.ts'
 
 const [A, B, C, D, E] = PEERS

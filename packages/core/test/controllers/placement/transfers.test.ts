@@ -1,6 +1,6 @@
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { STALL_TIMEOUT } from '../../../src/controllers/placement/defaults.ts'
 import { isFetching } from '../../../src/controllers/placement/transfers.ts'
 import { PEERS, Simulation } from './simulation.ts'

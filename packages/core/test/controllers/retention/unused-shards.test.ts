@@ -1,6 +1,9 @@
 import type { Pin } from '@ipfs-cluster/api'
 import { cborBlock } from '@ipfs-cluster/dag'
 import { EventBus, nullLogger } from '@ipfs-cluster/runtime'
+import { openGate, testFreshness, testOwnership, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
+import { FakeIpfsNode, SyncingConsensus } from '@ipfs-cluster/testing/core/peer/fakes'
+import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { PinWriter } from '../../../src/consensus/index.ts'
@@ -8,10 +11,7 @@ import { unusedShardsController } from '../../../src/controllers/retention/unuse
 import { ChildPins } from '../../../src/operations/pin/sharded/child-pins.ts'
 import type { ClusterEvents } from '../../../src/peer/index.ts'
 import { convertedPinsOf, withAddLease, withOwnShards } from '../../../src/state/child-pin-metadata.ts'
-import { openGate, testFreshness, testOwnership, TestRuntime } from '../../helpers/controllers.ts'
 import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
-import { FakeIpfsNode, SyncingConsensus } from '../../peer/fakes.ts'
-import { OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
 
 const GRACE_PERIOD = 60_000
 /** Milliseconds in which each candidate is checked during its grace period. */

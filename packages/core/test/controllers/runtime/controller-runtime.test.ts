@@ -1,15 +1,15 @@
 import type { Pin } from '@ipfs-cluster/api'
 import { EventBus } from '@ipfs-cluster/runtime'
+import { testFreshness, testOwnership, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
+import { SyncingConsensus } from '@ipfs-cluster/testing/core/peer/fakes'
+import { FakeState, OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
 import type { ControllerRuntimeComponents } from '../../../src/controllers/runtime/controller-runtime.ts'
 import type { Controller, PinSource, Queue } from '../../../src/controllers/runtime/index.ts'
 import type { ClusterEvents } from '../../../src/members/events.ts'
 import { pinKey, pinKeyToCid } from '../../../src/state/codec/index.ts'
-import { testFreshness, testOwnership, TestRuntime } from '../../helpers/controllers.ts'
 import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
-import { SyncingConsensus } from '../../peer/fakes.ts'
-import { FakeState, OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
 
 const INTERVAL = 600_000
 const ALL_PINS: PinSource = { filter: () => () => true, select: () => true }

@@ -1,6 +1,6 @@
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
-import { removeDirectory, temporaryDirectory } from '../../../../lib/runtime/test/helpers/temp-directory.ts'
-import { dagStatSuite } from './dag-stat.shared.ts'
+import { dagStatSuite } from '@ipfs-cluster/testing/core/controllers/sizes/dag-stat.shared'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 
 dagStatSuite(async () => {
   const repo = await temporaryDirectory()

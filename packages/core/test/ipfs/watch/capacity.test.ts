@@ -1,15 +1,15 @@
+import { FakeIpfs, IPFS_ID, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsRepoStat } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { sizeOf } from '@ipfs-cluster/dag'
 import { Capacity } from '../../../src/ipfs/watch/capacity.ts'
 import type { CapacityInit } from '../../../src/ipfs/watch/capacity.ts'
 import type { Block, IpfsConnector } from '../../../src/ipfs/interface.ts'
 import { KuboError } from '../../../src/ipfs/kubo-error.ts'
-import { FakeIpfs, IPFS_ID, testCid, testPin } from '../../tracker/fakes.ts'
 
 const MIB = 1 << 20
 const NO_SPACE = new KuboError('block/put', 500, 'write /ipfs/blocks/x: no space left on device')

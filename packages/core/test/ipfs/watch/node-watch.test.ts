@@ -1,3 +1,4 @@
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsRepoGc } from '@ipfs-cluster/api'
@@ -9,7 +10,6 @@ import type { CheckPinningOptions, IpfsBucketStat, IpfsConnector, IpfsPin } from
 import { KuboError } from '../../../src/ipfs/kubo-error.ts'
 import { isProbeCid, probeCidOf } from '../../../src/ipfs/probe.ts'
 import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
-import { testCid, testPin } from '../../tracker/fakes.ts'
 
 /** Milliseconds within which a peer notices a fault of its node. */
 const NOTICE = PROBE_TIMES.interval + PROBE_TIMES.timeout + PROBE_TIMES.retry

@@ -1,3 +1,6 @@
+import { multiaddrs, storedPins } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
+import { fromHex, readVectors } from '@ipfs-cluster/testing/core/state/codec/vectors'
+import { collect, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { PinInfo, stringify, Time } from '@ipfs-cluster/api'
 import type { PeerId, TrackerStatus } from '@ipfs-cluster/api'
@@ -7,9 +10,6 @@ import { listRemote } from '../../../src/members/rpc/remote-listing.ts'
 import { msgpack, peerIdToBytes, pinKey } from '../../../src/state/codec/index.ts'
 import type { DetailedStatus, MemberEntry } from '../../../src/tracker/index.ts'
 import { pinInfo, settledInfo } from '../../../src/tracker/status.ts'
-import { multiaddrs, storedPins } from '../../state/codec/arbitraries.ts'
-import { fromHex, readVectors } from '../../state/codec/vectors.ts'
-import { collect, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
 
 const SOURCE = { peerId: OTHER_PEER, peername: 'näme', ipfsPeerId: IPFS_ID, ipfsPeerAddresses: [] as string[] }
 const SECOND = Time.parse('2026-11-21T08:55:10Z')

@@ -1,3 +1,4 @@
+import { collect, IPFS_ID, PEER, testCid, testPin, viewOf } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { compareText } from '@ipfs-cluster/api'
 import type { TrackerStatus } from '@ipfs-cluster/api'
@@ -8,7 +9,6 @@ import { encodePin, msgpack, pinKey } from '../../../src/state/codec/index.ts'
 import type { MemberEntry } from '../../../src/tracker/index.ts'
 import { detailedEntry, infoOf, settledStatuses } from '../../../src/tracker/index.ts'
 import { pinInfo } from '../../../src/tracker/status.ts'
-import { collect, IPFS_ID, PEER, testCid, testPin, viewOf } from '../../tracker/fakes.ts'
 
 const SOURCE = { peerId: PEER, peername: 'näme', ipfsPeerId: IPFS_ID, ipfsPeerAddresses: ['/ip4/127.0.0.1/tcp/4001'] }
 const { reply } = EXTENSIONS.PinTracker.Select

@@ -1,11 +1,11 @@
+import { TestNetworks } from '@ipfs-cluster/testing/core/network/networks'
+import { TestPeer } from '@ipfs-cluster/testing/core/peer/fakes'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, expect, it } from '@jest/globals'
 import { EXTENSION_PROTOCOL, RPC_PROTOCOL, rpcClient, rpcServer } from '@ipfs-cluster/gorpc'
 import { offersExtensions } from '../../../src/members/rpc/offers-extensions.ts'
 import { rpcServices } from '../../../src/peer/rpc-services.ts'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
-import { TestNetworks } from '../../network/networks.ts'
-import { TestPeer } from '../../peer/fakes.ts'
 
 const networks = new TestNetworks()
 afterEach(() => networks.stop())

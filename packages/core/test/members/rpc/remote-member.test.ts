@@ -1,3 +1,7 @@
+import { TestPeer } from '@ipfs-cluster/testing/core/peer/fakes'
+import { collect, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { MemoryNetwork } from '@ipfs-cluster/testing/p2p/memory-streams'
 import type { CID } from 'multiformats/cid'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { defaultPinOptions, TrackerStatusBits } from '@ipfs-cluster/api'
@@ -9,10 +13,6 @@ import { extensionServices, rpcServices } from '../../../src/peer/rpc-services.t
 import { pinKey } from '../../../src/state/codec/index.ts'
 import { infoOf } from '../../../src/tracker/listing/status-entry.ts'
 import { SERVICES } from '../../../src/network/rpc/services.ts'
-import { MemoryNetwork } from '../../../../lib/p2p/test/helpers/memory-streams.ts'
-import { collect, IPFS_ID, OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
-import { TestPeer } from '../../peer/fakes.ts'
 
 let peer: TestPeer
 let server: RpcServer

@@ -1,7 +1,7 @@
+import { FakeState, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it } from '@jest/globals'
 import { GlobalPinInfo, PinInfoShort } from '@ipfs-cluster/api'
 import { countedPeers } from '../../../src/members/status/counted-peers.ts'
-import { FakeState, testCid, testPin } from '../../tracker/fakes.ts'
 
 const PEERS = ['self', 'writer', 'follower', 'volunteer']
 

@@ -1,9 +1,9 @@
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import type { GlobalPinInfo, Id, PeerId, TrackerStatus } from '@ipfs-cluster/api'
 import { Time } from '@ipfs-cluster/api'
 import { explainStatuses } from '../../../src/members/status/explain.ts'
 import { emptyGlobalPinInfo } from '../../../src/members/status/global-pin-info.ts'
-import { testCid } from '../../tracker/fakes.ts'
 
 /** @param distrusts - by name, names of peers */
 function reasons(

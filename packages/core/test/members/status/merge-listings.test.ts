@@ -1,3 +1,4 @@
+import { collect, OTHER_PEER, PEER, testCid, testPin, viewOf } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, PeerId, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
@@ -13,7 +14,6 @@ import { detailedEntry, settledStatuses } from '../../../src/tracker/index.ts'
 import type { StatusSource } from '../../../src/tracker/status.ts'
 import { pinInfo } from '../../../src/tracker/status.ts'
 import type { PinView } from '../../../src/state/interface.ts'
-import { collect, OTHER_PEER, PEER, testCid, testPin, viewOf } from '../../tracker/fakes.ts'
 
 const THIRD_PEER = '12D3KooWG5GFPyrHAH2MziL7Ud8sD6vLJkg2qyV8nbT4BSQuZsi9'
 const PEERS = [PEER, OTHER_PEER, THIRD_PEER]

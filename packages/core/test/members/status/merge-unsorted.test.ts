@@ -1,8 +1,8 @@
+import { collect, OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it } from '@jest/globals'
 import type { PinInfo } from '@ipfs-cluster/api'
 import { pinInfo } from '../../../src/tracker/status.ts'
 import { mergeUnsorted } from '../../../src/members/status/merge-unsorted.ts'
-import { collect, OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
 
 async function* statuses(peerId: string, count: number, onEnd?: (sent: number) => void): AsyncGenerator<PinInfo> {
   const source = { peerId, peername: '', ipfsPeerId: '', ipfsPeerAddresses: [] }

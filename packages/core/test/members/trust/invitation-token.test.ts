@@ -1,6 +1,6 @@
+import { OTHER_PEER, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { addressesOfInviter, formatInvitation, parseInvitation } from '../../../src/members/trust/invitation-token.ts'
-import { OTHER_PEER, PEER } from '../../tracker/fakes.ts'
 
 const token = {
   peer: PEER,

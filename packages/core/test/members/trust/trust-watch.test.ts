@@ -1,9 +1,9 @@
+import { OTHER_PEER, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import type { Id, PeerId, PinInfo } from '@ipfs-cluster/api'
 import { ClusterError } from '@ipfs-cluster/api'
 import { TrustWatch } from '../../../src/members/trust/trust-watch.ts'
-import { OTHER_PEER, PEER } from '../../tracker/fakes.ts'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
 
 const THIRD_PEER = '12D3KooWG5GFPyrHAH2MziL7Ud8sD6vLJkg2qyV8nbT4BSQuZsi9'
 const REFUSED = new ClusterError('ERR_NOT_TRUSTED', 'client does not have permissions to call PinTracker.Status')

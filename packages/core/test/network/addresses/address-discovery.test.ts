@@ -1,8 +1,8 @@
+import { TestNetworks } from '@ipfs-cluster/testing/core/network/networks'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { AddressDiscovery, resolveHost } from '../../../src/network/addresses/address-discovery.ts'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
-import { TestNetworks } from '../networks.ts'
 
 const networks = new TestNetworks()
 afterEach(() => networks.stop())

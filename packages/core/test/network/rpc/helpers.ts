@@ -1,6 +1,6 @@
 import { defineService, streaming } from '@ipfs-cluster/gorpc'
 import type { MethodName, RpcMethod } from '@ipfs-cluster/gorpc'
-import { fromHex } from '../../../../lib/gorpc/test/helpers.ts'
+import { fromHex } from '@ipfs-cluster/testing/gorpc/support'
 import { msgpack } from '../../../src/state/codec/index.ts'
 import { SERVICES } from '../../../src/network/rpc/index.ts'
 

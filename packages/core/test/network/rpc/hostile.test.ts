@@ -1,15 +1,15 @@
 import { serve } from '@ipfs-cluster/gorpc'
 import type { RpcClient, RpcHandlers, RpcServerInit } from '@ipfs-cluster/gorpc'
+import { collect, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { readVector } from '@ipfs-cluster/testing/core/vectors'
+import { clientOn, fromHex, readAll, Slow, slowService, TwoPeers } from '@ipfs-cluster/testing/gorpc/support'
+import { MemoryStream } from '@ipfs-cluster/testing/p2p/memory-streams'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { msgpack } from '../../../src/state/codec/index.ts'
 import { SERVICES } from '../../../src/network/rpc/services.ts'
-import { readVector } from '../../helpers/vectors.ts'
-import { MemoryStream } from '../../../../lib/p2p/test/helpers/memory-streams.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
-import { collect, PEER } from '../../tracker/fakes.ts'
 import type { FrameVector } from './helpers.ts'
-import { clientOn, fromHex, readAll, Slow, slowService, TwoPeers } from '../../../../lib/gorpc/test/helpers.ts'
 
 const unhandled: unknown[] = []
 const keep = (reason: unknown): void => void unhandled.push(reason)

@@ -1,13 +1,13 @@
 import { rpcClient, rpcServer } from '@ipfs-cluster/gorpc'
 import type { RpcMethod, StreamingMethod } from '@ipfs-cluster/gorpc'
+import { collect, OTHER_PEER, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { TwoPeers } from '@ipfs-cluster/testing/gorpc/support'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { MemoryNetwork } from '@ipfs-cluster/testing/p2p/memory-streams'
 import { describe, expect, it } from '@jest/globals'
 import type { Endpoint } from '../../../../lib/gorpc/src/handlers.ts'
 import { msgpack } from '../../../src/state/codec/index.ts'
 import { SERVICES } from '../../../src/network/rpc/services.ts'
-import { MemoryNetwork } from '../../../../lib/p2p/test/helpers/memory-streams.ts'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
-import { collect, OTHER_PEER, PEER } from '../../tracker/fakes.ts'
-import { TwoPeers } from '../../../../lib/gorpc/test/helpers.ts'
 
 /** The policies of the Go release v1.1.6, repeated here so that a change of the table is noticed. */
 const POLICY: Record<'open' | 'trusted' | 'closed', string[]> = {

@@ -1,9 +1,9 @@
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { toHex } from '@ipfs-cluster/testing/gorpc/support'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { msgpack } from '../../../src/state/codec/index.ts'
 import { SERVICES } from '../../../src/network/rpc/services.ts'
-import { testCid } from '../../tracker/fakes.ts'
-import { toHex } from '../../../../lib/gorpc/test/helpers.ts'
 
 function roundTrip<T>(codec: msgpack.MsgpackCodec<T>, value: T): T {
   return msgpack.decodeMsgpack(codec, msgpack.encodeMsgpack(codec, value))

@@ -1,15 +1,15 @@
 import type { RpcMethod, ServedService, StreamingMethod } from '@ipfs-cluster/gorpc'
+import { collect, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { readVector } from '@ipfs-cluster/testing/core/vectors'
+import { clientOn, fromHex, readAll, slowService, toHex, TwoPeers } from '@ipfs-cluster/testing/gorpc/support'
+import { MemoryStream } from '@ipfs-cluster/testing/p2p/memory-streams'
 import { describe, expect, it } from '@jest/globals'
 import type { Endpoint } from '../../../../lib/gorpc/src/handlers.ts'
 import { responseHeaderMsgpack, serviceIdMsgpack } from '../../../../lib/gorpc/src/header.ts'
 import type { ResponseHeader } from '../../../../lib/gorpc/src/header.ts'
 import { msgpack } from '../../../src/state/codec/index.ts'
-import { readVector } from '../../helpers/vectors.ts'
-import { MemoryStream } from '../../../../lib/p2p/test/helpers/memory-streams.ts'
 import type { EdgeVector, FrameVector } from './helpers.ts'
-import { clientOn, fromHex, readAll, slowService, toHex, TwoPeers } from '../../../../lib/gorpc/test/helpers.ts'
 import { ALL_METHODS, methodOf, valuesOf } from './helpers.ts'
-import { collect, PEER } from '../../tracker/fakes.ts'
 
 interface LiveCall {
   call: string

@@ -1,3 +1,5 @@
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { ClusterError, defaultAddParams } from '@ipfs-cluster/api'
 import type { AddParams, PeerId } from '@ipfs-cluster/api'
@@ -5,8 +7,6 @@ import { openGroup, openSink, planAdd } from '../../../src/operations/add/adding
 import type { AddingComponents } from '../../../src/operations/add/adding.ts'
 import { NO_NETWORK } from '../../../src/members/member.ts'
 import type { Block } from '../../../src/ipfs/interface.ts'
-import { memoryLogger } from '../../../../lib/runtime/test/helpers/memory-logger.ts'
-import { testCid } from '../../tracker/fakes.ts'
 
 const PEERS = ['a', 'b', 'c', 'd', 'e']
 

@@ -1,9 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, expect, it, jest } from '@jest/globals'
 import type { IpfsPinOptions } from '../../../src/ipfs/interface.ts'
 import { History } from '../../../src/operations/aliases/history.ts'
 import { VersionBases } from '../../../src/operations/aliases/version-bases.ts'
-import { testCid, testPin } from '../../tracker/fakes.ts'
 import { rules, version } from './versions.ts'
 
 afterEach(() => void jest.useRealTimers())

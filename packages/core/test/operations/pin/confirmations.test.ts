@@ -1,5 +1,8 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
+import { FakeIpfsNode, TestPeer } from '@ipfs-cluster/testing/core/peer/fakes'
+import { FakeState, OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
@@ -7,9 +10,6 @@ import { withRemovalLease, removalLease, withConvertedPins } from '../../../src/
 import { storageTrust, withChosenPeers } from '../../../src/allocation/allocator/index.ts'
 import { Confirmations, releaseCheck } from '../../../src/operations/pin/confirmations.ts'
 import { cborBlock } from '@ipfs-cluster/dag'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
-import { FakeState, OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
-import { FakeIpfsNode, TestPeer } from '../../peer/fakes.ts'
 import { pingFrom } from '../../peer/ping.ts'
 
 const REFUSAL = new ClusterError('ERR_NOT_TRUSTED', 'client does not have permissions to this method')

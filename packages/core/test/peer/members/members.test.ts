@@ -1,3 +1,6 @@
+import { TestPeer } from '@ipfs-cluster/testing/core/peer/fakes'
+import { collect, OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { ClusterError, defaultPinOptions, joinRepoGc, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { Id, Metric, PinInfo, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
@@ -8,9 +11,6 @@ import { pinKey } from '../../../src/state/codec/index.ts'
 import { detailedEntry } from '../../../src/tracker/index.ts'
 import type { MemberEntry } from '../../../src/tracker/index.ts'
 import { pinInfo } from '../../../src/tracker/status.ts'
-import { collect, OTHER_PEER, PEER, testCid, testPin } from '../../tracker/fakes.ts'
-import { TestPeer } from '../fakes.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
 
 const THIRD_PEER = '12D3KooWG5GFPyrHAH2MziL7Ud8sD6vLJkg2qyV8nbT4BSQuZsi9'
 

@@ -1,8 +1,8 @@
 import { quote } from '@ipfs-cluster/api'
+import { texts } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { cachedFragment, jsonFragment, LineBuffer } from '../../../src/state/codec/line-buffer.ts'
-import { texts } from './arbitraries.ts'
 
 const utf8 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text))
 

@@ -1,11 +1,11 @@
 import * as api from '@ipfs-cluster/api'
 import { PinTypeBits, Time, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { MsgpackCodec } from '@ipfs-cluster/gorpc/msgpack'
+import { sentPins } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
+import { fromHex, readFixture, readVectors, toHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { msgpack } from '../../../src/state/codec/index.ts'
-import { sentPins } from './arbitraries.ts'
-import { fromHex, readFixture, readVectors, toHex } from './vectors.ts'
 
 const { decodeMsgpack, encodeMsgpack, field, optional, struct } = msgpack
 

@@ -7,7 +7,7 @@ import {
   keyToText,
   pinKey,
   pinKeyToCid
-} from '@ipfs-cluster/core/internal/state/codec'
+} from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import fc from 'fast-check'
 
 const sha256 = fc.uint8Array({ minLength: 32, maxLength: 32 })

@@ -1,7 +1,7 @@
+import { storedPins } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { decodePin, encodePin, peerIdFromBytes, readPinPlacement } from '../../../src/state/codec/index.ts'
-import { storedPins } from './arbitraries.ts'
 
 it('reads the same placement of a stored pin as the full decoder', () => {
   fc.assert(

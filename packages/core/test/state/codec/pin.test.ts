@@ -1,9 +1,9 @@
 import { isDefined, parseJSON, Pin, stringify } from '@ipfs-cluster/api'
+import { cids, storedPins } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
+import { fromHex, readFixture, readVectors, toHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { decodePin, encodePin, pinKey, pinKeyToCid } from '../../../src/state/codec/index.ts'
-import { cids, storedPins } from './arbitraries.ts'
-import { fromHex, readFixture, readVectors, toHex } from './vectors.ts'
 
 const vectors = readVectors('pins_protobuf.json')
 

@@ -1,9 +1,9 @@
 import { Pin } from '@ipfs-cluster/api'
+import { cids, storedPins } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
+import { fromHex, readFixture, readVectors } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { decodePin, encodePin, LineBuffer, pinKey, pinKeyToCid, putStoredPin } from '../../../src/state/codec/index.ts'
-import { cids, storedPins } from './arbitraries.ts'
-import { fromHex, readFixture, readVectors } from './vectors.ts'
 
 const lines = new LineBuffer()
 

@@ -1,3 +1,4 @@
+import { collect, testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { compareText } from '@ipfs-cluster/api'
 import fc from 'fast-check'
@@ -6,7 +7,6 @@ import { create } from 'multiformats/hashes/digest'
 import { pinKey } from '../../../src/state/codec/index.ts'
 import { cidOfKey, keyOfCid } from '../../../src/state/cid-key.ts'
 import { compareKeys, sortKeys } from '../../../src/tracker/listing/key-order.ts'
-import { collect, testCid } from '../fakes.ts'
 
 const digest = fc.uint8Array({ minLength: 0, maxLength: 40 })
 const cids = fc.oneof(

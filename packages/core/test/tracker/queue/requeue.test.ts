@@ -1,10 +1,10 @@
+import { FakeIpfs, FakeState, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { expect, it } from '@jest/globals'
 import type { Pin } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { IpfsPinset } from '../../../src/tracker/ipfs-pinset.ts'
 import { Requeue } from '../../../src/tracker/queue/requeue.ts'
-import { until } from '../../../../lib/runtime/test/helpers/until.ts'
-import { FakeIpfs, FakeState, testCid, testPin } from '../fakes.ts'
 
 class Scene {
   readonly state = new FakeState()

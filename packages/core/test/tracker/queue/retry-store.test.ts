@@ -1,3 +1,4 @@
+import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import type { PinOptions } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
@@ -7,7 +8,6 @@ import { encodePin, pinKey } from '../../../src/state/codec/index.ts'
 import { keyOfCid } from '../../../src/state/cid-key.ts'
 import { RetryStore } from '../../../src/tracker/queue/retry-store.ts'
 import type { PinChange } from '../../../src/state/index.ts'
-import { OTHER_PEER, PEER, testCid, testPin } from '../fakes.ts'
 
 const CID = testCid(1)
 const KEY = keyOfCid(CID)

@@ -1,9 +1,11 @@
 import { Denial, emptyPin, PinRequest, Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { encodePin, pinKey } from '@ipfs-cluster/core/internal/state/codec'
+import { encodePin, pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
+import { FakeIpfsNode } from '@ipfs-cluster/testing/core/peer/fakes'
+import { FakeState, PEER, testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { Records } from '../../../src/consensus/records/index.ts'
@@ -11,8 +13,6 @@ import { blockId, DENIALS, RELEASES, SIZES } from '../../../src/consensus/record
 import { asRequested } from '../../../src/state/control.ts'
 import { ledgerPrefix } from '../../../src/state/ledger.ts'
 import { LocalTrash } from '../../../src/tracker/trash/local-trash.ts'
-import { FakeIpfsNode } from '../../peer/fakes.ts'
-import { FakeState, PEER, testCid } from '../fakes.ts'
 
 const HOUR = 3_600_000
 

@@ -1,9 +1,9 @@
+import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { MB, Volunteer } from '@ipfs-cluster/testing/core/tracker/volunteer/volunteer'
+import { poll, until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it, jest } from '@jest/globals'
 import type { Pin } from '@ipfs-cluster/api'
-import { poll, until } from '../../../../lib/runtime/test/helpers/until.ts'
 import { diskInformer } from '../../../src/allocation/informer/disk.ts'
-import { OTHER_PEER, PEER, testCid, testPin } from '../fakes.ts'
-import { MB, Volunteer } from './volunteer.ts'
 
 function allocatedTo(peer: string, { cid }: Pick<Pin, 'cid'>): Pin {
   return testPin(cid, { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [peer] })

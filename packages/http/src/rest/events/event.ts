@@ -10,7 +10,7 @@ import {
   PinStatusEvent
 } from '@ipfs-cluster/api'
 import type { ClusterEvents } from '@ipfs-cluster/core'
-import type { ErasureEvents } from '@ipfs-cluster/core/internal/content/shards'
+import type { ErasureEvents } from '@ipfs-cluster/core/internal-do-not-import/content/shards'
 
 /** Events by type. */
 export interface FeedEvents extends Pick<

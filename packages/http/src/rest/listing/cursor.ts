@@ -1,5 +1,5 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { CreationPlace } from '@ipfs-cluster/core/internal/state'
+import type { CreationPlace } from '@ipfs-cluster/core/internal-do-not-import/state'
 
 /** Order of a list of pins. */
 export type Order = 'key' | 'newest' | 'oldest'

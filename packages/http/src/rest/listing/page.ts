@@ -1,6 +1,6 @@
 import type { Cluster } from '@ipfs-cluster/core'
-import { listByReplicas } from '@ipfs-cluster/core/internal/content/replicas'
-import type { CreationPlace, ListOptions, StoredPin } from '@ipfs-cluster/core/internal/state'
+import { listByReplicas } from '@ipfs-cluster/core/internal-do-not-import/content/replicas'
+import type { CreationPlace, ListOptions, StoredPin } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { compareNewest, compareOldest, MAX_PAGE_BYTES, TopK } from '../../pinset/creation-order.ts'
 import { scan } from '../../pinset/scan.ts'
 import type { FoundPin } from '../../pinset/scan.ts'

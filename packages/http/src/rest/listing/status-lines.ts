@@ -1,10 +1,10 @@
 import { emptyPin, GlobalPinInfo, PinInfoShort, quote, stringify, Time, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { decodeStatusEntry, settledInfo } from '@ipfs-cluster/core/internal/peer'
+import { decodeStatusEntry, settledInfo } from '@ipfs-cluster/core/internal-do-not-import/peer'
 import type { StatusEntry, SettledStatus } from '@ipfs-cluster/core'
-import type { LineBuffer } from '@ipfs-cluster/core/internal/state/codec'
+import type { LineBuffer } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import type { PeerStatus } from '@ipfs-cluster/core/pintracker'
-import type { PinView } from '@ipfs-cluster/core/internal/state'
+import type { PinView } from '@ipfs-cluster/core/internal-do-not-import/state'
 import type { LineBytes } from '../../reply/reply.ts'
 import { linesOf } from '../stored-pins.ts'
 

@@ -14,7 +14,7 @@ import {
   ReplacementInfo,
   stringify
 } from '@ipfs-cluster/api'
-import { globalPinInfoOf } from '@ipfs-cluster/core/internal/peer'
+import { globalPinInfoOf } from '@ipfs-cluster/core/internal-do-not-import/peer'
 import type { ChangeOptions, Cluster, StatusEntry } from '@ipfs-cluster/core'
 import type { CID } from 'multiformats/cid'
 import { document, line, lines } from '../../reply/reply.ts'

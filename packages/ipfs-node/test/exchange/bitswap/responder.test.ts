@@ -1,3 +1,4 @@
+import { rawBlock } from '@ipfs-cluster/testing/ipfs-node/exchange/direct/support'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { Uint8ArrayList } from 'uint8arraylist'
 import { decodeMessage } from '../../../src/exchange/bitswap/message.ts'
@@ -5,7 +6,6 @@ import type { Message, WantKind } from '../../../src/exchange/bitswap/message.ts
 import { Responder } from '../../../src/exchange/bitswap/responder.ts'
 import type { ServedStore } from '../../../src/exchange/recovery.ts'
 import { keyOf } from '../../../src/store/block-store.ts'
-import { rawBlock } from '../direct/support.ts'
 
 /** Larger than a block that is sent to those who only ask whether it is stored. */
 const { cid, bytes } = rawBlock('block'.padEnd(2000, '.'))

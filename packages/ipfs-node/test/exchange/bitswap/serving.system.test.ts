@@ -1,12 +1,12 @@
+import { BitswapClient } from '@ipfs-cluster/testing/ipfs-node/exchange/bitswap/bitswap-client'
+import { rawBlock } from '@ipfs-cluster/testing/ipfs-node/exchange/direct/support'
+import { form, startNode, until } from '@ipfs-cluster/testing/ipfs-node/support'
+import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import type { Stream } from '@libp2p/interface'
 import { CID } from 'multiformats/cid'
 import { MAX_MESSAGE_SIZE } from '../../../src/exchange/bitswap/defaults.ts'
 import type { Message } from '../../../src/exchange/bitswap/message.ts'
-import { form, startNode, until } from '../../helpers.ts'
-import type { TestNode } from '../../helpers.ts'
-import { rawBlock } from '../direct/support.ts'
-import { BitswapClient } from './bitswap-client.ts'
 
 const MIB = 1 << 20
 

@@ -1,4 +1,6 @@
 import { randomUUID } from 'node:crypto'
+import { rawBlock } from '@ipfs-cluster/testing/ipfs-node/exchange/direct/support'
+import { Neighbors } from '@ipfs-cluster/testing/ipfs-node/exchange/neighbors'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import type { WantKind } from '../../../src/exchange/bitswap/message.ts'
@@ -6,8 +8,6 @@ import { WantManager } from '../../../src/exchange/bitswap/want-manager.ts'
 import type { WantPeer } from '../../../src/exchange/bitswap/want-manager.ts'
 import { HEDGE_DELAY, STALL_TIMEOUT } from '../../../src/exchange/hedging.ts'
 import { keyOf } from '../../../src/store/block-store.ts'
-import { rawBlock } from '../direct/support.ts'
-import { Neighbors } from '../neighbors.ts'
 
 const [one, other] = [rawBlock('one'), rawBlock('other')]
 const keyOfCid = ({ multihash }: CID): string => keyOf(multihash.bytes)

@@ -1,10 +1,17 @@
+import {
+  connect,
+  dagOf,
+  exchangeWith,
+  rawBlock,
+  ServingHost,
+  testHost
+} from '@ipfs-cluster/testing/ipfs-node/exchange/direct/support'
+import { Neighbors } from '@ipfs-cluster/testing/ipfs-node/exchange/neighbors'
+import { collect, joined, lines, pseudoRandom, startNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import type { Stream } from '@libp2p/interface'
 import { BLOCKS_PROTOCOL } from '../../../src/exchange/direct/index.ts'
 import { keyOf } from '../../../src/store/block-store.ts'
-import { collect, joined, lines, pseudoRandom, startNode } from '../../helpers.ts'
-import { Neighbors } from '../neighbors.ts'
-import { connect, dagOf, exchangeWith, rawBlock, ServingHost, testHost } from './support.ts'
 
 const LOOPBACK = { profile: 'loopback' } as const
 

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { noise } from '@ipfs-cluster/testing/core/content/import/support'
+import { range } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { coefficientsOf } from '../../src/codec/coefficients.ts'
 import { shardMultiplier } from '../../src/codec/index.ts'
 import { jsKernel } from '../../src/codec/js-kernel.ts'
 import { wasmKernel } from '../../src/codec/wasm-kernel.ts'
-import { noise } from '../../../../core/test/content/import/support.ts'
-import { range } from '../shards.ts'
 
 interface Vector {
   data: number

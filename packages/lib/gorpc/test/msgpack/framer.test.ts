@@ -1,7 +1,7 @@
+import { fromHex, readVectors, toHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { MsgpackFramer } from '../../src/msgpack/index.ts'
-import { fromHex, readVectors, toHex } from '../../../../core/test/state/codec/vectors.ts'
 
 const values = [
   ...readVectors('pins_msgpack.json'),

@@ -1,13 +1,13 @@
+import { Slow } from '@ipfs-cluster/testing/gorpc/support'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { MemoryNetwork } from '@ipfs-cluster/testing/p2p/memory-streams'
+import type { MemoryStream } from '@ipfs-cluster/testing/p2p/memory-streams'
+import { OTHER_PEER, PEER } from '@ipfs-cluster/testing/peers'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import { MemoryNetwork } from '../../../p2p/test/helpers/memory-streams.ts'
-import type { MemoryStream } from '../../../p2p/test/helpers/memory-streams.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
-import { OTHER_PEER, PEER } from '../../../runtime/test/helpers/peers.ts'
-import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
 import type { RpcClient, RpcServer } from '../../src/index.ts'
 import { persistentNetwork, RPC_PROTOCOL, rpcClient, rpcServer, serve } from '../../src/index.ts'
 import { MAX_POOLED, MAX_SERVED_PER_PEER, PERSISTENT_PREFIX } from '../../src/persistent/defaults.ts'
-import { Slow } from '../helpers.ts'
 
 let network: MemoryNetwork
 let server: RpcServer

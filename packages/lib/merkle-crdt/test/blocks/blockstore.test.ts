@@ -1,10 +1,10 @@
+import { readVector } from '@ipfs-cluster/testing/core/vectors'
 import { describe, expect, it } from '@jest/globals'
 import { parseCid } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { blockIdOf, cidOfBlockId, matches } from '../../src/blocks/block-id.ts'
 import { DatastoreBlocks } from '../../src/blocks/blockstore.ts'
 import { CrdtKeys } from '../../src/set/keys.ts'
-import { readVector } from '../../../../core/test/helpers/vectors.ts'
 
 describe('IDs of blocks and keys in the datastore', () => {
   it('match the Go release', async () => {

@@ -1,12 +1,12 @@
 import { frame } from '@ipfs-cluster/p2p'
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
+import { MemoryStream } from '@ipfs-cluster/testing/p2p/memory-streams'
 import { describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { requestHeads } from '../../src/exchange/client.ts'
 import { MAX_CIDS } from '../../src/defaults.ts'
 import { encodeResponse, EndStatus } from '../../src/exchange/messages.ts'
-import { MemoryStream } from '../../../p2p/test/helpers/memory-streams.ts'
-import { someCid } from '../support.ts'
 
 describe('requestHeads', () => {
   const head = someCid('head')

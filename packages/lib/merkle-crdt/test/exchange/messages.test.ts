@@ -1,9 +1,9 @@
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { MAX_CIDS } from '../../src/defaults.ts'
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from '../../src/exchange/messages.ts'
-import { someCid } from '../support.ts'
 
 const cids = fc.array(fc.string().map(someCid), { maxLength: 10 })
 

@@ -1,3 +1,4 @@
+import { blockUpon, chainOf, MapBlocks } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import type { DeltaBlock } from '../../src/blocks/delta-block.ts'
@@ -5,7 +6,6 @@ import { makeBlock } from '../../src/blocks/delta-block.ts'
 import { MAX_FRONTIER } from '../../src/exchange/defaults.ts'
 import { RangeWalk } from '../../src/exchange/range-walk.ts'
 import { blockIdOf, cidOfBytes } from '../../src/blocks/block-id.ts'
-import { blockUpon, chainOf, MapBlocks } from '../support.ts'
 
 async function walk(
   blocks: MapBlocks,

@@ -1,3 +1,5 @@
+import { MapBlocks, someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
+import { MemoryStream } from '@ipfs-cluster/testing/p2p/memory-streams'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { frame } from '@ipfs-cluster/p2p'
@@ -5,8 +7,6 @@ import { MAX_REQUESTS, STALL_TIMEOUT, UNTRUSTED_REQUESTS } from '../../src/excha
 import { Subscribers } from '../../src/exchange/subscribers.ts'
 import { decodeResponse, encodeRequest, EndStatus } from '../../src/exchange/messages.ts'
 import { DeltaServer } from '../../src/exchange/server.ts'
-import { MemoryStream } from '../../../p2p/test/helpers/memory-streams.ts'
-import { MapBlocks, someCid } from '../support.ts'
 
 beforeEach(() => void jest.useFakeTimers({ doNotFake: ['nextTick', 'queueMicrotask', 'setImmediate'] }))
 afterEach(() => void jest.useRealTimers())

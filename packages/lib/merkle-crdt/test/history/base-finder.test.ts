@@ -1,8 +1,8 @@
+import { PEER_A } from '@ipfs-cluster/testing/merkle-crdt/replicas'
+import { chainOf } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { BaseFinder } from '../../src/history/base-finder.ts'
 import type { HistoryReport } from '../../src/index.ts'
-import { PEER_A } from '../replicas.ts'
-import { chainOf } from '../support.ts'
 
 const { id, cid } = chainOf(1)[0]!
 

@@ -1,14 +1,14 @@
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { protocolNetwork } from '@ipfs-cluster/p2p'
 import { nullLogger } from '@ipfs-cluster/runtime'
+import { dump, TestBlocks, testSet } from '@ipfs-cluster/testing/merkle-crdt/replicas'
+import type { TestSet } from '@ipfs-cluster/testing/merkle-crdt/replicas'
+import { identifyingHost } from '@ipfs-cluster/testing/merkle-crdt/support'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import type { Libp2p } from '@libp2p/interface'
-import { until } from '../../../runtime/test/helpers/until.ts'
 import { deltaExchange } from '../../src/index.ts'
 import type { DeltaExchangeInit, MerkleCrdtComponents, MerkleCrdtInit } from '../../src/index.ts'
-import { dump, TestBlocks, testSet } from '../replicas.ts'
-import type { TestSet } from '../replicas.ts'
-import { identifyingHost } from '../support.ts'
 
 const WEEK = { history: 7 * 24 * 3_600_000 }
 const ADDITIONS = '/ts/crdt/c/base/0/r/a/'

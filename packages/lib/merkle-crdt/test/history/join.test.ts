@@ -1,7 +1,7 @@
+import { ModelPeer } from '@ipfs-cluster/testing/merkle-crdt/history/model-peer'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { applyChanges } from '../../src/set/changes.ts'
 import type { BaseChunk } from '../../src/sync/interface.ts'
-import { ModelPeer } from './model-peer.ts'
 
 const ENTRIES = 20
 let connected: ModelPeer[] = []

@@ -1,15 +1,15 @@
 import { nullLogger } from '@ipfs-cluster/runtime'
+import { ModelPeer } from '@ipfs-cluster/testing/merkle-crdt/history/model-peer'
+import { TestBlocks, testSet } from '@ipfs-cluster/testing/merkle-crdt/replicas'
+import { chainOf } from '@ipfs-cluster/testing/merkle-crdt/support'
+import { until } from '@ipfs-cluster/testing/until'
 import { expect, it } from '@jest/globals'
-import { until } from '../../../runtime/test/helpers/until.ts'
 import { expectHeads } from '../../src/history/join.ts'
 import { restoreBlocks } from '../../src/history/prune.ts'
 import { DEFAULT_TEXTS } from '../../src/log-texts.ts'
 import { applyForeignBlocks } from '../../src/set/apply.ts'
 import { LossDetector } from '../../src/set/loss-detector.ts'
 import { findMissingBlocks } from '../../src/set/missing-blocks.ts'
-import { TestBlocks, testSet } from '../replicas.ts'
-import { chainOf } from '../support.ts'
-import { ModelPeer } from './model-peer.ts'
 
 const chain = chainOf(2).toSorted((a, b) => a.delta.priority - b.delta.priority)
 const [lost, top] = [chain[0]!, chain[1]!]

@@ -1,3 +1,5 @@
+import { Model } from '@ipfs-cluster/testing/merkle-crdt/history/model'
+import type { ModelPeer } from '@ipfs-cluster/testing/merkle-crdt/history/model-peer'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { BaseReader } from '../../src/base/base.ts'
 import { Manifest } from '../../src/base/manifest.ts'
@@ -6,8 +8,6 @@ import type { Row } from '../../src/base/rows.ts'
 import type { Tombstone } from '../../src/blocks/delta.ts'
 import { HistoryPeers } from '../../src/history/history-peers.ts'
 import { beats } from '../../src/set/merge.ts'
-import type { ModelPeer } from './model-peer.ts'
-import { Model } from './model.ts'
 
 const HISTORIES = 12
 

@@ -1,10 +1,10 @@
+import { ModelPeer } from '@ipfs-cluster/testing/merkle-crdt/history/model-peer'
 import { beforeEach, expect, it } from '@jest/globals'
 import { RowKind } from '../../src/base/rows.ts'
 import type { Row } from '../../src/base/rows.ts'
 import { receiveBase, sendBase } from '../../src/history/transfer.ts'
 import { applyChanges } from '../../src/set/changes.ts'
 import type { BaseChunk, BaseRequest } from '../../src/sync/interface.ts'
-import { ModelPeer } from './model-peer.ts'
 
 const ENTRIES = 150
 const [sender, receiver] = [new ModelPeer('a', 'compacting', () => []), new ModelPeer('b', 'compacting', () => [])]

@@ -1,3 +1,6 @@
+import { dump, PEER_B, TestBlocks, testSet, TestTopic } from '@ipfs-cluster/testing/merkle-crdt/replicas'
+import type { TestSet } from '@ipfs-cluster/testing/merkle-crdt/replicas'
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
@@ -5,9 +8,6 @@ import { blockIdOf } from '../../src/index.ts'
 import { encodeBroadcast } from '../../src/sync/broadcast.ts'
 import { CrdtKeys } from '../../src/set/keys.ts'
 import { blocksToLookUp, markerWrites } from '../../src/set/markers.ts'
-import { someCid } from '../support.ts'
-import { dump, PEER_B, TestBlocks, testSet, TestTopic } from '../replicas.ts'
-import type { TestSet } from '../replicas.ts'
 
 const keys = new CrdtKeys('/c')
 const id = fc.constantFrom('B1', 'B2', 'B3', 'B4', 'B5')

@@ -1,6 +1,6 @@
+import { chainOf, MapBlocks, someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it } from '@jest/globals'
 import { AnnouncedHeads } from '../../src/sync/announced-heads.ts'
-import { chainOf, MapBlocks, someCid } from '../support.ts'
 
 const [low, middle, high] = chainOf(3)
 

@@ -1,10 +1,10 @@
+import { blockUpon } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { makeBlock } from '../../src/blocks/delta-block.ts'
 import type { DeltaBlock } from '../../src/blocks/delta-block.ts'
 import { MAX_BUFFERED_SIZE, MAX_MERGED_BLOCKS, MAX_MERGED_CHANGES } from '../../src/defaults.ts'
 import { Arrivals } from '../../src/sync/arrivals.ts'
-import { blockUpon } from '../support.ts'
 
 /** A block that changes that many keys. */
 function blockOf(changes: number, label: number): DeltaBlock {

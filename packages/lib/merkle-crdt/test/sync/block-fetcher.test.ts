@@ -1,6 +1,8 @@
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { nullLogger } from '@ipfs-cluster/runtime'
+import { blockUpon, chainOf, MapBlocks } from '@ipfs-cluster/testing/merkle-crdt/support'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import type { DeltaBlock } from '../../src/blocks/delta-block.ts'
 import { readBlock } from '../../src/blocks/delta-block.ts'
@@ -9,8 +11,6 @@ import { RangeWalk } from '../../src/exchange/range-walk.ts'
 import type { BlockId, DeltaSource, RangeRequest } from '../../src/index.ts'
 import { Heads } from '../../src/set/heads.ts'
 import { BlockFetcher } from '../../src/sync/block-fetcher.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
-import { blockUpon, chainOf, MapBlocks } from '../support.ts'
 
 const running: Merger[] = []
 

@@ -1,5 +1,9 @@
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { EventBus } from '@ipfs-cluster/runtime'
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { dump, PEER_A, PEER_B, testSet, TestTopic } from '@ipfs-cluster/testing/merkle-crdt/replicas'
+import type { TestSet } from '@ipfs-cluster/testing/merkle-crdt/replicas'
+import { blockUpon, chainOf, someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
@@ -17,10 +21,6 @@ import {
 } from '../../src/defaults.ts'
 import { makeBlock, readBlock } from '../../src/blocks/delta-block.ts'
 import type { DeltaBlock } from '../../src/blocks/delta-block.ts'
-import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
-import { blockUpon, chainOf, someCid } from '../support.ts'
-import { dump, PEER_A, PEER_B, testSet, TestTopic } from '../replicas.ts'
-import type { TestSet } from '../replicas.ts'
 
 /** A block source whose requests wait until the block is added. */
 class PendingBlocks {

@@ -1,10 +1,10 @@
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { HeadBroadcaster } from '../../src/sync/head-broadcaster.ts'
 import { decodeBroadcast } from '../../src/sync/broadcast.ts'
 import { Heads } from '../../src/set/heads.ts'
-import { someCid } from '../support.ts'
 
 const [ONE, TWO, THREE] = [someCid('one'), someCid('two'), someCid('three')]
 

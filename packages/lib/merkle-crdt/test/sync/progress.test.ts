@@ -1,8 +1,8 @@
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { chainOf } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it } from '@jest/globals'
 import { ProgressMeter } from '../../src/sync/progress.ts'
 import { Heads } from '../../src/set/heads.ts'
-import { memoryLogger } from '../../../runtime/test/helpers/memory-logger.ts'
-import { chainOf } from '../support.ts'
 
 const chain = chainOf(1000)
 

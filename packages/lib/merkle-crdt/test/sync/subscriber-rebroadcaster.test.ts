@@ -1,7 +1,7 @@
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { SubscriberRebroadcaster } from '../../src/sync/subscriber-rebroadcaster.ts'
-import { someCid } from '../support.ts'
 
 const [ONE, TWO] = [someCid('one'), someCid('two')]
 

@@ -1,3 +1,5 @@
+import { TcpLink } from '@ipfs-cluster/testing/p2p/tcp-link'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, expect, it } from '@jest/globals'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
@@ -6,8 +8,6 @@ import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { staleConnections } from '../../src/libp2p/index.ts'
-import { TcpLink } from '../helpers/tcp-link.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
 import { guardYamux } from '../../src/streams/guard-yamux.ts'
 
 const TIMEOUT = 250

@@ -1,10 +1,10 @@
+import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it, jest } from '@jest/globals'
 import type { MultiaddrConnection } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import fc from 'fast-check'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { CoalescingConnection } from '../../src/muxer/coalescing-connection.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
 
 const LARGE = 64 * 1024
 

@@ -1,3 +1,4 @@
+import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
 import type { Stream, StreamMuxer } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
@@ -5,7 +6,6 @@ import { yamux } from '@libp2p/yamux'
 import fc from 'fast-check'
 import { STREAM_OPTIONS } from '@ipfs-cluster/p2p'
 import { coalescingYamux } from '../../src/muxer/coalescing-yamux.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
 
 const INIT = { enableKeepAlive: false, streamOptions: STREAM_OPTIONS }
 const WINDOW = 256 * 1024

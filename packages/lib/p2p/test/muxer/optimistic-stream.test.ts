@@ -1,11 +1,11 @@
+import { collect } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
 import type { Stream, StreamMuxer } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { yamux } from '@libp2p/yamux'
 import { libp2pByteStream } from '@ipfs-cluster/p2p'
 import { coalescingYamux } from '../../src/muxer/coalescing-yamux.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
-import { collect } from '../../../../core/test/tracker/fakes.ts'
 
 const PROTOCOL = '/test/1.0.0'
 const GREETING = '\x13/multistream/1.0.0\n'

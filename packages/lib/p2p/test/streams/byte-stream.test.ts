@@ -1,3 +1,7 @@
+import { collect } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { libp2pHost } from '@ipfs-cluster/testing/p2p/libp2p-hosts'
+import { MemoryStream } from '@ipfs-cluster/testing/p2p/memory-streams'
+import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
 import type { Libp2p } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
@@ -6,10 +10,6 @@ import type { AbstractStream } from '@libp2p/utils'
 import type { ByteStream } from '../../src/streams/byte-stream.ts'
 import { libp2pByteStream } from '../../src/streams/libp2p-byte-stream.ts'
 import { describeByteStream } from '../../test-suites/byte-stream.ts'
-import { libp2pHost } from '../helpers/libp2p-hosts.ts'
-import { MemoryStream } from '../helpers/memory-streams.ts'
-import { until } from '../../../runtime/test/helpers/until.ts'
-import { collect } from '../../../../core/test/tracker/fakes.ts'
 
 describeByteStream('a stream in memory', { open: async () => MemoryStream.pair() })
 

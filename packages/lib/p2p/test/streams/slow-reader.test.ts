@@ -1,8 +1,8 @@
+import { until } from '@ipfs-cluster/testing/until'
 import { expect, it } from '@jest/globals'
 import type { Stream } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { yamux } from '@libp2p/yamux'
-import { until } from '../../../runtime/test/helpers/until.ts'
 import { libp2pByteStream, PAUSE_ABOVE } from '../../src/index.ts'
 
 const WINDOW = 3 * PAUSE_ABOVE

@@ -1,13 +1,13 @@
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { unpackArchive } from '@ipfs-cluster/testing/archive'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { unpackArchive } from '../../../runtime/test/helpers/archive.ts'
 import { readBucket } from '../../src/bolt/read.ts'
 import type { BucketEntries } from '../../src/bolt/write.ts'
 import { BoltFile } from '../../src/bolt/write.ts'
 import { decodeEntry, encodeEntry } from '../../src/storage/log-codec.ts'
-import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 
 const wire = new URL('../../../../core/test/fixtures/wire/', import.meta.url)
 let directory = ''

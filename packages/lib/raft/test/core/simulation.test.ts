@@ -1,6 +1,6 @@
+import type { Fault } from '@ipfs-cluster/testing/raft/core/simulated-server'
+import { Simulation } from '@ipfs-cluster/testing/raft/core/simulation'
 import { expect, it } from '@jest/globals'
-import { Simulation } from './simulation.ts'
-import type { Fault } from './simulated-server.ts'
 
 // `npm run test:long -- chaos` runs more seeds.
 const SEEDS = Array.from({ length: 15 }, (_, i) => i + 1)

@@ -1,9 +1,9 @@
+import { readVector } from '@ipfs-cluster/testing/core/vectors'
 import { describe, expect, it } from '@jest/globals'
 import * as msgpack from '@ipfs-cluster/gorpc/msgpack'
 import type { Entry, Request } from '../../src/core/types.ts'
 import { decodeConfiguration, decodeEntry, encodeConfiguration, encodeEntry } from '../../src/storage/log-codec.ts'
 import { decodeRequest, encodePeers, encodeRequest } from '../../src/messages.ts'
-import { readVector } from '../../../../core/test/helpers/vectors.ts'
 
 interface Vector {
   name: string

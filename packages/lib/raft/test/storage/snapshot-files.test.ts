@@ -1,8 +1,8 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { startChild } from '@ipfs-cluster/testing/child'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { expect, it } from '@jest/globals'
-import { startChild } from '../../../runtime/test/helpers/child.ts'
-import { removeDirectory, temporaryDirectory } from '../../../runtime/test/helpers/temp-directory.ts'
 
 it('a snapshot is discarded if the disk fills up during the last write', async () => {
   const directory = await temporaryDirectory()

@@ -1,7 +1,7 @@
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { describe, expect, it } from '@jest/globals'
 import { Quota } from '../../src/index.ts'
 import type { Lease, QuotaInit } from '../../src/index.ts'
-import { memoryLogger } from '../helpers/memory-logger.ts'
 
 function quotaOf(init: Partial<QuotaInit> = {}): {
   take: (peer: string, units?: number) => Lease

@@ -1,6 +1,6 @@
+import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { expect, it } from '@jest/globals'
 import { limitedLogger } from '../../src/logging/limited-logger.ts'
-import { memoryLogger } from '../helpers/memory-logger.ts'
 
 it('limits lines per minute, and logs how many were omitted', () => {
   const { logger, lines } = memoryLogger()

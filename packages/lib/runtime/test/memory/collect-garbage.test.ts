@@ -1,6 +1,6 @@
+import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
 import { collectGarbage, collectYoungGarbage, countFullCollections } from '../../src/memory/collect-garbage.ts'
-import { until } from '../helpers/until.ts'
 
 describe('collectGarbage', () => {
   it.each(['usual', 'thorough'] as const)('frees unreachable objects in a %s collection', async (thoroughness) => {

@@ -1,10 +1,10 @@
+import { asVersion2, blockOf, carOf } from '@ipfs-cluster/testing/core/content/import/car/cars'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { readCar } from '../../../../src/content/import/car/car-reader.ts'
 import type { Block } from '../../../../src/ipfs/interface.ts'
-import { asVersion2, blockOf, carOf } from './cars.ts'
 
 async function* pieces(bytes: Uint8Array, size: number): AsyncGenerator<Uint8Array> {
   for (let i = 0; i < bytes.length; i += size) yield bytes.subarray(i, i + size)

@@ -1,10 +1,10 @@
 import { defaultAddParams } from '@ipfs-cluster/api'
 import { adder } from '@ipfs-cluster/core/adder'
+import { blockOf, carOf } from '@ipfs-cluster/testing/core/content/import/car/cars'
+import { file, MemorySink, NO_SHARDS, noise, runAdd, toAsync } from '@ipfs-cluster/testing/core/content/import/support'
 import { expect, it } from '@jest/globals'
 import { encode, createNode } from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
-import { file, MemorySink, NO_SHARDS, noise, runAdd, toAsync } from '../support.ts'
-import { blockOf, carOf } from './cars.ts'
 
 const DAG_PB = 0x70
 

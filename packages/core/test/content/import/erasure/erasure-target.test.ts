@@ -4,11 +4,11 @@ import { adder } from '@ipfs-cluster/core/adder'
 import type { AddOptions } from '@ipfs-cluster/core/adder'
 import type { ErasureCode } from '@ipfs-cluster/erasure'
 import { decodeManifest } from '@ipfs-cluster/erasure'
+import { file, MemorySink, noise, runAdd, toAsync } from '@ipfs-cluster/testing/core/content/import/support'
+import { range } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
 import type { AddEntry } from '../../../../src/content/import/interface.ts'
 import type { Block } from '../../../../src/ipfs/interface.ts'
-import { range } from '../../../../../lib/erasure/test/shards.ts'
-import { file, MemorySink, noise, runAdd, toAsync } from '../support.ts'
 
 const MIB = 1024 * 1024
 const CODE = { data: 4, parity: 2 }

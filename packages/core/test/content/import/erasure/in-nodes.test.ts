@@ -1,8 +1,8 @@
 import { ipfsNode } from '@ipfs-cluster/ipfs-node'
+import { testCodedFile } from '@ipfs-cluster/testing/core/content/import/erasure/in-nodes.shared'
+import type { TestNode } from '@ipfs-cluster/testing/core/kubo'
+import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { describe } from '@jest/globals'
-import type { TestNode } from '../../../helpers/kubo.ts'
-import { removeDirectory, temporaryDirectory } from '../../../../../lib/runtime/test/helpers/temp-directory.ts'
-import { testCodedFile } from './in-nodes.shared.ts'
 
 async function startEmbedded(): Promise<Omit<TestNode, 'repo'>> {
   const repo = await temporaryDirectory()

@@ -1,9 +1,9 @@
+import { blockOf } from '@ipfs-cluster/testing/core/content/import/car/cars'
 import { describe, expect, it } from '@jest/globals'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { linkNodes } from '../../../../src/content/import/sharding/link-nodes.ts'
 import { rawAlias } from '@ipfs-cluster/dag'
-import { blockOf } from '../car/cars.ts'
 
 const cids = Array.from({ length: 25 }, (_, i) => blockOf(String(i)).cid)
 

@@ -1,3 +1,4 @@
+import { file, MemorySink, noise, runAdd, toAsync } from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
 import * as dagCbor from '@ipld/dag-cbor'
 import { ClusterError, defaultAddParams } from '@ipfs-cluster/api'
@@ -6,7 +7,6 @@ import { adder } from '@ipfs-cluster/core/adder'
 import type { CID } from 'multiformats/cid'
 import type { AddEntry } from '../../../../src/content/import/interface.ts'
 import type { Block } from '../../../../src/ipfs/interface.ts'
-import { file, MemorySink, noise, runAdd, toAsync } from '../support.ts'
 
 const PARAMS: Partial<AddParams> = { shard: true, shardSize: 100_000, chunker: 'size-10000', name: 'big' }
 

@@ -1,8 +1,8 @@
+import { pinOf, TestBlocks } from '@ipfs-cluster/testing/core/consensus/crdt/support'
+import { HOLDERS } from '@ipfs-cluster/testing/core/peer/coded-peer'
+import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, expect, it, jest } from '@jest/globals'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { pinOf, TestBlocks } from '../../../consensus/crdt/helpers.ts'
-import { testCid } from '../../../tracker/fakes.ts'
-import { HOLDERS } from '../../../peer/coded-peer.ts'
 import { clusterDagOf, ShardingPeer } from '../../../peer/sharding-peer.ts'
 
 let peers: ShardingPeer[]

@@ -1,9 +1,9 @@
+import { file, noise } from '@ipfs-cluster/testing/core/content/import/support'
+import { CodedPeer } from '@ipfs-cluster/testing/core/peer/coded-peer'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { cidToText } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
-import { file, noise } from '../../../content/import/support.ts'
-import { until } from '../../../../../lib/runtime/test/helpers/until.ts'
-import { CodedPeer } from '../../../peer/coded-peer.ts'
 
 const CHILD_PINS = ['shard-pin', 'clusterdag-pin'] as const
 

@@ -1,10 +1,10 @@
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { MAX_WANTS } from '../../../src/exchange/bitswap/defaults.ts'
 import { decodeMessage, encodeMessage } from '../../../src/exchange/bitswap/message.ts'
 import type { BitswapMessage } from '../../../src/exchange/bitswap/message.ts'
-import { someCid } from '../../support.ts'
 
 const NEWEST = { presences: true, prefixes: true }
 const cid = someCid('one')

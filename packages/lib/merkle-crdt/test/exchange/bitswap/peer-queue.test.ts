@@ -1,5 +1,8 @@
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { readFrames } from '@ipfs-cluster/p2p'
+import { blockUpon, MapBlocks, someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
+import { MemoryStream } from '@ipfs-cluster/testing/p2p/memory-streams'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import type { BlockReader } from '../../../src/index.ts'
@@ -7,9 +10,6 @@ import { MAX_UNMET_WANTS, MAX_WANTS, TARGET_MESSAGE_SIZE } from '../../../src/ex
 import { decodeMessage } from '../../../src/exchange/bitswap/message.ts'
 import type { ReceivedMessage, WantEntry, WantKind } from '../../../src/exchange/bitswap/message.ts'
 import { PeerQueue } from '../../../src/exchange/bitswap/peer-queue.ts'
-import { MemoryStream } from '../../../../p2p/test/helpers/memory-streams.ts'
-import { until } from '../../../../runtime/test/helpers/until.ts'
-import { blockUpon, MapBlocks, someCid } from '../../support.ts'
 
 const dialect = { presences: true, prefixes: true }
 const queues: PeerQueue[] = []

@@ -1,10 +1,10 @@
+import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { blockIdOf } from '../../../src/index.ts'
 import { BLOCK_TIMEOUT, HEDGE_DELAY, REBROADCAST_DELAY } from '../../../src/exchange/bitswap/defaults.ts'
 import { Wants } from '../../../src/exchange/bitswap/wants.ts'
 import type { OutgoingWant } from '../../../src/exchange/bitswap/wants.ts'
-import { someCid } from '../../support.ts'
 
 const [one, two] = [someCid('one'), someCid('two')]
 const id = blockIdOf(one)
