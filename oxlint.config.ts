@@ -55,6 +55,21 @@ const NO_COINED_WORDS = Object.entries(COINED_WORDS).map(([word, term]) => {
   }
 })
 
+/** These constructs put several steps into one statement. Lazy initialization with `??=` is a standard idiom. */
+const NO_PACKED_STATEMENTS = [
+  {
+    selector: 'VariableDeclarator[id.type=ArrayPattern] > ArrayExpression.init:not(:has(> SpreadElement))',
+    message: 'Declare each name in a statement of its own.'
+  },
+  {
+    selector:
+      "AssignmentExpression[operator!='??=']:not(ExpressionStatement > *, ForStatement > .init, ForStatement > .update, ArrowFunctionExpression > .body)",
+    message: 'Assign in a statement of its own.'
+  }
+]
+
+const RESTRICTED_SYNTAX = [...NO_COINED_WORDS, ...NO_PACKED_STATEMENTS]
+
 /** A condition around `skip` hides a test on exactly the machines on which it is not noticed. */
 const NO_SKIPS = ['describe', 'it', 'test'].flatMap((object) =>
   ['skip', 'only', 'todo'].map((property) => ({
@@ -154,7 +169,7 @@ const REMOVAL_OVERRIDES = ['**', ...new Set(REMOVALS.flatMap(({ files }) => file
   }))
   return {
     files: [`packages/core/src/${file}`],
-    rules: { 'eslint-js/no-restricted-syntax': ['error', ...NO_COINED_WORDS, ...forbidden] }
+    rules: { 'eslint-js/no-restricted-syntax': ['error', ...RESTRICTED_SYNTAX, ...forbidden] }
   }
 })
 
@@ -188,7 +203,7 @@ export default defineConfig({
     // A default export has no name to search for.
     'import/no-default-export': 'error',
     'eslint-js/no-restricted-properties': ['error', ...NO_SKIPS],
-    'eslint-js/no-restricted-syntax': ['error', ...NO_COINED_WORDS]
+    'eslint-js/no-restricted-syntax': ['error', ...RESTRICTED_SYNTAX]
   },
   overrides: [
     {

@@ -39,7 +39,8 @@ export async function measurePass(location: string, history: number): Promise<Fi
     for (const clock of ['wall', 'cpu'] as const) longest[clock] = Math.max(longest[clock], now[clock] - last[clock])
     last = now
   }, 2)
-  const [start, usage] = [performance.now(), process.cpuUsage()]
+  const start = performance.now()
+  const usage = process.cpuUsage()
   await store.consensus.set.compact()
   return [
     { name: 'time', value: (performance.now() - start) / 1000, unit: 's' },
@@ -65,7 +66,8 @@ export async function measureJoin({ location, history, pins }: Provider, context
   cpSync(location, storeOf(provider), { recursive: true })
   await cluster.join(provider)
   await settled(provider.daemon)
-  const [start, before] = [performance.now(), cpuSeconds(provider.daemon.pid)]
+  const start = performance.now()
+  const before = cpuSeconds(provider.daemon.pid)
   await cluster.join(joiner)
   await joiner.daemon.waitFor(/joined a history base|nothing is missing/, JOIN_TIMEOUT)
   await until(async () => (await syncState(joiner)) === 'complete')

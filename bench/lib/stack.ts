@@ -84,7 +84,8 @@ export class Stack implements AsyncDisposable {
     let peak = 0
     // Linux records no peak of the PSS.
     const sampling = setInterval(() => (peak = Math.max(peak, this.memory())), MEMORY_INTERVAL)
-    const [start, before] = [performance.now(), this.cpu()]
+    const start = performance.now()
+    const before = this.cpu()
     await action().finally(() => clearInterval(sampling))
     return [
       { name, value: (performance.now() - start) / 1000, unit: 's' },

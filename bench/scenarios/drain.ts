@@ -65,7 +65,8 @@ class Drains {
 
   /** Adds each upload to the old holder only, and drains that. */
   async measure(name: string, uploads: Iterable<FormData>): Promise<Figure[]> {
-    const [source, target] = [this.#source, this.#target]
+    const source = this.#source
+    const target = this.#target
     await this.#ctl('cordon', target.id)
     let count = 0
     for (const upload of uploads) {

@@ -96,7 +96,8 @@ function writeSite(site: string, files: number, mebibytes: number): string[] {
 
 async function compare(ours: Gateway, kubos: Gateway, { name, amount, unit, run }: Workload): Promise<Figure[]> {
   const measure = async ({ port, processes }: Gateway): Promise<{ rate: number; cpu: number }> => {
-    const [start, cpu] = [performance.now(), cpuOf(processes)]
+    const start = performance.now()
+    const cpu = cpuOf(processes)
     await run(port)
     return { rate: (1000 * amount) / (performance.now() - start), cpu: (1000 * (cpuOf(processes) - cpu)) / amount }
   }

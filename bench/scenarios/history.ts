@@ -25,7 +25,9 @@ const BURST = 30_000
 export const history: Scenario = scenario('history', async (directory, context) => {
   const cycles = SIZES[context.scale]
   const at = (name: string): string => join(directory, `${cycles}-cycles-${name}`)
-  const [generated, folded, pruned] = [at('generated'), at('folded'), at('pruned')]
+  const generated = at('generated')
+  const folded = at('folded')
+  const pruned = at('pruned')
   const pins = LIVE_PINS
   return {
     [`${cycles} cycles`]: await buildOnce(generated, () => generate(generated, cycles)),
@@ -39,7 +41,8 @@ export const history: Scenario = scenario('history', async (directory, context) 
 /** A new peer joins the base of a large pinset, compared with an import of that pinset. */
 export const historyPins: Scenario = scenario('history-pins', async (directory, context) => {
   const pins = SIZES[context.scale]
-  const [imported, pruned] = [join(directory, `${pins}-pins-imported`), join(directory, `${pins}-pins-pruned`)]
+  const imported = join(directory, `${pins}-pins-imported`)
+  const pruned = join(directory, `${pins}-pins-pruned`)
   return {
     [`import ${pins} pins`]: await buildOnce(imported, () => importPins(imported, pins, context)),
     'fold and prune': await buildOnce(pruned, () => measurePass(pruned, LONG_HISTORY), imported),

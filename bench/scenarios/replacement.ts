@@ -22,7 +22,9 @@ export const replacement: Scenario = {
     if (context.bins !== OUR_BINS) return []
     const count = context.pins ?? PINS[context.scale]
     await using stack = new Stack(context)
-    const [first, second, third] = [await stack.add(), await stack.add(), await stack.add()]
+    const first = await stack.add()
+    const second = await stack.add()
+    const third = await stack.add()
     await stack.cluster.settled()
     await third.killWithNode()
     await fill([first, second], count)

@@ -111,7 +111,8 @@ async function importPins(peer: Peer, count: number, report: Report): Promise<vo
   const program = new Program(join(peer.bins, 'ipfs-cluster-service'), ['state', 'import', '-f', file], {
     env: peer.env
   })
-  let [cpu, peak] = [0, 0]
+  let cpu = 0
+  let peak = 0
   while (program.running) {
     cpu = Math.max(cpu, cpuSeconds(program.pid))
     peak = Math.max(peak, peakMemory(program.pid))

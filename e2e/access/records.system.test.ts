@@ -54,12 +54,11 @@ needs('namespaces').describe('a revoked token', () => {
         init: ['--consensus', consensus]
       })
     }
-    const [first, third] = [cluster.at(0), cluster.at(2)]
-    const [kept, partitioned, offline] = [
-      await addUser(first, 'a'),
-      await addUser(first, 'b'),
-      await addUser(first, 'c')
-    ]
+    const first = cluster.at(0)
+    const third = cluster.at(2)
+    const kept = await addUser(first, 'a')
+    const partitioned = await addUser(first, 'b')
+    const offline = await addUser(first, 'c')
     await until(async () => (await send(third, ROOT, 'GET /tokens?user=c')).status === 200)
     expect(await login(third, offline)).toBe(200)
 
@@ -84,7 +83,8 @@ needs('namespaces').describe('a revoked token', () => {
 
 it('sends no record to a peer that is not trusted', async () => {
   await using cluster = new TestCluster({ env })
-  const [trusted, untrusted] = [await cluster.make(), await cluster.make()]
+  const trusted = await cluster.make()
+  const untrusted = await cluster.make()
   for (const peer of cluster.peers) {
     // Unlike a follower, the second peer asks for the records.
     peer.env.CLUSTER_CRDT_TRUSTEDPEERS = trusted.id
@@ -101,11 +101,13 @@ it('sends no record to a peer that is not trusted', async () => {
 it('rejects tokens after a loss of records, keeps the pins, and restores a backup on a new machine', async () => {
   await using cluster = new TestCluster({ env })
   const peer = await cluster.add()
-  const [owner, revoked] = [await addUser(peer, 'owner'), await addUser(peer, 'revoked')]
+  const owner = await addUser(peer, 'owner')
+  const revoked = await addUser(peer, 'revoked')
   await send(peer, owner.auth, `POST /pins/${CID}?name=mine`)
   const { size } = statSync(recordsLog(peer))
   await send(peer, ROOT, revoked.revoke)
-  const [backup, pinset] = [await send(peer, ROOT, 'GET /backup'), await send(peer, ROOT, 'GET /allocations')]
+  const backup = await send(peer, ROOT, 'GET /backup')
+  const pinset = await send(peer, ROOT, 'GET /allocations')
 
   await peer.kill()
   truncateSync(recordsLog(peer), size)
@@ -144,7 +146,8 @@ it('rejects tokens after a loss of records, keeps the pins, and restores a backu
 it('gives a new peer the tokens, revocations and pins from compacted histories', async () => {
   await using cluster = new TestCluster({ env: { ...env, CLUSTER_CRDT_HISTORY: '1h' } })
   const first = await cluster.add()
-  const [owner, revoked] = [await addUser(first, 'owner'), await addUser(first, 'revoked')]
+  const owner = await addUser(first, 'owner')
+  const revoked = await addUser(first, 'revoked')
   await send(first, owner.auth, `POST /pins/${CID}`)
   await send(first, ROOT, revoked.revoke)
   await first.stop()

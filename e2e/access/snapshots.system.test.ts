@@ -84,7 +84,8 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
   })
 
   it('do not replace the unseen version of another writer', async () => {
-    const [dave, erin] = [await addUser('dave'), await addUser('erin')]
+    const dave = await addUser('dave')
+    const erin = await addUser('erin')
     const add = 'echo $RANDOM > team/file; $CTL add -r -Q --wait --to dave --alias dave:team team'
     await dave.run(`mkdir team; ${add}; $CTL alias share dave:team erin --write; ${add}`)
     await expect(erin.run(add)).rejects.toThrow(/get .*--force/s)
@@ -101,7 +102,8 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
   })
 
   it('are shared only as far as the owner allows', async () => {
-    const [bob, carol] = [await addUser('bob'), await addUser('carol')]
+    const bob = await addUser('bob')
+    const carol = await addUser('carol')
     const add = (alias: string): string => `echo $RANDOM > docs/file; $CTL add -r -Q --wait --alias ${alias} docs`
     await bob.run(`mkdir docs; ${add('docs')}`)
     await expect(carol.run('$CTL ls @bob:docs')).rejects.toThrow('only its own aliases')

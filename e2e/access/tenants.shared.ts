@@ -30,10 +30,12 @@ type Round = Record<string, { time: number; cpu: number }>
 
 /** Uploads a file, and reads it back in every way. */
 async function work(peer: Peer, token: string): Promise<Round> {
-  const [content, headers] = [randomBytes(300_000), { authorization: `Bearer ${token}` }]
+  const content = randomBytes(300_000)
+  const headers = { authorization: `Bearer ${token}` }
   const times: Round = {}
   const timed = async (name: string, url: string, init: RequestInit = {}): Promise<Buffer> => {
-    const [start, cpu] = [performance.now(), threadTime(peer.daemon.pid)]
+    const start = performance.now()
+    const cpu = threadTime(peer.daemon.pid)
     const response = await fetch(url, { ...init, headers })
     const body = Buffer.from(await response.arrayBuffer())
     times[name] = { time: performance.now() - start, cpu: threadTime(peer.daemon.pid) - cpu }

@@ -46,7 +46,8 @@ describe('the pinning service of three peers', () => {
   })
 
   it('reports which pins are lost with a peer, consistently in lists and lookups', async () => {
-    const [kept, lost] = [await pinOn(at(0)), await pinOn(at(2))]
+    const kept = await pinOn(at(0))
+    const lost = await pinOn(at(2))
     await until(async () => (await list(at(0), 'status=pinned')).count === PINS + 2)
     await at(2).kill()
     await until(async () => (await metrics(at(0), 'ping')) === 2)

@@ -42,7 +42,8 @@ describe('a cluster whose IPFS node is the proxy of another cluster', () => {
   })
 
   it('unpins in both clusters, even if the inner cluster has lost the pin', async () => {
-    const [cid, lost] = [await addFile('second', randomBytes(1000)), await addFile('lost', randomBytes(1000))]
+    const cid = await addFile('second', randomBytes(1000))
+    const lost = await addFile('lost', randomBytes(1000))
     await hasStatus(top, lost, ['pinned'])
     expect((await at(1).ctl('pin', 'rm', lost)).code).toBe(0)
     await until(async () => !(await hasPin(at(0), lost)))

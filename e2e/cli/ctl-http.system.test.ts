@@ -62,7 +62,8 @@ needs('bun', 'linux').describe('HTTP in ipfs-cluster-ctl', () => {
     ])('over %s', (_, tls, flags) => {
       it('prints results during an upload of 512 MiB, with bounded memory', async () => {
         using directory = temporaryDirectory()
-        let [received, peak] = [0, Infinity]
+        let received = 0
+        let peak = Infinity
         await using server = await serve(async (request, response) => {
           // Like a Go peer, which gets a multipart upload.
           if (request.url?.startsWith('/add/missing') === true) return void response.writeHead(404).end()

@@ -58,7 +58,9 @@ needs('linux', 'age', 'bash', 'zstd').describe('client-side encryption', () => {
       await access.addUser(user)
       return shellOf(user, (await access.createToken({ user })).token)
     }
-    const [admin, alice, bob] = [shellOf('admin', 'secret'), await addUser('alice'), await addUser('bob')]
+    const admin = shellOf('admin', 'secret')
+    const alice = await addUser('alice')
+    const bob = await addUser('bob')
     await bob('$CTL key add; $CTL key publish')
     await alice('$CTL key add; echo hello > letter')
     const cid = await alice('$CTL add --encrypt --to bob -Q letter')

@@ -201,7 +201,8 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   await serve(stack, namespace, redirect, `response.writeHead(307, { location: ${location} }).end()`)
   await ctl(`--host /ip4/127.0.0.1/tcp/${redirect} health ready`)
   namespace.run('ip', 'address', 'add', '10.0.0.1/32', 'dev', 'lo')
-  const [key, cert] = [join(peer.directory, 'key.pem'), join(peer.directory, 'cert.pem')]
+  const key = join(peer.directory, 'key.pem')
+  const cert = join(peer.directory, 'cert.pem')
   const request = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=test -addext subjectAltName=IP:10.0.0.1'
   namespace.run('openssl', ...request.split(' '), '-keyout', key, '-out', cert)
   writeFileSync(join(peer.directory, 'version.json'), '{"version":"9.8.7"}')

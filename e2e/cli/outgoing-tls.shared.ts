@@ -69,7 +69,8 @@ export function testOutgoingTls(stores: ('SSL_CERT_FILE' | 'SSL_CERT_DIR' | 'the
       directory = stack.use(temporaryDirectory()).path
       namespace = stack.use(await Namespace.open())
       const certs = join(directory, 'ssl/certs')
-      const [key, cert] = [join(directory, 'key.pem'), join(certs, 'ca-certificates.crt')]
+      const key = join(directory, 'key.pem')
+      const cert = join(certs, 'ca-certificates.crt')
       mkdirSync(certs, { recursive: true })
       const request =
         'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1'

@@ -24,7 +24,8 @@ describe('a damaged history base', () => {
     'is replaced by the base of another peer, whose removals still apply',
     async () => {
       await using cluster = new TestCluster({ env })
-      const [damaged, healthy] = [await cluster.add(), await cluster.add()]
+      const damaged = await cluster.add()
+      const healthy = await cluster.add()
       const cids = await pinMany(damaged, 'shared', 300)
       await untilHeld(cluster.peers, cids)
       await damaged.stop()

@@ -109,7 +109,8 @@ class Trial implements Disposable {
 }
 
 async function prepare(directory: string): Promise<void> {
-  const [victim, provider] = [join(directory, 'victim'), join(directory, 'provider')]
+  const victim = join(directory, 'victim')
+  const provider = join(directory, 'provider')
   await write(victim, { pinned: SHARED, unpinned: [] })
   await appendCycles(victim, 300)
   cpSync(victim, provider, { recursive: true })

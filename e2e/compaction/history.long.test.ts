@@ -17,7 +17,8 @@ it(
   'a returning peer with unsent changes gets the same pinset as without compaction',
   async () => {
     await using cluster = new TestCluster({ env: COMPACTING })
-    const [stayed, returning] = [await cluster.add(), await cluster.add()]
+    const stayed = await cluster.add()
+    const returning = await cluster.add()
     const shared = await pinMany(stayed, 'shared', 400)
     await untilHeld(cluster.peers, shared)
 
@@ -51,11 +52,13 @@ it(
   'a returning peer rejects a token whose revocation was compacted',
   async () => {
     await using cluster = new TestCluster({ env: { CLUSTER_CRDT_HISTORY: '1s' } })
-    const [stayed, returning] = [await cluster.add(), await cluster.add()]
+    const stayed = await cluster.add()
+    const returning = await cluster.add()
     await send(stayed, 'POST', '/users', { name: 'alice' })
     const create = async (): Promise<Token> =>
       JSON.parse(await send(stayed, 'POST', '/tokens', { user: 'alice' })) as Token
-    const [kept, revoked] = [await create(), await create()]
+    const kept = await create()
+    const revoked = await create()
     await until(async () => (await (await fetch(`${returning.rest}/tokens`)).text()).includes(revoked.id))
     await until(async () => (await logIn(returning, revoked)) === 200)
     await returning.stop()

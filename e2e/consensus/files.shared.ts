@@ -106,7 +106,8 @@ async function restoreCopy({ make, store }: Context): Promise<void> {
 }
 
 async function salvage({ make, store }: Context): Promise<void> {
-  const [lost, fresh] = [await make(), await make()]
+  const lost = await make()
+  const fresh = await make()
   const cids = await startWithPins(lost)
   await lost.stop()
   replace(at(lost, store), at(fresh, store))
@@ -116,7 +117,8 @@ async function salvage({ make, store }: Context): Promise<void> {
 }
 
 async function changeConsensus({ make, store }: Context): Promise<void> {
-  const [from, to] = [await make(store === 'raft' ? 'leveldb' : 'raft'), await make()]
+  const from = await make(store === 'raft' ? 'leveldb' : 'raft')
+  const to = await make()
   const cids = await startWithPins(from)
   await from.stop()
   await importInto(to, await state(from, 'export'))
@@ -236,7 +238,8 @@ async function leave(context: Context): Promise<void> {
 }
 
 async function bootstrapWithData({ make }: Context): Promise<void> {
-  const [first, second] = [await make(), await make()]
+  const first = await make()
+  const second = await make()
   const cids = await startWithPins(first)
   await startWithPins(second, 'other')
   await second.stop()
@@ -246,7 +249,8 @@ async function bootstrapWithData({ make }: Context): Promise<void> {
 }
 
 async function fillPeerstore({ make }: Context): Promise<void> {
-  const [first, second] = [await make(), await make()]
+  const first = await make()
+  const second = await make()
   const cids = await startWithPins(first)
   cpSync(at(first, 'service.json'), at(second, 'service.json'))
   appendFileSync(at(second, 'peerstore'), `${first.swarmAddress.replace('/p2p/', '/ipfs/')}\n`)
@@ -287,7 +291,8 @@ async function startWithPins(peer: Peer, label = 'pin'): Promise<string[]> {
 }
 
 async function startTwo({ make }: Context): Promise<{ first: Peer; second: Peer; cids: string[] }> {
-  const [first, second] = [await make(), await make()]
+  const first = await make()
+  const second = await make()
   const cids = await startWithPins(first)
   await bootstrap(second, first)
   // A Go peer exports its last snapshot, which it saves only if a pin follows the last membership change.

@@ -53,7 +53,8 @@ needs('root').describe('on a mount point', () => {
 
 it('a data_folder that is in use cannot be cleaned from another peer directory', async () => {
   await using cluster = new TestCluster()
-  const [running, other] = [await cluster.make(OUR_BINS, RAFT), await cluster.make(OUR_BINS, RAFT)]
+  const running = await cluster.make(OUR_BINS, RAFT)
+  const other = await cluster.make(OUR_BINS, RAFT)
   for (const peer of cluster.peers) peer.env.CLUSTER_RAFT_DATAFOLDER = join(running.directory, 'volume')
   await running.start()
   expect(await other.service(['state', 'cleanup', '-f'])).toMatchObject({

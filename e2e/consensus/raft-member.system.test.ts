@@ -52,7 +52,8 @@ it('a Raft member with the log of another cluster is reported by all members unt
 it('a forced unpin that fails without a quorum keeps the owners of the pin', async () => {
   await using cluster = new TestCluster()
   await makeRaftPeers(cluster, [OUR_BINS, OUR_BINS], { leader: 0 })
-  const [peer, cid] = [cluster.at(0), rawCid('owned').toString()]
+  const peer = cluster.at(0)
+  const cid = rawCid('owned').toString()
   await until(async () => (await peer.ctl('alias', 'set', 'www', cid)).code === 0)
   await cluster.at(1).kill()
   await until(async () => (await peer.ctl('pin', 'ls')).stderr.includes('no leader'))

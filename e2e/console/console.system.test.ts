@@ -274,7 +274,8 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     using directory = temporaryDirectory()
     const [plan, draft] = ['plan.txt', 'draft.txt'].map((name) => join(directory.path, name)) as [string, string]
     for (const path of [plan, draft]) writeFileSync(path, path)
-    const [token, expired] = [await login('1h'), await login('1s')]
+    const token = await login('1h')
+    const expired = await login('1s')
     await until(async () => (await version(expired)).status === 401)
     await page.evaluate(`sessionStorage.setItem('ipfs-cluster.token', '${token}')`)
     await page.reload()

@@ -19,7 +19,8 @@ import { until } from '../harness/until.ts'
 const LAST_WEEK = `--import=data:text/javascript,${encodeURIComponent('const now = Date.now; Date.now = () => now() - 7 * 864e5')}`
 const VIEWPORTS = { phone: { width: 360, height: 740 }, desktop: { width: 1200, height: 800 } }
 const REPORT = 'report #1 & 50%.pdf'
-const [OLD_REPORT, NEW_REPORT] = [randomBytes(3_000_000), randomBytes(1000)]
+const OLD_REPORT = randomBytes(3_000_000)
+const NEW_REPORT = randomBytes(1000)
 const PAGE = '<script>alert(sessionStorage.getItem("ipfs-cluster.token"))</script>'
 
 needs('chromium', 'bash', 'tar').describe('the files of a user in the console', () => {

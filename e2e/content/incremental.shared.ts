@@ -89,7 +89,8 @@ export function skipsStoredBlocks(start: () => Promise<{ peers: readonly Peer[];
 
   it('pins nothing with a missing, wrong or denied block', async () => {
     const client = clientOf(entry)
-    const [leaf, other] = [rawBlock(randomBytes(100)), rawBlock(randomBytes(100))]
+    const leaf = rawBlock(randomBytes(100))
+    const other = rawBlock(randomBytes(100))
     const inner = cborBlock([leaf.cid])
     const root = cborBlock([inner.cid])
     await expect(uploadBlocks(client, [inner, root])).rejects.toMatchObject({ status: 422 })

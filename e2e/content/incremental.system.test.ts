@@ -132,7 +132,8 @@ needs('bash', 'rsync').describe('an incremental upload to embedded nodes', () =>
   })
 
   it.each(['--archive', '--encrypt'])('skips special files, and refuses unreadable ones, with %s', async (flag) => {
-    const [env, add] = [{ D: flag.slice(2) }, `$CTL add -r -Q --wait ${flag} --alias $D $D`]
+    const env = { D: flag.slice(2) }
+    const add = `$CTL add -r -Q --wait ${flag} --alias $D $D`
     mkdirSync(join(cluster.at(0).directory, env.D))
     expect(await run(`head -c 2M /dev/urandom > $D/file; mkfifo $D/pipe; ${add} 2>&1`, env)).toContain(
       'warning: skipping'

@@ -110,7 +110,9 @@ needs('root', 'bash', 'rsync').describe('a snapshot', () => {
   it.each(['', '--encrypt'])(
     'repeats at most 5%% of a job or restore that is killed at 70%%, with "%s"',
     async (flag) => {
-      const [tree, size, files] = [`tree${trees++}`, 100 * MIB, 200]
+      const tree = `tree${trees++}`
+      const size = 100 * MIB
+      const files = 200
       for (let i = 0; i < files; i++) {
         fs.mkdirSync(join(peer.directory, tree, String(i % 7)), { recursive: true })
         fs.writeFileSync(join(peer.directory, tree, String(i % 7), String(i)), randomBytes(size / files))
@@ -168,7 +170,8 @@ needs('root', 'bash', 'rsync').describe('a snapshot', () => {
         }
         await discardUnpinned([peer])
         for (const [i, cid] of versions.entries()) {
-          const [source, copy] = [`${tree}.${i}`, `${tree}.${i}.copy`]
+          const source = `${tree}.${i}`
+          const copy = `${tree}.${i}.copy`
           const compare = `rsync -nic ${compared} --omit-link-times --delete ${source}/ ${copy}/`
           expect(await run(`$CTL get --archive -o ${copy} ${cid}; ${compare}`)).toBe('')
         }

@@ -199,7 +199,8 @@ needs('helm').describe('the Helm chart', () => {
 
   it('generates a unique cluster secret for each installation', () => {
     const secretOf = (all: readonly Manifest[]): string => secretValue(all, 'films-ipfs-cluster', 'cluster-secret')
-    const [one, other] = [secretOf(manifests([])), secretOf(manifests([]))]
+    const one = secretOf(manifests([]))
+    const other = secretOf(manifests([]))
     expect(one).toMatch(/^[0-9a-f]{64}$/)
     expect(one).not.toBe(other)
     expect(manifests(['existingSecret=mine', 'api.existingSecret=users']).map(({ kind }) => kind)).not.toContain(

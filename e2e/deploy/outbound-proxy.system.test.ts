@@ -29,7 +29,8 @@ interface TestProxy {
 /** A proxy that requires credentials, and is also the HTTPS server of `*.example.test`. */
 async function startProxy(stack: AsyncDisposableStack): Promise<TestProxy> {
   const { path } = stack.use(temporaryDirectory())
-  const [key, cert] = [join(path, 'key.pem'), join(path, 'cert.pem')]
+  const key = join(path, 'key.pem')
+  const cert = join(path, 'cert.pem')
   const args = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=test -addext subjectAltName=DNS:*.example.test'
   execFileSync('openssl', [...args.split(' '), '-keyout', key, '-out', cert], { stdio: 'ignore' })
   const seen: string[] = []

@@ -380,7 +380,8 @@ describe('unpinning an erasure-coded pin', () => {
     const params = { redundancy: 'standard', shardSize: MIB } as const
     const start = noise(6 * MIB)
     const files = [noise(MIB, 2), noise(MIB, 3)].map((end) => file('f', Buffer.concat([start, end])))
-    const [one, two] = [await peer.add([files[0]!], params), await peer.add([files[1]!], params)]
+    const one = await peer.add([files[0]!], params)
+    const two = await peer.add([files[1]!], params)
     // The first two of three groups have the same blocks.
     expect((await peer.pinsOf('shard-pin')).size).toBe(6 * 7)
     await peer.cluster.unpin(one.cid!)

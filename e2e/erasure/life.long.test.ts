@@ -105,7 +105,8 @@ describe('erasure coding on four peers', () => {
   /** Resolves when each IPFS node has pinned what the pinset says that it should, and nothing else. */
   async function nodesAgree(): Promise<void> {
     for (const peer of cluster.peers) {
-      let [wanted, held] = ['', '']
+      let wanted = ''
+      let held = ''
       const isSo = async (): Promise<boolean> => {
         const pins = [...(await pinsetOf(peer)).values()]
         const own = pins.filter(({ type, allocations }) => type === 'clusterdag-pin' || allocations.includes(peer.id))
@@ -152,7 +153,8 @@ describe('erasure coding on four peers', () => {
   })
 
   it('removes a partial add after the killed peer restarts', async () => {
-    const [adder, other] = [cluster.at(2), cluster.at(0)]
+    const adder = cluster.at(2)
+    const other = cluster.at(0)
     const { size } = await pinsetOf(other)
     // Three whole groups of five pins. A kill while a group is being pinned would leave provisional pins for ten minutes.
     const upload = new Upload(adder, 13)
@@ -166,7 +168,8 @@ describe('erasure coding on four peers', () => {
   })
 
   it('completes an add when a peer that receives shards is killed', async () => {
-    const [adder, holder] = [cluster.at(0), cluster.at(3)]
+    const adder = cluster.at(0)
+    const holder = cluster.at(3)
     const upload = new Upload(adder)
     await until(async () => (await pinsetOf(adder)).size > 10)
     await holder.kill()

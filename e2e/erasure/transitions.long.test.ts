@@ -24,7 +24,8 @@ afterAll(() => cluster[Symbol.asyncDispose]())
 
 async function add(command: string): Promise<{ cid: string; verify: () => Promise<void> }> {
   const peer = cluster.at(0)
-  const [path, content] = [join(peer.directory, 'file'), randomBytes(1_200_000)]
+  const path = join(peer.directory, 'file')
+  const content = randomBytes(1_200_000)
   await writeFile(path, content)
   const cid = await ctl(peer, `${command} --quieter ${path}`)
   async function verify(): Promise<void> {

@@ -84,7 +84,9 @@ async function fill(peer: Peer, hasCodedPin: boolean): Promise<Omit<Facts, 'secr
     await admin(`user add ${user}`)
   await admin('user set bob --role viewer')
   const valid = { alice: await tokenOf('alice'), bob: await tokenOf('bob') }
-  const [token, family, user] = [await tokenOf('alice'), await tokenOf('carol'), await tokenOf('dave')]
+  const token = await tokenOf('alice')
+  const family = await tokenOf('carol')
+  const user = await tokenOf('dave')
   const creator = await as(user, 'token add --user bob')
   await admin(`token rm ${token}`)
   await admin('token rm --all-of carol')
@@ -102,7 +104,8 @@ async function fill(peer: Peer, hasCodedPin: boolean): Promise<Omit<Facts, 'secr
   const released = await as(valid.alice, add('only once', '--alias gone'))
   await as(valid.alice, 'alias rm --force gone')
 
-  const [trashed, denied] = [await admin(add('trashed')), await admin(add('denied'))]
+  const trashed = await admin(add('trashed'))
+  const denied = await admin(add('denied'))
   await admin(`pin rm --wait ${trashed}`)
   await admin(`denylist add ${denied}`)
   await admin('webhook add --name frozen --events pin:failed http://127.0.0.1:1/')

@@ -62,7 +62,8 @@ class Load implements AsyncDisposable {
   }
 
   async #run(peers: readonly Peer[]): Promise<void> {
-    let [i, last] = [0, 0]
+    let i = 0
+    let last = 0
     // The pace leaves CPU time for the starts of the peers.
     await until(async () => {
       if (performance.now() - last < 250) return this.#isStopped
@@ -95,10 +96,14 @@ it.each(['crdt', 'raft'])(
     await using cluster = new TestCluster({ env })
     for (let i = 0; i < 3; i++) await cluster.add(OLD, { ipfsPort: undefined, init: ['--consensus', consensus] })
     await cluster.settled()
-    const [a, b, c] = [cluster.at(0), cluster.at(1), cluster.at(2)]
+    const a = cluster.at(0)
+    const b = cluster.at(1)
+    const c = cluster.at(2)
     await ctl(a, 'user add alice')
     const newToken = (): Promise<string> => ctl(a, 'token add --user alice')
-    const [valid, early, late] = [await newToken(), await newToken(), await newToken()]
+    const valid = await newToken()
+    const early = await newToken()
+    const late = await newToken()
     await ctl(a, `token rm ${early}`)
     const statusOf = async (peer: Peer, token: string): Promise<number> =>
       (await request(peer, 'GET /whoami', { headers: { authorization: `Bearer ${token}` } })).status
@@ -211,7 +216,8 @@ it('repeats a step that was not saved, and then admits only peers that have its 
   expect(await tryCtl(first, 'peers', 'upgrade')).toMatchObject({ code: 0 })
   expect(readFileSync(facts, 'utf8')).toContain('"later"')
 
-  const [token, path] = [await invite(first), join(first.directory, 'old')]
+  const token = await invite(first)
+  const path = join(first.directory, 'old')
   const refused = await runProgram(join(OLD, 'ipfs-cluster-service'), ['--config', path, 'init', '--join', token])
   for (const text of [OLD_VERSION, NEXT_VERSION, 'Upgrade this peer']) expect(refused.stderr).toContain(text)
   expect(existsSync(path)).toBe(false)

@@ -56,7 +56,8 @@ export class Edits implements Workload {
     const history = this.#history
     const random = history.random(`edits of ${client}`)
     for (let count = 0; !history.isOver; count++) {
-      const [path, host] = [`${client}${count}`, history.pickHost(random)]
+      const path = `${client}${count}`
+      const host = history.pickHost(random)
       const response = await history.attempt({ name: 'edit', host, subject: path }, (options) =>
         host.client.aliases.put(ALIAS, path, [fileOf(path)], options)
       )

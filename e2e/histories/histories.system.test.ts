@@ -62,7 +62,8 @@ needs('loop-devices').describe('a short random history', () => {
   })
 
   it('would fail for a replica that is lost, and for one that is damaged', async () => {
-    const [lost, damaged] = [await addEverywhere('lost'), await addEverywhere('damaged')]
+    const lost = await addEverywhere('lost')
+    const damaged = await addEverywhere('damaged')
     const findProblems = async (): Promise<string[]> =>
       (await Survey.take(testbed.hosts, { kept: [lost, damaged], freed: [] })).findMissingReplicas()
     await until(async () => (await findProblems()).length === 0)

@@ -156,7 +156,8 @@ export class Snapshots implements Workload {
   }
 
   async #removeAndUndo(job: Job, host: Host, name: (typeof UNDOS)[number]): Promise<void> {
-    const [{ model }, { client }] = [job, host]
+    const { model } = job
+    const { client } = host
     await this.#history.attempt({ name, host, subject: job.name }, async (options: AbortOptions) => {
       const removes = await listedRuns(host, job)
       const cid = removes[0]?.cid

@@ -189,7 +189,8 @@ describe('hostile sources', () => {
 
   it('are not asked before a trusted node', async () => {
     const streams: Stream[] = []
-    const [stranger, trusted] = [await testHost((stream) => void streams.push(stream)), await servingHost().start()]
+    const stranger = await testHost((stream) => void streams.push(stream))
+    const trusted = await servingHost().start()
     const neighbors = new Neighbors()
     neighbors.members.add(trusted.peerId.toString(), true)
     const exchange = await exchangeWith([stranger, trusted], neighbors, { hedgeDelay: 240_000 })
@@ -210,7 +211,8 @@ describe('hostile sources', () => {
   })
 
   it('cannot extend their deadline by accepting further wants', async () => {
-    const [silent, requester] = [await testHost(() => {}), await testHost()]
+    const silent = await testHost(() => {})
+    const requester = await testHost()
     const failures: Error[] = []
     const open = (): Promise<Stream> => requester.dialProtocol(silent.getMultiaddrs(), BLOCKS_PROTOCOL)
     const client = new BlockClient(open, { stepTimeout: 100, onFailure: (err) => failures.push(err) })
@@ -258,7 +260,8 @@ describe('the slots of the block server', () => {
     const host = await serving.start(maxServed)
     const open = (from: Libp2p): Promise<Stream> => from.dialProtocol(host.getMultiaddrs(), BLOCKS_PROTOCOL)
     const occupy = async (from: Libp2p): Promise<Stream> => {
-      const [stream, before] = [await open(from), reading]
+      const stream = await open(from)
+      const before = reading
       stream.send(encodeWants([stuck.cid]))
       await until(async () => reading > before)
       return stream
@@ -268,7 +271,9 @@ describe('the slots of the block server', () => {
 
   it('go to trusted nodes before followers, and to followers before strangers', async () => {
     const { serving, open, occupy } = await startServer(1)
-    const [stranger, follower, trusted] = [await testHost(), await testHost(), await testHost()]
+    const stranger = await testHost()
+    const follower = await testHost()
+    const trusted = await testHost()
     serving.neighbors.members.add(follower.peerId.toString())
     serving.neighbors.members.add(trusted.peerId.toString(), true)
     const request = (from: Libp2p): Promise<unknown> => new BlockClient(() => open(from)).request(wanted.cid, never)
@@ -284,7 +289,9 @@ describe('the slots of the block server', () => {
 
   it('are limited for one node, and not kept by idle streams', async () => {
     const { open, occupy } = await startServer(MAX_STREAMS_PER_PEER + 1)
-    const [greedy, idle, other] = [await testHost(), await testHost(), await testHost()]
+    const greedy = await testHost()
+    const idle = await testHost()
+    const other = await testHost()
     const request = (from: Libp2p): Promise<unknown> => new BlockClient(() => open(from)).request(wanted.cid, never)
     for (let i = 0; i < MAX_STREAMS_PER_PEER; i++) await occupy(greedy)
     await expect(request(greedy)).rejects.toThrow(PeerBusyError)

@@ -39,7 +39,8 @@ interface ListedStatus {
  */
 export async function attackWithFollowers(count: number, duration: number): Promise<Figures> {
   await using cluster = new TestCluster({ intervals: 'default' })
-  const [victim, late] = [await embeddedPeer(cluster), await embeddedPeer(cluster)]
+  const victim = await embeddedPeer(cluster)
+  const late = await embeddedPeer(cluster)
   for (const { env } of cluster.peers) env['CLUSTER_CRDT_TRUSTEDPEERS'] = `${victim.id},${late.id}`
   await cluster.join(victim)
   await using stack = new AsyncDisposableStack()

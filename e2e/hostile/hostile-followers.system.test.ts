@@ -39,7 +39,8 @@ it('a trusted peer releases its replica to a follower only if the user allocated
   const follower = await cluster.make(OUR_BINS, { env: { CLUSTER_FOLLOWERMODE: 'true' } })
   for (const { env } of cluster.peers) env['CLUSTER_CRDT_TRUSTEDPEERS'] = writer.id
   await cluster.joinAll([writer, follower])
-  const [ranked, chosen] = [rawCid('ranked').toString(), rawCid('chosen').toString()]
+  const ranked = rawCid('ranked').toString()
+  const chosen = rawCid('chosen').toString()
   const one = { 'replication-min': '1', 'replication-max': '1' }
   for (const cid of [ranked, chosen]) await pin(writer, cid)
   await until(async () => (await ipfsPins(writer.ipfsRpc)).length === 2)

@@ -70,7 +70,9 @@ async function expectAlive(): Promise<void> {
 }
 
 needs('linux').it(`a daemon is unaffected by hostile input on all protocols (seed ${SEED})`, async () => {
-  const [pinset, before, lines] = [await pins(), memory(peer.daemon.pid), peer.daemon.stderr.split('\n').length]
+  const pinset = await pins()
+  const before = memory(peer.daemon.pid)
+  const lines = peer.daemon.stderr.split('\n').length
   const target = { address: peer.swarmAddress, secret: Buffer.from(SECRET, 'hex'), clusterName: CLUSTER_NAME }
   for (const each of [...UNTRUSTED_ATTACKS, ...TRUSTED_ATTACKS]) {
     const some = each.inputs(SEED, COUNT).filter((_, i) => i % STEP === SEED % STEP)

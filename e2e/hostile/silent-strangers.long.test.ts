@@ -30,7 +30,9 @@ it.each([
   ['a trusted member', true],
   ['unknown, like them', false]
 ])('50 unresponsive nodes at most double the time to copy 20 MB from a node that is %s', async (what, isMember) => {
-  const [source, alone, besieged] = [await start(), await start(), await start()]
+  const source = await start()
+  const alone = await start()
+  const besieged = await start()
   await connectSilentHosts(besieged)
   for (const { api } of [alone, besieged]) {
     await call(api, `swarm/connect?arg=${source.ready.swarm[0]}`)

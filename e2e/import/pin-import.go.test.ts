@@ -45,7 +45,8 @@ needs('go-release', 'kubo').describe('pin import', () => {
     expect(await importInto(go, '--from', `cluster=${local(ours.restPort)}`)).toMatchObject({ added: 1, complete: 1 })
     const [coded = ''] = Object.keys(await namesIn(go))
 
-    const [a, b] = [await store(ours.ipfsRpc, files({ a: 'a' })), await store(ours.ipfsRpc, files({ b: 'b' }))]
+    const a = await store(ours.ipfsRpc, files({ a: 'a' }))
+    const b = await store(ours.ipfsRpc, files({ b: 'b' }))
     const path = join(go.directory, 'pins')
     const mirror = async (...lines: string[]): Promise<object> => {
       await writeFile(path, lines.join('\n'))

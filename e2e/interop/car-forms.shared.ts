@@ -29,7 +29,8 @@ const directory = blockOf(Buffer.from('0a020801', 'hex'), 'sha2-256', 0x70)
 const plain = await carOf([leaf])
 const sections = plain.subarray(plain[0]! + 1)
 const ROOT = `d82a582500${Buffer.from(leaf.cid.bytes).toString('hex')}`
-const [ROOTS, VERSION] = ['65726f6f7473', '6776657273696f6e']
+const ROOTS = '65726f6f7473'
+const VERSION = '6776657273696f6e'
 
 function form(name: string, readers: 'both' | 'go' | 'kubo' | 'none', bytes: Buffer, root = leaf.cid): CarForm {
   return {

@@ -14,7 +14,8 @@ needs('pinning-service-compliance').describe('the compliance suite of the Pinnin
 
   it('passes with the token of a user', async () => {
     using directory = temporaryDirectory()
-    const [suite, user] = [pathOf('pinning-service-compliance'), await served.user()]
+    const suite = pathOf('pinning-service-compliance')
+    const user = await served.user()
     await until(async () => served.cluster.metrics.latest('ping').some(({ value }) => value.includes('/dns4/')))
     const { stdout, stderr } = await runProgram(
       process.execPath,

@@ -89,7 +89,8 @@ needs('namespaces', 'kubo').describe("the gateway, compared with Kubo's", () => 
   async function differences(probes: readonly Probe[]): Promise<Record<string, { kubo: string; ours: string }>> {
     const found: Record<string, { kubo: string; ours: string }> = {}
     for (const probe of probes) {
-      const [theirs, ours] = [await describeResponse(kubo.gateway, probe), await describeResponse(peer.gateway, probe)]
+      const theirs = await describeResponse(kubo.gateway, probe)
+      const ours = await describeResponse(peer.gateway, probe)
       if (theirs !== ours) found[probe[0]] = { kubo: theirs.replace(/ #.*/, ''), ours: ours.replace(/ #.*/, '') }
     }
     return found

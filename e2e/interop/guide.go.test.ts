@@ -9,7 +9,8 @@ const MACHINES = ['node1', 'node2', 'node3']
 
 needs('go-release', 'kubo', 'bash', 'curl', 'tar').describe('an operator with three peers of the Go release', () => {
   it('migrates and rolls back by following the guide, without losing pins', async () => {
-    const [goBins, kubo] = [pathOf('go-release'), pathOf('kubo')]
+    const goBins = pathOf('go-release')
+    const kubo = pathOf('kubo')
     await using machines = await GuideMachines.open([goBins, dirname(kubo)])
     const terminals = await Promise.all(MACHINES.map((name) => machines.terminal(name)))
     const onAll = async (commands: string): Promise<string[]> => {

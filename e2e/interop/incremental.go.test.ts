@@ -13,7 +13,8 @@ import { until } from '../harness/until.ts'
 needs('go-release', 'kubo', 'bash').describe('an incremental upload beside a Go peer', () => {
   it('reaches its Kubo, and falls back to the same CID through it', async () => {
     await using parts = new AsyncDisposableStack()
-    const [namespace, { path }] = [parts.use(await Namespace.open()), parts.use(temporaryDirectory())]
+    const namespace = parts.use(await Namespace.open())
+    const { path } = parts.use(temporaryDirectory())
     const cluster = parts.use(new TestCluster({ namespace }))
     mkdirSync(join(path, 'kubo'))
     const kubo = await startKubo(pathOf('kubo'), join(path, 'kubo'), namespace)

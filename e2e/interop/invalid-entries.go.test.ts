@@ -33,10 +33,8 @@ needs('go-release').describe('a Go peer', () => {
       return !theirs.daemon.stderr.slice(length).includes('bad key')
     })
     await Promise.all([ours.stop(), theirs.stop()])
-    const [exported, exportedByGo] = [
-      await ours.service(['state', 'export']),
-      await theirs.service(['state', 'export'])
-    ]
+    const exported = await ours.service(['state', 'export'])
+    const exportedByGo = await theirs.service(['state', 'export'])
     expect(cidsIn(exported.stdout)).toEqual(cidsIn(exportedByGo.stdout))
     expect(exportedByGo.stderr).not.toContain('bad key')
   })

@@ -49,7 +49,8 @@ needs('kubo', 'namespaces').describe("Kubo's command line with the embedded node
       runProgram(pathOf('kubo'), ['--api', addresses[api], ...args], { env: { HOME: directory.path } })
 
     it('gets a nested directory', async () => {
-      const [source, output] = [join(directory.path, `${api}-in`), join(directory.path, `${api}-out`)]
+      const source = join(directory.path, `${api}-in`)
+      const output = join(directory.path, `${api}-out`)
       const deep = join('sub', 'ä'.repeat(70), 'x'.repeat(120))
       mkdirSync(join(source, deep, 'empty'), { recursive: true })
       writeFileSync(join(source, deep, 'file'), 'content')

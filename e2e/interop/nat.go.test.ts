@@ -6,7 +6,8 @@ needs('go-release', 'namespaces', 'nftables').it(
   async () => {
     await using cluster = await WanCluster.open()
     const { peer: relay } = await cluster.add('public', pathOf('go-release'))
-    const [{ peer: a }, { peer: b }] = [await cluster.add('nat'), await cluster.add('nat')]
+    const { peer: a } = await cluster.add('nat')
+    const { peer: b } = await cluster.add('nat')
     await expectStatusThroughRelay(relay, [a, b])
   }
 )

@@ -43,7 +43,8 @@ needs('go-release', 'kubo').describe('placement policies with a Go peer', () => 
     })
 
     it('reports no violation after a restart while the holder is down', async () => {
-      const [holder, peer] = [cluster.at(1), cluster.at(2)]
+      const holder = cluster.at(1)
+      const peer = cluster.at(2)
       await ctl(peer, 'policy add reboot --rmin 1 --require region=eu')
       await addRandomFile(peer, join(peer.directory, 'file'), ['--policy', 'reboot', '--wait'])
       await holder.kill()

@@ -198,7 +198,8 @@ needs('kubo').describe("Kubo's commands through the IPFS proxy", () => {
   )
 
   it('dag/import pins the roots of all files, and none of a damaged upload', async () => {
-    const [a, b] = [await newCar(), await newCar()]
+    const a = await newCar()
+    const b = await newCar()
     for (const damaged of [b.car.slice(0, -3), 'not a CAR']) {
       expect((await rpc(peer.ipfsProxy, 'dag/import', files({ a: a.car, damaged }))).status).toBe(500)
     }

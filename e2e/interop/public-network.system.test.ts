@@ -41,7 +41,8 @@ needs('kubo', 'nftables', 'openssl').describe('an online node', () => {
   })
 
   it('fetches from an HTTP gateway, and rejects a wrong block', async () => {
-    const [good, bad] = [rawCid('good').toString(), rawCid('bad').toString()]
+    const good = rawCid('good').toString()
+    const bad = rawCid('bad').toString()
     network.index(good, { ID: NOBODY, Addrs: [network.serve(good, Buffer.from('good'))] })
     network.index(bad, { ID: NOBODY, Addrs: [network.serve(bad, Buffer.from('evil'))] })
     await expectFetch(open, good)
@@ -49,7 +50,8 @@ needs('kubo', 'nftables', 'openssl').describe('an online node', () => {
   })
 
   it('explains whether no provider was found, or dialing failed', async () => {
-    const [unknown, refused] = [rawCid('unknown').toString(), rawCid('refused').toString()]
+    const unknown = rawCid('unknown').toString()
+    const refused = rawCid('refused').toString()
     network.index(unknown, '<html>')
     network.index(refused, { ID: NOBODY, Addrs: [`/ip4/${network.wan.ip}/tcp/1`] })
     await Promise.all([

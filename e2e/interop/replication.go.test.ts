@@ -79,7 +79,8 @@ needs('go-release').describe('pins with two to three replicas on three TypeScrip
 
   /** Resolves when all that are left say of each pin, and all alike, that it is on two or more of them. */
   async function repaired(): Promise<void> {
-    const [living, dead] = [cluster.peers.slice(0, 3), cluster.peers.slice(3)]
+    const living = cluster.peers.slice(0, 3)
+    const dead = cluster.peers.slice(3)
     const deadIds = dead.map(({ id }) => id)
     for (const asked of living) {
       await everyPin(

@@ -20,7 +20,8 @@ async function blockFiles(repo: string): Promise<Map<string, string>> {
 needs('kubo').describe('a shard stored in Kubo', () => {
   it('has its corrupt and missing blocks replaced', async () => {
     const cluster = new CodedCluster()
-    const [shard, index] = [cluster.shards[1]!, cluster.shards[6]!]
+    const shard = cluster.shards[1]!
+    const index = cluster.shards[6]!
     const { api, repo, stop } = await startKubo(pathOf('kubo'))
     const ipfs = ipfsHttp({ nodeMultiaddress: api })({})
     try {

@@ -54,7 +54,8 @@ async function comeAndGo(
   moving: readonly string[],
   round: number
 ): Promise<void> {
-  const [maker, taker] = [peers[round % peers.length], peers[(round + 1) % peers.length]]
+  const maker = peers[round % peers.length]
+  const taker = peers[(round + 1) % peers.length]
   if (maker === undefined || taker === undefined) throw new Error('there are not enough peers')
   for (const cid of moving) await pin(maker, cid)
   await untilPinsetsMatch(peers, [...cids, ...moving], 20_000)

@@ -78,7 +78,8 @@ needs('go-release', 'kubo').describe('users in a cluster with a Go peer', () => 
     const login = ['--force-http', '--basic-auth', `alice:${await addUser('alice')}`]
     const ctl = async (...args: string[]): Promise<string> =>
       outputOf(await ours.ctlOf(pathOf('go-release'), ...login, ...args))
-    const [cid, car] = [await newCid('in a CAR'), join(ours.directory, 'site.car')]
+    const cid = await newCid('in a CAR')
+    const car = join(ours.directory, 'site.car')
     await writeFile(car, await (await fetch(`${ours.ipfsRpc}/dag/export?arg=${cid}`, { method: 'POST' })).bytes())
     expect(await ctl('add', '--format', 'car', '--local', '--wait', '--name', 'site', car)).toContain(`added ${cid}`)
     expect((await ctl('pin', 'ls')).split('\n')).toEqual([expect.stringContaining(`${cid} | site | PIN`)])
@@ -105,7 +106,8 @@ needs('go-release', 'kubo').describe('users in a cluster with a Go peer', () => 
   })
 
   it('keep their pins after an unpin on the Go peer', async () => {
-    const [login, cid] = [`x:${await addUser('erin')}`, await newCid('still wanted')]
+    const login = `x:${await addUser('erin')}`
+    const cid = await newCid('still wanted')
     await pinEverywhere(cid, login)
     outputOf(await go.ctl('pin', 'rm', cid))
     await until(() => hasPin(go, cid))

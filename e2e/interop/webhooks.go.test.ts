@@ -12,7 +12,8 @@ needs('go-release').describe('a webhook', () => {
   it('receives the pins that a Go peer accepts and stores', async () => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace })
-    const [ours, go] = [await cluster.add(), await cluster.add(pathOf('go-release'))]
+    const ours = await cluster.add()
+    const go = await cluster.add(pathOf('go-release'))
     await cluster.settled()
     // The mock IPFS node accepts any POST request to this path.
     const port = ours.env['CLUSTER_IPFSHTTP_NODEMULTIADDRESS']!.split('/')[4]

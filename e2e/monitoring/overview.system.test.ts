@@ -112,7 +112,8 @@ it('is not healthy after a restart while a remembered peer without allocations i
   await using cluster = new TestCluster({ intervals: 'default' })
   const [port] = await freePorts(1)
   const env = { CLUSTER_METRICS_ENABLESTATS: 'true', CLUSTER_METRICS_PROMETHEUSENDPOINT: `/ip4/127.0.0.1/tcp/${port}` }
-  const [first, second] = [await cluster.add(OUR_BINS, { env }), await cluster.add()]
+  const first = await cluster.add(OUR_BINS, { env })
+  const second = await cluster.add()
   await until(async () => (await first.ctl('overview')).stdout.includes('2 of 2 peers up'))
   await first.stop()
   await second.stop()
@@ -128,7 +129,8 @@ it('does not verify a pin for every peer after a restart while a remembered peer
   await using cluster = new TestCluster({ intervals: 'default' })
   using directory = temporaryDirectory()
   const embedded = { ipfsPort: undefined }
-  const [first, second] = [await cluster.add(OUR_BINS, embedded), await cluster.add(OUR_BINS, embedded)]
+  const first = await cluster.add(OUR_BINS, embedded)
+  const second = await cluster.add(OUR_BINS, embedded)
   await until(async () => (await first.ctl('overview')).stdout.includes('2 of 2 peers up'))
   const cid = await addRandomFile(first, join(directory.path, 'file'), ['--wait'])
   await first.stop()

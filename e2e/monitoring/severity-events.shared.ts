@@ -415,7 +415,8 @@ async function serveCertificate(testbed: SeverityTestbed, days: number): Promise
 
 /** Writes a certificate that was issued a month ago, and expires in `days`. Only `openssl ca` accepts past dates. */
 function writeCertificate({ directory }: SeverityTestbed, days: number): Record<'cert' | 'key', string> {
-  const [cert, key] = [join(directory, 'api.crt'), join(directory, 'api.key')]
+  const cert = join(directory, 'api.crt')
+  const key = join(directory, 'api.key')
   const cwd = mkdtempSync(join(directory, 'ca-'))
   const openssl = (command: string, ...args: string[]): unknown =>
     execFileSync('openssl', [...command.split(' '), ...args], { cwd, stdio: 'pipe' })

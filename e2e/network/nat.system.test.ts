@@ -8,7 +8,8 @@ needs('namespaces', 'nftables').describe('a cluster with one public peer', () =>
   it('relays calls between peers behind separate NATs, but not to a peer with a forwarded port', async () => {
     await using cluster = await WanCluster.open()
     const { peer: relay } = await cluster.add('public')
-    const [{ peer: a }, { peer: b }] = [await cluster.add('nat'), await cluster.add('nat')]
+    const { peer: a } = await cluster.add('nat')
+    const { peer: b } = await cluster.add('nat')
     await expectStatusThroughRelay(relay, [a, b])
 
     const forwarded = await cluster.add('forwarded')

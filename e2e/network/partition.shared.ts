@@ -77,7 +77,8 @@ export async function keepsChangesOfUsers({ east, west, all, cut, plugIn }: Halv
   await untilPinsetsMatch(all, cids, 30_000)
 
   cut()
-  const [removed, changed] = [cids.slice(0, 50), cids.slice(50, 60)]
+  const removed = cids.slice(0, 50)
+  const changed = cids.slice(50, 60)
   const userActs = async (part: (of: string[]) => string[]): Promise<void> => {
     for (const cid of part(changed)) await pin(at(west), cid, { name: 'changed' })
     for (const cid of part(removed)) await unpin(at(east), cid)
@@ -127,7 +128,8 @@ async function settles(wanted: string, look: () => Promise<string>): Promise<voi
 /** Changes the pinset on both sides of a partition, and expects all peers to converge when it ends. */
 export async function livesThroughSplits(halves: Halves): Promise<void> {
   const { east, west, all } = halves
-  const [first, last] = [at(east), at(west)]
+  const first = at(east)
+  const last = at(west)
   const cids = await pinMany(first, 'before', 50)
   await untilPinsetsMatch(all, cids, 30_000)
 

@@ -31,7 +31,8 @@ export class SilentRestarts implements AsyncDisposable {
   /** The parameters are the directories of the programs of each peer. */
   static async start(staying: string, returning: string): Promise<SilentRestarts> {
     await using resources = new AsyncDisposableStack()
-    const [here, there] = [resources.use(await Namespace.open()), resources.use(await Namespace.open())]
+    const here = resources.use(await Namespace.open())
+    const there = resources.use(await Namespace.open())
     here.connect(there, STAYING, addressOf(FIRST_HOST))
     there.run('nft', 'table ip cut { chain in { type filter hook input priority 0; }; }')
     there.run('nft', 'table ip cut { chain out { type filter hook output priority 0; }; }')

@@ -37,7 +37,9 @@ needs('namespaces').describe('two groups that cannot reach each other', () => {
     ['without a relay', false]
   ])('read content through a peer that reaches both, and start no repair, %s', async (_case, hasRelay) => {
     await using machines = await Machines.open()
-    const [inA, inB, between] = [await machines.add(), await machines.add(), await machines.add()]
+    const inA = await machines.add()
+    const inB = await machines.add()
+    const between = await machines.add()
     block(inA, inB)
     block(inB, inA)
     await using cluster = new TestCluster({ env: ENV })
@@ -45,7 +47,8 @@ needs('namespaces').describe('two groups that cannot reach each other', () => {
       cluster.make(OUR_BINS, { ...machine, ipfsPort: undefined, env: { CLUSTER_TAGS_TAGS: `group:${group}`, ...env } })
     const bridge = await make(between, 'bridge')
     const relay = hasRelay ? { CLUSTER_RELAYPEER: bridge.id } : {}
-    const [a, b] = [await make(inA, 'a', relay), await make(inB, 'b', relay)]
+    const a = await make(inA, 'a', relay)
+    const b = await make(inB, 'b', relay)
     await bridge.start()
     for (const peer of [a, b]) await peer.start('ready', ['--bootstrap', bridge.swarmAddress])
     await cluster.settled()

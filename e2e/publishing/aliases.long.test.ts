@@ -115,7 +115,8 @@ needs('namespaces').describe('across networks', () => {
         host,
         env: { CLUSTER_IPFSNODE_SWARMMULTIADDRESS: `/ip4/${host}/tcp/0` }
       })
-    const [first, second] = [await start(left, '10.0.0.1'), await start(right, '10.0.0.2')]
+    const first = await start(left, '10.0.0.1')
+    const second = await start(right, '10.0.0.2')
     // Only the side with the majority removes obsolete versions.
     const majority = [first, await start(left, '10.0.0.1')]
     await cluster.settled()

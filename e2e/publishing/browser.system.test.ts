@@ -82,7 +82,8 @@ needs('chromium', 'nginx', 'openssl', 'verified-fetch').describe('a page of anot
     for (const file of files) writeFileSync(file, SVG)
     album = await ctl('add', '-Q', '-w', '--wait', ...files)
 
-    const [key, cert] = [join(path, 'key.pem'), join(path, 'cert.pem')]
+    const key = join(path, 'key.pem')
+    const cert = join(path, 'cert.pem')
     const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=gateway.test'.split(' ')
     execFileSync('openssl', [...request, '-keyout', key, '-out', cert], { stdio: 'ignore' })
     const proxy = `ssl_certificate ${cert}; ssl_certificate_key ${key};

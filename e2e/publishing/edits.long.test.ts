@@ -28,7 +28,8 @@ const TIMEOUT = 10 * 60_000
 
 const contentOf = (path = ''): string => `original of ${path}`
 const PATHS = Array.from({ length: FILES }, (_, i) => {
-  const [project, module] = [Math.floor(i / 4800), Math.floor(i / 240)]
+  const project = Math.floor(i / 4800)
+  const module = Math.floor(i / 240)
   return `projects/project-${project}/packages/module-${module}/document-${i}.txt`
 })
 

@@ -68,7 +68,8 @@ needs('namespaces').it(
         ipfsPort: undefined,
         env: { CLUSTER_IPFSNODE_SWARMMULTIADDRESS: `/ip4/${host}/tcp/0` }
       })
-    const [first, second] = [await start(left, '10.0.0.1'), await start(right, '10.0.0.2')]
+    const first = await start(left, '10.0.0.1')
+    const second = await start(right, '10.0.0.2')
     await cluster.settled()
     // A peer changes no alias before its first sync.
     await put(second, 'first')

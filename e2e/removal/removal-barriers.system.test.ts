@@ -26,7 +26,9 @@ function untilReported(peer: Peer, path: string, text: string): Promise<void> {
 describe('automatic removals', () => {
   it('continue with a majority, despite departed followers, and otherwise wait for "peers rm"', async () => {
     await using cluster = new TestCluster({ env: { CLUSTER_PEERWATCHINTERVAL: '500ms' } })
-    const [a, b, c] = [await cluster.make(), await cluster.make(), await cluster.make()]
+    const a = await cluster.make()
+    const b = await cluster.make()
+    const c = await cluster.make()
     for (let i = 0; i < 2; i++) await cluster.make(OUR_BINS, { env: { CLUSTER_FOLLOWERMODE: 'true' } })
     await cluster.joinAll(cluster.peers)
     await pinUntilExpired([a, b, c])
@@ -44,7 +46,9 @@ describe('automatic removals', () => {
 
   it('ignore the clock of one peer that boots 40 days ahead', async () => {
     await using cluster = new TestCluster()
-    const [a, b, c] = [await cluster.make(), await cluster.make(), await cluster.make()]
+    const a = await cluster.make()
+    const b = await cluster.make()
+    const c = await cluster.make()
     await cluster.joinAll(cluster.peers)
     const cids = await pinMany(a, 'snapshot', 6, { 'expire-in': '720h' })
     await untilHeld([a, b, c], cids)
@@ -89,7 +93,8 @@ needs('kubo', 'namespaces').describe('a Kubo that has lost its blocks but kept i
       await cluster.add(OUR_BINS, { ipfsPort: kubo.port })
     }
     await cluster.settled()
-    const [a, b] = [cluster.at(0), cluster.at(1)]
+    const a = cluster.at(0)
+    const b = cluster.at(1)
     const cid = await addRandomFile(a, join(directory.path, 'file'), ['--rmin', '1', '--rmax', '2'])
     const isPinnedOn = async ({ ipfsRpc }: Peer): Promise<boolean> => (await ipfsPins(ipfsRpc)).includes(cid)
     await until(async () => (await isPinnedOn(a)) && isPinnedOn(b))

@@ -50,7 +50,8 @@ it('stores imported pins that have no allocations, also without repair', async (
     CIDS.map((cid, i) => JSON.stringify({ cid, type: 'pin', max_depth: -1, ...factors[i % 2] })).join('\n')
   )
   await using cluster = new TestCluster({ env: { ...TWO_REPLICAS, ...NO_REPAIR } })
-  const [first, second] = [await cluster.make(), await cluster.make()]
+  const first = await cluster.make()
+  const second = await cluster.make()
   await succeeds(first.service(['state', 'import', '-f', file]))
   await cluster.join(first)
   await cluster.join(second)
@@ -62,7 +63,8 @@ it('restores the content from the follower of a pinning ring', async () => {
   const env = { CLUSTER_IPFSNODE_PROFILE: 'loopback', CLUSTER_IPFSNODE_SWARMMULTIADDRESS: '/ip4/127.0.0.1/tcp/0' }
   const follower = new Follower({ directory: join(directory.path, 'follower'), env })
   stack.defer(() => follower.dispose())
-  const [content, file] = [randomBytes(300_000).toString('hex'), join(directory.path, 'content')]
+  const content = randomBytes(300_000).toString('hex')
+  const file = join(directory.path, 'content')
   const ringBackup = join(directory.path, 'ring.json')
   writeFileSync(file, content)
   let cid: string

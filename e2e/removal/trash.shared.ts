@@ -84,7 +84,8 @@ async function removeAndRestore(cluster: TestCluster, count: number, kubos: read
     writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), access: { unpin_after: '1s' } }))
   }
   await cluster.joinAll(peers)
-  const [root, other] = [clientOf(cluster.at(0)), clientOf(cluster.at(1))]
+  const root = clientOf(cluster.at(0))
+  const other = clientOf(cluster.at(1))
   await root.access.addUser('alice')
   const alice = clientOf(cluster.at(0), (await root.access.createToken({ user: 'alice' })).token)
   const ownerOf = (kind: Kind): ClusterClient => (kind === 'user' ? alice : root)
@@ -94,7 +95,8 @@ async function removeAndRestore(cluster: TestCluster, count: number, kubos: read
   await untilPinned(root)
   const pinset = await pinsetOf(root)
   expect(pinset.filter(({ type }) => type === 'meta-pin')).toHaveLength(count / 4)
-  const [purged, denied] = [await add(root, 'everywhere', 'purged'), await add(root, 'everywhere', 'denied')]
+  const purged = await add(root, 'everywhere', 'purged')
+  const denied = await add(root, 'everywhere', 'denied')
   await untilPinned(root)
 
   await inParallel([...contents, purged, denied], (content) => remove(ownerOf(content.kind), content))

@@ -73,7 +73,9 @@ it(
   async () => {
     await using cluster = new TestCluster({ intervals: 'default' })
     const client = await start(cluster, '200MB', '100MB', '10MB')
-    const [large, medium, small] = [cluster.at(0), cluster.at(1), cluster.at(2)]
+    const large = cluster.at(0)
+    const medium = cluster.at(1)
+    const small = cluster.at(2)
     const isPinnedOn = async (cid: CID, { id }: Peer) => (await client.status(cid)).peerMap?.[id]?.status === 'pinned'
     // Polls the peers, which report that they enforce their limits.
     await client.safety()

@@ -12,7 +12,9 @@ import { until } from '../harness/until.ts'
 it('restores the replicas of a removed machine with the recommended command, although repair is off', async () => {
   await using cluster = new TestCluster({ env: { ...NO_REPAIR, CLUSTER_MONITORPINGINTERVAL: '1s' } })
   const add = (): ReturnType<TestCluster['add']> => cluster.add(OUR_BINS, { ipfsPort: undefined })
-  const [first, spare, lost] = [await add(), await add(), await add()]
+  const first = await add()
+  const spare = await add()
+  const lost = await add()
   await cluster.settled()
   const file = join(first.directory, 'file')
   writeFileSync(file, randomBytes(10_000))

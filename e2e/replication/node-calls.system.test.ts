@@ -171,7 +171,8 @@ function linkTo({ cid }: Block): Block {
 }
 
 async function withNewBlocks(context: Omit<Context, 'pinned' | 'stored'>): Promise<Context> {
-  const [pinned, stored] = [newBlock(), newBlock()]
+  const pinned = newBlock()
+  const stored = newBlock()
   await context.direct.putBlocks([{ ...pinned, pin: true }, stored])
   return { ...context, pinned, stored }
 }

@@ -89,7 +89,9 @@ export function placementScenario(clusterOf: () => TestCluster, rpcOf = (peer: P
     }
     const pinOf = async (cid: string): Promise<{ metadata: Record<string, string>; timestamp: string }> =>
       JSON.parse(await read(at(1), `/allocations/${cid}`))
-    const [old, repinned, copy] = [await store('old'), await store('repinned'), await store('copy')]
+    const old = await store('old')
+    const repinned = await store('repinned')
+    const copy = await store('copy')
     const successor = String(rawBlock(Buffer.from('successor')).cid)
     const placement = { 'replication-min': '1', 'replication-max': '1', 'user-allocations': at(0).id }
     for (const cid of [old, repinned]) {

@@ -40,7 +40,8 @@ const kubo: StartNode = async (stack) => {
 }
 
 const embedded: StartNode = async (stack) => {
-  const [repo, api] = [stack.use(temporaryDirectory()).path, '/ip4/127.0.0.1/tcp/0']
+  const repo = stack.use(temporaryDirectory()).path
+  const api = '/ip4/127.0.0.1/tcp/0'
   const node = await ipfsNode({ repo, profile: 'loopback', api, gateway: '', swarm: [api] })
   stack.defer(() => node.stop())
   return `http://127.0.0.1:${node.apiMultiaddr.split('/').at(-1)}/api/v0`
@@ -151,8 +152,11 @@ needs('kubo', 'namespaces').describe('an IPFS node', () => {
       const rpc = await startNode(stack)
       const cluster = stack.use(new TestCluster({ env: { CLUSTER_IPFSHTTP_PINTIMEOUT: '2s', ...NO_TRASH } }))
       const peer = await cluster.add(OUR_BINS, { ipfsPort: portOf(rpc) })
-      const [kept, fetched, unavailable] = [newBlock(), newBlock(), newBlock()]
-      const [old, next] = [directoryOf(kept), directoryOf(fetched, unavailable)]
+      const kept = newBlock()
+      const fetched = newBlock()
+      const unavailable = newBlock()
+      const old = directoryOf(kept)
+      const next = directoryOf(fetched, unavailable)
       const pinnedVersions = async (): Promise<string> =>
         (await ipfsPins(rpc)).filter((cid) => cid.startsWith('bafy')).join()
       await store(rpc, old, kept, next, fetched)

@@ -69,8 +69,10 @@ needs('root', 'kubo').describe('damaged blocks', () => {
   })
 
   it('stay visible without an intact copy, across a restart, and are repaired by the scrub', async () => {
-    const [peer, other] = [bed.cluster.at(0), bed.cluster.at(1)]
-    const [known, unknown] = [await bed.add('replication=2'), await bed.add()]
+    const peer = bed.cluster.at(0)
+    const other = bed.cluster.at(1)
+    const known = await bed.add('replication=2')
+    const unknown = await bed.add()
     const restored = [bed.damage(known, 'flipped'), bed.damage(unknown, 'truncated')]
     await other.stop()
     const { code, stdout } = await peer.ctl('verify', 'bafkqaaa', known)

@@ -24,7 +24,8 @@ needs('root', 'kubo').describe('a drain', () => {
     await using bed = await openVerifyBed()
     const holder = bed.cluster.at(1)
     // A sample is unlikely to read the damaged one of so many leaves.
-    const [content, chunker] = [randomBytes(16_000), 'chunker=size-100']
+    const content = randomBytes(16_000)
+    const chunker = 'chunker=size-100'
     const cid = await bed.add(`${chunker}&replication=1&user-allocations=${holder.id}`, content)
     const body = new FormData()
     body.append('file', new Blob([content]))

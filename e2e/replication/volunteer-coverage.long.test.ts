@@ -12,7 +12,9 @@ it('20 volunteers with a tenth of the archive each reach the expected coverage',
     shares.set(`volunteer ${i}`, volunteer.share.fraction)
     for (const cid of volunteer.held) covered.add(cid)
   }
-  const [actual, reported, formula] = [covered.size / 1000, coverageOf(shares).coverage, 1 - Math.exp(-2)]
+  const actual = covered.size / 1000
+  const reported = coverageOf(shares).coverage
+  const formula = 1 - Math.exp(-2)
   console.log({ actual, reported, formula })
   expect(Math.abs(actual - reported)).toBeLessThan(0.05)
   expect(Math.abs(actual - formula)).toBeLessThan(0.05)

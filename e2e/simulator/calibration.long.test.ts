@@ -39,7 +39,8 @@ needs('namespaces', 'nftables').describe('the simulator', () => {
       const plan = await loadPlan(`${SCENARIOS}/calibration.yaml`)
       const { scenario } = plan.runs.find(({ group }) => group.variant === 'pins')!
       const figures = { real: await measure(scenario), simulated: await simulate(plan) }
-      const [real, simulated] = [summarize(figures.real, scenario), summarize(figures.simulated, scenario)]
+      const real = summarize(figures.real, scenario)
+      const simulated = summarize(figures.simulated, scenario)
       console.log(figures, { real, simulated })
       expect(Object.keys(real).filter((key) => !(Math.abs(simulated[key]! / real[key]! - 1) <= TOLERANCE))).toEqual([])
     },
@@ -85,7 +86,8 @@ async function measure(scenario: Scenario): Promise<Figures> {
 
   const payload = countPayload(namespace, peers)
   const trafficDuring = async (requests: Promise<void>[]): Promise<number> => {
-    const [before, start] = [payload(), performance.now()]
+    const before = payload()
+    const start = performance.now()
     await Promise.all([sleep(duration), ...requests])
     return (1000 * (payload() - before)) / (performance.now() - start) / peers.length
   }

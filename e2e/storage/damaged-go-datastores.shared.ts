@@ -92,7 +92,8 @@ export function testDamage({ flips, truncations }: { flips: number; truncations:
     )
 
     it('with a flipped bit is refused or read without loss, except for the last write of a log', () => {
-      const [before, damaged] = [read(engine, location), copy()]
+      const before = read(engine, location)
+      const damaged = copy()
       const anywhere = fc.record({
         file: fc.constantFrom(...files),
         place: fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
@@ -116,7 +117,8 @@ export function testDamage({ flips, truncations }: { flips: number; truncations:
     })
 
     it('is refused if a file is truncated, except for the last log', () => {
-      const [before, damaged] = [read(engine, location), copy()]
+      const before = read(engine, location)
+      const damaged = copy()
       const anywhere = fc.record({
         file: fc.constantFrom(...files),
         share: fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true })

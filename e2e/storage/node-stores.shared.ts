@@ -134,7 +134,8 @@ async function bucketBed(state: State, stack: AsyncDisposableStack): Promise<Bed
     const bucket = new S3Bucket({ bucket: 'blocks', prefix, endpoint: garage.endpoint, region: 'garage' }, () => {})
     return stack.adopt(bucket, () => bucket.close())
   }
-  const [own, other] = [await make('own'), await make(state === 'foreign' ? 'other' : '')]
+  const own = await make('own')
+  const other = await make(state === 'foreign' ? 'other' : '')
   const read = async (bucket: S3Bucket): Promise<[string, Buffer][]> =>
     Array.fromAsync(bucket.list(), async (name) => [name, (await bucket.get(name, { length: 1 << 24 }))!])
   const replace = async (objects: [string, Buffer][]): Promise<void> => {
@@ -165,7 +166,8 @@ async function kuboBed(stack: AsyncDisposableStack): Promise<Bed> {
     mkdirSync(join(path, name))
     return stack.adopt(await startKubo(pathOf('kubo'), join(path, name), namespace), (node) => node.stop())
   }
-  const [kubo, other] = [await start('own'), await start('other')]
+  const kubo = await start('own')
+  const other = await start('other')
   const cluster = stack.use(new TestCluster({ namespace }))
   for (const { port } of [kubo, other]) await cluster.make(OUR_BINS, { ipfsPort: port })
   const repo = join(path, 'own/ipfs')
@@ -252,7 +254,8 @@ export async function checkCell(name: StoreName, state: State): Promise<void> {
   const beds = { bucket: () => bucketBed(state, stack), kubo: () => kuboBed(stack) }
   const { cluster, store } = await (name === 'bucket' || name === 'kubo' ? beds[name]() : embeddedBed(name, stack))
   const { refusal, keeps } = CELLS[name][state]
-  const [peer, other] = [cluster.at(0), cluster.at(1)]
+  const peer = cluster.at(0)
+  const other = cluster.at(1)
   await cluster.joinAll(cluster.peers)
   const old = await add(peer)
   await untilPinned(cluster.peers, [old])

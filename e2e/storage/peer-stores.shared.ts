@@ -33,7 +33,8 @@ export function testPeerStores(cells: readonly Cell[]): void {
     const peer = await cluster.add(OUR_BINS, options)
     for (let i = 1; i < count; i++) await cluster.add(OUR_BINS, options)
     await cluster.settled()
-    const [path, copy] = [join(peer.directory, 'peer', STORES[store]), join(peer.directory, 'copy')]
+    const path = join(peer.directory, 'peer', STORES[store])
+    const copy = join(peer.directory, 'copy')
     const contents = new Map([await addOnlyTo(peer)])
     await peer.stop()
     cpSync(path, copy, { recursive: true })
@@ -84,7 +85,8 @@ export function testPeerStores(cells: readonly Cell[]): void {
 
 /** Adds content whose only replica is on a peer. */
 async function addOnlyTo(peer: Peer): Promise<[string, Buffer]> {
-  const [content, body] = [randomBytes(300_000), new FormData()]
+  const content = randomBytes(300_000)
+  const body = new FormData()
   body.append('file', new Blob([content]))
   const query = `replication-min=1&replication-max=1&user-allocations=${peer.id}&stream-channels=false`
   const [{ cid }] = (await (await fetch(`${peer.rest}/add?${query}`, { method: 'POST', body })).json()) as [
@@ -101,7 +103,8 @@ async function addUser(peer: Peer): Promise<string> {
 
 function untilComplete(peer: Peer, contents: ReadonlyMap<string, Buffer>, token: string): Promise<void> {
   return until(async () => {
-    const [pinned, login] = [await pinnedCids(peer), await peer.ctl('--token', token, 'whoami')]
+    const pinned = await pinnedCids(peer)
+    const login = await peer.ctl('--token', token, 'whoami')
     return contents.keys().every((cid) => pinned.has(cid)) && login.stdout.includes('alice')
   })
 }

@@ -21,7 +21,8 @@ it.each(['crdt', 'raft'])('removes nothing because of "state import", with %s', 
   await cluster.join(peer)
   await peer.ctl('user', 'add', 'alice')
   const token = (await peer.ctl('token', 'add', '--user', 'alice')).stdout.trim()
-  const [released, owned] = [String(rawCid('released')), String(rawCid('owned'))]
+  const released = String(rawCid('released'))
+  const owned = String(rawCid('owned'))
   for (const cid of [released, owned]) await peer.ctl('--token', token, 'pin', 'add', '--no-status', cid)
   const exported = (await pinset(peer)).join('\n')
   await peer.ctl('--token', token, 'pin', 'rm', released)
@@ -40,7 +41,8 @@ it.each(['crdt', 'raft'])('removes nothing because of "state import", with %s', 
 
 it('refuses backups and fails a check until a peer with an empty datastore has synced', async () => {
   await using cluster = new TestCluster()
-  const [a, b] = [await cluster.add(), await cluster.add()]
+  const a = await cluster.add()
+  const b = await cluster.add()
   const cids = await pinMany(a, 'pin', 3)
   await untilHeld([a, b], cids)
   for (const peer of [b, a]) await peer.stop()

@@ -264,7 +264,8 @@ needs('garage', 'minio').describe('blocks in S3', () => {
       await cluster.joinAll([peer])
       const files: StoredFile[] = []
       const addWithGarbage = async (): Promise<void> => {
-        const [bytes, garbage] = [randomBytes(MIB), randomBytes(MIB)]
+        const bytes = randomBytes(MIB)
+        const garbage = randomBytes(MIB)
         files.push({ cid: await addBytes(peer.ipfsRpc, bytes), hash: hashOf(bytes) })
         await call(peer.ipfsRpc, `pin/rm?arg=${await addBytes(peer.ipfsRpc, garbage)}`)
       }

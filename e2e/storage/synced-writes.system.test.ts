@@ -183,7 +183,8 @@ needs('strace').describe('a change is synced before its response', () => {
     )
 
     it.each(['/pins', '/pins/ipfs'])('pin and unpin at %s', async (path) => {
-      const [name, cid] = [unique(), await pinned()]
+      const name = unique()
+      const cid = await pinned()
       await change(log, name, `POST ${path}/${await stored()}?name=${name}`)
       await change(log, removal(cid), `DELETE ${path}/${cid}`)
     })
@@ -194,13 +195,17 @@ needs('strace').describe('a change is synced before its response', () => {
     })
 
     it('lines of a batch', async () => {
-      const [name, cid] = [unique(), await pinned()]
+      const name = unique()
+      const cid = await pinned()
       await change(log, name, 'POST /pins/batch', { op: 'add', cid: await stored(), name }, /"cid"/)
       await change(log, removal(cid), 'POST /pins/batch', { op: 'rm', cid }, /"cid"/)
     })
 
     it('pins of the IPFS proxy', async () => {
-      const [added, from, to, removed] = [await stored(), await pinned(), await stored(), await pinned()]
+      const added = await stored()
+      const from = await pinned()
+      const to = await stored()
+      const removed = await pinned()
       await change(log, hashOf(added), `POST ${peer.ipfsProxy}/pin/add?arg=${added}`)
       await change(log, hashOf(to), `POST ${peer.ipfsProxy}/pin/update?arg=${from}&arg=${to}`)
       await change(log, removal(removed), `POST ${peer.ipfsProxy}/pin/rm?arg=${removed}`)
@@ -213,14 +218,17 @@ needs('strace').describe('a change is synced before its response', () => {
 
     it('pins of the Pinning Service API', async () => {
       const url = `http://127.0.0.1:${peer.env['CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS']?.split('/')[4]}/pins`
-      const [name, replacement, cid] = [unique(), unique(), await pinned()]
+      const name = unique()
+      const replacement = unique()
+      const cid = await pinned()
       await change(log, name, `POST ${url}`, { cid: await stored(), name })
       await change(log, replacement, `POST ${url}/${await pinned()}`, { cid: await stored(), name: replacement })
       await change(log, removal(cid), `DELETE ${url}/${cid}`)
     })
 
     it('users and tokens', async () => {
-      const [user, name] = [unique(), unique()]
+      const user = unique()
+      const name = unique()
       await change(RECORDS, user, 'POST /users', { name: user })
       await change(RECORDS, 'viewer', `PATCH /users/${user}`, { role: 'viewer' })
       const { id } = JSON.parse(await change(RECORDS, name, 'POST /tokens', { user, name })) as { id: string }
@@ -231,7 +239,10 @@ needs('strace').describe('a change is synced before its response', () => {
     })
 
     it('entries of a restore', async () => {
-      const [user, name, otherUser, cid] = [unique(), unique(), unique(), await stored()]
+      const user = unique()
+      const name = unique()
+      const otherUser = unique()
+      const cid = await stored()
       await send('POST /users', { name: user })
       await send(`POST /pins/${cid}?name=${name}`)
       await waitFor(`/pins/${cid}`, '"pinned"')
@@ -243,7 +254,9 @@ needs('strace').describe('a change is synced before its response', () => {
     })
 
     it('pin requests of a user', async () => {
-      const [user, name, cid] = [unique(), unique(), await stored()]
+      const user = unique()
+      const name = unique()
+      const cid = await stored()
       await send('POST /users', { name: user })
       const { token } = JSON.parse((await send('POST /tokens', { user })).body) as { token: string }
       await change(RECORDS, name, `POST /pins/${cid}?name=${name} ${token}`)
@@ -274,7 +287,8 @@ needs('strace').describe('a change is synced before its response', () => {
     })
 
     it('denials', async () => {
-      const [reason, cid] = [unique(), await pinned()]
+      const reason = unique()
+      const cid = await pinned()
       const denied = await send(`PUT /denylist/${cid}?reason=${reason}&unpin=true`)
       denied.expectSynced(RECORDS, reason).expectSynced(log, removal(cid))
       await change(RECORDS, '/s/k/deny:', `DELETE /denylist/${cid}`)
@@ -302,7 +316,8 @@ needs('strace').describe('a change is synced before its response', () => {
     const call = (command: string, form?: FormData, success?: RegExp): Promise<Acknowledgment> =>
       node.send(`POST ${node.peer.ipfsRpc}/${command}`, form, success)
 
-    const [first, second] = [newFile(), newFile()]
+    const first = newFile()
+    const second = newFile()
     const created = await call('block/put', first.form, END_OF_STREAM)
     // The first block creates a segment, which also changes the directory.
     created.expectSynced(SEGMENT, first.content).expectSynced(/\/blocks$/, '')

@@ -210,7 +210,8 @@ for (const consensus of ['crdt', 'raft']) {
       expect(REFUSALS).toContain(await statusOf(`${second.rest}/whoami`, basic('initial')))
       await ctl(...root, 'user', 'add', 'planted')
       const token = await ctl(...root, 'token', 'add', '--user=planted')
-      const [invitation, unused] = [await createInvitation(root), await createInvitation(root)]
+      const invitation = await createInvitation(root)
+      const unused = await createInvitation(root)
 
       setPassword('changed')
       await restart(first)
@@ -238,7 +239,8 @@ for (const consensus of ['crdt', 'raft']) {
       await ctl(...tom, 'user', 'add', 'accomplice')
       await clientOf(first, stolen).access.setPublicKeys('accomplice', [`age1${'q'.repeat(58)}`])
       await ctl(...tom, 'webhook', 'add', '--name=planted', 'http://127.0.0.1:1/')
-      const [own, issued] = [await ctl(...tom, 'token', 'add'), await ctl(...tom, 'token', 'add', '--user=accomplice')]
+      const own = await ctl(...tom, 'token', 'add')
+      const issued = await ctl(...tom, 'token', 'add', '--user=accomplice')
       await untilAccepted(both, issued)
       expect(await lineOf(second, 'token ls', idOf(stolen))).toMatch(/ tom +full +active /)
 
@@ -292,9 +294,12 @@ for (const consensus of ['crdt', 'raft']) {
       })
 
       it('is traced to the administrator who issued the token of its creator', async () => {
-        const [own, thief] = [await addAdministrator('victim'), await addAdministrator('thief')]
+        const own = await addAdministrator('victim')
+        const thief = await addAdministrator('thief')
         const issued = await ctl(...withToken(first, thief), 'token', 'add', '--user=victim')
-        const [used, unused, honest] = [await inviteWith(issued), await inviteWith(issued), await inviteWith(own)]
+        const used = await inviteWith(issued)
+        const unused = await inviteWith(issued)
+        const honest = await inviteWith(own)
         const id = await redeem(first, used)
         await untilInvitedBy(id, 'victim')
 

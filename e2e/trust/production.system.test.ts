@@ -57,7 +57,8 @@ for (const consensus of ['crdt', 'raft'])
         expect((await fetch(`${ipfsRpc}/pin/ls`, { method: 'POST' })).status).toBe(403)
       }
       expect(statSync(join(first.directory, 'peer/run')).mode & 0o777).toBe(0o700)
-      const [file, content] = [join(first.directory, 'file'), randomBytes(1000)]
+      const file = join(first.directory, 'file')
+      const content = randomBytes(1000)
       writeFileSync(file, content)
       const cid = await ctl(
         first,
@@ -205,11 +206,9 @@ describe('an invitation', () => {
     await using foreign = new TestCluster()
     const first = await cluster.add(OUR_BINS, { init: ['--production'] })
     const other = await foreign.add(OUR_BINS, { init: ['--production'] })
-    const [expired, token, unreachable] = [
-      await invite(first, '--expire-in=1s'),
-      await invite(first),
-      await invite(other)
-    ]
+    const expired = await invite(first, '--expire-in=1s')
+    const token = await invite(first)
+    const unreachable = await invite(other)
     const path = join(first.directory, 'new')
     const service = join(OUR_BINS, 'ipfs-cluster-service')
     const tryJoin = (args: string[], env = {}, stdin = ''): Promise<Outcome> =>

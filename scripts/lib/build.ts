@@ -148,7 +148,8 @@ async function buildBundle(bundle: Bundle, recipe: string, log: (text: string) =
  * @returns the directory of its programs
  */
 export async function buildVariant(directory: string, plugin: Plugin): Promise<string> {
-  const [original, bins] = [join(root, 'packages/service'), join(directory, 'bin')]
+  const original = join(root, 'packages/service')
+  const bins = join(directory, 'bin')
   for (const path of ['package.json', 'bin', 'dist'])
     cpSync(join(original, path), join(directory, path), {
       recursive: true,

@@ -162,7 +162,8 @@ function rateTable(): string {
   const lines = all.flatMap(({ ours }) => {
     const name = /^(.*): pinned$/.exec(ours.name)?.[1]
     if (name === undefined) return []
-    const [acknowledged, pinned] = [finder(all)(`${name}: acknowledged`), finder(all)(ours.name)]
+    const acknowledged = finder(all)(`${name}: acknowledged`)
+    const pinned = finder(all)(ours.name)
     const rates = [acknowledged, pinned].map((row) => `${format(row.ours.value)} / ${format(row.theirs?.value ?? NaN)}`)
     return [[capitalized(name), ...rates, times(1 / median(pinned.ratios))]]
   })
@@ -313,7 +314,10 @@ See [bench/README.md](../bench/README.md) for all options and scenarios, and [li
 /** Bars of the speed ratios as SVG. The scale is logarithmic, since they span two orders of magnitude. */
 export function performanceChart(): string {
   const speeds = results.filter(({ isCost }) => !isCost).sort((a, b) => b.ratio - a.ratio)
-  const [top, rowHeight, origin, decade] = [48, 26, 330, 160]
+  const top = 48
+  const rowHeight = 26
+  const origin = 330
+  const decade = 160
   const bottom = top + speeds.length * rowHeight
   const xOf = (ratio: number): number => Math.round(origin + decade * Math.log10(ratio))
   const grid = [1, 10, 100].flatMap((ratio) => [

@@ -18,7 +18,8 @@ export class MemoryStream implements ByteStream {
   #other!: MemoryStream
 
   static pair(): [MemoryStream, MemoryStream] {
-    const [a, b] = [new MemoryStream(), new MemoryStream()]
+    const a = new MemoryStream()
+    const b = new MemoryStream()
     a.#other = b
     b.#other = a
     return [a, b]

@@ -86,7 +86,8 @@ async function change(): Promise<void> {
 const keepAlive = setInterval(() => {}, 1000)
 const toProvider: Link = new Link(() => provider.consensus.set)
 const toVictim: Link = new Link(() => victim.consensus.set)
-const [victim, provider] = [open(victimStore, toProvider), open(providerStore, toVictim)]
+const victim = open(victimStore, toProvider)
+const provider = open(providerStore, toVictim)
 await provider.start()
 await victim.start()
 

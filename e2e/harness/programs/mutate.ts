@@ -4,6 +4,7 @@ import { mutatedSource, urlOf } from '../mutation.ts'
 import type { Mutation } from '../mutation.ts'
 
 const mutation = Object.fromEntries(new URL(import.meta.url).searchParams) as Mutation
-const [target, source] = [urlOf(mutation).href, mutatedSource(mutation)]
+const target = urlOf(mutation).href
+const source = mutatedSource(mutation)
 
 registerHooks({ load: (url, context, next) => ({ ...next(url, context), ...(url === target && { source }) }) })

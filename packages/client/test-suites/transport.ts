@@ -151,7 +151,8 @@ export function testTransport(name: string, traits: TransportTraits): void {
     it('reports a timeout before and during the response', async () => {
       await using silent = await serve(() => undefined)
       await using slow = await serve((_, response) => response.write('start'))
-      const [toSilent, toSlow] = [at(silent.host), at(slow.host)]
+      const toSilent = at(silent.host)
+      const toSlow = at(slow.host)
       await expect(toSilent.request({ ...GET, signal: AbortSignal.timeout(50) })).rejects.toMatchObject({
         code: 'ERR_TIMEOUT',
         answered: false,

@@ -7,7 +7,9 @@ import type { Endpoint, Transport } from '../src/index.ts'
 
 const ID = '12D3KooWA768LzHMatxkjD1f9DrYW375GZJr6MHPCNEdDtHeTNRt'
 const INTERVAL = 1000
-const [SEED, A, B] = ['https://seed', 'https://a', 'https://b']
+const SEED = 'https://seed'
+const A = 'https://a'
+const B = 'https://b'
 
 /** The URLs that each peer lists. Other peers are down. */
 let lists: Record<string, string[]>

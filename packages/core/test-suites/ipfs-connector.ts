@@ -86,7 +86,8 @@ export function ipfsConnectorSuite(name: string, setup: () => Promise<IpfsConnec
     })
 
     it('pins stored blocks, if the node supports it', async () => {
-      const [plain, root] = [blockOf('no root'), { ...blockOf('root'), pin: true }]
+      const plain = blockOf('no root')
+      const root = { ...blockOf('root'), pin: true }
       await connector.putBlocks([plain, root])
       expect(await connector.pinStatus(emptyPin(plain.cid))).toBe('unpinned')
       expect(await connector.pinStatus(emptyPin(root.cid))).toBe(lacksImport ? 'unpinned' : 'recursive')
@@ -130,7 +131,8 @@ export function ipfsConnectorSuite(name: string, setup: () => Promise<IpfsConnec
       const blocks = Array.from({ length: 150 }, (_, i) => blockOf(`to be deleted ${i}`))
       await connector.putBlocks(blocks)
       await connector.removeBlocks([...blocks, blockOf('never stored')].map(({ cid }) => cid))
-      const [first, last] = [blocks[0]!.cid, blocks.at(-1)!.cid]
+      const first = blocks[0]!.cid
+      const last = blocks.at(-1)!.cid
       for (const cid of [first, last]) {
         await expect(connector.getBlock(cid, { isLocal: true })).rejects.toMatchObject({ code: 'ERR_IPFS' })
       }

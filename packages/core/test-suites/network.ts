@@ -73,7 +73,8 @@ export function networkSuite(name: string, create: (components: NetworkComponent
           onConnectionChange: () => {},
           onDisconnect: (peer) => events.push(`disconnect ${peer}`)
         })
-      const [client, server] = [serve(a), serve(b)]
+      const client = serve(a)
+      const server = serve(b)
       await client.start()
       expect(client.all()).toEqual([])
       await expect(client.open(b.peerId, {})).rejects.toMatchObject({ code: 'ERR_PEER_UNREACHABLE' })

@@ -14,7 +14,8 @@ async function shell(script: string, stdin = ''): Promise<{ status: number | nul
   const env = { ...SHARED_ENV, NODE: process.execPath, MAIN: main }
   const child = spawn('/bin/sh', ['-c', `${ctl}; ${script}`], { env, stdio: 'pipe' })
   child.stdin.on('error', () => undefined).end(stdin)
-  const [stdout, stderr] = ['', '']
+  const stdout = ''
+  const stderr = ''
   const result = { status: null as number | null, stdout, stderr }
   child.stdout.on('data', (text: Buffer) => (result.stdout += text.toString()))
   child.stderr.on('data', (text: Buffer) => (result.stderr += text.toString()))

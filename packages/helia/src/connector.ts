@@ -282,7 +282,8 @@ export class HeliaConnector implements IpfsConnector {
       if (current === 'recursive') throw new Error(`${cidToText(root)} already pinned recursively`)
       using lease = this.#index.lease()
       const inline = new FingerprintSet()
-      let [count, bytes] = [0, 0]
+      let count = 0
+      let bytes = 0
       const visit = async (cid: CID, visitOptions: AbortOptions): Promise<CID[] | undefined> => {
         const block = await this.#blocks.pin(cid, lease, visitOptions)
         call.restartTimeout()

@@ -100,8 +100,11 @@ async function collect({ ipfs }: Node): Promise<void> {
   await Array.fromAsync(ipfs.repoGc())
 }
 
-const [x, y, z] = [rawBlock('x'), rawBlock('y'), rawBlock('z')]
-const [a, b] = [parentOf(x, y), parentOf(x, z)]
+const x = rawBlock('x')
+const y = rawBlock('y')
+const z = rawBlock('z')
+const a = parentOf(x, y)
+const b = parentOf(x, z)
 
 it('follows links that the codecs of Helia cannot read', async () => {
   const node = await start()
@@ -225,7 +228,9 @@ describe('garbage collection', () => {
 
   it('spares pins that end or begin during the sweep, and blocks that are read', async () => {
     const node = await start()
-    const [first, read, late] = [rawBlock('first'), rawBlock('read'), rawBlock('late')]
+    const first = rawBlock('first')
+    const read = rawBlock('read')
+    const late = rawBlock('late')
     await node.ipfs.putBlocks([first, read, late, a, x])
     const pinned = node.ipfs.pin(emptyPin(a.cid))
     await until(() => node.wanted.has(y.cid.toString()))

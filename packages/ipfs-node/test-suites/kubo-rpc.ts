@@ -110,7 +110,8 @@ export function kuboRpcSuite(name: string, setup: Setup): void {
     it('distinguishes direct, recursive and indirect pins', async () => {
       const { client } = await setup()
       const added = await all(client.addAll([{ path: 'd/f', content: text('below') }]))
-      const [file, root] = [added[0]!.cid, added.at(-1)!.cid]
+      const file = added[0]!.cid
+      const root = added.at(-1)!.cid
       const [below] = await all(client.pin.ls({ paths: file }))
       expect(below?.type).toBe(`indirect through ${root.toString()}`)
       const indirect = await all(client.pin.ls({ type: 'indirect' }))
@@ -170,7 +171,8 @@ export function kuboRpcSuite(name: string, setup: Setup): void {
     })
 
     it('exports a DAG and imports it', async () => {
-      const [from, to] = [await setup(), await setup()]
+      const from = await setup()
+      const to = await setup()
       const { cid } = await from.client.add(new Uint8Array(600_000).fill(7), {
         rawLeaves: true,
         chunker: 'size-100000'

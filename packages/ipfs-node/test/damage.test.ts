@@ -58,7 +58,8 @@ describe('a node with a damaged block', () => {
   })
 
   it('fetches the block from another node', async () => {
-    const [node, other] = [await startNode({ profile: 'loopback' }), await startNode({ profile: 'loopback' })]
+    const node = await startNode({ profile: 'loopback' })
+    const other = await startNode({ profile: 'loopback' })
     const cid = await add(node)
     await add(other)
     await node.client.swarm.connect(other.node.swarmMultiaddrs[0] as never)
@@ -71,7 +72,8 @@ describe('a node with a damaged block', () => {
 
 describe('repo/verify', () => {
   it("reports damage with Kubo's messages, and removes or replaces damaged blocks", async () => {
-    const [node, other] = [await startNode({ profile: 'loopback' }), await startNode({ profile: 'loopback' })]
+    const node = await startNode({ profile: 'loopback' })
+    const other = await startNode({ profile: 'loopback' })
     await add(node)
     await add(other)
     const verify = async (query = ''): Promise<unknown[]> =>

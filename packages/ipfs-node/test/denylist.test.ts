@@ -61,7 +61,8 @@ it('refuses a denied name, and a denied path that a name leads to', async () => 
 })
 
 it('serves a denied block through neither exchange', async () => {
-  const [node, other] = [await startWithSite(), await startNode({ profile: 'loopback' })]
+  const node = await startWithSite()
+  const other = await startNode({ profile: 'loopback' })
   const address = node.node.swarmMultiaddrs[0]!
   await setRules(node, `/ipfs/${node.secret}\n`, node.secret)
   const messages: Message[] = []
@@ -76,7 +77,8 @@ it('serves a denied block through neither exchange', async () => {
 })
 
 it('does not fetch a denied block', async () => {
-  const [source, node] = [await startWithSite(), await startWithSite()]
+  const source = await startWithSite()
+  const node = await startWithSite()
   await node.post(`swarm/connect?arg=${source.node.swarmMultiaddrs[0]}`)
   const [file, root] = await collect(source.client.addAll([{ path: 'new/file', content: 'new' }]))
   await setRules(node, `/ipfs/${String(file!.cid)}\n`, String(file!.cid))
@@ -85,7 +87,8 @@ it('does not fetch a denied block', async () => {
 })
 
 it('replicates a block that the cluster denies only between trusted nodes, and serves it to no client', async () => {
-  const [source, node] = [await startWithSite(), await startWithSite()]
+  const source = await startWithSite()
+  const node = await startWithSite()
   const content = pseudoRandom(600_000, 2)
   const added = await collect(source.client.addAll([{ path: 'new/file', content }]))
   const [file = '', root = ''] = added.map(({ cid }) => cid.toString())

@@ -14,7 +14,8 @@ function port(own: EventEmitter, other: EventEmitter): Port {
 }
 
 function connect(resolveAlias: Handlers<PeerCalls>['resolveAlias']) {
-  const [nodeEnd, peerEnd] = [new EventEmitter(), new EventEmitter()]
+  const nodeEnd = new EventEmitter()
+  const peerEnd = new EventEmitter()
   const parent = new Parent(port(nodeEnd, peerEnd))
   const peer = new Channel<PeerCalls, NodeCalls>(port(peerEnd, nodeEnd))
   parent.serve(

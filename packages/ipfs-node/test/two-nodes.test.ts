@@ -3,7 +3,8 @@ import type { TestNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 
 async function twoNodes(): Promise<[TestNode, TestNode]> {
-  const [a, b] = [await startNode({ profile: 'loopback' }), await startNode({ profile: 'loopback' })]
+  const a = await startNode({ profile: 'loopback' })
+  const b = await startNode({ profile: 'loopback' })
   return [a, b]
 }
 

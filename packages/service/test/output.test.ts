@@ -64,7 +64,8 @@ it('a new file is writable only for its owner, whatever the umask allows', async
 needs('linux').it('a link to an unnamed pipe, such as /dev/stdout, is written to and not replaced', async () => {
   const directory = await temporaryDirectory()
   try {
-    const [pipe, link] = [join(directory, 'pipe'), join(directory, 'link')]
+    const pipe = join(directory, 'pipe')
+    const link = join(directory, 'link')
     execFileSync('mkfifo', [pipe])
     await using reader = await open(pipe, 'r+')
     await rm(pipe)

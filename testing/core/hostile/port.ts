@@ -72,7 +72,8 @@ export class Port {
     socket?.on('data', (data) => (answer = Buffer.concat([answer, data])))
     socket?.write(this.#sealed(plain))
     await until('the port responds', () => {
-      const [nonce, sealed] = [answer.subarray(0, NONCE_SIZE), answer.subarray(NONCE_SIZE)]
+      const nonce = answer.subarray(0, NONCE_SIZE)
+      const sealed = answer.subarray(NONCE_SIZE)
       return (
         sealed.length > 0 && Buffer.from(xsalsa20(this.#target.secret, nonce, sealed)).includes(Buffer.from(expected))
       )

@@ -76,7 +76,8 @@ export class Victim {
 
   /** @param trusts - whether the victim trusts all peers or only the honest one */
   static async start(trusts: 'everybody' | 'honest'): Promise<Victim> {
-    const [mine, other] = [await createIdentity(), await createIdentity()]
+    const mine = await createIdentity()
+    const other = await createIdentity()
     const victim = await realPeer(mine, trusts === 'everybody' ? '*' : [other.id])
     const { addresses } = await victim.peer.cluster.local.id()
     const address = addresses?.[0] ?? ''

@@ -48,7 +48,8 @@ export class Timeline {
   #sink(item: Timed): void {
     let i = 0
     for (;;) {
-      const [left, right] = [this.#heap[2 * i + 1], this.#heap[2 * i + 2]]
+      const left = this.#heap[2 * i + 1]
+      const right = this.#heap[2 * i + 2]
       if (left === undefined) break
       const isRight = right !== undefined && isBefore(right, left)
       const child = isRight ? right : left

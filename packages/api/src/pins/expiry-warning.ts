@@ -6,7 +6,8 @@ import type { Pin } from './pin.ts'
 /** Returns a warning if a change has shortened the expiry of a pin, or of the operator's claim on a shared pin. */
 export function expiryWarning(before: Pin | undefined, after: Pin | undefined): string | undefined {
   if (before === undefined || after === undefined || controlOf(before).isRequested === true) return undefined
-  const [previous, current] = [expiryOf(before), expiryOf(after)]
+  const previous = expiryOf(before)
+  const current = expiryOf(after)
   if (current >= previous) return undefined
   const term = previous === Infinity ? 'without an expiry' : `until ${new Time(previous).toString()}`
   return (

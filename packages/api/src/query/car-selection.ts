@@ -37,7 +37,8 @@ export function carSelectionToQuery({
 /** @throws ClusterError `ERR_BAD_REQUEST` */
 export function carSelectionFromQuery(query: QueryParams): CarSelection {
   const scope = CAR_SCOPES.find((each) => each === (getText(query, 'scope') || 'all'))
-  const [entries, offset] = [getNames(query, 'entries'), getInteger(query, 'offset', 0)]
+  const entries = getNames(query, 'entries')
+  const offset = getInteger(query, 'offset', 0)
   if (scope === undefined) throw invalidParameter('scope')
   if (offset < 0) throw invalidParameter('offset')
   if (entries.length > MAX_CAR_ENTRIES)

@@ -193,7 +193,8 @@ describe.each(Object.entries({ failover, roundRobin }))('%s with a frozen peer',
   }
 
   it('repeats a read on the next peer, which also gets the following requests', async () => {
-    const [frozen, live] = [await peer(), await peer((_, response) => response.end())]
+    const frozen = await peer()
+    const live = await peer((_, response) => response.end())
     const transport = combine([socketTo(frozen), socketTo(live)])
     await all((await afterStall(transport.request(GET), () => frozen.requests.length > 0)).body)
     for (const request of [POST, GET]) await all((await transport.request(request)).body)
@@ -213,7 +214,8 @@ describe.each(Object.entries({ failover, roundRobin }))('%s with a frozen peer',
   })
 
   it('does not repeat a change that was sent', async () => {
-    const [frozen, live] = [await peer(), await peer((_, response) => response.end())]
+    const frozen = await peer()
+    const live = await peer((_, response) => response.end())
     const response = combine([socketTo(frozen), socketTo(live)]).request(POST)
     await expect(afterStall(response, () => frozen.requests.length > 0)).rejects.toMatchObject(UNKNOWN)
     expect(live.requests).toEqual([])

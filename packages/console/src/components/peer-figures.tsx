@@ -21,7 +21,8 @@ export function peerFigures(overview: Overview): Column<PeerOverview>[] {
 }
 
 function Space({ peer }: { peer: PeerOverview }): JSX.Element {
-  const [used, limit] = [peer.repoSize, storageLimitOf(peer)]
+  const used = peer.repoSize
+  const limit = storageLimitOf(peer)
   if (used === undefined) return <>–</>
   // The limit of its IPFS node is not the budget of a volunteer.
   if (peer.share !== undefined) return <>{formatBytes(used)}</>

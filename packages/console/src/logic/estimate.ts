@@ -16,7 +16,8 @@ export function withObservation(observations: readonly Observation[], latest: Ob
 
 /** The rate, and the milliseconds until the end. Undefined while there is no measurable progress. */
 export function estimateOf(observations: readonly Observation[]): { perMinute: number; remaining: number } | undefined {
-  const [first, last] = [observations[0], observations.at(-1)]
+  const first = observations[0]
+  const last = observations.at(-1)
   if (first === undefined || last === undefined || last.at - first.at < MIN_SPAN || last.left >= first.left)
     return undefined
   const rate = (first.left - last.left) / (last.at - first.at)

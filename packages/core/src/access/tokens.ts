@@ -73,7 +73,8 @@ export class Tokens {
     if (id === undefined) return { reason: 'the token is malformed. Check that you copied all of it', isGuess: true }
     await this.checkRecords(options)
     const stored = await this.#records.get(TOKENS, id)
-    const [expected, given] = [Buffer.from(stored?.hash ?? ''), Buffer.from(hash('sha256', text))]
+    const expected = Buffer.from(stored?.hash ?? '')
+    const given = Buffer.from(hash('sha256', text))
     if (
       stored === undefined ||
       isInvitation(stored) ||

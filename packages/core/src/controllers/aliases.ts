@@ -161,7 +161,8 @@ export function aliasLookupController({ records, table, aliases, pinning }: Alia
       )
       signal.throwIfAborted()
       // A record lets every peer report the failure. It is written once, however long the failure lasts.
-      const [recorded, version] = [await records.get(FOLLOW_FAILURES, name), versionId(newest)]
+      const recorded = await records.get(FOLLOW_FAILURES, name)
+      const version = versionId(newest)
       if (error === undefined && recorded !== undefined) await records.change([FOLLOW_FAILURES.delete(name)])
       if (error !== undefined && recorded?.version !== version)
         await records.change([FOLLOW_FAILURES.put(name, { version, error })])

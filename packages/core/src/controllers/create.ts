@@ -79,7 +79,9 @@ export function createControllers(
   const { confirmations, childPins, pinning, replacements, adder, requests, aliases, aliasTable: table } = operations
   const { followerMode: isFollower = false, stateSyncInterval: interval = DEFAULT_STATE_SYNC_INTERVAL } = init
   const { releaseAfter = DEFAULT_RELEASE_AFTER, scrubInterval } = init.repair ?? {}
-  const [{ peerId }, { state }, log] = [peers, consensus, logger.forComponent('cluster')]
+  const { peerId } = peers
+  const { state } = consensus
+  const log = logger.forComponent('cluster')
 
   const runtime = new ControllerRuntime({ log, state, events, freshness, facts, ownership }, { interval, isFollower })
   const sizes = new Sizes(

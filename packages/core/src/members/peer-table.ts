@@ -176,7 +176,9 @@ export class PeerTable implements Startable {
   #reader(): (id: PeerId) => PeerRow {
     const { peerId, metrics, schedulingStates, peerset } = this.#components
     const pings = new Map(metrics.latest('ping').map((ping) => [ping.peer, ping]))
-    const [clocks, raftMembers, isSettled] = [metrics.clockWarnings(), peerset?.(), this.#isSettled]
+    const clocks = metrics.clockWarnings()
+    const raftMembers = peerset?.()
+    const isSettled = this.#isSettled
     const pingOf = (id: PeerId): Evidence['ping'] => {
       const ping = pings.get(id)
       return id === peerId ? this.#declaration : ping && (declarationIn(ping) ?? 'reached')

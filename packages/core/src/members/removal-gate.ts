@@ -114,7 +114,8 @@ export class RemovalGate implements Startable {
 
   /** Unix milliseconds on the clocks of the majority, or on this one if no round was needed lately. */
   now(): number {
-    const [time, age] = [majorityTime(this.#last.votes), performance.now() - this.#last.at]
+    const time = majorityTime(this.#last.votes)
+    const age = performance.now() - this.#last.at
     return time === undefined || age > 2 * this.#init.interval + EXCHANGE_TIMEOUT ? Date.now() : time + age
   }
 

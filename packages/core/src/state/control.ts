@@ -49,7 +49,8 @@ export function movedTo(pin: Pin, peers: readonly PeerId[], former: readonly Pee
 /** Gives a pin the name, metadata, expiry and origins of another version. It keeps its move and its replacement. */
 export function withLabels(pin: Pin, version: Pin): Pin {
   const { name, metadata, expireAt, origins } = version
-  const [{ replacedBy, unknown }, other] = [controlOf(pin), controlOf(version)]
+  const { replacedBy, unknown } = controlOf(pin)
+  const other = controlOf(version)
   return withControl(
     { ...pin, name, metadata: clientMetadata(metadata), expireAt, origins },
     { ...other, ...moveOf(pin), replacedBy, unknown: { ...unknown, ...other.unknown } }

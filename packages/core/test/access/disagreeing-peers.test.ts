@@ -23,7 +23,8 @@ async function replica(): Promise<{ records: Records; users: Users; tokens: Toke
 }
 
 it('keeps a demotion when a concurrent change of a quota wins', async () => {
-  const [left, right] = [await replica(), await replica()]
+  const left = await replica()
+  const right = await replica()
   for (const { users } of [left, right]) await users.add('alice', { role: 'admin' })
   const written = jest.spyOn(right.records, 'change')
   await left.users.change('alice', { role: 'user' })

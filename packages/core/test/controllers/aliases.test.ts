@@ -23,7 +23,8 @@ import { PinRequests } from '../../src/operations/requests/index.ts'
 import { pinKey } from '../../src/state/codec/index.ts'
 import { NO_ACCEPTED } from '../helpers/accepted.ts'
 
-const [A, B] = [parseCid('bafkqaalb'), parseCid('bafkqaalc')]
+const A = parseCid('bafkqaalb')
+const B = parseCid('bafkqaalc')
 const SELF = 'QmXZrtE5jQwXNqCJMfHUTQkvhQ4ZAnqMnmzFMJfLewuabc' as PeerId
 const OTHER = 'QmUZ13osndQ5uL4tPWHXe3iBgBgq9gfewcBMSCAuMBsDJ6' as PeerId
 const MINUTE = 60_000
@@ -115,7 +116,8 @@ function siteWith(rules: string): CID {
 
 it('never switches to a site that a gateway cannot serve', async () => {
   const { world, deploy, changes, table } = await setUp()
-  const [valid, invalid] = [siteWith('/* /i 200'), siteWith('/a /b 301!')]
+  const valid = siteWith('/* /i 200')
+  const invalid = siteWith('/a /b 301!')
   world.replicated = [valid, invalid]
   await deploy(valid)
   await expect(deploy(invalid, {}, 'www', [SELF])).rejects.toThrow('_redirects: line 1: forced redirects')

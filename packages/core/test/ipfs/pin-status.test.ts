@@ -40,7 +40,8 @@ describe('parsePinList', () => {
   })
 
   it('parses the map of older nodes, and indirect pins', async () => {
-    const [a, b] = ['bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy', 'bafkqabtimvwgy3yk']
+    const a = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
+    const b = 'bafkqabtimvwgy3yk'
     expect(await parse(`{"Keys":{"${a}":{"Type":"recursive"},"${b}":{"Type":"direct"}}}`, [20, 40])).toEqual([
       `${a} recursive`,
       `${b} direct`

@@ -16,7 +16,8 @@ const NEWER = {
 const received = (json: object): ClusterFacts => withoutInvalid(ClusterFacts.fromJSON(json))
 
 it('passes on the facts of a newer version, in any order of merges', () => {
-  const [newer, other] = [received(NEWER), received({ requires_second_factor: false, another: 1 })]
+  const newer = received(NEWER)
+  const other = received({ requires_second_factor: false, another: 1 })
   const merged = mergeFacts(mergeFacts(ClusterFacts.zero(), newer), other)
   expect(JSON.parse(formatFacts(merged))).toEqual({ ...NEWER, another: 1 })
   expect(formatFacts(mergeFacts(other, newer))).toBe(formatFacts(merged))

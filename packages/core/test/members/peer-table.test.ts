@@ -81,7 +81,8 @@ const isStored = (datastore: Datastore, text: string) => async (): Promise<boole
 
 describe('PeerTable', () => {
   it('remembers a tag across restarts, until the member has been online without it for a minute', async () => {
-    const [cluster, datastore] = [new Cluster(), await store()]
+    const cluster = new Cluster()
+    const datastore = await store()
     cluster.names.set(PEER, 'node1')
     cluster.regions.set(PEER, 'europe')
     const first = await cluster.start(datastore)
@@ -99,7 +100,8 @@ describe('PeerTable', () => {
   })
 
   it('keeps only the name of a revoked member', async () => {
-    const [cluster, datastore] = [new Cluster(), await store()]
+    const cluster = new Cluster()
+    const datastore = await store()
     cluster.names.set(PEER, 'node1')
     const members = await cluster.start(datastore)
     await until('it is stored', isStored(datastore, 'node1'))
@@ -116,7 +118,8 @@ describe('PeerTable', () => {
   })
 
   it('keeps a trusted member that is down when many untrusted ones appear', async () => {
-    const [cluster, datastore] = [new Cluster(), await store()]
+    const cluster = new Cluster()
+    const datastore = await store()
     cluster.names.set(PEER, 'node1')
     const members = await cluster.start(datastore)
     await until('it is stored', isStored(datastore, 'node1'))
@@ -129,7 +132,8 @@ describe('PeerTable', () => {
   })
 
   it('notices a new member within the lifetime of its ping, whatever the interval', async () => {
-    const [cluster, datastore] = [new Cluster(), await store()]
+    const cluster = new Cluster()
+    const datastore = await store()
     cluster.names.set(PEER, 'node1')
     const members = await cluster.start(datastore, 10, DAY)
     await until('the first one is stored', isStored(datastore, 'node1'))
@@ -139,7 +143,8 @@ describe('PeerTable', () => {
   })
 
   it('lists offline members with their name and last ping, also after a restart', async () => {
-    const [cluster, datastore] = [new Cluster(), await store()]
+    const cluster = new Cluster()
+    const datastore = await store()
     cluster.names.set(PEER, 'node1').set(OTHER_PEER, 'node2')
     const first = await cluster.start(datastore)
     await until('both are stored', isStored(datastore, 'node2'))
@@ -158,7 +163,8 @@ describe('PeerTable', () => {
   })
 
   it('forgets a writer after 30 days of counted absence, whatever the clock does', async () => {
-    const [cluster, datastore] = [new Cluster(), await store()]
+    const cluster = new Cluster()
+    const datastore = await store()
     const first = await cluster.start(datastore)
     cluster.names.set(PEER, 'node1')
     await first.update()
@@ -177,7 +183,8 @@ describe('PeerTable', () => {
     ['follower', FOLLOWER],
     ['go', undefined]
   ])('replaces a stored role by %s only after a valid ping', async (role, declaration) => {
-    const [cluster, datastore] = [new Cluster(), await store()]
+    const cluster = new Cluster()
+    const datastore = await store()
     cluster.names.set(PEER, 'node1')
     const first = await cluster.start(datastore)
     await first.update()
@@ -192,7 +199,8 @@ describe('PeerTable', () => {
   })
 
   it('forgets members after 30 days, or once they were removed', async () => {
-    const [cluster, datastore] = [new Cluster(), await store()]
+    const cluster = new Cluster()
+    const datastore = await store()
     cluster.names.set(PEER, 'node1').set(OTHER_PEER, 'node2')
     const members = await cluster.start(datastore)
     await until('both are stored', isStored(datastore, 'node2'))
@@ -210,7 +218,8 @@ describe('PeerTable', () => {
   })
 
   it('does not list a peer that was removed from the Raft peerset', async () => {
-    const [cluster, datastore] = [new Cluster(), await store()]
+    const cluster = new Cluster()
+    const datastore = await store()
     const peerset = [PEER, OTHER_PEER]
     cluster.peerset = () => peerset
     cluster.names.set(PEER, 'node1').set(OTHER_PEER, 'node2')
@@ -224,7 +233,8 @@ describe('PeerTable', () => {
   })
 
   it('lists a remembered member as unknown until it can have sent a ping', async () => {
-    const [cluster, datastore] = [new Cluster(), await store()]
+    const cluster = new Cluster()
+    const datastore = await store()
     const stored = [{ id: OTHER_PEER, peername: 'node2', lastSeen: cluster.time }]
     await datastore.put('/ts/members/all', new TextEncoder().encode(JSON.stringify(stored)))
     const members = await cluster.start(datastore, 1000)
@@ -238,7 +248,8 @@ describe('PeerTable', () => {
   it.each(['{', '{}', '[null]', '[{"id":"x","peername":"a","lastSeen":1}]', `[{"id":"${PEER}","lastSeen":1}]`])(
     'starts without known members if the datastore contains %s',
     async (text) => {
-      const [cluster, datastore] = [new Cluster(), await store()]
+      const cluster = new Cluster()
+      const datastore = await store()
       await datastore.put('/ts/members/all', new TextEncoder().encode(text))
       const members = await cluster.start(datastore)
       expect(down(members)).toEqual([])
@@ -249,7 +260,8 @@ describe('PeerTable', () => {
 })
 
 it('counts a peer as a member while it is down, also after a restart, until it has left', async () => {
-  const [cluster, datastore] = [new Cluster(), await store()]
+  const cluster = new Cluster()
+  const datastore = await store()
   cluster.names.set(PEER, 'archive')
   const first = await cluster.start(datastore)
   await until(isStored(datastore, 'archive'))

@@ -47,7 +47,9 @@ async function chain(...[a, b, ...rest]: Subscriber[]): Promise<void> {
 }
 
 it('sends only the ID to a neighbor that is connected to the publisher', async () => {
-  const [a, b, c] = [await subscriber(), await subscriber(), await subscriber()]
+  const a = await subscriber()
+  const b = await subscriber()
+  const c = await subscriber()
   await chain(a, b, c, a)
   await a.topic.publish(new Uint8Array(1))
   await until(() => b.counts().announced > 0 && c.counts().announced > 0)
@@ -55,7 +57,10 @@ it('sends only the ID to a neighbor that is connected to the publisher', async (
 })
 
 it('reaches distant peers, and announces only on the first hop', async () => {
-  const [a, b, c, d] = [await subscriber(), await subscriber(), await subscriber(), await subscriber()]
+  const a = await subscriber()
+  const b = await subscriber()
+  const c = await subscriber()
+  const d = await subscriber()
   await chain(a, b, c, d)
   await Promise.all([a.topic.publish(new Uint8Array(1)), a.topic.publish(new Uint8Array(1))])
   await until(() => d.counts().delivered === 2)
@@ -69,7 +74,9 @@ it.each([
   ['the message could leave the cache before a request', { forwardDelay: 500, historyLength: 6 }, 1],
   ['a response could exceed the frame size', {}, 600_000]
 ])('forwards in full if %s', async (_, options, size) => {
-  const [a, b, c] = [await subscriber(), await subscriber(options), await subscriber()]
+  const a = await subscriber()
+  const b = await subscriber(options)
+  const c = await subscriber()
   await chain(a, b, c)
   await a.topic.publish(new Uint8Array(size))
   await until(() => c.counts().delivered > 0)

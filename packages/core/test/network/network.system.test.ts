@@ -231,7 +231,9 @@ describe('failures', () => {
   })
 
   it('reports a different secret if the remote TypeScript peer has none', async () => {
-    const [a, open, other] = [await networks.start(), await networks.start(OPEN), await networks.start(OPEN)]
+    const a = await networks.start()
+    const open = await networks.start(OPEN)
+    const other = await networks.start(OPEN)
     await expect(a.net.connect(open.address)).rejects.toMatchObject({ code: 'ERR_WRONG_SECRET' })
     expect(await other.net.connect(open.address)).toBe(open.net.peerId)
   })

@@ -77,12 +77,12 @@ describe('a peer that stops', () => {
 describe('a peer that returns while its old connection is still open', () => {
   it('exchanges messages in both directions, and counts as a new subscriber, once that connection is aborted', async () => {
     const identity = await generateKeyPair('Ed25519')
-    const [a, before, after] = [
-      await networks.start(),
-      await networks.start({}, identity),
-      await networks.start({}, identity)
-    ]
-    const [heardByA, heardBefore, heardAfter] = [listen(a), listen(before), listen(after)]
+    const a = await networks.start()
+    const before = await networks.start({}, identity)
+    const after = await networks.start({}, identity)
+    const heardByA = listen(a)
+    const heardBefore = listen(before)
+    const heardAfter = listen(after)
     using link = await TcpLink.to(a.address)
     await before.net.connect(link.address)
     await publishUntil(a, 'before', () => heardBefore.length > 0)
@@ -229,7 +229,8 @@ describe('a malicious member', () => {
 
   it('cannot suppress a message by a forged one with the same ID', async () => {
     const [a] = (await line(1)) as [TestNetwork]
-    const [peer, forger] = [await rawPeer(a), await rawPeer(a)]
+    const peer = await rawPeer(a)
+    const forger = await rawPeer(a)
     const heard = listen(a)
     const from = peer.identity
     await forger.publish(TOPIC, Buffer.from('forged'), { from, seqno: 100n })
@@ -283,7 +284,8 @@ describe('a malicious member', () => {
     const peer = await rawPeer(a)
     let heard = 0
     a.net.pubsub.topic(TOPIC).subscribe(() => heard++)
-    const [count, size] = [60, 1000 * 1024]
+    const count = 60
+    const size = 1000 * 1024
     const begin = performance.now()
     for (let i = 0; i < count; i++) await peer.publish(TOPIC, new Uint8Array(size))
     const last: string[] = []

@@ -26,7 +26,8 @@ function count({ lines }: TestNetwork, text: string): number {
 describe('a configured relay', () => {
   it('connects peers that cannot reach each other, also after it has disconnected them', async () => {
     const bridge = await networks.start({ enableRelayHop: true })
-    const [a, b] = [await startBehind(bridge), await startBehind(bridge)]
+    const a = await startBehind(bridge)
+    const b = await startBehind(bridge)
     const callers = new Set<string>()
     await b.net.handle(PROTOCOL, (_stream, peer) => callers.add(peer))
     for (const reservations of [1, 2]) {

@@ -290,7 +290,8 @@ describe('unpin', () => {
   })
 
   it('keeps shards that another sharded pin has as well', async () => {
-    const [first, second] = [testCid(1), testCid(2)]
+    const first = testCid(1)
+    const second = testCid(2)
     const shards = [testCid(10), testCid(11), testCid(12)]
     for (const shard of shards) peer.consensus.state.put(testPin(shard, { type: 'shard-pin', maxDepth: 1 }))
     putSharded(first, [shards[0], shards[1]])
@@ -349,7 +350,8 @@ describe('unpin', () => {
 })
 
 describe('a pin that supersedes another', () => {
-  const [old, next] = [testCid(1), testCid(2)]
+  const old = testCid(1)
+  const next = testCid(2)
 
   beforeEach(async () => {
     peer.emitChanges()

@@ -89,7 +89,8 @@ it('is not healthy until the old tables are verified and the damage is repaired'
     const checks = await peer.cluster.members.healthChecks()
     return ['checksums', 'datastore'].map((wanted) => checks.find(({ name }) => name === wanted)?.state).join()
   }
-  const [verify, rebuild] = [pause('verify'), pause('replaceFiles')]
+  const verify = pause('verify')
+  const rebuild = pause('replaceFiles')
   await peer.start()
   await peer.cluster.ready()
   expect(await states()).toBe('unknown,ok')

@@ -9,13 +9,16 @@ import type { CID } from 'multiformats/cid'
 import { decodePin, encodePin } from '../../src/state/codec/index.ts'
 import { importState, isRequested } from '../../src/state/index.ts'
 
-const [A, B] = [testCid(1), testCid(2)]
+const A = testCid(1)
+const B = testCid(2)
 const STATE = { replicas: 2, replacedBy: { cid: B, timesPinned: 1, timestamp: 0 } }
 const PIN = withControl(testPin(A, { metadata: { app: 'x' } }), STATE)
 
 describe('control state', () => {
   it('survives the encoding of its pin, and is removed without a trace', () => {
-    const [peer, cid, count] = [fc.constantFrom(PEER, OTHER_PEER), fc.nat(9).map(testCid), fc.nat(999_999_999)]
+    const peer = fc.constantFrom(PEER, OTHER_PEER)
+    const cid = fc.nat(9).map(testCid)
+    const count = fc.nat(999_999_999)
     const peers = fc.array(peer, { minLength: 1 })
     const states = fc.record(
       {

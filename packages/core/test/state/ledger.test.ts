@@ -6,7 +6,8 @@ it('keeps ledgers apart, and syncs only those that need it', async () => {
   const datastore = memoryDatastore()
   await datastore.open()
   const { calls } = jest.spyOn(datastore, 'put').mock
-  const [added, scrub] = [new Ledger(datastore, 'added'), new Ledger(datastore, 'scrub')]
+  const added = new Ledger(datastore, 'added')
+  const scrub = new Ledger(datastore, 'scrub')
   await Promise.all([added.put('b', 'é'), added.put('a'), scrub.put('c')])
   expect(await Array.fromAsync(added.entries())).toEqual([
     ['a', ''],

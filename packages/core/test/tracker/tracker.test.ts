@@ -102,7 +102,8 @@ function settle(n: number, fields: Partial<Pin> = {}): void {
 
 /** Changes a pin as a consensus does: writes the outbox, then calls the hook. */
 async function change(n: number, fields: Partial<Pin>, datastore?: Datastore): Promise<void> {
-  const [before, after] = [state.now(testCid(n)), testPin(testCid(n), fields)]
+  const before = state.now(testCid(n))
+  const after = testPin(testCid(n), fields)
   const writes = tracker.outbox([
     { key: pinKey(after.cid), before: before && encodePin(before), after: encodePin(after) }
   ])

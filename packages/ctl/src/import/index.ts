@@ -54,7 +54,8 @@ async function* distinctPins({ source, listed, inventory, report }: ImportRun): 
     report.isListingComplete = false
     report.fail(`cannot list the source: ${source.describe(error)}`, { status: EXIT.failed })
   }
-  let [repeats, invalid] = [0, 0]
+  let repeats = 0
+  let invalid = 0
   report.progress('Listing the source', 0)
   try {
     for await (const entry of source.listing) {

@@ -93,7 +93,8 @@ async function update(run: ImportRun, wanted: Pin, existing: Pin): Promise<void>
 }
 
 async function retry(run: ImportRun, wanted: Pin, pin: Pin): Promise<void> {
-  const [{ destination, gateway }, { origins }] = [run, wanted]
+  const { destination, gateway } = run
+  const { origins } = wanted
   await gateway?.fetch(pin, (car) => destination.supply(counted(run, car), pin))
   const current = await destination.get(pin.cid)
   // The addresses of the source may have changed.

@@ -99,7 +99,8 @@ async function replyTo(request: IncomingMessage, tree: Served, signal: AbortSign
 }
 
 function fileReply(request: IncomingMessage, name: string, file: FileResource): Reply {
-  const [etag, modified] = [`"${file.tag}"`, httpDate(file.modified)]
+  const etag = `"${file.tag}"`
+  const modified = httpDate(file.modified)
   const range = rangeOf(request, etag, file.size)
   const length = range === undefined ? file.size : range.last + 1 - range.first
   const headers = {

@@ -6,7 +6,9 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { run } from '../run.ts'
 
 /** The files `a`, `b` and `c`, which need no blocks. */
-const [A, B, C] = ['bafkqaalb', 'bafkqaalc', 'bafkqaald']
+const A = 'bafkqaalb'
+const B = 'bafkqaalc'
+const C = 'bafkqaald'
 const UNAVAILABLE = 'bafkreifzjut3te2nhyekklss27nh3k72ysco7y32koao5eei66wof36n5e'
 
 const served = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
@@ -38,7 +40,8 @@ const read = (name: string): Promise<string> => outputOf(`get -o - @${name}`)
 const failure = (status: number, text: string): unknown => ({ status, text: expect.stringContaining(text) })
 
 it.each(['--archive', '-r'])('refuses an empty directory as the next version with %s', async (flag) => {
-  const [name, path] = [`volume${flag}`, join(directory, `volume${flag}`)]
+  const name = `volume${flag}`
+  const path = join(directory, `volume${flag}`)
   await mkdir(join(path, 'lost+found'), { recursive: true })
   await outputOf(`add ${flag} --alias ${name} --force --wait ${path}`)
   await outputOf(`add --alias ${name} --keep 1 --wait ${await file('photo')}`)

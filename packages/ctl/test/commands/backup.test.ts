@@ -10,7 +10,9 @@ import { until } from '@ipfs-cluster/testing/until'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { run } from '../run.ts'
 
-const [live, rebuilt, empty] = [new ServedPeer(), new ServedPeer(), new ServedPeer()]
+const live = new ServedPeer()
+const rebuilt = new ServedPeer()
+const empty = new ServedPeer()
 
 let directory: string
 beforeAll(async () => void (directory = await temporaryDirectory()))
@@ -48,8 +50,10 @@ async function rewrite(file: string, change: (text: string) => string): Promise<
 
 describe('a restore into the same cluster', () => {
   it('adds missing pins with their options, keeps newer ones, and can be repeated', async () => {
-    const [removed, extended] = [await add(live.root, 'name=a&meta-k=v'), await add(live.root, 'expire-in=1h')]
-    const [file, before] = [await backUp(), await pinOf(removed)]
+    const removed = await add(live.root, 'name=a&meta-k=v')
+    const extended = await add(live.root, 'expire-in=1h')
+    const file = await backUp()
+    const before = await pinOf(removed)
     await ctl(`pin rm ${removed}`)
     await ctl(`pin set --expire-in never ${extended}`)
     const newer = await add()
@@ -65,7 +69,8 @@ describe('a restore into the same cluster', () => {
 
   it('revives requests that an operator has removed, and the claim on a shared pin', async () => {
     const user = await live.user()
-    const [forced, shared] = [await add(user, 'name=mine'), await add(user)]
+    const forced = await add(user, 'name=mine')
+    const shared = await add(user)
     await ctl(`pin add --no-status --name claim ${shared}`)
     const file = await backUp()
     await ctl(`pin rm --force ${forced}`)
@@ -79,8 +84,10 @@ describe('a restore into the same cluster', () => {
   })
 
   it('undoes no revocation, user removal or denial', async () => {
-    const [revoked, removed] = [await live.user(), await live.user()]
-    const [owned, denied] = [await add(removed), await add()]
+    const revoked = await live.user()
+    const removed = await live.user()
+    const owned = await add(removed)
+    const denied = await add()
     const file = await backUp()
     await ctl(`token rm ${revoked.id}`)
     // Deletes the record of the revoked token.
@@ -131,7 +138,8 @@ describe('a restore into the same cluster', () => {
   })
 
   it('restores only the chosen CIDs or users, and reports those that the backup lacks', async () => {
-    const [alice, bob] = [await live.user(), await live.user()]
+    const alice = await live.user()
+    const bob = await live.user()
     const cids = [await add(), await add(), await add(alice), await add(bob)]
     const file = await backUp()
     for (const cid of cids) await ctl(`pin rm --force ${cid}`)
@@ -158,8 +166,11 @@ describe('a restore into the same cluster', () => {
 
 describe('a restore after a total loss', () => {
   it('brings back tokens and revocations, warns of later ones, and needs a flag for webhooks', async () => {
-    const [user, revoked, namesake] = [await live.user(), await live.user(), await live.user()]
-    const [cid, site] = [await add(user), await deploy('site')]
+    const user = await live.user()
+    const revoked = await live.user()
+    const namesake = await live.user()
+    const cid = await add(user)
+    const site = await deploy('site')
     await ctl(`token rm ${revoked.id}`)
     await ctl('webhook add http://127.0.0.1:1/hook')
     const file = await backUp()
@@ -218,7 +229,8 @@ describe('bad input', () => {
   it('keeps the previous file if the peer is empty or refuses', async () => {
     await add()
     const file = await backUp()
-    const [before, { token }] = [await readFile(file, 'utf8'), await live.user({ role: 'operator' })]
+    const before = await readFile(file, 'utf8')
+    const { token } = await live.user({ role: 'operator' })
     expect((await ctl(`backup export ${file}`, empty)).stderr).toContain('the peer has no pins')
     expect((await ctl(`backup export ${file}`, live, `--token ${token}`)).status).toBe(2)
     expect([await readFile(file, 'utf8'), (await stat(file)).mode & 0o777]).toEqual([before, 0o600])

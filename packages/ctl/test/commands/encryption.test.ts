@@ -7,7 +7,8 @@ import { run } from '../run.ts'
 import { corrupting, ServedContent } from '../served-content.ts'
 
 /** Plaintext bytes in a chunk of an age file, and the size of its authentication tag. */
-const [CHUNK, TAG] = [64 * 1024, 16]
+const CHUNK = 64 * 1024
+const TAG = 16
 
 const served = new ServedContent()
 const { at } = served
@@ -101,7 +102,8 @@ describe('add --encrypt', () => {
   })
 
   it('encrypts a shared alias only for the users that were confirmed on this machine', async () => {
-    const [keys, words] = [[await otherKey()], ['--encrypt', '--alias', 'docs']]
+    const keys = [await otherKey()]
+    const words = ['--encrypt', '--alias', 'docs']
     // Trusting the key of a user does not make them a reader of everything.
     await add(['--encrypt', '--to', 'bob'], keys)
     await add(words)
@@ -116,7 +118,8 @@ describe('add --encrypt', () => {
   })
 
   it.each(['bob', 'constructor'])('trusts the keys of the user %s on first use only', async (user) => {
-    const [first, second] = [await otherKey(), await otherKey()]
+    const first = await otherKey()
+    const second = await otherKey()
     const words = ['--encrypt', '--to', user]
     expect(await add(words, [])).toMatchObject(failure('no valid public key'))
     expect(await add(words, ['\u001b[2J'])).toMatchObject(failure('no valid public key'))
@@ -131,7 +134,8 @@ describe('add --encrypt', () => {
   })
 
   it('takes the key of an owner from the peer only if --to names them', async () => {
-    const [keys, words] = [[await otherKey()], ['--encrypt', '--alias', 'bob:home']]
+    const keys = [await otherKey()]
+    const words = ['--encrypt', '--alias', 'bob:home']
     expect(await add(words, keys)).toMatchObject({ ...failure('does not know the key of bob'), uploads: [] })
     await add([...words, '--to', 'bob'], keys)
     expect(await add(words, keys)).toMatchObject({ recipients: 2, stderr: '' })

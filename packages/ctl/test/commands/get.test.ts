@@ -88,7 +88,8 @@ describe('a single file', () => {
   it('follows only a symbolic link that --output names', async () => {
     mkdirSync(at('out'))
     writeFileSync(at('own'), 'mine')
-    const [link, file] = [await forge([['notes', { link: at('own') }]]), await forge([['notes', 'foreign']])]
+    const link = await forge([['notes', { link: at('own') }]])
+    const file = await forge([['notes', 'foreign']])
     expect(await get(`${link}/notes`, 'named')).toMatchObject(failure(1, 'is a symbolic link'))
     await get(`${link}/notes`, 'out')
     expect(readlinkSync(at('out/notes'))).toBe(at('own'))
@@ -269,7 +270,8 @@ describe('a directory', () => {
 })
 
 it('does not take other content for a CID', async () => {
-  const [cid, other] = [await forge([['f', 'right']]), await forge([['f', 'wrong']])]
+  const cid = await forge([['f', 'right']])
+  const other = await forge([['f', 'wrong']])
   for (const suffix of ['', '/f']) {
     const bodies: Buffer[] = []
     served.tamper = (body) => (bodies.push(body), body)

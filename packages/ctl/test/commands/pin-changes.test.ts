@@ -3,11 +3,9 @@ import type { CannedResponse, CannedPeer } from '@ipfs-cluster/testing/ctl/canne
 import { describe, expect, it } from '@jest/globals'
 import { run } from '../run.ts'
 
-const [A, B, C] = [
-  'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm',
-  'QmUziqrwUSLDmuMXZtZTRxdaMy5DcueT39tjiE8zXejjUd',
-  'bafkreiakgkiepncpc7upcd5yyxeheubn4iahbqcsiyqlh56ioccufs7ogq'
-] as const
+const A = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
+const B = 'QmUziqrwUSLDmuMXZtZTRxdaMy5DcueT39tjiE8zXejjUd'
+const C = 'bafkreiakgkiepncpc7upcd5yyxeheubn4iahbqcsiyqlh56ioccufs7ogq'
 const NOT_PINNED = { code: 404, message: 'pin is not part of the pinset' }
 
 /** Starts a peer on which B is not pinned. */

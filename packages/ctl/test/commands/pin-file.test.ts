@@ -3,11 +3,9 @@ import type { CannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { describe, expect, it } from '@jest/globals'
 import { run } from '../run.ts'
 
-const [A, B, C] = [
-  'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm',
-  'QmUziqrwUSLDmuMXZtZTRxdaMy5DcueT39tjiE8zXejjUd',
-  'bafkreiakgkiepncpc7upcd5yyxeheubn4iahbqcsiyqlh56ioccufs7ogq'
-] as const
+const A = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
+const B = 'QmUziqrwUSLDmuMXZtZTRxdaMy5DcueT39tjiE8zXejjUd'
+const C = 'bafkreiakgkiepncpc7upcd5yyxeheubn4iahbqcsiyqlh56ioccufs7ogq'
 
 /** Starts a peer that rejects the second pin of a batch. */
 async function batchPeer(version = '1.1.6+ts.0.1.0'): Promise<CannedPeer> {

@@ -36,7 +36,8 @@ async function add(session: Session = served.root, query = ''): Promise<string> 
 
 describe('pin rm', () => {
   it('removes nothing with an unknown flag or --dry-run', async () => {
-    const [a, b] = [await add(), await add()]
+    const a = await add()
+    const b = await add()
     expect(await ctl(`pin rm ${a} --dryrun`)).toMatchObject(outcome(1, 'not defined: -dryrun'))
     expect(await ctl(`pin rm ${a} —dry-run`)).toMatchObject(outcome(1, 'Write --dry-run'))
     expect(await ctl(`pin rm ${a} --dry-run --wait`)).toMatchObject(outcome(0, `${a} would be removed`))
@@ -79,7 +80,8 @@ describe('pin rm', () => {
 })
 
 it("shows and searches the owners and names of users' pins, but not for other users", async () => {
-  const [alice, bob] = [await served.user(), await served.user()]
+  const alice = await served.user()
+  const bob = await served.user()
   const cid = await add(alice, 'name=Holiday')
   await add(alice, 'name=other')
   await bob.rest(`POST /pins/${cid}?name=copy`)
@@ -142,7 +144,8 @@ describe('a shorter expiry', () => {
 
 describe('trash', () => {
   it('is unpinned for clients, survives garbage collection, and is emptied only with --force', async () => {
-    const [kept, purged] = [await add(served.root, 'name=report'), await add()]
+    const kept = await add(served.root, 'name=report')
+    const purged = await add()
     await ctl(`pin rm ${kept} ${purged}`)
     await Promise.all([kept, purged].map(untilTrashed))
     expect((await ctl(`status ${kept}`)).stdout).toContain('UNPINNED')
@@ -172,7 +175,8 @@ describe('trash', () => {
   })
 
   it('lets users list and restore only their own pins', async () => {
-    const [alice, bob] = [await served.user(), await served.user()]
+    const alice = await served.user()
+    const bob = await served.user()
     const cid = await add(alice, 'name=thesis')
     await alice.rest(`DELETE /pins/${cid}`)
     expect((await ctl('trash ls')).stdout).toMatch(new RegExp(`${alice.name} +thesis`))
@@ -184,8 +188,10 @@ describe('trash', () => {
   })
 
   it('restores the pin of a user right after its removal, and omits a pin that has another owner', async () => {
-    const [alice, bob] = [await served.user(), await served.user()]
-    const [own, shared] = [await add(alice), await add(alice)]
+    const alice = await served.user()
+    const bob = await served.user()
+    const own = await add(alice)
+    const shared = await add(alice)
     await bob.rest(`POST /pins/${shared}`)
     for (const cid of [own, shared]) await alice.rest(`DELETE /pins/${cid}`)
     expect((await bob.rest(`POST /trash/${own}/restore`)).status).toBe(404)
@@ -213,7 +219,8 @@ describe('trash', () => {
 })
 
 it('lists the pins of the node that are neither in the pinset nor in the trash', async () => {
-  const [pinned, trashed] = [await add(), await add()]
+  const pinned = await add()
+  const trashed = await add()
   await ctl(`pin rm ${trashed}`)
   await fetch(`http://127.0.0.1:${served.node.apiMultiaddr.split('/')[4]}/api/v0/pin/add?arg=bafkqaald`, {
     method: 'POST'
@@ -241,7 +248,8 @@ describe('a CID that is pinned again while it is in the trash', () => {
   }
 
   it.each(['keeps', 'removes'])('gets the claim of the operator back if a user %s a request for it', async (verb) => {
-    const [cid, user] = [await trashed(), await served.user()]
+    const cid = await trashed()
+    const user = await served.user()
     await user.rest(`POST /pins/${cid}`)
     if (verb === 'removes') await ctl(`pin rm --force ${cid}`)
     await untilTrashed(cid)
@@ -251,7 +259,8 @@ describe('a CID that is pinned again while it is in the trash', () => {
   })
 
   it('keeps its blocks beside a direct pin, until the trash is emptied', async () => {
-    const [restored, emptied] = [await trashed(), await trashed()]
+    const restored = await trashed()
+    const emptied = await trashed()
     for (const cid of [restored, emptied]) expect((await ctl(`pin add --mode direct --wait ${cid}`)).status).toBe(0)
     await ctl(`trash empty --force ${emptied}`)
     expect([await isReadable(restored), await isReadable(emptied)]).toEqual([true, false])

@@ -43,7 +43,8 @@ testReleaseFixtures('encrypted-snapshot', {
   fixtures: new URL('../fixtures/frozen/', import.meta.url),
   temporaryDirectory: async () => fs.mkdtempSync(at('fixture-')),
   async make(directory) {
-    const [alias, env] = [`a${randomUUID()}`, { CLUSTER_KEY_FILE: join(directory, 'key.txt') }]
+    const alias = `a${randomUUID()}`
+    const env = { CLUSTER_KEY_FILE: join(directory, 'key.txt') }
     await outputOf(['key', 'add'], env)
     write('tree/notes.txt', 'secret notes', 0o600)
     write('tree/bin/run', '#!/bin/sh\n', 0o755)

@@ -126,7 +126,8 @@ describe.each([
   ['seen-versions.json', ['add --alias NAME ~/file']]
 ])('%s', (name, commands) => {
   it('is refused and unchanged with a newer format', async () => {
-    const [alias, user] = [name.replace('.json', ''), await served.peer.user()]
+    const alias = name.replace('.json', '')
+    const user = await served.peer.user()
     await user.rest(`PUT /users/${user.name}/keys`, { keys: [KEYS.other] })
     await served.outputOf(['alias', 'set', '--wait', alias, 'bafkqaalb'])
     writeFileSync(at('file'), 'content')

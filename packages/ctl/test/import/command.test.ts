@@ -48,7 +48,11 @@ const reply =
 
 describe('import', () => {
   it('copies names, modes and metadata, without shards and reserved metadata', async () => {
-    const [named, direct, both, sharded, shard] = [newCid(), newCid(), newCid(), newCid(), newCid()]
+    const named = newCid()
+    const direct = newCid()
+    const both = newCid()
+    const sharded = newCid()
+    const shard = newCid()
     const metadata = { app: 'x', 'ipfs-cluster.requested': 'true', policy: 'gold', 'imported-from:old': 'listed' }
     const lines = [
       `${named} two words`,
@@ -93,7 +97,8 @@ describe('import', () => {
   })
 
   it('reports existing pins that do not protect the content', async () => {
-    const [direct, expiring] = [newCid(), newCid()]
+    const direct = newCid()
+    const expiring = newCid()
     await served.root.rest(`POST /pins/${direct}?mode=direct`)
     await served.root.rest(`POST /pins/${expiring}?expire-in=1h`)
     expect(await imported('', [direct, expiring])).toMatchObject({
@@ -104,7 +109,10 @@ describe('import', () => {
   })
 
   it('imports and prunes the requests of a user, with the token of another user for the source', async () => {
-    const [alice, bob, kept, dropped] = [await served.user(), await served.user(), newCid(), newCid()]
+    const alice = await served.user()
+    const bob = await served.user()
+    const kept = newCid()
+    const dropped = newCid()
     expect(await imported('--label u --wait', [kept, dropped], alice.token)).toMatchObject({ status: 0, complete: 2 })
     expect(await imported('--label u --prune --force', [kept], alice.token)).toMatchObject({ status: 0, pruned: 1 })
     expect(await imported('--label u', [kept, dropped], alice.token)).toMatchObject({ status: 0, updated: 1 })
@@ -147,7 +155,11 @@ describe('--prune', () => {
   })
 
   it('spares the pins of operators and of other sources', async () => {
-    const [kept, earlier, adopted, derived, shared] = [newCid(), newCid(), newCid(), newCid(), newCid()]
+    const kept = newCid()
+    const earlier = newCid()
+    const adopted = newCid()
+    const derived = newCid()
+    const shared = newCid()
     await served.root.rest(`POST /pins/${earlier}`)
     await imported('--label a', [kept, earlier, adopted, shared])
     await imported('--label b', [kept, shared])
@@ -162,7 +174,9 @@ describe('--prune', () => {
   })
 
   it('keeps the content of an expired pin that a user has requested', async () => {
-    const [kept, requested, dropped] = [newCid(), newCid(), newCid()]
+    const kept = newCid()
+    const requested = newCid()
+    const dropped = newCid()
     await imported('--label short', [kept, requested, dropped])
     await (await served.user()).rest(`POST /pins/${requested}`)
     expect(await imported('--label short --prune --force --prune-after 2s', [kept])).toMatchObject({ pruned: 2 })

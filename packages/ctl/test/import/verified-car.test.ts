@@ -8,7 +8,9 @@ import { identity } from 'multiformats/hashes/identity'
 import { verifiedCar } from '../../src/import/verified-car.ts'
 import { newLeaf } from './cars.ts'
 
-const [a, b, stranger] = [newLeaf(), newLeaf(), newLeaf()]
+const a = newLeaf()
+const b = newLeaf()
+const stranger = newLeaf()
 const inline = CID.createV1(0x71, identity.digest(cborBlock([b.cid]).data))
 const inner = cborBlock([a.cid, inline])
 const root = cborBlock([inner.cid, a.cid])

@@ -9,16 +9,12 @@ import { statusPrinter } from '../../src/output/status.ts'
 import { abstractFrom, readTranscripts } from '../../../lib/cli-kit/test-suites/replay/transcript.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
-const [A, B, C] = [
-  '12D3KooWA768LzHMatxkjD1f9DrYW375GZJr6MHPCNEdDtHeTNRt',
-  '12D3KooWHVXoJnv2ifmr9K6LWwJPXxkfvzZRHzjiTZMvybeTnwPy',
-  '12D3KooWKmHBwzDQUeKJhWjDEuDmvwCApkFrFRLWRuqmCCPT2eSG'
-] as const
-const [I0, I1, I2] = [
-  '12D3KooWCRscMgHgEo3ojm8ovzheydpvTEqsDtq7Vby38cMHrYjt',
-  '12D3KooWBJdYXoXCy9dZ6M2LUZ2Ljbkvq6ryLeJS9y9wQBtKxhh4',
-  '12D3KooWJgq5Uz5rJP5cAVpgvKAxMrFdZRDrxdV3ZnTbQdrxHUbi'
-] as const
+const A = '12D3KooWA768LzHMatxkjD1f9DrYW375GZJr6MHPCNEdDtHeTNRt'
+const B = '12D3KooWHVXoJnv2ifmr9K6LWwJPXxkfvzZRHzjiTZMvybeTnwPy'
+const C = '12D3KooWKmHBwzDQUeKJhWjDEuDmvwCApkFrFRLWRuqmCCPT2eSG'
+const I0 = '12D3KooWCRscMgHgEo3ojm8ovzheydpvTEqsDtq7Vby38cMHrYjt'
+const I1 = '12D3KooWBJdYXoXCy9dZ6M2LUZ2Ljbkvq6ryLeJS9y9wQBtKxhh4'
+const I2 = '12D3KooWJgq5Uz5rJP5cAVpgvKAxMrFdZRDrxdV3ZnTbQdrxHUbi'
 
 describe('a peer', () => {
   it('with an error', () => {

@@ -117,7 +117,8 @@ async function migrate(
     return undefined
   } catch (err) {
     if (!(err instanceof Error) || err.name !== 'UnreadableDatastoreError') throw err
-    const [peer, dump] = [`${SERVICE} -c ${directory.path}`, join(directory.path, 'pinset.json')]
+    const peer = `${SERVICE} -c ${directory.path}`
+    const dump = join(directory.path, 'pinset.json')
     return new ClusterError(
       'ERR_DATASTORE_UNREADABLE',
       `cannot read the ${from.engine} datastore of a Go peer, ${from.location}: ${err.message}. If no other ` +

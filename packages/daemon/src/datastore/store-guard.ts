@@ -124,7 +124,8 @@ export class StoreGuard {
   async renew(): Promise<void> {
     const stamps: Stamps = { ...this.#stamps, consensus: this.#consensus, chosen: undefined }
     for (const [name, location] of this.#stores()) {
-      const [last, found] = [this.#stamps[name], await readStamp(location)]
+      const last = this.#stamps[name]
+      const found = await readStamp(location)
       const generation = Math.max(last?.generation ?? 0, found?.generation ?? 0) + 1
       const stamp = { id: (last ?? found)?.id ?? randomUUID(), generation }
       const exists = await hasData(name, location)
@@ -206,7 +207,8 @@ function switchWarning(directory: string, last: Consensus): string {
 }
 
 function carryOver(directory: string, from: Consensus): string {
-  const [state, file] = [`ipfs-cluster-service -c ${directory} state`, join(directory, 'pinset.json')]
+  const state = `ipfs-cluster-service -c ${directory} state`
+  const file = join(directory, 'pinset.json')
   return (
     `To carry the pins over, run "${state} export --consensus ${from} -f ${file}" and ` +
     `"${state} import ${file}" while the peer is stopped`

@@ -54,7 +54,8 @@ describe('the progress of a follower', () => {
   })
 
   it('keeps the line of a volunteer between the steps of its share', async () => {
-    const [lines, state] = [[] as string[], { pinned: 0, now: 0 }]
+    const lines = [] as string[]
+    const state = { pinned: 0, now: 0 }
     const log = new ProgressLog({
       log: { ...nullLogger.forComponent('x'), info: () => void lines.push('log') },
       line: { show: () => void lines.push('line'), clear: () => {} },

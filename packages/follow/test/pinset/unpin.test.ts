@@ -11,7 +11,8 @@ async function* pins(count: number): AsyncGenerator<Pin, void, undefined> {
 
 describe('unpinning everything', () => {
   it('limits the number of concurrent unpins', async () => {
-    let [inProgress, most] = [0, 0]
+    let inProgress = 0
+    let most = 0
     const unpin = async (): Promise<void> => {
       most = Math.max(most, ++inProgress)
       await new Promise((resolve) => setImmediate(resolve))

@@ -36,7 +36,8 @@ export class RequestService implements PinningService {
     const predicate = statuses && (await StatusPredicate.create(this.#cluster, this.#peers(), statuses, options))
     const total = await this.#countFromUsage(query, predicate)
     const newest: { created: number; owned: OwnedPin }[] = []
-    let [count, bytes] = [0, 0]
+    let count = 0
+    let bytes = 0
     for await (const owned of this.#search(query, predicate, options)) {
       if (count < limit && (bytes += labelsSize(owned.request)) > MAX_PAGE_BYTES) limit = count
       if (count++ <= limit) newest.push({ created: owned.request.created.toMilliseconds(), owned })

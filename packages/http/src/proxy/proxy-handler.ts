@@ -265,7 +265,8 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     try {
       await checkOwnership(cluster, target)
     } catch (err) {
-      const [status, error] = [statusOf(err), messageOf(err)]
+      const status = statusOf(err)
+      const error = messageOf(err)
       cluster.audit({ operation: name, target: pathOf(request), status, error })
       return this.#write(exchange, failure(proxyErrorBody, { ...describeFor(request, err), status }))
     }

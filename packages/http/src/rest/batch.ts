@@ -65,7 +65,8 @@ async function change(
   switch (op) {
     case 'add': {
       if (keep === true) {
-        const [target, given] = [readCid(cid), readChanges(changes)]
+        const target = readCid(cid)
+        const given = readChanges(changes)
         const replaced = given.expireAt && (await cluster.state.get(target, options))
         return { pin: await cluster.changePin(target, given, { ...options, create: true }), replaced }
       }

@@ -127,7 +127,8 @@ it('makes the edit of a client conditional, also on a new alias', async () => {
 
 it('links stored content', async () => {
   const user = await served.user()
-  const [home, source] = [aliasOf(user), rootOf(await aliasOf(user, 'other').upload({ 'a/b': 'linked' }))]
+  const home = aliasOf(user)
+  const source = rootOf(await aliasOf(user, 'other').upload({ 'a/b': 'linked' }))
   await home.edit('link', 'copy', `/ipfs/${source}/a`)
   await until(async () => (await home.read('copy/b')) === 'linked')
 })
@@ -177,7 +178,8 @@ describe('adds no version for', () => {
   })
 
   it('a reader, a stranger, and a deploy token that links the content of another user', async () => {
-    const [owner, other] = [await served.user(), await served.user()]
+    const owner = await served.user()
+    const other = await served.user()
     await aliasOf(owner).upload({ a: '1' })
     const shared = aliasOf(other, `${owner.name}:home`)
     expect((await shared.put('b', '2')).status).toBe(403)

@@ -35,11 +35,9 @@ function servedWith({
   return new ServedPeer({}, { trashRetention: 3_600_000, configure })
 }
 
-const [served, rebuilt, closed] = [
-  servedWith(),
-  servedWith({ ipnsLifetime: 10_000 }),
-  servedWith({ facts: { configured: { isPrivate: true } } })
-]
+const served = servedWith()
+const rebuilt = servedWith({ ipnsLifetime: 10_000 })
+const closed = servedWith({ facts: { configured: { isPrivate: true } } })
 
 const base64 = (bytes: Uint8Array | string): string => Buffer.from(bytes).toString('base64')
 const recordOf = (name: string) => (network.has(name) ? unmarshalIPNSRecord(network.get(name)!) : undefined)
@@ -68,7 +66,8 @@ function aliasOf(session: Session, alias: string = randomUUID()) {
 
 async function published(session: Session = served.root) {
   const alias = aliasOf(session)
-  const [cid, name] = [await alias.deploy(), await alias.publish()]
+  const cid = await alias.deploy()
+  const name = await alias.publish()
   await until(async () => (await alias.show()).ipns.expires !== undefined)
   return { ...alias, cid, name, key: (await alias.export()).lines[0].key as string }
 }
@@ -154,11 +153,9 @@ describe('the key', () => {
   })
 
   it('is refused to writers of the alias and to operators', async () => {
-    const [owner, writer, operator] = [
-      await served.user(),
-      await served.user(),
-      await served.user({ role: 'operator' })
-    ]
+    const owner = await served.user()
+    const writer = await served.user()
+    const operator = await served.user({ role: 'operator' })
     const { alias, url, key } = await published(owner)
     await owner.rest(`PUT ${url}/shares/${writer.name}`, { write: true })
     for (const session of [writer, operator]) {
@@ -170,7 +167,8 @@ describe('the key', () => {
   })
 
   it('belongs to one alias at a time, and survives a cancellation', async () => {
-    const [first, second] = [await published(), await published(await served.user())]
+    const first = await published()
+    const second = await published(await served.user())
     expect((await second.import(first.key)).text).toContain('another alias is published with this key')
     const pem = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' })
     expect((await first.import(base64(pem))).text).toContain('the alias is published with another key')
@@ -189,7 +187,8 @@ describe('the key', () => {
   it('must be a complete Ed25519 key', async () => {
     const alias = aliasOf(await served.user())
     await alias.deploy()
-    const [own, victim] = [await generateKeyPair('Ed25519'), await generateKeyPair('Ed25519')]
+    const own = await generateKeyPair('Ed25519')
+    const victim = await generateKeyPair('Ed25519')
     const forged = Buffer.concat([privateKeyToProtobuf(own).subarray(0, -32), victim.publicKey.raw])
     const ecdsa = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' })
     for (const [key, problem] of [

@@ -13,11 +13,9 @@ async function issue(creator: Session, user: string): Promise<Session & { id: st
 const isValid = async (session: Session): Promise<boolean> => (await session.rest('GET /whoami')).status === 200
 
 it('lists and revokes what a removed administrator has created, also through a deleted token', async () => {
-  const [ops, mallory, bob] = [
-    await served.user({ role: 'admin' }),
-    await served.user({ role: 'admin' }),
-    await served.user()
-  ]
+  const ops = await served.user({ role: 'admin' })
+  const mallory = await served.user({ role: 'admin' })
+  const bob = await served.user()
   const first = await issue(mallory, ops.name)
   const second = await issue(first, ops.name)
   await first.rest(`DELETE /tokens/${first.id}`)
@@ -52,7 +50,8 @@ it('lists and revokes what a removed administrator has created, also through a d
 
 it('responds to the revocation of all tokens with the peers that the user has trusted first', async () => {
   const peer = '12D3KooWQ4gyJHKpUJXkaHt6BcyyGz9vuyZ7Ws61ApmaUHX7cTZc'
-  const [ops, mallory] = [await served.user({ role: 'admin' }), await served.user({ role: 'admin' })]
+  const ops = await served.user({ role: 'admin' })
+  const mallory = await served.user({ role: 'admin' })
   await mallory.rest('POST /users', { name: 'not-a-peer' })
   for (const each of [mallory, ops])
     expect((await each.rest(`PATCH /peers/${peer}/membership`, { trust: true })).status).toBe(204)
@@ -66,7 +65,8 @@ it('responds to the revocation of all tokens with the peers that the user has tr
 })
 
 it('does not restore what was revoked', async () => {
-  const [eve, bob] = [await served.user({ role: 'admin' }), await served.user()]
+  const eve = await served.user({ role: 'admin' })
+  const bob = await served.user()
   await eve.rest(`PUT /users/${bob.name}/keys`, { keys: [`age1${'q'.repeat(58)}`] })
   await eve.rest('POST /webhooks', { url: 'http://127.0.0.1:1/' })
   const backup = await served.root.rest('GET /backup')
@@ -78,9 +78,11 @@ it('does not restore what was revoked', async () => {
 })
 
 it('counts the administrator who restores an edited backup as a creator', async () => {
-  const [ops, mallory] = [await served.user({ role: 'admin' }), await served.user({ role: 'admin' })]
+  const ops = await served.user({ role: 'admin' })
+  const mallory = await served.user({ role: 'admin' })
   const [header, ...lines] = (await mallory.rest('GET /backup')).lines
-  const [id, created] = ['00000000deadbeef', new Date().toISOString()]
+  const id = '00000000deadbeef'
+  const created = new Date().toISOString()
   const token = `ict_${id}_${'ab'.repeat(24)}`
   const forged = {
     id,

@@ -49,7 +49,8 @@ it.each<[ApiName, string]>([
   ['proxy', 'POST /api/v0/cat?arg=CID'],
   ['proxy', 'POST /api/v0/get?arg=CID']
 ])('makes a user wait behind their idle download by %s %s, but nobody else', async (api, line) => {
-  const [alice, bob] = [await served.user(), await served.user()]
+  const alice = await served.user()
+  const bob = await served.user()
   const [{ cid }] = (await alice.add('a'.repeat(24 * MIB))).lines
   const first = idle(alice, api, line.replace('CID', cid))
   expect((await once(first, 'response'))[0].statusCode).toBe(200)

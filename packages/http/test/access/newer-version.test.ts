@@ -39,7 +39,8 @@ function inject(values: Record<string, object>): Promise<void> {
 
 /** Creates an account whose records have further fields. */
 async function account({ user = {}, role = {}, token = {} }): Promise<{ name: string; login: () => Promise<string> }> {
-  const [name, id] = [`later${++count}`, String(count).padStart(16, '0')]
+  const name = `later${++count}`
+  const id = String(count).padStart(16, '0')
   const secret = `ict_${id}_${'0'.repeat(48)}`
   await inject({
     [`user:${name}`]: { name, role: 'admin', created: CREATED, ...user },
@@ -83,7 +84,9 @@ describe('a token', () => {
 })
 
 it('gives no access for a share with an unknown restriction', async () => {
-  const [owner, reader, restricted] = [await served.user(), await served.user(), await served.user()]
+  const owner = await served.user()
+  const reader = await served.user()
+  const restricted = await served.user()
   await owner.add('content', 'alias=site')
   const share = { write: false, generation: 1 }
   await inject({

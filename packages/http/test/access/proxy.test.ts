@@ -165,7 +165,8 @@ describe('a token for uploads', () => {
 
 describe('isolation', () => {
   it('lists only the pins and names of the user', async () => {
-    const [alice, bob] = [await served.user(), await served.user()]
+    const alice = await served.user()
+    const bob = await served.user()
     await alice.proxy('add?pin-name=MARKED', 'foreign')
     const [{ Hash: cid }] = (await alice.proxy('add?pin-name=MARKED&meta-MARKED=1', 'common')).lines
     await served.root.proxy(`pin/add?arg=${cid}&name=MARKED`)
@@ -188,8 +189,10 @@ describe('isolation', () => {
     ['pin/rm?arg=CID', 500],
     ['pin/update?arg=CID&arg=OWN', 500]
   ])('responds to %s for a foreign CID as for an absent one', async (command, status) => {
-    const [alice, bob] = [await served.user(), await served.user()]
-    const [foreign, own] = [(await alice.add('private')).lines[0].cid, (await bob.add('own')).lines[0].cid]
+    const alice = await served.user()
+    const bob = await served.user()
+    const foreign = (await alice.add('private')).lines[0].cid
+    const own = (await bob.add('own')).lines[0].cid
     const respond = async (cid: string): Promise<unknown[]> => {
       const result = await bob.proxy(command.replace('CID', cid).replace('OWN', own))
       return [result.status, result.text.replaceAll(cid, 'CID')]

@@ -27,7 +27,8 @@ async function store(...blocks: Block[]): Promise<string> {
 
 /** A DAG whose fetch stalls after 2,000 bytes until `complete` is called. */
 async function stallingDag(): Promise<{ cid: string; complete: () => Promise<unknown> }> {
-  const [first, last] = [randomBlock(2000), randomBlock(10)]
+  const first = randomBlock(2000)
+  const last = randomBlock(10)
   return { cid: await store(falseRoot([first, last]), first), complete: () => store(last) }
 }
 
@@ -148,13 +149,15 @@ describe('leftovers', () => {
   })
 
   it('include a fetch whose request ends before its size is known', async () => {
-    const [alice, { cid }] = [await served.user({ maxBytes: 1000 }), await stallingDag()]
+    const alice = await served.user({ maxBytes: 1000 })
+    const { cid } = await stallingDag()
     await alice.rest(`POST /pins/${cid}`)
     await until(async () => ((await usageOf(alice)).removedBytes ?? 0) >= 2000)
   })
 
   it('include the blocks along a path outside the pins of the user', async () => {
-    const [alice, block] = [await served.user({ maxBytes: 100 }), falseRoot(Array.from({ length: 9 }, () => kept))]
+    const alice = await served.user({ maxBytes: 100 })
+    const block = falseRoot(Array.from({ length: 9 }, () => kept))
     const pin = `POST /pins/ipfs/${await store(block)}/absent`
     expect((await alice.rest(pin)).status).toBe(500)
     expect([(await usageOf(alice)).removedBytes, (await alice.rest(pin)).status]).toEqual([block.data.length, 403])
@@ -188,7 +191,8 @@ describe('pins by CID', () => {
   })
 
   it('stops a fetch above the quota, and resumes it only for a new request', async () => {
-    const [alice, bob] = [await served.user({ maxBytes: 1000 }), await served.user()]
+    const alice = await served.user({ maxBytes: 1000 })
+    const bob = await served.user()
     const { cid, complete } = await stallingDag()
     await alice.rest(`POST /pins/${cid}`)
     await until(async () => (await statusOf(served.root, cid)).status === 'pin_error')
@@ -204,14 +208,16 @@ describe('pins by CID', () => {
   })
 
   it('stops a fetch whose request was removed', async () => {
-    const [alice, { cid }] = [await served.user(), await stallingDag()]
+    const alice = await served.user()
+    const { cid } = await stallingDag()
     await alice.rest(`POST /pins/${cid}`)
     await alice.rest(`DELETE /pins/${cid}`)
     await until(async () => (await statusOf(served.root, cid)).error.includes('the fetch was stopped'))
   })
 
   it.each(['user', 'operator'] as const)('continues a fetch for another %s', async (role) => {
-    const [alice, other] = [await served.user({ maxBytes: 1000 }), await served.user({ role })]
+    const alice = await served.user({ maxBytes: 1000 })
+    const other = await served.user({ role })
     const { cid, complete } = await stallingDag()
     for (const session of [other, alice]) await session.rest(`POST /pins/${cid}`)
     if (role === 'user') await until(async () => (await usageOf(alice)).failed === 1)
@@ -230,7 +236,8 @@ describe('pins by CID', () => {
 })
 
 it('lists sizes only on request, and only those of the caller', async () => {
-  const [alice, bob] = [await served.user(), await served.user()]
+  const alice = await served.user()
+  const bob = await served.user()
   const { cid } = (await alice.add(text(100), 'raw-leaves=true')).lines[0]
   for (const path of ['/allocations?', '/allocations?limit=5&', `/allocations/${String(cid)}?`]) {
     const [pin] = (await alice.rest(`GET ${path}`)).lines

@@ -13,7 +13,8 @@ beforeEach(() => {
 afterEach(() => void jest.restoreAllMocks())
 
 it('limits new tokens, sessions and keys, but neither revocations nor other users', async () => {
-  const [user, other] = [await served.user({ role: 'viewer' }), await served.user()]
+  const user = await served.user({ role: 'viewer' })
+  const other = await served.user()
   const putKeys = (): Promise<{ status: number }> => user.rest(`PUT /users/${user.name}/keys`, { keys: [] })
   const { id } = (await user.rest('POST /tokens')).lines[0]
   for (let i = 1; i < 200; i++) expect((await putKeys()).status).toBe(204)

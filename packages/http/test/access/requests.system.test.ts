@@ -21,10 +21,13 @@ const expires = async (cid: string): Promise<boolean> => (await sharedPin(cid))?
 
 describe('isolation', () => {
   it('shows a user nothing of other users or of the operator', async () => {
-    const [alice, bob] = [await served.user(), await served.user()]
+    const alice = await served.user()
+    const bob = await served.user()
     const events = (await bob.open('rest', 'GET /events')).body!.pipeThrough(new TextDecoderStream())
     const marked = 'name=MARKED&meta-MARKED=MARKED'
-    const [foreign, common, operators] = [(await alice.add('foreign', marked)).lines[0].cid, available(), available()]
+    const foreign = (await alice.add('foreign', marked)).lines[0].cid
+    const common = available()
+    const operators = available()
     await alice.rest(`POST /pins/${common}?${marked}`)
     await served.root.rest(`POST /pins/${operators}?${marked}`)
     const results = []
@@ -78,7 +81,8 @@ describe('isolation', () => {
     'DELETE /pins/CID',
     'DELETE /pins/ipfs/CID'
   ])('responds to %s for a foreign CID as for an absent one', async (request) => {
-    const [alice, bob] = [await served.user(), await served.user()]
+    const alice = await served.user()
+    const bob = await served.user()
     const foreign: string = (await alice.add('private', 'cid-version=1')).lines[0].cid
     const respond = async (cid: string): Promise<string> => {
       const { status, text } = await bob.rest(request.replace('CID', cid))
@@ -89,7 +93,8 @@ describe('isolation', () => {
   })
 
   it('treats the two CID versions of a block as separate pins', async () => {
-    const [alice, bob] = [await served.user(), await served.user()]
+    const alice = await served.user()
+    const bob = await served.user()
     const v0 = parseCid((await alice.add('versions')).lines[0].cid)
     for (const request of ['GET /content', 'DELETE /pins'])
       expect((await bob.rest(`${request}/${v0.toV1().toString()}`)).status).toBe(404)
@@ -110,7 +115,8 @@ describe('isolation', () => {
   })
 
   it('does not pass private origins to the IPFS node', async () => {
-    const [user, cid] = [await served.user(), available()]
+    const user = await served.user()
+    const cid = available()
     const origins = ['/ip4/127.0.0.1', '/ip6/::1', '/ip6/::ffff:127.0.0.1', '/dns4/localhost'].map(
       (host) => `${host}/tcp/1/p2p/${PEER}`
     )
@@ -130,7 +136,8 @@ describe('isolation', () => {
 
 describe('the shared pin', () => {
   it('expires after its last request ends, unless it belongs to an operator', async () => {
-    const [alice, bob] = [await served.user(), await served.user()]
+    const alice = await served.user()
+    const bob = await served.user()
     const [common, operators, takenOver, removed, timed, replaced] = Array.from({ length: 6 }, available) as [
       string,
       string,
@@ -154,7 +161,8 @@ describe('the shared pin', () => {
   })
 
   it('outlives the expiry of an operator while a user wants it', async () => {
-    const [user, cid] = [await served.user(), available()]
+    const user = await served.user()
+    const cid = available()
     await user.rest(`POST /pins/${cid}`)
     await served.root.rest(`POST /pins/${cid}?expire-in=2s`)
     await until(async () => (await sharedPin(cid))?.metadata?.['ipfs-cluster.requested'] === 'true')
@@ -162,7 +170,8 @@ describe('the shared pin', () => {
   })
 
   it('fails its requests when an operator forces its removal', async () => {
-    const [user, cid] = [await served.user(), available()]
+    const user = await served.user()
+    const cid = available()
     await user.rest(`POST /pins/${cid}`)
     await served.root.rest(`DELETE /pins/${cid}?force=true`)
     const info = { status_details: 'an operator removed the pin' }
@@ -172,7 +181,9 @@ describe('the shared pin', () => {
 })
 
 it('gives each request of the Pinning Service API its own ID, and paginates them', async () => {
-  const [user, other, cid] = [await served.user(), await served.user(), available()]
+  const user = await served.user()
+  const other = await served.user()
+  const cid = available()
   const added = []
   for (let i = 0; i < 6; i++) added.unshift((await user.pinsvc('POST /pins', { cid, name: `n${i}` })).lines[0])
   const ids = added.map(({ requestid }) => ({ requestid }))
@@ -195,7 +206,9 @@ it.each([
   ['pinsvc', 0],
   ['rest', 1]
 ] as const)('hides a replaced request but keeps its content until %s removes the successor', async (api, left) => {
-  const [user, old, cid] = [await served.user(), available(), await unavailable()]
+  const user = await served.user()
+  const old = available()
+  const cid = await unavailable()
   const [{ requestid }] = (await user.pinsvc('POST /pins', { cid: old })).lines
   const [successor] = (await user.pinsvc(`POST /pins/${requestid}`, { cid })).lines
   for (let i = 0; i < 3; i++) await user.pinsvc('POST /pins', { cid: available() })
@@ -214,7 +227,8 @@ it.each([
 it.each(['', '&order=newest', '&order=oldest', '&order=newest&name=n'])(
   'paginates the pins of a user with "%s"',
   async (query) => {
-    const [user, cids] = [await served.user(), Array.from({ length: 5 }, available)]
+    const user = await served.user()
+    const cids = Array.from({ length: 5 }, available)
     for (const cid of cids) await user.rest(`POST /pins/${cid}?name=n`)
     const listed: string[] = []
     for (let cursor: string | null = ''; cursor !== null;) {
@@ -267,7 +281,8 @@ describe('a replacement', () => {
   })
 
   it('by an operator leaves the old content to the users who want it', async () => {
-    const [user, cid] = [await served.user(), available()]
+    const user = await served.user()
+    const cid = available()
     const expired: Pin[] = []
     const unsubscribe = served.cluster.events.on('pin:put', ({ pin }) => {
       if (!pin.expireAt.isZero && pin.expireAt.toMilliseconds() <= Date.now()) expired.push(pin)
@@ -287,8 +302,10 @@ describe('a replacement', () => {
 })
 
 it.each(['an operator', 'a user'])('%s cannot set control state', async (role) => {
-  const [client, cid] = [role === 'a user' ? await served.user() : served.root, available()]
-  const [query, metadata] = ['meta-ipfs-cluster.replicas=1', { 'ipfs-cluster.replicas': '1' }]
+  const client = role === 'a user' ? await served.user() : served.root
+  const cid = available()
+  const query = 'meta-ipfs-cluster.replicas=1'
+  const metadata = { 'ipfs-cluster.replicas': '1' }
   await client.rest(`POST /pins/${cid}`)
   const replies = {
     pin: await client.rest(`POST /pins/${cid}?${query}`),

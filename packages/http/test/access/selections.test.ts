@@ -5,7 +5,9 @@ const served = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } }
 const OTHER_PEER = '12D3KooWG3ySxUXCtRdZEN8H7uEmHXydFJMhZJHnf1neJr5Fm5Rg'
 
 it.each(['/pins', '/allocations'])('%s lists the pins of an owner, but not for another user', async (path) => {
-  const [owner, other, viewer] = [await served.user(), await served.user(), await served.user({ role: 'viewer' })]
+  const owner = await served.user()
+  const other = await served.user()
+  const viewer = await served.user({ role: 'viewer' })
   const name = (await owner.rest('GET /whoami')).lines[0].name
   await owner.add(`private ${path}`, 'name=diary')
   await other.add(`other ${path}`, 'name=other')

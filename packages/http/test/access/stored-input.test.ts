@@ -7,7 +7,8 @@ import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 
-const [source, target] = [new ServedPeer(), new ServedPeer()]
+const source = new ServedPeer()
+const target = new ServedPeer()
 
 const PEER = '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
 const text = fc.oneof(

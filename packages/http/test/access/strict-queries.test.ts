@@ -92,7 +92,8 @@ describe('the code of an error', () => {
   })
 
   it('does not reveal whether another user has an alias', async () => {
-    const [owner, stranger] = [await served.user(), await served.user()]
+    const owner = await served.user()
+    const stranger = await served.user()
     expect(await owner.add('private', 'alias=present')).toMatchObject({ status: 200 })
     for (const route of ROUTES.filter(({ path }) => path.startsWith('/aliases/{'))) {
       const codeFor = async (name: string): Promise<string | null> => {

@@ -30,7 +30,8 @@ it('rejects an expired token with the reason', async () => {
 })
 
 it('creates no token that is longer-lived or stronger than the credentials', async () => {
-  const [user, other] = [await served.user({}, { expiresIn: 3600 }), await served.user({ role: 'admin' })]
+  const user = await served.user({}, { expiresIn: 3600 })
+  const other = await served.user({ role: 'admin' })
   const { expires } = (await user.rest('GET /whoami')).lines[0].token
   expect(await statusOf(user, 'POST /tokens', { expires_in: 7200 })).toBe(403)
   expect(await statusOf(user, 'POST /tokens', { user: other.name })).toBe(403)
@@ -67,7 +68,8 @@ it.each(['{"key":"user:a","value":"{}"}', '{"key":"a/b","value":""}', '{"key":']
 )
 
 it('keeps users out of other accounts', async () => {
-  const [user, other] = [await served.user({ role: 'operator' }), await served.user()]
+  const user = await served.user({ role: 'operator' })
+  const other = await served.user()
   for (const request of [
     `GET /users/${other.name}`,
     `GET /tokens?user=${other.name}`,
@@ -79,7 +81,8 @@ it('keeps users out of other accounts', async () => {
 })
 
 it('rejects invalid, reserved, existing and removed names', async () => {
-  const [existing, removed] = [await served.user(), await served.user()]
+  const existing = await served.user()
+  const removed = await served.user()
   await served.root.rest(`DELETE /users/${removed.name}`)
   for (const name of ['a/b', 'a:b', 'Alice', 'a'.repeat(65), 'root', existing.name, removed.name]) {
     expect([name, await statusOf(served.root, 'POST /users', { name })]).toEqual([name, 400])
@@ -112,7 +115,8 @@ it('reports a revocation during an upload even if several checks of the token en
   const user = await served.user()
   const { access } = served.cluster
   const authenticate = access.authenticate.bind(access)
-  const [slowChecks, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const slowChecks = Promise.withResolvers<void>()
+  const ended = Promise.withResolvers<void>()
   const checks = jest.spyOn(access, 'authenticate').mockImplementation(async (token) => {
     // The first call admits the request.
     if (checks.mock.calls.length > 1) await slowChecks.promise
@@ -163,7 +167,8 @@ it('audits the ID of a new token', async () => {
 })
 
 it('keeps a rotated token until all tokens of the user are revoked, including concurrent ones', async () => {
-  const [admin, { name }] = [await served.user({ role: 'admin' }), await served.user()]
+  const admin = await served.user({ role: 'admin' })
+  const { name } = await served.user()
   const first = await admin.rest('POST /tokens', { user: name })
   const rotated = await sessionOf(first).rest('POST /tokens')
   await sessionOf(rotated).rest(`DELETE /tokens/${first.lines[0].id}`)

@@ -78,7 +78,8 @@ describe('content with lost parts', () => {
   ])('is served as by a node that has it: %s', async (template) => {
     await using _ = served
     const path = template.replace('ROOT', root).replace('FILE', file)
-    const [response, expected] = [await served.send(path), await sendToHolder(path)]
+    const response = await served.send(path)
+    const expected = await sendToHolder(path)
     expect(plain(response)).toEqual(plain(expected))
     expect(header(response, 'server')).toMatch(/^ipfs-cluster/)
     expect(served.node.count('POST')).toBeLessThanOrEqual(1)

@@ -42,7 +42,8 @@ describe.each(['admin', 'user'] as const)('wait_for_pins with the role %s', (rol
 
   it('waits in pin/add without progress, and in pin/update', async () => {
     const session = await peer.user({ role })
-    const [from, to] = [await missingBlock(), await missingBlock()]
+    const from = await missingBlock()
+    const to = await missingBlock()
     await from.store()
     expect((await session.proxy(`pin/add?arg=${from.text}`)).lines).toEqual([{ Pins: [from.text] }])
     const update = `pin/update?arg=${from.text}&arg=${to.text}&unpin=false`

@@ -135,7 +135,8 @@ describe('the API of a real peer', () => {
   })
 
   it('keeps a replaced pin, and cancels the replacement when it is pinned again', async () => {
-    const [from, to] = [cidOf(COUNT), cidOf(COUNT + 1)]
+    const from = cidOf(COUNT)
+    const to = cidOf(COUNT + 1)
     await json(`/pins/${from}`, 'POST')
     await json(`/pins/${to}?pin-update=${from}&unpin=true`, 'POST')
     expect(await json('/replacements')).toMatchObject([{ from, to }])

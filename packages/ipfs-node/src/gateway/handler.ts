@@ -48,7 +48,8 @@ function wantsRecord({ format }: GatewayRequest, { isRecord }: Route): boolean {
 }
 
 function isVerifiable(request: GatewayRequest, route: Route): boolean {
-  const [{ format }, { root, segments }] = [request, route]
+  const { format } = request
+  const { root, segments } = route
   if (root.namespace === 'ipns') return wantsRecord(request, route)
   return format === 'car' || (format === 'raw' && segments.length === 0)
 }

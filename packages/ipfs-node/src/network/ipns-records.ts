@@ -32,7 +32,8 @@ export class IpnsRecords {
   /** The best valid record that any source returns in time. */
   async get(name: string, signal: AbortSignal): Promise<Uint8Array | undefined> {
     const { dht } = this.#components
-    const [key, found] = [routingKey(name), [] as Uint8Array[]]
+    const key = routingKey(name)
+    const found = [] as Uint8Array[]
     const add = async (record: Uint8Array): Promise<void> => {
       if (
         await ipnsValidator(key, record).then(

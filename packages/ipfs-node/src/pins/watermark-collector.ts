@@ -84,7 +84,8 @@ export class WatermarkCollector implements Startable {
   /** Frees space for a refused write of this many bytes. @returns true if blocks were removed or compacted meanwhile */
   async makeSpace(bytes: number): Promise<boolean> {
     const { segments } = this.#components.store
-    const [evictions, wasted] = [this.#evictions, segments.wasted]
+    const evictions = this.#evictions
+    const wasted = segments.wasted
     // A write that is refused during a compaction gets its space from blocks that were removed earlier.
     const hasFreed = (): boolean => this.#evictions > evictions || segments.wasted < wasted
     // A running collection may have a lower target.

@@ -36,9 +36,11 @@ export class Stamp {
    * @throws StartError if the blocks are missing, or either store belongs to another node
    */
   async check(): Promise<boolean> {
-    const [found, expected] = [await this.#inBlocks(), this.#inIndex()]
+    const found = await this.#inBlocks()
+    const expected = this.#inIndex()
     if (expected.includes(found)) return true
-    const [blocks, index] = [this.#blocks, this.#database.path]
+    const blocks = this.#blocks
+    const index = this.#database.path
     const accept = `echo > ${quote(this.#file)}`
     const indexOwner = this.#otherOwner(expected[0])
     if (indexOwner !== undefined) {

@@ -113,7 +113,8 @@ async function interruptRenewal(strategy: 'roots' | 'pinned', batches = 0): Prom
 
 describe('the reprovider', () => {
   it('announces neither denied blocks nor the blocks of a denied pin', async () => {
-    const [first, second] = [await putDag('denied root'), await putDag('denied leaf')]
+    const first = await putDag('denied root')
+    const second = await putDag('denied leaf')
     denied = hashesOf(first[0], second[1])
     isOnline = false
     await start('pinned')
@@ -144,7 +145,8 @@ describe('the reprovider', () => {
   it('waits for the network, and drops what was unpinned meanwhile', async () => {
     isOnline = false
     await start('pinned')
-    const [kept, removed] = [await putDag('kept'), await putDag('removed')]
+    const kept = await putDag('kept')
+    const removed = await putDag('removed')
     for (const [root] of [kept, removed]) await pins.add(root, 'recursive')
     await pins.remove(removed[0], { recursive: true })
     jest.advanceTimersByTime(RETRY_DELAY)

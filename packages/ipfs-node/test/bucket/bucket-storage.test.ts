@@ -79,7 +79,8 @@ it('uploads the open segment at a shutdown', async () => {
 })
 
 it('logs the backlog that it cannot upload at a shutdown', async () => {
-  const [bucket, warn] = [new MemoryBucket(), jest.fn()]
+  const bucket = new MemoryBucket()
+  const warn = jest.fn()
   const node = await open(bucket, undefined, Infinity, { log: warn })
   bucket.isDown = true
   await node.store.put(FIRST.key, FIRST.bytes)
@@ -277,7 +278,8 @@ it('refuses an emptied bucket until the loss is accepted, and restores its objec
 
 /** Replaces the directory of the blocks by an empty one, and accepts the loss. @returns a function that undoes it */
 async function loseBlocks(path: string): Promise<() => Promise<void>> {
-  const [blocks, aside] = [join(path, 'blocks'), join(path, 'aside')]
+  const blocks = join(path, 'blocks')
+  const aside = join(path, 'aside')
   await rename(blocks, aside)
   await mkdir(blocks)
   await writeFile(join(blocks, 'stamp'), '')

@@ -37,7 +37,8 @@ describe('isPbLeaf', () => {
 
 describe('linksOf', () => {
   it('finds links at any depth of a value', () => {
-    const [a, b] = [cidOf(Buffer.from('a')), cidOf(Buffer.from('b'))]
+    const a = cidOf(Buffer.from('a'))
+    const b = cidOf(Buffer.from('b'))
     const cbor = codecByCode(0x71)
     const bytes = cbor.encode({ list: [a, { deep: b }], again: a, text: 'x', none: null })
     const found = [...linksOf(cidOf(bytes, 0x71), bytes)].map(({ cid }) => cid.toString())
@@ -165,7 +166,8 @@ describe('FingerprintSet', () => {
   it('adds all entries of another set', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(500)), fc.array(fc.nat(500)), (own, others) => {
-        const [set, other] = [new FingerprintSet(), new FingerprintSet()]
+        const set = new FingerprintSet()
+        const other = new FingerprintSet()
         for (const entry of own) set.add(Buffer.from(`${entry}`))
         for (const entry of others) other.add(Buffer.from(`${entry}`))
         for (const _ of set.addAll(other));

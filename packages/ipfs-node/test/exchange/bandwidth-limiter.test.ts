@@ -34,7 +34,8 @@ describe('BandwidthLimiter', () => {
   it('lets flows take turns', async () => {
     const limiter = new BandwidthLimiter(1000)
     await limiter.take(2000)
-    const [a, b] = [{ name: 'a' }, { name: 'b' }]
+    const a = { name: 'a' }
+    const b = { name: 'b' }
     let order = ''
     await secondsFor(
       Promise.all([a, a, a, b, b].map((flow) => limiter.take(1000, { flow }).then(() => (order += flow.name))))

@@ -118,7 +118,8 @@ describe('a node with the index shard of an erasure-coded group', () => {
   })
 
   it('does not recover blocks of other groups, or after the index shard was unpinned', async () => {
-    const [group, other] = [new CodedGroup(), new CodedGroup('other')]
+    const group = new CodedGroup()
+    const other = new CodedGroup('other')
     const { node, rebuilt } = await indexNode(group)
     await node.client.pin.rm(group.indexShard)
     const cids = [group, other].map(({ shards }) => shards[0]![0].cid)

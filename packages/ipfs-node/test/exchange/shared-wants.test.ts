@@ -34,7 +34,8 @@ describe('SharedWants', () => {
 
   it('aborts the request when the last caller gives up', async () => {
     const { wants, signals, answer } = network()
-    const [first, second] = [new AbortController(), new AbortController()]
+    const first = new AbortController()
+    const second = new AbortController()
     const one = wants.want(cid, first.signal)
     const other = wants.want(cid, second.signal)
     first.abort(new Error('enough'))

@@ -20,7 +20,8 @@ async function has(node: TestNode): Promise<boolean> {
 
 /** @returns `next` resolves with the next line of the receiver, or an empty one at its end */
 async function opened(): Promise<{ sender: TestNode; receiver: TestNode; next: () => Promise<string> }> {
-  const [sender, receiver] = [await startNode({ profile: 'loopback' }), await startNode({ profile: 'loopback' })]
+  const sender = await startNode({ profile: 'loopback' })
+  const receiver = await startNode({ profile: 'loopback' })
   await receiver.post(`swarm/connect?arg=${sender.node.swarmMultiaddrs[0]}`)
   const reader = (await receiver.post(`cluster/receive?arg=${sender.node.peerId}&arg=one`)).body!.getReader()
   const next = async (): Promise<string> =>

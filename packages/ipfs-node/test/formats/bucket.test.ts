@@ -72,7 +72,8 @@ function upgrade({ objects }: MemoryBucket, lease: 'same' | 'unreadable' | 'dele
 it.each(['same', 'unreadable', 'deleted'] as const)(
   'refuses a newer bucket, and leaves it unchanged (lease: %s)',
   async (lease) => {
-    const [{ bucket, path }, other] = [await uploaded(), await uploaded()]
+    const { bucket, path } = await uploaded()
+    const other = await uploaded()
     const before = upgrade(bucket, lease)
     const empty = await temporaryDirectory()
     await expect(takeOver(bucket, path)).rejects.toThrow(
@@ -87,7 +88,8 @@ it.each(['same', 'unreadable', 'deleted'] as const)(
 )
 
 it('writes nothing to a newer bucket after a start during an outage', async () => {
-  const [{ bucket, path }, log] = [await uploaded(), jest.fn()]
+  const { bucket, path } = await uploaded()
+  const log = jest.fn()
   const before = upgrade(bucket)
   bucket.isDown = true
   const { store, storage } = await takeOver(bucket, path, { log })

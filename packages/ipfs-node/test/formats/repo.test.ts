@@ -70,7 +70,9 @@ async function make(path: string): Promise<void> {
 
   await using opened = await openRepo(path)
   const { repo, database, store, reprovider, pins } = opened
-  const [direct, unpinned, lost] = [rawBlock('direct block'), rawBlock('unpinned block'), rawBlock('\n\x04lost')]
+  const direct = rawBlock('direct block')
+  const unpinned = rawBlock('unpinned block')
+  const lost = rawBlock('\n\x04lost')
   for (const { cid, bytes } of [lost, direct, unpinned]) await store.put(cid.multihash.bytes, bytes)
   await pins.add(CID.parse(CIDS.directory), 'recursive', { name: 'documents' })
   await reprovider.start()

@@ -14,7 +14,8 @@ import { DagBuilder } from '../unixfs/support.ts'
 import { ipfs, startGateway } from './support.ts'
 
 const dag = new DagBuilder()
-const [a, b] = [dag.raw('aaaa'), dag.raw('bbbb')]
+const a = dag.raw('aaaa')
+const b = dag.raw('bbbb')
 const file = dag.file([a, b, a].map((cid) => [cid, 4]))
 const shard = dag.shard({ '00b': b })
 const hamt = dag.shard({ '00': shard, '01a': a })
@@ -145,7 +146,8 @@ describe('the gateway', () => {
 
   it('serves only valid IPNS records', async () => {
     const [key, other] = await Promise.all([generateKeyPair('Ed25519'), generateKeyPair('Ed25519')])
-    const [name, forged] = [peerIdFromPrivateKey(key).toString(), peerIdFromPrivateKey(other).toString()]
+    const name = peerIdFromPrivateKey(key).toString()
+    const forged = peerIdFromPrivateKey(other).toString()
     const record = marshalIPNSRecord(await createIPNSRecord(key, ipfs(a), 1, 3_600_000, { ttlNs: 7_000_000_000n }))
     const { get } = await startGateway(dag, {}, new Names({}, { [name]: record, [forged]: record }))
     expect((await get(`/ipns/${name}?format=ipns-record`)).bytes).toEqual(Buffer.from(record))

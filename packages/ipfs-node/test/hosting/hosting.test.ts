@@ -79,7 +79,8 @@ describe('the content of the gateway', () => {
 
   it('includes single blocks of other nodes only if they belong to a pin, or the node is trusted', async () => {
     const holder = await startNode({ profile: 'loopback' })
-    const [pinned, other] = [await addDirectory(holder, 'pinned'), await addDirectory(holder, 'other')]
+    const pinned = await addDirectory(holder, 'pinned')
+    const other = await addDirectory(holder, 'other')
     const catalog: Catalog = {
       pinScopes: async (cids) => cids.map((cid) => (cid.toString() === pinned.root ? 'dag' : 'none')),
       resolveAlias: async () => undefined
@@ -111,7 +112,8 @@ describe('the content of the gateway', () => {
 
 describe('the IPNS names of the catalog', () => {
   it('are the only ones that a restricted gateway resolves, without a network or a cache', async () => {
-    const [key, other] = [await generateKeyPair('Ed25519'), await generateKeyPair('Ed25519')]
+    const key = await generateKeyPair('Ed25519')
+    const other = await generateKeyPair('Ed25519')
     const [name = '', unknown] = [key, other].map(({ publicKey }) => publicKey.toCID().toString(base36))
     let record: Uint8Array | undefined
     const catalog: Catalog = {

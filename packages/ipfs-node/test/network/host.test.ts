@@ -75,14 +75,17 @@ describe('swarm.key', () => {
   it('admits only nodes with the same key', async () => {
     const start = async (key: Buffer): Promise<TestNode> =>
       startNode({ repo: await repoWithKey(`${HEADER}/base16/\n${key.toString('hex')}`), profile: 'private' })
-    const [a, b, other] = [await start(KEY), await start(KEY), await start(Buffer.alloc(32))]
+    const a = await start(KEY)
+    const b = await start(KEY)
+    const other = await start(Buffer.alloc(32))
     expect([await connect(a, b), await connect(a, other)]).toEqual([true, false])
   })
 })
 
 describe('a private node', () => {
   it('connects to a node only once both are members of each other', async () => {
-    const [a, b] = [await startNode({ profile: 'private' }), await startNode({ profile: 'private' })]
+    const a = await startNode({ profile: 'private' })
+    const b = await startNode({ profile: 'private' })
     const { cid } = await a.client.add('for members')
     expect(await connect(b, a)).toBe(false)
     await b.post(`cluster/members?arg=${a.node.peerId}`)

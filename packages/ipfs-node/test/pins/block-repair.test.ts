@@ -68,7 +68,8 @@ describe('BlockRepair', () => {
       (_, { signal } = {}) =>
         new Promise((_resolve, reject) => signal?.addEventListener('abort', () => reject(new Error('not found'))))
     )
-    const [leaf, other] = [await put('leaf'), await put('other')]
+    const leaf = await put('leaf')
+    const other = await put('other')
     const shared = await put({ leaf })
     const hit = [await put({ shared, a: 1 }), await put({ shared, a: 2 })]
     for (const [i, root] of hit.entries()) await pins.add(root, 'recursive', { name: `hit ${i}` })

@@ -94,7 +94,8 @@ describe('GarbageCollector', () => {
 
   it('keeps the blocks and DAGs that are protected by a lease', async () => {
     const { blocks, leases, collector } = await setup()
-    const [protectedBlock, leaf] = [await put(blocks, 'protected'), await put(blocks, 'leaf')]
+    const protectedBlock = await put(blocks, 'protected')
+    const leaf = await put(blocks, 'leaf')
     const root = await put(blocks, { leaf })
     const loose = await put(blocks, 'loose')
     const lease = leases.acquire()
@@ -236,7 +237,8 @@ describe('the capacity of a node', () => {
   it('is the free space of its file system less the reserve, even with a higher limit', async () => {
     const { bavail, bsize } = await statfs(await temporaryDirectory())
     // Other programs write to the same file system.
-    const [free, diskReserve] = [bavail * bsize, Math.floor((bavail * bsize) / 2)]
+    const free = bavail * bsize
+    const diskReserve = Math.floor((bavail * bsize) / 2)
     const capacity = await storageMax(await startNode({ diskReserve, storageLimit: 2 * free }))
     expect(Math.abs(capacity - diskReserve)).toBeLessThan(free / 4)
     expect(await storageMax(await startNode({ diskReserve: 2 * free }))).toBe(0)
@@ -262,10 +264,8 @@ describe('the capacity of a node', () => {
   it('may be below what is stored: pins stay, and unpins and collections work', async () => {
     const before = await startNode()
     const { repo } = before
-    const [kept, unpinned] = [
-      await before.client.add(pseudoRandom(200_000, 1)),
-      await before.client.add(pseudoRandom(200_000, 2))
-    ]
+    const kept = await before.client.add(pseudoRandom(200_000, 1))
+    const unpinned = await before.client.add(pseudoRandom(200_000, 2))
     await before.client.add(pseudoRandom(200_000, 3), { pin: false })
     await before.node.stop()
     await age(repo)

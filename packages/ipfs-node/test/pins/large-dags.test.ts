@@ -121,7 +121,8 @@ describe('garbage collection', () => {
     ['dag-pb', DAG_PB]
   ])('continues without a lost %s leaf, every time', async (_, code) => {
     const setup = await Setup.open()
-    const [lost, kept] = [setup.leaf('lost leaf', code), setup.leaf('kept', code)]
+    const lost = setup.leaf('lost leaf', code)
+    const kept = setup.leaf('kept', code)
     await setup.pins.add(setup.parent([lost, kept]), 'recursive')
     await setup.lose(lost)
     await setup.blocks.store.clearLost([lost.multihash.bytes])

@@ -21,7 +21,8 @@ async function setup(): Promise<{ blocks: Blocks; pins: Pins; cid: CID }> {
 
 it('removes a pin that is still waiting for the disk', async () => {
   const { blocks, pins, cid } = await setup()
-  const [flushing, flushed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const flushing = Promise.withResolvers<void>()
+  const flushed = Promise.withResolvers<void>()
   jest.spyOn(blocks.store, 'flush').mockImplementationOnce(() => (flushing.resolve(), flushed.promise))
   const adding = pins.add(cid, 'recursive')
   await flushing.promise

@@ -56,7 +56,8 @@ it('prints a command that accepts the loss of the blocks, whatever their path', 
 it('keeps the blocks that a snapshot of the running index lacks, until a newer pinset is back', async () => {
   const first = await startNode()
   const { repo } = first
-  const [old, removed] = [await add(first, 1), await add(first, 2)]
+  const old = await add(first, 1)
+  const removed = await add(first, 2)
   const rollBack = await snapshot(join(repo, 'index'))
   await first.post(`pin/rm?arg=${removed}`)
   await collectGarbage(first)

@@ -14,7 +14,8 @@ function block(value: unknown): { cid: CID; bytes: Uint8Array } {
 describe('refs', () => {
   it('lists links in depth-first order, duplicates only without unique', async () => {
     const { post } = await startNode()
-    const [a, b] = [block('a'), block('b')]
+    const a = block('a')
+    const b = block('b')
     const middle = block([b.cid])
     const root = block([middle.cid, a.cid, b.cid])
     const body = form(Object.fromEntries([a, b, middle, root].map(({ bytes }, i) => [`${i}`, bytes])))

@@ -219,7 +219,8 @@ describe('other commands', () => {
   })
 
   it('report whether the root of an import could be pinned', async () => {
-    const [from, to] = [await startNode(), await startNode()]
+    const from = await startNode()
+    const to = await startNode()
     const leaf = await from.client.dag.put({ leaf: true })
     const root = await from.client.dag.put({ leaf })
     const pieces: Uint8Array[] = []

@@ -65,7 +65,8 @@ describe('BlockStore', () => {
   it('never returns an incomplete block', async () => {
     const directory = await temporaryDirectory()
     const first = await openStore(directory)
-    const [kept, lost] = [block(1), block(2)]
+    const kept = block(1)
+    const lost = block(2)
     await first.store.put(kept.key, kept.bytes)
     await first.close()
     // As after a crash between writing blocks and indexing them.
@@ -123,7 +124,8 @@ describe('BlockStore', () => {
 
   it('does not remove blocks that keep protects', async () => {
     const { store } = await openStore(await temporaryDirectory())
-    const [held, free] = [block(1), block(2)]
+    const held = block(1)
+    const free = block(2)
     await store.put(held.key, held.bytes)
     await store.put(free.key, free.bytes)
     await store.flush()
@@ -164,7 +166,8 @@ describe('BlockStore', () => {
   it('drops the blocks beyond the end of a truncated file, and stores them again', async () => {
     const directory = await temporaryDirectory()
     const first = await openStore(directory)
-    const [kept, lost] = [block(1), block(2)]
+    const kept = block(1)
+    const lost = block(2)
     await first.store.put(kept.key, kept.bytes)
     await first.store.put(lost.key, lost.bytes)
     await first.close()

@@ -7,7 +7,8 @@ import { blockKey, checksumOf, encodeLocation } from '../../src/store/rows.ts'
 import { segmentName } from '../../src/store/segment.ts'
 
 const FAST = { acceptsChecksum: true }
-const [first, second] = [block(1, 100), block(2, 100)]
+const first = block(1, 100)
+const second = block(2, 100)
 
 async function storeWithBoth(): Promise<OpenStore & { flip(at: number): Promise<void> }> {
   const directory = await temporaryDirectory()

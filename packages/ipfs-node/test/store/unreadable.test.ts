@@ -35,7 +35,8 @@ it.each(['00000001.car', '00000002.car'])(
   'finds %s again after starts without it, and keeps its ID free',
   async (name) => {
     const directory = await filled()
-    const [file, aside] = [join(directory, 'blocks', name), join(directory, 'aside')]
+    const file = join(directory, 'blocks', name)
+    const aside = join(directory, 'aside')
     await rename(file, aside)
     const first = await openStore(directory, INIT)
     await compact(first.store)
@@ -51,7 +52,8 @@ it.each(['00000001.car', '00000002.car'])(
 
 it('finds a block again whose file was missing during a read', async () => {
   const directory = await filled()
-  const [file, aside] = [join(directory, 'blocks/00000001.car'), join(directory, 'aside')]
+  const file = join(directory, 'blocks/00000001.car')
+  const aside = join(directory, 'aside')
   const { store, close } = await openStore(directory, INIT)
   await rename(file, aside)
   expect(await store.get(block(1).key)).toBeUndefined()

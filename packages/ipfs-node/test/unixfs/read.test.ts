@@ -72,7 +72,8 @@ describe('a file', () => {
   it('needs little memory at any depth', async () => {
     const dag = new DagBuilder()
     const wide = dag.raw('x'.repeat(MIB))
-    let [part, size] = [wide, MIB]
+    let part = wide
+    let size = MIB
     for (let level = 0; level < 60; level++) {
       part = dag.file([[part, size], ...Array.from({ length: 8 }, () => [wide, MIB] as const)])
       size += 8 * MIB

@@ -40,7 +40,8 @@ export async function splitGlobals<G extends FlagMap>(
       continue
     }
     const name = flagName(word)
-    const [own, global] = [findFlag(ownFlags, name), findFlag(program.globals, name)]
+    const own = findFlag(ownFlags, name)
+    const global = findFlag(program.globals, name)
     const isMovable = name.length > 1 && global !== undefined && global.hidden !== true
     const [target, flag] = isLeading || (isMovable && own === undefined) ? [globals, global] : [words, own]
     target.push(word)

@@ -27,7 +27,8 @@ describe('openOutputFile', () => {
   })
 
   it('replaces the target of a link, with its permissions', async () => {
-    const [file, link] = [join(directory, 'file'), join(directory, 'link')]
+    const file = join(directory, 'file')
+    const link = join(directory, 'link')
     await writeFile(file, 'old', { mode: 0o600 })
     await symlink(file, link)
     await writeNew(link)

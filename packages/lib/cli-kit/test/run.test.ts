@@ -64,7 +64,9 @@ async function run(
   argv: string[],
   options: { service?: boolean; env?: Record<string, string> } = {}
 ): Promise<{ status: number; out: string; err: string }> {
-  const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()]
+  const stdin = new PassThrough()
+  const stdout = new PassThrough()
+  const stderr = new PassThrough()
   const status = await runProgram(program(options.service), argv, { env: options.env ?? {}, stdin, stdout, stderr })
   const read = (stream: PassThrough): string => String(stream.read() ?? '')
   return { status, out: read(stdout), err: read(stderr) }

@@ -36,7 +36,8 @@ export class DirectoryTree {
    * @throws ClusterError `ERR_BAD_REQUEST` if one of them is a file
    */
   directory(path: readonly string[]): Directory {
-    let [directory, pathLength] = [this.root, 0]
+    let directory = this.root
+    let pathLength = 0
     for (const name of path) {
       // The output of each directory has its whole path.
       pathLength += name.length + 1

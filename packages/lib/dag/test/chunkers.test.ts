@@ -62,7 +62,9 @@ describe('chunks', () => {
 
   it('of rabin end by the fingerprint of the last 16 bytes', () => {
     const content = noise(20_000)
-    const [min, average, max] = [1000, 4096, 9000]
+    const min = 1000
+    const average = 4096
+    const max = 9000
     const ends: number[] = []
     for (let start = 0, end = min; start < content.length; end++) {
       const isCut = end - start >= max || (fingerprint(content.subarray(end - 16, end)) & BigInt(average - 1)) === 0n
@@ -89,7 +91,8 @@ describe('chunks', () => {
   })
 
   it('of a fixed size are not copied, unless their pieces are tiny', () => {
-    const [large, tiny] = [noise(40_000), noise(64)]
+    const large = noise(40_000)
+    const tiny = noise(64)
     const buffer = new ChunkBuffer(parseChunker('size-60000'))
     buffer.push(large)
     buffer.push(large)

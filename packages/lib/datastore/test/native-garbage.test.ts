@@ -17,7 +17,8 @@ describe('native memory that V8 does not track', () => {
   })
 
   it('is counted from zero after a collection that V8 made by itself', () => {
-    let [requested, count] = [0, 0]
+    let requested = 0
+    let count = 0
     const garbage = new NativeGarbage(10, { collect: () => requested++, count: () => count })
     garbage.add(9)
     count++

@@ -15,7 +15,8 @@ const V0 = CID.createV0(DIGEST).toString()
 const V1 = CID.createV1(0x70, DIGEST).toString()
 const RAW = CID.createV1(0x55, DIGEST).toString()
 const KEY = CID.createV1(0x72, createDigest(0, Buffer.concat([Buffer.of(8, 1, 18, 32), DIGEST.digest])))
-const [KEY32, KEY36] = [KEY.toString(), KEY.toString(bases.base36)]
+const KEY32 = KEY.toString()
+const KEY36 = KEY.toString(bases.base36)
 const PEER_ID = bases.base58btc.baseEncode(KEY.multihash.bytes)
 
 const legacy = (text: string): string => `//${hash('sha256', text)}`

@@ -49,16 +49,15 @@ describe('the shards of a file', () => {
   it('have the same CIDs with the same salt', () => {
     const blocks = range(1, 20).map((i) => rawBlock(noise(i * 9000, i)))
     const salt = noise(16)
-    const [a, b] = [new StoredContent(blocks, CODE, { salt }), new StoredContent(blocks, CODE, { salt })]
+    const a = new StoredContent(blocks, CODE, { salt })
+    const b = new StoredContent(blocks, CODE, { salt })
     expect(a.manifest).toEqual(b.manifest)
   })
 
   it('differ between two adds in every group, and list the same blocks', async () => {
     const blocks = range(1, 8).map((i) => rawBlock(noise(UNIT, i)))
-    const [a, b] = [
-      new StoredContent(blocks, CODE, { shardSize: UNIT }),
-      new StoredContent(blocks, CODE, { shardSize: UNIT })
-    ]
+    const a = new StoredContent(blocks, CODE, { shardSize: UNIT })
+    const b = new StoredContent(blocks, CODE, { shardSize: UNIT })
     const shards = [a, b].flatMap(({ manifest }) => manifest.groups.flat().map(String))
     expect(new Set(shards).size).toBe(2 * 2 * 7)
     expect(await a.listed(1, range(0, 6))).toEqual(await b.listed(1, range(0, 6)))

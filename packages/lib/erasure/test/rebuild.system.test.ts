@@ -70,7 +70,8 @@ describe('any blocks with any code', () => {
     await fc.assert(
       fc.asyncProperty(items, fc.nat(), fc.nat(), async ({ sizes, code, shardSize }, where, bit) => {
         const coded = new StoredContent(blocksOf([...sizes, 1]), code, { shardSize })
-        const [damaged, lost] = [where % (code.data + code.parity), (where + 1) % (code.data + code.parity)]
+        const damaged = where % (code.data + code.parity)
+        const lost = (where + 1) % (code.data + code.parity)
         const expected = await coded.listed(0, [lost])
         const request = await coded.repair(0, [lost])
         const stored = [...coded.groups[0]![damaged]!.values()].filter(({ length }) => length > 0)

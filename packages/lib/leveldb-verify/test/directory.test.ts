@@ -192,7 +192,8 @@ describe('checkDirectory', () => {
     const [path = ''] = await filesOf(pattern)
     await using file = await open(path, 'r+')
     await file.write(Uint8Array.of(0xff, 0xff), 0, 2, 10_000)
-    const [without, entries] = [await saved(), await saved({ isProven })]
+    const without = await saved()
+    const entries = await saved({ isProven })
     expect(without.size).toBeLessThan(expected.size - 5)
     expect(entries.size).toBeGreaterThan(without.size + 3)
     for (const [key, value] of entries) expect(value).toBe(valueOf(Number(key.slice(5))))

@@ -53,7 +53,8 @@ describe('merkleCrdt', () => {
 
   it('syncs from the heads of a trusted replica without a broadcast, and reports whether they are merged', async () => {
     const deltas = new TestBlocks()
-    const [a, b] = [await start(), await start({ isTrusted: (peer) => peer === PEER_B }, { deltas })]
+    const a = await start()
+    const b = await start({ isTrusted: (peer) => peer === PEER_B }, { deltas })
     await a.put('key')
     const syncFrom = (peer: string): Promise<boolean> => b.set.syncFrom(a.set.heads, peer, 60_000)
     expect(await syncFrom(PEER_B)).toBe(false)

@@ -127,7 +127,8 @@ export class Scanner {
    * needed.
    */
   #isBoundaryEnd(at: number): boolean | undefined {
-    const [first, second] = [this.#buffer[at], this.#buffer[at + 1]]
+    const first = this.#buffer[at]
+    const second = this.#buffer[at + 1]
     if (first === undefined) return undefined
     if (first === DASH) return second === undefined ? undefined : second === DASH
     return SPACES.has(first) || first === LF || first === 0x0d

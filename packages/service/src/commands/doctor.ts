@@ -38,7 +38,8 @@ The exit status is 1 if a check fails.
 /** The number of problems, which may be many lines above. */
 function summaryOf(findings: readonly Finding[]): string {
   const count = (level: Finding['level']): number => findings.filter((finding) => finding.level === level).length
-  const [failures, warnings] = [count('fail'), count('warn')]
+  const failures = count('fail')
+  const warnings = count('warn')
   const problems = failures + warnings
   if (problems === 0) return '\nno problems found\n'
   return `\n${problems} ${problems === 1 ? 'problem' : 'problems'}: ${failures} fail, ${warnings} warn\n`

@@ -83,7 +83,8 @@ function readAddress(text: string): Multiaddr {
 async function checkedTlsFiles(flags: MachineFlags): Promise<{ sslCertFile: string; sslKeyFile: string }> {
   if (flags['tls-cert'] === '' || flags['tls-key'] === '')
     throw new ExitError('error : --tls-cert and --tls-key must be set together')
-  const [sslCertFile, sslKeyFile] = [resolve(flags['tls-cert']), resolve(flags['tls-key'])]
+  const sslCertFile = resolve(flags['tls-cert'])
+  const sslKeyFile = resolve(flags['tls-key'])
   await during('loading the TLS certificate and its key', async () =>
     createSecureContext({ cert: await readFile(sslCertFile), key: await readFile(sslKeyFile) })
   )

@@ -3,7 +3,10 @@ import type { Id } from '@ipfs-cluster/api'
 import type { PeerConfig } from '@ipfs-cluster/config'
 import { quorumFindings } from '../../src/doctor/quorum.ts'
 
-const [A, B, C, D] = ['A', 'B', 'C', 'D']
+const A = 'A'
+const B = 'B'
+const C = 'C'
+const D = 'D'
 
 const idOf = (id: string, clusterPeers: string[] = [A, B, C]): Id => ({
   id,

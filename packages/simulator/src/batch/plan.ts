@@ -64,7 +64,8 @@ export async function loadPlan(
     return overridden === undefined ? [key, values] : [overridden, [overrides[overridden]]]
   })
   const dimensions = [...sweep, ...variantDimension(Object.keys(variants), batch.variant)].toReversed()
-  const [groupCount, choiceCount] = [countOf(dimensions), countOf(Object.entries(choose))]
+  const groupCount = countOf(dimensions)
+  const choiceCount = countOf(Object.entries(choose))
   checkCount(groupCount > choiceCount ? 'sweep' : 'choose', groupCount * choiceCount, 'combinations', MAX_COMBINATIONS)
   checkCount('seeds', groupCount * seeds, 'runs', MAX_RUNS)
   const groups = Array.from({ length: groupCount }, (_, index) => combinationAt(dimensions, index))

@@ -176,7 +176,8 @@ export class Faults {
 
   #snapshot(machine: Machine): () => void {
     const { repository, events } = machine.node
-    const [database, restoreNode] = [machine.database.copy(), repository.snapshot()]
+    const database = machine.database.copy()
+    const restoreNode = repository.snapshot()
     return () => {
       if (machine.isDestroyed) return
       const restorePower = machine.losePower(false)

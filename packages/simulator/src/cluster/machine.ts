@@ -89,7 +89,8 @@ export class Machine {
    * @throws the error of the task, or ProcessExited
    */
   async call<T>(task: (cluster: Cluster) => Promise<T> | T): Promise<T> {
-    const [process, peer] = [this.#process, this.#peer]
+    const process = this.#process
+    const peer = this.#peer
     if (process === undefined || peer === undefined) throw new ProcessExited(`${this.name} is down`)
     return this.#scheduler.call(process, () => task(peer.cluster))
   }
@@ -122,7 +123,8 @@ export class Machine {
 
   /** Shuts the peer down gracefully. A peer that is starting or stopping is killed. */
   stop(): void {
-    const [process, peer] = [this.#process, this.#peer]
+    const process = this.#process
+    const peer = this.#peer
     if (process === undefined || peer === undefined) return this.kill()
     this.#peer = undefined
     this.#scheduler.schedule(STOP_TIMEOUT, process, () => {

@@ -120,7 +120,8 @@ export class World {
   async addMachine(): Promise<Machine> {
     const { storage, bandwidth, latency } = this.scenario
     const index = this.all.length
-    const [name, host] = [`peer${index}`, this.fabric.addHost()]
+    const name = `peer${index}`
+    const host = this.fabric.addHost()
     const { id, privateKey } = await this.#identityOf(index)
     const isReachable = (other: Machine): boolean =>
       other.host !== host && other.node.isUp && this.fabric.connects(host, other.host)

@@ -94,7 +94,8 @@ export class Durability {
   /** The share of its lifetime for which content was unavailable, from 0 to 1. */
   unavailability(): number {
     const { now } = this.#world.scheduler
-    let [downtime, lifetime] = [this.#downtime, 0]
+    let downtime = this.#downtime
+    let lifetime = 0
     for (const { storedAt = now, unavailableSince = now } of this.wanted) {
       downtime += now - unavailableSince
       lifetime += now - storedAt

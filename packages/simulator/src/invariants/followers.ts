@@ -41,9 +41,11 @@ export class Followers {
   }
 
   async #isAhead(follower: Machine, trusted: Machine): Promise<boolean> {
-    const [own, other] = [await storedSet(follower.database), await storedSet(trusted.database)]
+    const own = await storedSet(follower.database)
+    const other = await storedSet(trusted.database)
     const ids = [...own.heads.map(blockIdOf), ...other.heads.map(blockIdOf), ...this.#skipped]
-    const [merged, expected] = [await own.filterMerged(ids), await other.filterMerged(ids)]
+    const merged = await own.filterMerged(ids)
+    const expected = await other.filterMerged(ids)
     return merged.isSupersetOf(expected) && merged.size > expected.size
   }
 }

@@ -194,7 +194,8 @@ export class OwnedContent {
   #checkRelease(peer: string): void {
     const { checks, timeline, scenario } = this.#world
     const { until, gap } = this.#guarantee
-    const [wasStored, [owner]] = [this.isStored, this.live()]
+    const wasStored = this.isStored
+    const [owner] = this.live()
     const isInTrash = this.#now < until + scenario.trashRetention
     this.#update()
     if (!wasStored || (owner === undefined && !isInTrash)) return

@@ -47,7 +47,8 @@ export async function checkConvergence(
   for (const machine of others) {
     const actual = await machine.call(pinsetOf)
     for (const cid of (actual.size > expected.size ? actual : expected).keys()) {
-      const [ours, theirs] = [describe(expected.get(cid)), describe(actual.get(cid))]
+      const ours = describe(expected.get(cid))
+      const theirs = describe(actual.get(cid))
       if (ours !== theirs) return `${cid} is ${ours} on ${first?.name}, but ${theirs} on ${machine.name}`
     }
   }
@@ -76,7 +77,8 @@ export function checkReplication(
     if (stray !== undefined) return `${stray} is not in the pinset, but the IPFS node of ${name} still pins it`
   }
   for (const [cid, pin] of pinset) {
-    const [key, min] = [blockKey(pin.cid), pin.replicationFactorMin]
+    const key = blockKey(pin.cid)
+    const min = pin.replicationFactorMin
     const holders = members.filter(({ node }) => node.repository.holds(cid))
     const hasSource = holders.length > 0 || externalBlocks.has(key) || index.isRebuildable(key, repositories)
     if (pin.type === 'meta-pin' || !finalChecks.applies('replication', { 'lost-content': !hasSource })) continue

@@ -37,7 +37,8 @@ export class RaftSafety {
     if (ballot.vote !== undefined)
       this.#assert(machine, `the vote of ${machine.name} in term ${ballot.term}`, ballot.vote)
     for (const [i, { index, term, data }] of records.entries.entries()) {
-      const [entry, previous] = [`entry ${index} of term ${term}`, records.entries[i - 1]]
+      const entry = `entry ${index} of term ${term}`
+      const previous = records.entries[i - 1]
       // Each founder writes the first configuration itself, with the members in its own order.
       if (index > 1) this.#assert(machine, `the checksum of ${entry}`, crc32(data))
       if (previous !== undefined) this.#assert(machine, `the term before ${entry}`, previous.term)

@@ -32,7 +32,8 @@ export class TransitionBudget {
 
   #onPin({ name, metadata }: Pin): void {
     const history = this.#histories.get(name) ?? []
-    const [from, to] = [history.at(-1), metadata?.policy]
+    const from = history.at(-1)
+    const to = metadata?.policy
     if (to === undefined || history.includes(to)) return
     this.#histories.set(name, [...history, to])
     if (from !== undefined) this.#onTransition(from)

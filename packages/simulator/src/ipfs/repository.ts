@@ -116,7 +116,9 @@ export class Repository {
 
   /** @returns a function that returns to the current content, without its corruption */
   snapshot(): () => void {
-    const [blocks, pins, lost] = [[...this.blocks.values()], [...this.pins.values()], [...this.#lost]]
+    const blocks = [...this.blocks.values()]
+    const pins = [...this.pins.values()]
+    const lost = [...this.#lost]
     return () => {
       this.erase()
       for (const block of blocks) this.store(block)

@@ -108,7 +108,9 @@ export class VirtualNode implements IpfsConnector {
     if (this.repository.hides(cidToText(pin.cid))) return this.#awaitRepair(pin, options)
     if (existing === typeOf(pin)) return
     if (existing === 'recursive') throw new ClusterError('ERR_IPFS', 'already pinned recursively')
-    let [progress, bytes, hadBlocks] = [0, 0, false]
+    let progress = 0
+    let bytes = 0
+    let hadBlocks = false
     await this.#withLease((lease) =>
       this.#pinDag(pin.cid, typeOf(pin), async (cid) => {
         const key = blockKey(cid)
@@ -286,7 +288,8 @@ export class VirtualNode implements IpfsConnector {
   async #fetch(cid: CID, options: AbortOptions, onProgress?: () => void): Promise<Uint8Array> {
     const { swarm, roundTrip, fetchTimeout } = this.#init
     const key = blockKey(cid)
-    let [received, stalledFor] = [0, 0]
+    let received = 0
+    let stalledFor = 0
     if (!this.repository.blocks.has(key)) await sleep(roundTrip, options)
     while (!this.repository.blocks.has(key)) {
       this.#requireUp()

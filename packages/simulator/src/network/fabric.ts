@@ -221,7 +221,8 @@ export class Endpoint<T> {
     if (this.#state === 'closed' && this.#boot !== this.host.boot) this.forget(false)
     if (this.#state === 'resetting' || this.#state === 'silent') return
     const { host, remoteHost } = this
-    const [fabric, remote] = [this.#fabric, this.#remote]
+    const fabric = this.#fabric
+    const remote = this.#remote
     const { scheduler } = fabric
     const remoteState = remote === undefined ? 'open' : remote.#state
     if (remoteState === 'resetting' && fabric.connects(host, remoteHost)) {

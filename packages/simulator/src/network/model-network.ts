@@ -151,7 +151,8 @@ export class ModelNetwork implements Network {
     const peers = new Map<PeerId, ModelConnection[]>()
     const cleanups: (() => unknown)[] = []
     const update = (peer: PeerId): void => {
-      const [known, connections] = [peers.get(peer), this.#peers.get(peer)]
+      const known = peers.get(peer)
+      const connections = this.#peers.get(peer)
       if (connections === undefined) {
         if (peers.delete(peer)) init.onDisconnect(peer)
       } else if (connections !== known && this.supports(peer, protocol)) {
@@ -226,7 +227,8 @@ export class ModelNetwork implements Network {
   }
 
   async #dial(peer: PeerId): Promise<ModelConnection> {
-    const [pending, host] = [this.#dials.get(peer), this.#directory.get(peer)]
+    const pending = this.#dials.get(peer)
+    const host = this.#directory.get(peer)
     if (pending !== undefined) return pending.promise
     if (host === undefined) throw dialError(peer, 'no addresses')
     const dial = Promise.withResolvers<ModelConnection>()

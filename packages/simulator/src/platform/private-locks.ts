@@ -8,7 +8,8 @@ import type { Mortice, Release } from 'mortice'
 export default function privateLock(): Mortice {
   let released = Promise.resolve()
   const acquire = async (): Promise<Release> => {
-    const [previous, { promise, resolve }] = [released, Promise.withResolvers<void>()]
+    const previous = released
+    const { promise, resolve } = Promise.withResolvers<void>()
     released = promise
     await previous
     return resolve

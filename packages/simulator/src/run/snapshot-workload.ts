@@ -100,7 +100,8 @@ export class SnapshotWorkload {
   #checkRun(model: Model, run: Snapshot, alias: Alias | undefined, pinset: Pinset): string | undefined {
     const { finalChecks } = this.#world
     const version = alias?.versions.find(({ cid, state }) => cid.equals(run.cid) && state !== 'failed')
-    const [pin, [holder]] = [pinset.get(cidToText(run.cid)), this.#holdersOf(run)]
+    const pin = pinset.get(cidToText(run.cid))
+    const [holder] = this.#holdersOf(run)
     if (model.isPromised(run) && finalChecks.applies('history') && version === undefined)
       return `${run.name} is not in its alias, although the rules keep it`
     if (version !== undefined) {

@@ -90,7 +90,8 @@ export class UserWorkload {
       await this.#track(block.cid)
     }
     for (const [i, { size, ...params }] of UPLOADS.slice(0, members.length < 3 ? 1 : 2).entries()) {
-      const [name, { until, expireAt }] = [`upload${i}`, this.#expiry(UPLOAD_LIFETIME)]
+      const name = `upload${i}`
+      const { until, expireAt } = this.#expiry(UPLOAD_LIFETIME)
       const content = await this.#track(await origin.call((each) => upload(each, size, { ...params, name, expireAt })))
       content.end(content.begin({ owner: OPERATOR, kind: 'create', name, origin, until }), 'acknowledged')
     }
@@ -105,7 +106,8 @@ export class UserWorkload {
     for (const [i, machine] of this.#world.members.entries()) {
       const all = await machine.call(listRequests)
       for (const content of this.#contents) {
-        const [cid, requests] = [cidToText(content.root), all.filter((each) => each.cid.equals(content.root))]
+        const cid = cidToText(content.root)
+        const requests = all.filter((each) => each.cid.equals(content.root))
         const problem =
           content.checkRequests(requests) ?? (i === 0 && (await content.check(machine, pinset.get(cid), requests)))
         if (problem) return `${cid} ${problem} (listed by ${machine.name})`
@@ -354,7 +356,8 @@ function listRequests({ access }: Cluster): Promise<PinRequest[]> {
 
 /** Content that still has a request returns by itself, and ends with that request. */
 async function listOwnerlessTrash(cluster: Cluster): Promise<CID[]> {
-  const [entries, requests] = [await Array.fromAsync(cluster.trash.list()), await listRequests(cluster)]
+  const entries = await Array.fromAsync(cluster.trash.list())
+  const requests = await listRequests(cluster)
   return entries.flatMap(({ cid }) => (requests.some((each) => each.cid.equals(cid)) ? [] : cid))
 }
 

@@ -81,7 +81,8 @@ function changeSteps(scenario: Scenario, pins: readonly Request[], random: Rando
   const created: number[] = []
   const uploaded: number[] = []
   let nextPin = Math.max(pins.length, ...scenario.steps.filter(isRequest).map(({ pin }) => pin + 1))
-  let [duePins, previous] = [0, { at: 0, pin: 0 }]
+  let duePins = 0
+  let previous = { at: 0, pin: 0 }
   const newPin = (isUpload: boolean): number => {
     if (isUpload) uploaded.push(nextPin)
     created.push(nextPin)
@@ -137,7 +138,8 @@ function burstSteps(
   if (changes === 0 || !changeKinds.includes('set-replicas')) return []
   return faults.flatMap((fault) => {
     if (fault.do !== 'partition') return []
-    const [start, end] = [fault.at + METRICS_EXPIRY, Math.min(duration, fault.at + (fault.for ?? duration))]
+    const start = fault.at + METRICS_EXPIRY
+    const end = Math.min(duration, fault.at + (fault.for ?? duration))
     if (start >= end) return []
     const at = start + random.below(end - start)
     const pins = new Set(requests.flatMap((request) => (request.at < fault.at ? request.pin : [])))
@@ -156,7 +158,8 @@ function churnSteps(scenario: Scenario, random: Random): Fault[] {
   let nextPeer = peers + followers
   return sortedTimes(outages, duration, random).flatMap((at): Fault[] => {
     for (; (joins[0] ?? Infinity) < at; joins.shift()) members.push(nextPeer++)
-    const [peer, length] = [random.pick(members), Math.round(random.exponential(downtime))]
+    const peer = random.pick(members)
+    const length = Math.round(random.exponential(downtime))
     if (!random.chance(permanent) || members.length === 1) return [{ do: 'power-loss', at, peer, for: length }]
     const join: Fault = { do: 'join', at: Math.min(at + length, duration), peer: 0 }
     members.splice(members.indexOf(peer), 1)

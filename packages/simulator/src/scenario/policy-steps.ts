@@ -25,7 +25,8 @@ export function policySteps(
   }
   return times.map((at, i) => {
     const step = { at, peer: random.below(peers) }
-    const [pin, target] = [first + random.below(next - first), random.below(peers)]
+    const pin = first + random.below(next - first)
+    const target = random.below(peers)
     const policy = random.pick(policies).name
     const creations: (() => Step)[] = [
       () => ({ do: 'pin', ...step, pin: next++, policy }),

@@ -67,7 +67,8 @@ export class FileSystem {
     const replaced = this.find(to)
     if (replaced !== undefined && inode instanceof Directory) this.#requireEmptyDirectory(to)
     else if (replaced instanceof Directory) throw systemError('EISDIR', to)
-    const [source, target] = [this.#directory(dirname(from)), this.#directory(dirname(to))]
+    const source = this.#directory(dirname(from))
+    const target = this.#directory(dirname(to))
     const removal = { [basename(from)]: undefined }
     target.update({ ...(source === target && removal), [basename(to)]: inode })
     if (source !== target) source.update(removal)

@@ -92,7 +92,8 @@ describe('a removed pin that is back', () => {
     const scenario = SCENARIO.parse({ consensus })
     const world = new World(scenario, serviceConfigOf(scenario), {})
     const log = new ChangeLog(world)
-    const [origin, other] = [await world.addMachine(), await world.addMachine()]
+    const origin = await world.addMachine()
+    const other = await world.addMachine()
     function request(kind: Change['kind'], machine: Machine): Change {
       const made = log.begin(0, kind, machine)
       log.acknowledge(0, made)

@@ -12,7 +12,8 @@ import { checkReplication } from '../../src/invariants/pinsets.ts'
 import { SCENARIO } from '../../src/scenario/scenario.ts'
 import { serviceConfigOf } from '../../src/scenario/service-config.ts'
 
-const [OLD, NEW] = [0, 1]
+const OLD = 0
+const NEW = 1
 const cidOf = (pin: number) => rawBlock(Uint8Array.of(pin)).cid
 
 /** Three machines without running peers, so that a test can act out wrong outcomes. `OLD` is pinned on the first. */
@@ -21,7 +22,9 @@ async function setup() {
   const world = new World(scenario, serviceConfigOf(scenario), {})
   const log = new ChangeLog(world)
   const durability = new Durability(world, log)
-  const [a, b, c] = [await world.addMachine(), await world.addMachine(), await world.addMachine()]
+  const a = await world.addMachine()
+  const b = await world.addMachine()
+  const c = await world.addMachine()
   const pinset = new Map<string, Pin>()
   const content = await durability.track(OLD, cidOf(OLD), 0)
   await durability.track(NEW, cidOf(NEW), 0)

@@ -19,10 +19,13 @@ async function actOut(history: string, trashRetention = '0s') {
   const scenario = SCENARIO.parse({ trashRetention })
   const world = new World(scenario, serviceConfigOf(scenario), {})
   const content = new OwnedContent(world, new Durability(world, new ChangeLog(world)), cid, [blockKey(cid)])
-  const [a, b, c] = [await world.addMachine(), await world.addMachine(), await world.addMachine()]
+  const a = await world.addMachine()
+  const b = await world.addMachine()
+  const c = await world.addMachine()
   const wait = (time: number) => Object.assign(world.scheduler, { now: world.scheduler.now + time })
   function write(owner: string, kind: Write['kind'], lifetime: number, reached = [a, b, c]): void {
-    const [name, until] = [`v${content.writes.length}`, world.scheduler.now + lifetime]
+    const name = `v${content.writes.length}`
+    const until = world.scheduler.now + lifetime
     content.end(content.begin({ owner, kind, name, origin: reached[0]!, until }), 'acknowledged')
     for (const machine of reached) content.observe(machine, { ...emptyPin(cid), name }, [])
     wait(1)

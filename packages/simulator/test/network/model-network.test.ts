@@ -19,6 +19,7 @@ beforeAll(() => {
 afterAll(() => scheduler.stop())
 
 networkSuite('ModelNetwork', ({ privateKey }) => {
-  const [id, host] = [peerIdFromPrivateKey(privateKey).toString(), fabric.addHost()]
+  const id = peerIdFromPrivateKey(privateKey).toString()
+  const host = fabric.addHost()
   return new ModelNetwork(id, host, directory.set(id, host))
 })

@@ -84,7 +84,8 @@ export async function decryptHeader(
   await ciphertext.return()
   const line = LAST_HEADER_LINE.exec(file.head.slice(0, -NONCE_SIZE))
   if (line === null) throw corrupt('the header is incomplete or too large')
-  const [head, end] = [Buffer.from(file.head, 'latin1'), line.index + line[0].length]
+  const head = Buffer.from(file.head, 'latin1')
+  const end = line.index + line[0].length
   const fileKey = await decrypterOf(keyFile).decryptHeader(head.subarray(0, end)).catch(explainFailure)
   return { fileKey, nonce: head.subarray(end, end + NONCE_SIZE), payloadOffset: end + NONCE_SIZE }
 }

@@ -75,8 +75,11 @@ export function dagStatSuite(startNode: () => Promise<{ api: string; stop(): Pro
   })
 
   it.each(['operator', 'user'])('counts complete, partial and padded CARs of the %s', async (role) => {
-    const [leaf, other] = [randomBlock(1000), randomBlock(500)]
-    const [complete, partial, padded] = [falseRoot([leaf, leaf, INLINE]), falseRoot([leaf, other]), falseRoot([leaf])]
+    const leaf = randomBlock(1000)
+    const other = randomBlock(500)
+    const complete = falseRoot([leaf, leaf, INLINE])
+    const partial = falseRoot([leaf, other])
+    const padded = falseRoot([leaf])
     for (const car of [carOf(complete, leaf, leaf), carOf(partial, other), carOf(padded, leaf, other)]) {
       await add(role === 'user' ? user : peer.cluster, { format: 'car' }, car)
       if (role === 'user') expect(await sizeOf(complete.cid)).toBeDefined()
@@ -85,7 +88,9 @@ export function dagStatSuite(startNode: () => Promise<{ api: string; stop(): Pro
   })
 
   it('measures content that the node had pinned only for a user or on request', async () => {
-    const [requested, old, empty] = [randomBlock(10), randomBlock(20), rawBlock(Buffer.alloc(0))]
+    const requested = randomBlock(10)
+    const old = randomBlock(20)
+    const empty = rawBlock(Buffer.alloc(0))
     await ipfs.putBlocks([requested, old, empty].map((block) => ({ ...block, pin: true })))
     for (const { cid } of [requested, old]) await peer.cluster.pin(cid, defaultPinOptions())
     await ipfs.pin(emptyPin(INLINE.cid))

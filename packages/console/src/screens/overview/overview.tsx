@@ -179,7 +179,8 @@ function PinHealth({ overview }: { overview: Overview }): JSX.Element {
 
 function Capacity({ overview }: { overview: Overview }): JSX.Element {
   const { used, limit, unreported } = storageOf(overview)
-  const [bytes, total] = [Number(used ?? 0), Number(limit ?? 0)]
+  const bytes = Number(used ?? 0)
+  const total = Number(limit ?? 0)
   return (
     <Card title="Storage used">
       <p class="figure">{used === undefined ? 'unknown' : formatBytes(used)}</p>

@@ -176,7 +176,9 @@ function SearchForm({ filters }: { filters: Filters }): JSX.Element {
 }
 
 function FilterFields({ filters }: { filters: Filters }): JSX.Element {
-  const [peers, users, policies] = [usePeerNames(), useUserNames(), usePolicyNames()]
+  const peers = usePeerNames()
+  const users = useUserNames()
+  const policies = usePolicyNames()
   const any = ['', 'Any'] as const
   const select = (name: keyof Filters, label: string, choices: Choices): JSX.Element | false =>
     (choices.length > 0 || filters[name] !== '') && (

@@ -13,7 +13,8 @@ export function LogLevels(): JSX.Element {
     event.preventDefault()
     if (!(event.target instanceof HTMLFormElement)) return
     const form = new FormData(event.target)
-    const [component, level] = [formText(form, 'component'), formText(form, 'level')]
+    const component = formText(form, 'component')
+    const level = formText(form, 'level')
     void perform(() => client.value.setLogLevels({ [component]: level }), `${component}: ${level}`)
   }
   return (

@@ -277,7 +277,9 @@ export class MetricsMonitor implements Monitor {
    */
   #expireUnreachable(): void {
     const connected = new Set([this.#components.peerId, ...(this.#topic?.subscribers() ?? [])])
-    const [time, timeout, before] = [now(), this.#longestTtl + TTL_TOLERANCE, this.#silentSince]
+    const time = now()
+    const timeout = this.#longestTtl + TTL_TOLERANCE
+    const before = this.#silentSince
     this.#silentSince = new Map()
     for (const metric of [...this.#store.newest()]) {
       if (connected.has(metric.peer) || !isUsable(metric, time)) continue

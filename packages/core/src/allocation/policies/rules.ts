@@ -17,7 +17,8 @@ export type PlacedPin = Factors & ControlledPin & Pick<Pin, 'type' | 'allocation
  * @returns the setting that excludes the peer, such as `require.region=eu,ch`; undefined if the peer is eligible
  */
 export function exclusionOf(policy: Policy, peer: PeerProfile | undefined): string | undefined {
-  const [required, forbidden] = [Object.entries(policy.require ?? {}), Object.entries(policy.forbid ?? {})]
+  const required = Object.entries(policy.require ?? {})
+  const forbidden = Object.entries(policy.forbid ?? {})
   if (required.length + forbidden.length === 0 && policy.spread === undefined) return undefined
   if (peer === undefined) return 'unknown tags'
   const matches = ([tag, values]: [string, string[]]): boolean => values.some((value) => value === tagOf(peer, tag))
@@ -77,7 +78,8 @@ export function hasRules(policy: Policy | undefined): boolean {
 export function includesRules(a: Policy | undefined, b: Policy | undefined): boolean {
   if (b === undefined || !hasRules(b)) return true
   if (a === undefined || !hasRules(a)) return false
-  const [required, forbidden] = [new Map(Object.entries(a.require ?? {})), new Map(Object.entries(a.forbid ?? {}))]
+  const required = new Map(Object.entries(a.require ?? {}))
+  const forbidden = new Map(Object.entries(a.forbid ?? {}))
   const excludes = (tag: string, value: string): boolean =>
     forbidden.get(tag)?.includes(value) === true || required.get(tag)?.includes(value) === false
   return [

@@ -193,7 +193,8 @@ export class PolicySurvey {
     const { policies, shardsOf, nameOf } = this.#components
     const name = policyNameOf(pin)
     if (pin === undefined || name === undefined || !policies.isEnabled) return undefined
-    const [policy, peers] = [policies.findFor(pin), policies.peers()]
+    const policy = policies.findFor(pin)
+    const peers = policies.peers()
     if (policy === undefined)
       return { name, problems: ['the policy does not exist, so the pin cannot be repaired or moved'] }
     const unsatisfiable = whyUnsatisfiable(policy, peers)
@@ -218,7 +219,8 @@ export class PolicySurvey {
     const { policies, state } = this.#components
     const { signal } = this.#stopping
     do {
-      const [{ generation }, start] = [policies, performance.now()]
+      const { generation } = policies
+      const start = performance.now()
       const usages = await surveyPins(
         { ...this.#components, find: (name) => policies.find(name), peers: policies.peers() },
         { signal }

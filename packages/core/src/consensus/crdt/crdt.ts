@@ -251,7 +251,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   /** Stamps a change that sets the retention. It overrides the writes that `before` accounts for, and no others. */
   async #encodeChange(pin: Pin, before: Pin | undefined, cause: Cause | undefined): Promise<Uint8Array> {
     if (before === undefined || isChildPin(pin)) return encodeNew(pin)
-    const [wanted, former] = [retentionOf(pin), retentionOf(before)]
+    const wanted = retentionOf(pin)
+    const former = retentionOf(before)
     if (cause !== 'keep' && isSameRetention(wanted, former)) return encodePin(pin)
     if (keepsAllOf(wanted, former)) return encodeStamped(pin, newStamp([]))
     const [values = []] = (await this.#read((view) => liveValues([pinKey(pin.cid)], view))).values()

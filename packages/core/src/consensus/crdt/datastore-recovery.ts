@@ -213,7 +213,8 @@ export class DatastoreRecovery {
     // A volume cannot be renamed, so its files are replaced. Links keep the source complete, to repeat this after a kill.
     await moveFiles(location, aside)
     for (const name of (await readdir(complete)).filter(isDatabaseFile)) {
-      const [from, to] = [join(complete, name), join(location, name)]
+      const from = join(complete, name)
+      const to = join(location, name)
       // Some file systems, such as exFAT, have no links.
       await link(from, to).catch(async () => writeFile(to, await readFile(from), { flush: true }))
     }

@@ -80,8 +80,10 @@ function replace(key: string, value: Uint8Array, isRepin: boolean): Change {
 
 /** The revision after a change. Both values must be pins. */
 function revisionAfter(current: Uint8Array, value: Uint8Array, cause: Cause): Revision {
-  const [before, after] = [decodePin(current), decodePin(value)]
-  const [former, replacement] = [controlOf(before).replacedBy, controlOf(after).replacedBy]
+  const before = decodePin(current)
+  const after = decodePin(value)
+  const former = controlOf(before).replacedBy
+  const replacement = controlOf(after).replacedBy
   const revision = {
     ...revisionOf(current),
     survivesUnpin: cause === 'keep',

@@ -84,7 +84,8 @@ export function stampedAfter(value: Uint8Array, current: Uint8Array | undefined,
 
 /** False if the retention of a winner certainly stands beside another value. */
 export function contestsRetention(winner: Uint8Array, other: Uint8Array): boolean {
-  const [a, b] = [retentionIn(winner), retentionIn(other)]
+  const a = retentionIn(winner)
+  const b = retentionIn(other)
   if (a === undefined || b === undefined) return false
   return !(stampOf(winner) === undefined ? isSameRetention(a, b) : keepsAllOf(a, b))
 }

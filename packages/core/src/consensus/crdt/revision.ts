@@ -94,7 +94,8 @@ export function asKept(revision: Uint8Array): Uint8Array {
 
 /** True if a value has all changes that another has, or concurrent ones that are as recent. */
 export function covers(value: Uint8Array, other: Uint8Array): boolean {
-  const [a, b] = [revisionOf(value), revisionOf(other)]
+  const a = revisionOf(value)
+  const b = revisionOf(other)
   if (a.original !== b.original || a.isReplaced !== b.isReplaced) return false
   if (a.isReplaced && successorIn(value) !== successorIn(other)) return false
   return comparePlacements(a, b) >= 0 && a.edits >= b.edits

@@ -41,7 +41,8 @@ const pinKeys = new WeakMap<Entry, string>()
  * @returns `superseded` if another change of the same pin follows it
  */
 export function findCommand(entries: readonly Entry[], op: LogOp): 'absent' | 'latest' | 'superseded' {
-  const [key, pin] = [pinKey(op.pin.cid), encodePin(op.pin)]
+  const key = pinKey(op.pin.cid)
+  const pin = encodePin(op.pin)
   const changes = entries.filter((entry) => pinKeyOf(entry) === key).flatMap((entry) => commandOf(entry) ?? [])
   const index = changes.findLastIndex(
     (other) => keyOf(other) === keyOf(op) && Buffer.compare(encodePin(other.pin), pin) === 0

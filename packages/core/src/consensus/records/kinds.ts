@@ -60,7 +60,8 @@ export class RecordKind<T> {
 
   /** @throws ClusterError `ERR_BAD_REQUEST` if the record would be read back as malformed, or with another value */
   put(id: string, value: T): Put {
-    const [key, bytes] = [this.prefix + id, Buffer.from(this.codec.toText(value))]
+    const key = this.prefix + id
+    const bytes = Buffer.from(this.codec.toText(value))
     const stored = this.decode(key, bytes)
     if (stored !== undefined && bytes.equals(Buffer.from(this.codec.toText(stored))))
       return { type: 'put', key, value: bytes }

@@ -252,7 +252,8 @@ export class RecordIndex {
         if (request.failure !== '') growth.add(request.owner, 'failed', by)
         else increment(changeOf(pinKey(request.cid)).owners, request.owner, by)
       }
-      const [sized, released] = [SIZES.idOf(key), RELEASES.idOf(key)]
+      const sized = SIZES.idOf(key)
+      const released = RELEASES.idOf(key)
       if (sized !== undefined) changeOf(sized).size = change
       if (released !== undefined && after !== undefined) writes.push(this.#enqueue('added', released))
     }
@@ -320,7 +321,8 @@ export class RecordIndex {
   async #versionWrites(changes: readonly ValueChange[], growth: UsageGrowth): Promise<Write[]> {
     const writes: Write[] = []
     const versions = changes.flatMap(({ key, before, after }) => {
-      const [old, current] = [REQUESTS.decode(key, before), REQUESTS.decode(key, after)]
+      const old = REQUESTS.decode(key, before)
+      const current = REQUESTS.decode(key, after)
       const version = current?.alias === undefined ? old : current
       if (version?.alias === undefined || version.owner === CLUSTER_OWNER) return []
       const { owner, id, cid, alias } = version
@@ -353,7 +355,8 @@ export class RecordIndex {
     if (changes.length === 0) return []
     const total = await this.sizes()
     for (const change of changes) {
-      const [before, after] = [bytesOf(change.before), bytesOf(change.after)]
+      const before = bytesOf(change.before)
+      const after = bytesOf(change.after)
       total.count += Number(after !== undefined) - Number(before !== undefined)
       total.bytes += (after ?? 0) - (before ?? 0)
     }

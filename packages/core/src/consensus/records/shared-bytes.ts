@@ -16,7 +16,8 @@ export interface VersionCost {
  * size, and no block is free.
  */
 export function sharedBytes(versions: Iterable<VersionCost>): number {
-  const [ids, keys] = [new Set<string>(), new Set<string>()]
+  const ids = new Set<string>()
+  const keys = new Set<string>()
   let bytes = 0
   for (const { id, key, base } of [...versions].sort((a, b) => compareText(a.id, b.id))) {
     if (base !== undefined && ids.has(base.id) && !keys.has(key)) bytes += base.sharedBytes

@@ -81,7 +81,8 @@ export class AcceptedPins implements Startable {
    * a peer that has not received it yet does not report it as missing.
    */
   async review(holders: Holders, options: AbortOptions): Promise<void> {
-    const [ending, incomplete] = [new Set<string>(), new Set<string>()]
+    const ending = new Set<string>()
+    const incomplete = new Set<string>()
     for (const key of this.#pins.keys()) {
       const pin = await this.#components.state.get(pinKeyToCid(key), options)
       if (pin !== undefined && holders.replicasOf(pin, key).held.length === 0) {

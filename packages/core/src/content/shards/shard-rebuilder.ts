@@ -81,7 +81,8 @@ export class ShardRebuilder {
   ): Promise<BlockRange | undefined> {
     const shard = shards.findIndex((each) => each.equals(cid))
     const cids = lists[shard]?.cids() ?? []
-    let [first, end] = [0, cids.length]
+    let first = 0
+    let end = cids.length
     while (first < end && (await this.#has(cids[first], options))) first++
     while (first < end && (await this.#has(cids[end - 1], options))) end--
     return first < end ? { shard, first, end } : undefined

@@ -130,7 +130,8 @@ export class ReplicaProofs implements Startable {
   }
 
   #resultOf(key: string): { error: string } | undefined {
-    const [result, now] = [this.#results.get(key), performance.now()]
+    const result = this.#results.get(key)
+    const now = performance.now()
     if (result === undefined || now - (result.usedAt ?? now) > LIFETIME.unused || now - result.at > LIFETIME.max)
       return undefined
     result.usedAt = now
@@ -176,7 +177,8 @@ export class ReplicaProofs implements Startable {
   }
 
   #recentLeaves(): FingerprintSet {
-    const [{ set, since }, now] = [this.#leaves, performance.now()]
+    const { set, since } = this.#leaves
+    const now = performance.now()
     if (set.size >= LEAVES.count || now - since > LEAVES.age) this.#leaves = { set: new FingerprintSet(), since: now }
     return this.#leaves.set
   }

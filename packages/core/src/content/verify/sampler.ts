@@ -89,7 +89,8 @@ export class Sampler {
       Array.fromAsync(state.list({ ...options, limit: PAGE_SIZE, ...(after !== undefined && { after }) }))
     const page = await read(this.#after)
     if (page.length < PAGE_SIZE && this.#after !== undefined) page.push(...(await read(undefined)))
-    let [left, hasFailed] = [count, false]
+    let left = count
+    let hasFailed = false
     for (const pin of page) {
       this.#after = pinKey(pin.cid)
       if (operationFor(pin, peerId) !== 'pin' || damaged.has(pin.cid)) continue
@@ -143,7 +144,8 @@ export class Sampler {
 
 /** Samples as it goes, because the links of one block can take 150 MB as objects. */
 async function randomLink(cid: CID, data: Uint8Array, options: AbortOptions): Promise<CID | undefined> {
-  let [chosen, count] = [undefined as CID | undefined, 0]
+  let chosen = undefined as CID | undefined
+  let count = 0
   for (const link of await decoding(cid, data, linksOf, options)) {
     if (Math.random() * ++count < 1) chosen = link.cid
     await yieldIfDue()

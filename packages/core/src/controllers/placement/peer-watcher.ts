@@ -117,7 +117,8 @@ export class PeerWatcher {
   /** Queues the pins that blocked peers lack. A peer that cannot merge, or has space again, can affect any pin. */
   #checkBlockedPeers(): void {
     const { holdings } = this.#components
-    const [before, failingMerges] = [this.#overload, this.#failingMerges]
+    const before = this.#overload
+    const failingMerges = this.#failingMerges
     this.#overload = new Map(this.#placement.rules.blockedPeers().map((peer) => [peer, holdings.lastMissing(peer)]))
     this.#failingMerges = new Set(holdings.fullPeers().filter((peer) => holdings.mergeFailedAt(peer) !== undefined))
     for (const [peer, keys] of this.#overload)

@@ -71,14 +71,16 @@ export class PlacementRules {
         const stateOf = (peer: PeerId): PeerState => states.get(peer, performance.now(), forShards)
         const repairs = forShards || this.isRepinning
         // The policy of the pin is unknown here, so any may apply.
-        const [hasLostSpread, hasSparePeer] = [() => policies.isEnabled, () => this.#hasSparePeer(placement)]
+        const hasLostSpread = () => policies.isEnabled
+        const hasSparePeer = () => this.#hasSparePeer(placement)
         const rules = { stateOf, isTrusted, isSupplementary, hasLostSpread, hasSparePeer, repairs, trims: repairs }
         return (
           placement.allocations?.some(isOverloaded) === true ||
           planPin({ ...placement, type: 'pin' }, rules).action !== 'none'
         )
       })
-    const [asReplicas, asShard] = [unsettled(false), unsettled(true)]
+    const asReplicas = unsettled(false)
+    const asShard = unsettled(true)
     return (view) => mayBeMoving(view) || asReplicas(view) || (view.type === 'shard-pin' && asShard(view))
   }
 
@@ -90,7 +92,8 @@ export class PlacementRules {
       schedulingStates.kindOf(peer) === 'none' &&
       !holdings.fullPeers().includes(peer) &&
       holdings.failingFor(peer) === 0
-    const [spare, policy] = [states.online().filter(isSpare), policies.find(policyName)]
+    const spare = states.online().filter(isSpare)
+    const policy = policies.find(policyName)
     return spare.length > 0 && (policy === undefined || eligiblePeers(policy, policies.peers(), spare).length > 0)
   }
 

@@ -132,7 +132,8 @@ function recordRemoval(
   request: PinRequest,
   { signal, owns }: Attempt
 ): Promise<WorkResult> {
-  const [{ cid }, key] = [request, pinKey(request.cid)]
+  const { cid } = request
+  const key = pinKey(request.cid)
   return requests.exclusively(key, async (): Promise<WorkResult> => {
     if (await owners.exist(key)) return
     const pin = await state.get(cid, { signal })

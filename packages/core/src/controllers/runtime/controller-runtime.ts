@@ -132,7 +132,8 @@ export class ControllerRuntime implements Startable {
   async #scanInto(queue: WorkQueue, pins: PinSource, signal: AbortSignal): Promise<void> {
     for (let cursor: string | undefined = ''; cursor !== undefined;) {
       await queue.untilQuiet({ signal })
-      const [after, filter] = [cursor, pins.filter()]
+      const after = cursor
+      const filter = pins.filter()
       cursor = undefined
       const visit = async (views: readonly PinView[]): Promise<boolean> => {
         for (const view of views.filter(filter)) {

@@ -233,7 +233,8 @@ function pinnedAt({ before, after }: PinChange): number | undefined {
  */
 function isRepin(before: Pin, after: Pin): boolean {
   if (before.timestamp.seconds === after.timestamp.seconds) return false
-  const [a, b] = [new Set(before.allocations), new Set(after.allocations)]
+  const a = new Set(before.allocations)
+  const b = new Set(after.allocations)
   const isMoved = a.size === b.size ? isMoving(before) !== isMoving(after) : a.isSubsetOf(b) || b.isSubsetOf(a)
   const unmoved = { ...after, allocations: before.allocations, timestamp: before.timestamp }
   return !isMoved || !isSamePin(withMove(before, {}), withMove(unmoved, {}))

@@ -106,7 +106,8 @@ export class Facts implements Startable {
 
   /** @throws ConfigError if the file is unreadable */
   async start(): Promise<void> {
-    const [{ path }, { connections }] = [this.#init, this.#components]
+    const { path } = this.#init
+    const { connections } = this.#components
     const copy = parseFacts((await this.#ledger.get('facts')) ?? '{}')
     const stored = path === undefined ? copy : await loadFacts(path)
     // Unless both are current, the periodic task writes them again.
@@ -410,7 +411,8 @@ export class Facts implements Startable {
   }
 
   #setEpoch(peer: PeerId, epoch: number): void {
-    const [{ log }, own] = [this.#components, this.#current.epoch]
+    const { log } = this.#components
+    const own = this.#current.epoch
     // In the first epoch, any number of peers can be trusted, and need no entry.
     if (!this.#isSource(peer) || epoch === (this.#epochs.get(peer) ?? (own === 0 ? 0 : undefined))) return
     if (this.#epochs.size < MAX_EPOCHS || this.#trusted.has(peer)) this.#epochs.set(peer, epoch)
@@ -439,7 +441,8 @@ export class Facts implements Startable {
 
   #save(): Promise<void> {
     return this.#writes.run('facts', async () => {
-      const [facts, { path }] = [this.#current, this.#init]
+      const facts = this.#current
+      const { path } = this.#init
       if (haveSameFacts(facts, this.#saved)) return
       await this.#init.raiseFormat?.(directoryFormatOf(facts.requiredFeatures))
       if (path !== undefined) await saveFacts(path, facts)
@@ -481,7 +484,8 @@ function confirmedKey(epoch: number): string {
 }
 
 function describeScheduling(fact: SchedulingFact): string {
-  const [kind, { until }] = [schedulingKindOf(fact), fact]
+  const kind = schedulingKindOf(fact)
+  const { until } = fact
   const end = until === 0 ? '' : ` until ${new Date(until).toISOString()}`
   return {
     maintenance: `is under maintenance${end}: its pins are not reallocated while it is offline`,

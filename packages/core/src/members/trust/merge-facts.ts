@@ -96,10 +96,8 @@ function mergeNamed<T extends JsonValue>(ours: Record<string, T>, theirs: Record
   const all = new Map(Object.entries(ours))
   let left = NAMED_BUDGET - stringify(ours).length
   for (const [name, value] of Object.entries(theirs)) {
-    const [entry, old] = [
-      stringify({ [name]: value }),
-      all.has(name) ? stringify({ [name]: all.get(name) ?? null }) : ''
-    ]
+    const entry = stringify({ [name]: value })
+    const old = all.has(name) ? stringify({ [name]: all.get(name) ?? null }) : ''
     const cost = entry.length - old.length
     if (entry <= old || entry.length > MAX_ENTRY || cost > left) continue
     left -= cost

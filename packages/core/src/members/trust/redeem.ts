@@ -55,7 +55,8 @@ export async function redeemInvitation(
   await net.start?.()
   stack.defer(async () => net.stop?.())
   const reached = await connect(net, { ...token, addresses: candidates })
-  const [hadDirectory, hadIdentity] = [existsSync(directory.path), existsSync(directory.identity)]
+  const hadDirectory = existsSync(directory.path)
+  const hadIdentity = existsSync(directory.identity)
   const rpc = rpcClient({ protocol: EXTENSION_PROTOCOL })({ peerId: identity.id, network: net })
   const unreachable = (cause: unknown): never => {
     const message = `the inviting peer at ${reached} did not respond: ${messageOf(cause)}`

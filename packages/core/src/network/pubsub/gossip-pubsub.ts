@@ -161,7 +161,8 @@ export class GossipPubsub implements Pubsub {
   }
 
   #join(topic: string): void {
-    const [gossip, forwardDelay] = [this.#gossip, this.#forwardDelays.get(topic)]
+    const gossip = this.#gossip
+    const forwardDelay = this.#forwardDelays.get(topic)
     if (gossip === undefined) return
     if (forwardDelay !== undefined) {
       this.#forwarders.set(topic, new LazyForwarder(gossip, { topic, forwardDelay, isTrusted: this.#isTrusted }))

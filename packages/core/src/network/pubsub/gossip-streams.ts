@@ -172,7 +172,8 @@ class GossipStreams {
     const stream = this.#outbound.get(peer)?.stream
     if (stream?.writeStatus !== 'writable') return
     try {
-      const [rpc, control] = [new ProtobufWriter(), new ProtobufWriter()]
+      const rpc = new ProtobufWriter()
+      const control = new ProtobufWriter()
       for (const topic of this.gossip.getTopics()) {
         rpc.bytes(1, new ProtobufWriter().uint64(1, 1).string(2, topic).finish())
         const isInMesh = this.gossip.getMeshPeers(topic).includes(peer)

@@ -45,7 +45,8 @@ export class LazyForwarder {
     this.#gossip = gossip
     this.#init = init
     this.#toForward = batcher(0, init.forwardDelay, (messages) => this.#forward(messages))
-    const [min, max] = [ANNOUNCE_DELAY.min * init.forwardDelay, ANNOUNCE_DELAY.max * init.forwardDelay]
+    const min = ANNOUNCE_DELAY.min * init.forwardDelay
+    const max = ANNOUNCE_DELAY.max * init.forwardDelay
     const { heartbeatInterval, mcacheLength } = gossip.opts
     const isWithinLimit = heartbeatInterval / min <= MAX_ANNOUNCEMENTS_PER_HEARTBEAT
     const staysCached = (mcacheLength - 1) * heartbeatInterval >= 2 * max

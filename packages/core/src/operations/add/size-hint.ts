@@ -28,7 +28,8 @@ export function checkFits(
   let needed = sizeHint
   let usable = shard ? sum(Infinity) : Math.max(...free)
   if (code !== undefined) {
-    const [shards, bytes] = [code.data + code.parity, Math.floor(sizeHint / code.data)]
+    const shards = code.data + code.parity
+    const bytes = Math.floor(sizeHint / code.data)
     needed = shards * bytes
     // A large peer cannot make up for small ones, because it stores only its share of each group.
     usable = sum(Math.ceil(shards / peers.length) * bytes)

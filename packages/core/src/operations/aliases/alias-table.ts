@@ -147,7 +147,8 @@ export class AliasTable {
 
   #publish(name: string): void {
     if (this.#early !== undefined || !this.#unpublished.has(name)) return
-    const [before, { current }] = [this.#published.get(name), this.history(name)]
+    const before = this.#published.get(name)
+    const { current } = this.history(name)
     // Changes merge in any order, so the pruning of a version can arrive before its successor.
     const isRegression = before !== undefined && (current === undefined || newestFirst(current, before) > 0)
     if (isRegression && !this.#records.isComplete && !this.#records.isStalled) return this.#publishLater()

@@ -120,7 +120,8 @@ export class Aliases {
 
   /** Describes an alias, with the sizes of its versions, and why they are kept or pending. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
   async get(alias: AliasName, options: AbortOptions = {}): Promise<Alias> {
-    const [{ table }, name] = [this.#components, fullName(alias)]
+    const { table } = this.#components
+    const name = fullName(alias)
     await table.loaded()
     const explain = async (version: Version) =>
       [versionId(version), await this.#activation.explain(name, version, options)] as const
@@ -270,7 +271,8 @@ export class Aliases {
     const options = await this.prepare(alias, deployment, abort)
     const content = await this.#examine(alias, cid, deployment, abort)
     const history = this.#components.table.history(fullName(alias))
-    const [created, repeated] = [Time.now(), repeatedBy(history, cid)]
+    const created = Time.now()
+    const repeated = repeatedBy(history, cid)
     const tag = { ...(await this.#newTag(alias, content, deployment)), order: history.nextOrder(Date.now()) }
     const added = {
       ...emptyPin(cid),
@@ -296,7 +298,8 @@ export class Aliases {
     settings: AliasSettings,
     { dryRun = false, ...abort }: AbortOptions & { dryRun?: boolean | undefined }
   ): Promise<Alias> {
-    const [{ records, table }, name] = [this.#components, fullName(alias)]
+    const { records, table } = this.#components
+    const name = fullName(alias)
     checkRetention(settings)
     checkMaxAge(settings.maxAge)
     const changed = await this.#changes.run(alias.owner, async () => {
@@ -409,7 +412,8 @@ export class Aliases {
     saved: SavedHistory,
     { sizes = new Map(), checksQuota = false, dryRun = false, ...abort }: RestoreHistoryOptions
   ): Promise<Merge & { isChanged: boolean }> {
-    const [{ records, table, requests, removalGate }, name] = [this.#components, fullName(alias)]
+    const { records, table, requests, removalGate } = this.#components
+    const name = fullName(alias)
     return this.#changes.run(alias.owner, async () => {
       const live = table.history(name)
       const merged = merge(live, saved, Math.max(Date.now(), removalGate.now()))
@@ -475,7 +479,8 @@ export class Aliases {
 
   /** An upload is checked before it is acknowledged. Other content is checked when it has arrived, unless it must be encrypted. */
   async #examine(alias: AliasName, cid: CID, { author }: Deployment, put: DeployOptions): Promise<Content> {
-    const [name, isUpload] = [fullName(alias), put.allocations !== undefined]
+    const name = fullName(alias)
+    const isUpload = put.allocations !== undefined
     const refusal = await this.plaintextRefusal(alias, author)
     const inspecting = isUpload || refusal !== undefined ? this.#activation.inspect(name, cid, put) : undefined
     const { isEncrypted = false, problem } =
@@ -501,7 +506,8 @@ export class Aliases {
     deployment: Deployment,
     put: DeployOptions
   ): Promise<string | undefined> {
-    const [{ peerId: peer, table, requests, records }, name] = [this.#components, fullName(alias)]
+    const { peerId: peer, table, requests, records } = this.#components
+    const name = fullName(alias)
     const { options, retention, follow, start, source } = deployment
     const history = table.history(name)
     const next = history.nextOrder(Date.now())
@@ -556,7 +562,8 @@ export class Aliases {
 
   /** The part of a tag that an unchanged run keeps. */
   async #newTag(alias: AliasName, { cid, base, isEncrypted }: Content, deployment: Deployment): Promise<AliasTag> {
-    const [{ records, table }, name] = [this.#components, fullName(alias)]
+    const { records, table } = this.#components
+    const name = fullName(alias)
     const removed = (await records.get(VERSION_NUMBERS, name))?.value ?? 0
     const { versions, intended, highestNumber } = table.history(name)
     const { author = '', isEdit = false } = deployment

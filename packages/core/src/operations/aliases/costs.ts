@@ -66,7 +66,8 @@ export class VersionCosts {
 
   /** Measures the versions again whose base differs between two histories. Call it before a removal, and after a restore. */
   async rebase(before: History, after: History, options: AbortOptions): Promise<void> {
-    const [former, chain] = [chainOf(before), chainOf(after)]
+    const former = chainOf(before)
+    const chain = chainOf(after)
     const formerBases = new Map(former.map(({ id }, i) => [id, former[i - 1]?.id]))
     for (const [i, version] of chain.entries()) {
       const previous = chain[i - 1]
@@ -149,9 +150,11 @@ export function costOf(history: History, sizes: Sizes): number {
 /** The size of each live version, and its share of {@link costOf}. */
 export function versionSizes(history: History, sizes: Sizes): Map<Version, VersionSize> {
   const result = new Map<Version, VersionSize>()
-  const [ids, keys] = [new Set<string>(), new Set<string>()]
+  const ids = new Set<string>()
+  const keys = new Set<string>()
   for (const version of chainOf(history)) {
-    const [key, { base }] = [pinKey(version.cid), version.alias]
+    const key = pinKey(version.cid)
+    const { base } = version.alias
     const size = sizes.get(key)
     const added = base !== undefined && ids.has(base.id) ? base.addedBytes : size
     result.set(version, { size, addedBytes: keys.has(key) ? 0 : added })

@@ -82,7 +82,8 @@ export class Shares {
   }
 
   #stateOf(id: string): ShareState {
-    const [alias, user] = [id.slice(0, id.lastIndexOf(':')), id.slice(id.lastIndexOf(':') + 1)]
+    const alias = id.slice(0, id.lastIndexOf(':'))
+    const user = id.slice(id.lastIndexOf(':') + 1)
     const users = this.#states.get(alias) ?? new Map<string, ShareState>()
     const state = users.get(user) ?? {}
     this.#states.set(alias, users.set(user, state))

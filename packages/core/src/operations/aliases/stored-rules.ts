@@ -82,7 +82,8 @@ export class StoredRules {
 
   #store(id: string, exists: boolean): void {
     const key = id.slice(0, id.lastIndexOf(':'))
-    const [values, value] = [this.#values.get(key) ?? new Set<number>(), Number(id.slice(key.length + 1))]
+    const values = this.#values.get(key) ?? new Set<number>()
+    const value = Number(id.slice(key.length + 1))
     if (exists && !RULES.some((rule) => key.endsWith(`:${rule}`))) this.#unknown.add(id)
     else this.#unknown.delete(id)
     if (exists) values.add(value)

@@ -149,7 +149,8 @@ export class Backups {
     const keys = batch.map(({ key }) => key)
     const [sizes, owned] = await Promise.all([records.getMany(SIZES, keys), records.index.filterRequested(keys)])
     const entriesOf = async (stored: StoredPin, i: number): Promise<Partial<BackupEntry>[]> => {
-      const [{ key }, pin] = [stored, readPin(stored, run)]
+      const { key } = stored
+      const pin = readPin(stored, run)
       if (pin === undefined) return owned.has(key) ? this.#withRequests(key, {}) : []
       if (isChildPin(pin) || (isReleased(pin) && !owned.has(key))) return []
       run.pins++

@@ -166,7 +166,9 @@ export class ContentRestore {
   /** Gives a CID the pin that its owners need. The outcome is `restored` if the missing requests can follow. */
   async #pin(cid: CID, content: BackupContent, missing: Missing): Promise<Outcome> {
     const { state, records, denials, owners, pinning } = this.#components
-    const [{ pin, size }, key, options] = [content, pinKey(cid), this.#options]
+    const { pin, size } = content
+    const key = pinKey(cid)
+    const options = this.#options
     const found = await state.lookup(cid, options)
     const current = found === 'damaged' ? undefined : found
     const saved = pin !== undefined && this.#init.includesOperator ? retentionOf(pin).claim : -Infinity

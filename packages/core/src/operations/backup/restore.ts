@@ -125,7 +125,9 @@ export class Restore {
 
   /** @throws ClusterError `ERR_BAD_BACKUP` without a header, and after the last entry without a footer */
   async *run(lines: AsyncIterable<BackupLine>): AsyncGenerator<RestoreResult> {
-    let [batch, size, part] = [[] as Job[], 0, 'header' as 'header' | 'entries' | 'end']
+    let batch = [] as Job[]
+    let size = 0
+    let part = 'header' as 'header' | 'entries' | 'end'
     for await (const line of lines) {
       if (part === 'header') {
         if (!(await this.#isKnown(readHeader(line, this.#options.requiredFeatures))))
@@ -192,7 +194,8 @@ export class Restore {
     const isSelected =
       (this.#users.size === 0 || chosen.length > 0) &&
       cids.filter((cid) => this.#cids.size === 0 || selects(this.#cids, cidToText(cid.toV1()))).length > 0
-    const [cid, name] = [validCidOf(contents[0] ?? entry), alias && { owner, name: alias.name }]
+    const cid = validCidOf(contents[0] ?? entry)
+    const name = alias && { owner, name: alias.name }
     const run = async (): Promise<Outcome | undefined> => {
       if (!isSelected) return undefined
       return name === undefined
@@ -205,7 +208,8 @@ export class Restore {
   }
 
   #recordJob({ key, value: text }: BackupEntry): Job {
-    const [kind, value] = [BACKUP_KINDS.find((each) => each.idOf(key) !== undefined), Buffer.from(text)]
+    const kind = BACKUP_KINDS.find((each) => each.idOf(key) !== undefined)
+    const value = Buffer.from(text)
     if (kind?.decode(key, value) === undefined)
       throw new Error(`it is no record of a known kind, as of version ${VERSION}. A newer version may restore it`)
     if (kind === DENIALS || kind === REMOVED_USERS || kind === REVOKED_CREATORS) this.#withdrawn.add(key)
@@ -263,7 +267,8 @@ export class Restore {
     const account = name === undefined ? undefined : await this.#components.records.get(USERS, name)
     if (account === undefined) return
     const { seconds } = account.created
-    const [saved, removal] = [USERS.decode(key, value), REMOVED_USERS.decode(key, value)]
+    const saved = USERS.decode(key, value)
+    const removal = REMOVED_USERS.decode(key, value)
     if (saved ? saved.created.seconds !== seconds : seconds > (removal?.at.seconds ?? 0))
       this.#recreated.add(account.name)
   }
@@ -271,7 +276,8 @@ export class Restore {
   /** The outcome for an IPNS record or key that the cluster has replaced. */
   #newerIpnsState(key: string, value: Uint8Array): Outcome | undefined {
     const { ipns } = this.#components.table
-    const [signed, stored] = [SIGNED_NAMES.decode(key, value), IPNS_KEYS.decode(key, value)]
+    const signed = SIGNED_NAMES.decode(key, value)
+    const stored = IPNS_KEYS.decode(key, value)
     const { name, alias } = signed ?? stored ?? {}
     if (name === undefined || alias === undefined) return undefined
     if (signed !== undefined && signed.sequence < (ipns.signed(name)?.sequence ?? 0n)) return { outcome: 'present' }

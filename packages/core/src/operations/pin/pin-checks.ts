@@ -88,7 +88,8 @@ const PREFERENCE_RULE = 'they must be available, and apply only to replicas that
 
 /** True if a pin is on as many preferred peers as it can be. The allocator uses them only for missing replicas. */
 function isPreferenceApplied({ allocations }: Pin, { userAllocations }: Preference): boolean {
-  const [preferred, allocated] = [new Set(userAllocations), new Set(allocations)]
+  const preferred = new Set(userAllocations)
+  const allocated = new Set(allocations)
   if (preferred.size === 0) return true
   return allocated.size > 0 && (preferred.isSubsetOf(allocated) || allocated.isSubsetOf(preferred))
 }

@@ -138,7 +138,8 @@ export class PinPolicies {
     const { policies, childPins } = this.#components
     const name = policyNameOf(rootPin)
     if (rootPin.type !== 'meta-pin' || !policies.isEnabled || name === policyNameOf(existing)) return
-    const [policy, peers] = [transitionFrom === undefined ? undefined : policies.find(name), policies.peers()]
+    const policy = transitionFrom === undefined ? undefined : policies.find(name)
+    const peers = policies.peers()
     const mustLeave = (peer: PeerId): boolean =>
       policy !== undefined && exclusionOf(policy, peers.get(peer)) !== undefined
     const change = async (shard: Pin): Promise<Pin> => {
@@ -164,7 +165,8 @@ export class PinPolicies {
    */
   converted(pin: Pin, result: Pin): Pin {
     const { policies } = this.#components
-    const [current, name] = [policyNameOf(pin), policyNameOf(result)]
+    const current = policyNameOf(pin)
+    const name = policyNameOf(result)
     if (!policies.isEnabled || name === current) return pin
     if (name === undefined || name !== policies.find(current)?.after?.policy)
       throw new ClusterError('ERR_PIN_CONFLICT', 'the policy of the pin was changed during the conversion. Try again')

@@ -136,7 +136,8 @@ export class Removals {
     const key = pinKey(pin.cid)
     return requests.exclusively(key, async () => {
       if (!isSamePin(await state.get(pin.cid, options), pin) || (await isStillDue?.()) === false) return 'deferred'
-      const [{ claim, end }, hasOwners] = [retentionOf(pin), await owners.exist(key)]
+      const { claim, end } = retentionOf(pin)
+      const hasOwners = await owners.exist(key)
       if (hasOwners || (claim < end && !isReleased(pin)))
         return (await this.#endClaim(pin, hasOwners ? Infinity : end, options)) ? 'kept' : 'deferred'
       // A late extension can bring the pin back, so its shards are left to the `unused-shards` controller.

@@ -94,7 +94,8 @@ export class TrashPeers {
 /** Merges the entries of two peers for one CID. A peer that was down has removed the pin later, but an older version. */
 export function combined(a: PeerEntry, b: PeerEntry): PeerEntry {
   const isFirst = a.pin.length > 0 && (a.removedAt <= b.removedAt || b.pin.length === 0)
-  const [timeLeft, bytes] = [Math.max(a.timeLeft, b.timeLeft), Math.max(a.bytes, b.bytes)]
+  const timeLeft = Math.max(a.timeLeft, b.timeLeft)
+  const bytes = Math.max(a.bytes, b.bytes)
   return { ...(isFirst ? a : b), isHeld: a.isHeld || b.isHeld, timeLeft, bytes }
 }
 

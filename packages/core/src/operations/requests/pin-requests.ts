@@ -202,7 +202,8 @@ export class PinRequests {
           : each.id === version.repeats && each.failure === ''
       const previous = existing.findLast(isUpdated)
       const { id, created } = previous ?? this.#newIdentity()
-      const [labels, alias] = [labelsFor(previous), version?.tagFor(previous?.alias)]
+      const labels = labelsFor(previous)
+      const alias = version?.tagFor(previous?.alias)
       const placement = await placements.resolve(await this.policyFor(owner, labels), alias, options)
       const request: PinRequest = {
         ...withUnknownFields(labels, unknownFieldsOf(previous)),
@@ -320,7 +321,8 @@ export class PinRequests {
    * @throws ClusterError `ERR_QUOTA`
    */
   restore(request: PinRequest, options: { bytes: number | undefined; checksQuota: boolean }): Promise<void> {
-    const [{ owner, id }, key] = [request, pinKey(request.cid)]
+    const { owner, id } = request
+    const key = pinKey(request.cid)
     return this.#byOwner.run(owner, async () => {
       const bytes = (await this.#records.get(SIZES, key))?.bytes ?? options.bytes
       const existing = await this.find(owner, key)
@@ -351,7 +353,8 @@ export class PinRequests {
   }
 
   async #judge(key: string, bytes: number, isFinal: boolean, margin?: number): Promise<void> {
-    const [records, fetches] = [this.#records, this.fetches]
+    const records = this.#records
+    const fetches = this.fetches
     const owners = (await records.index.owners(key)).sort()
     if (owners.length === 0) return fetches.update(key, bytes, { before: [], after: [] })
     if ((await records.get(SIZES, key)) !== undefined) return
@@ -407,7 +410,8 @@ export class PinRequests {
 
   /** Clients of the Pinning Service API paginate by the creation time, so each request gets its own millisecond. */
   #newIdentity(): Pick<PinRequest, 'id' | 'created'> {
-    const [now, next] = [Date.now(), this.#lastCreated + 1]
+    const now = Date.now()
+    const next = this.#lastCreated + 1
     // After a clock was set back, its wrong time must not pass on to later requests: it decides their retention.
     const time = (this.#lastCreated = next > now && next - now <= MAX_CREATION_LEAD ? next : now)
     return { id: timeDigits(time) + randomBytes(6).toString('hex'), created: Time.fromDate(new Date(time)) }

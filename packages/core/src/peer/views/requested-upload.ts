@@ -30,7 +30,9 @@ export async function* uploadRequested(
   const counted = new Map<string, number | undefined>()
   const pinned: CID[] = []
   const warnings = new Set<string | undefined>()
-  let [rootCount, expected, hasUnrelated] = [0, 0, false]
+  let rootCount = 0
+  let expected = 0
+  let hasUnrelated = false
   const outputs = adder.add(entries, params, {
     signal,
     async beforePin(roots) {

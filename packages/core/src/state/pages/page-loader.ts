@@ -49,7 +49,8 @@ export class PageLoader {
   }
 
   #endPage(): void {
-    const [first, end] = [this.#first, this.#end]
+    const first = this.#first
+    const end = this.#end
     if (first === end) return
     this.#writer.add({ first, end, ...this.#merger.takeUntil(end), origin: 'missing' })
     this.#first = end

@@ -319,7 +319,8 @@ export class LocalTrash implements Startable {
   /** Completes a new entry with the facts that its batch could not wait for. @returns false if it is of no use */
   async #keep(cid: CID, entry: LocalEntry, options: AbortOptions): Promise<boolean> {
     const { datastore, records } = this.#components
-    const [key, pin] = [pinKey(cid), trashedPin(cid, entry.pin)]
+    const key = pinKey(cid)
+    const pin = trashedPin(cid, entry.pin)
     if ((await this.#filterDue([{ key, ...entry }])).length > 0) return false
     if (entry.dueAt === Infinity || entry.bytes > 0) return true
     const isHeld = await this.holds(pin, options)

@@ -10,7 +10,8 @@ import { CID } from 'multiformats/cid'
 import { Denials } from '../../../src/access/denylist/index.ts'
 import { Records } from '../../../src/consensus/records/index.ts'
 
-const [A, B] = [CID.parse('bafkqaalb'), CID.parse('bafkqaalc')]
+const A = CID.parse('bafkqaalb')
+const B = CID.parse('bafkqaalc')
 let directory: string
 let mirror: string
 let heads: string | undefined

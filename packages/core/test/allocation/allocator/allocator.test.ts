@@ -7,7 +7,11 @@ import { metricsAllocator } from '../../../src/allocation/allocator/index.ts'
 import { MetricStore } from '../../../src/allocation/monitor/index.ts'
 import { metric, peer, published } from './metrics.ts'
 
-const [A, B, C, D, GONE] = [peer(1), peer(2), peer(3), peer(4), peer(99)]
+const A = peer(1)
+const B = peer(2)
+const C = peer(3)
+const D = peer(4)
+const GONE = peer(99)
 
 /** Free space decreases from one peer to the next. */
 function freespace(...peers: PeerId[]): Metric[] {

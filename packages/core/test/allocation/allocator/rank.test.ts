@@ -29,7 +29,8 @@ describe('rankPeers', () => {
   })
 
   it('alternates between groups, beginning with the one with the most free space', () => {
-    const [eu, us] = ['eu', 'us']
+    const eu = 'eu'
+    const us = 'us'
     const all = [
       { region: eu, room: 1n },
       { region: eu, room: 9n },

@@ -9,7 +9,9 @@ import type { AllocationRequest } from '../../../src/allocation/allocator/index.
 import { metric, peer, published } from './metrics.ts'
 import { testSizes } from './pin-sizes.ts'
 
-const [A, B, C] = [peer(0), peer(1), peer(2)]
+const A = peer(0)
+const B = peer(1)
+const C = peer(2)
 const ONE_REPLICA = { replicationFactorMin: 1, replicationFactorMax: 1 }
 const MIB = 1 << 20
 

@@ -59,7 +59,8 @@ describe('MetricStore', () => {
     ['text', (n) => ({ peer: `p${n}`, value: 'x'.repeat(60_000) })]
   ])('keeps space and expired metrics for trusted peers if others fill it with %s', (_, hostile) => {
     const store = new MetricStore((peer) => PEERS.includes(peer))
-    const [now, expire] = [2_000_000_000n, 10n ** 18n]
+    const now = 2_000_000_000n
+    const expire = 10n ** 18n
     store.add(metricOf({ peer: PEERS[1], value: 'expired' }), 0n)
     let kept = 0
     while (kept < 100_000 && store.add(metricOf({ ...hostile(kept), expire }), now)) kept++

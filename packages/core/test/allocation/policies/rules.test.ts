@@ -95,7 +95,8 @@ const sitesOf = (peers: PeerProfiles, some: readonly string[]): number =>
 it('chooses a full set of peers with the best possible spread', () => {
   fc.assert(
     fc.property(clusters, policies, (peers, policy) => {
-      const [ranked, count] = [[...peers.keys()], policy.replicas.max]
+      const ranked = [...peers.keys()]
+      const count = policy.replicas.max
       const chosen = chooseSpread(policy, peers, { ranked, count })
       expect(new Set(chosen).size).toBe(Math.min(count, peers.size))
       expect(chosen[0]).toBe(ranked[0])

@@ -55,7 +55,8 @@ async function repin(consensus: CrdtConsensus, name: string): Promise<void> {
 
 it('keeps a concurrent move if a re-pin arrives before the conflict is resolved', async () => {
   const deltas = new TestBlocks()
-  const [a, b] = [await start(deltas), await start(deltas)]
+  const a = await start(deltas)
+  const b = await start(deltas)
   await a.logPin({ ...pinOf(CID, 'old'), allocations: [PEER_A] })
   await b.syncFrom(a.heads, PEER_A, 60_000)
   const pin = await read(a)
@@ -71,7 +72,8 @@ it.each([
   ['re-pin', repin]
 ])('keeps a %s that arrives between a merge and the resolution of its conflict', async (_, change) => {
   const deltas = new TestBlocks()
-  const [a, b] = [await start(deltas), await start(deltas)]
+  const a = await start(deltas)
+  const b = await start(deltas)
   await a.logPin({ ...pinOf(CID, 'old'), allocations: [PEER_A] })
   await b.syncFrom(a.heads, PEER_A, 60_000)
   for (const name of ['first', 'second']) await rename(a, name)
@@ -124,8 +126,10 @@ describe.each([0, 1])('a replacement, if replica %d has the longer history,', (l
     ['stays canceled by a re-pin despite a concurrent change of factors', [replace, pin, resize], {}, true]
   ])('%s', async (_, [before, onA, onB], merged, isKept) => {
     const deltas = new TestBlocks()
-    const [a, b] = [await start(deltas), await start(deltas)]
-    const [first, second] = [replacingPeer(a, confirm), replacingPeer(b, confirm)]
+    const a = await start(deltas)
+    const b = await start(deltas)
+    const first = replacingPeer(a, confirm)
+    const second = replacingPeer(b, confirm)
     for (const cid of [CID, NEXT]) await first.pinning.pin(cid, defaultPinOptions())
     await before!(first)
     await b.syncFrom(a.heads, PEER_A, 60_000)
@@ -223,7 +227,8 @@ describe.each([0, 1])('the retention of a pin, if replica %i has the longer hist
 })
 
 it('lets a Go peer shorten the expiry of a pin', () => {
-  const [permanent, expiring] = [pinOf(CID), { ...pinOf(CID), expireAt: new Time(4_000_000_000) }]
+  const permanent = pinOf(CID)
+  const expiring = { ...pinOf(CID), expireAt: new Time(4_000_000_000) }
   const merged = mergeValues([permanent, expiring].map((pin, priority) => ({ value: encodePin(pin), priority })))
   expect(decodePin(merged!).expireAt).toEqual(expiring.expireAt)
 })

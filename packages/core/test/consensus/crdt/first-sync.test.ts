@@ -18,7 +18,9 @@ import { FirstSync } from '../../../src/consensus/crdt/first-sync.ts'
 const cidOf = (n: number): CID => CID.createV1(0x55, Digest.create(0x12, new Uint8Array(32).fill(n)))
 
 it('a replica that has lost its pinset becomes ready with that of a trusted one', async () => {
-  const [topic, blocks, { logger, lines }] = [new TestTopic(), new TestBlocks(), memoryLogger()]
+  const topic = new TestTopic()
+  const blocks = new TestBlocks()
+  const { logger, lines } = memoryLogger()
   const other = testReplica({}, { deltas: blocks })
   await other.start()
   blocks.peers.push(other.consensus.set)

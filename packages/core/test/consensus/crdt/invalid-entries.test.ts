@@ -14,11 +14,14 @@ import { expect, it } from '@jest/globals'
 import { encodePin, pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 
-const [good, unreadable] = [testCid(1), testCid(2)]
+const good = testCid(1)
+const unreadable = testCid(2)
 const INVALID = Array.from({ length: 50 }, (_, i) => `no CID ${String(i).padStart(2, '0')}\n\u001b[2J`)
 
 it('invalid entries are replicated, but never treated as pins', async () => {
-  const [topic, blocks, { logger, lines }] = [new TestTopic(), new TestBlocks(), memoryLogger()]
+  const topic = new TestTopic()
+  const blocks = new TestBlocks()
+  const { logger, lines } = memoryLogger()
   const datastore = memoryDatastore()
   await datastore.open()
   const value = encodePin(pinOf(good, 'good'))

@@ -159,7 +159,8 @@ describe('a change of an existing pin', () => {
   })
 
   it('is a revision and a request if it pins again with the same placement, and otherwise an original', async () => {
-    const [renamed, elsewhere] = [valueOf({ name: 'new' }), valueOf({ allocations: [OTHER_PEER] })]
+    const renamed = valueOf({ name: 'new' })
+    const elsewhere = valueOf({ allocations: [OTHER_PEER] })
     expect(revisionOf((await written([repin(renamed)], MOVED))!)).toEqual({
       ...revisionOf(MOVED),
       edits: 4,
@@ -170,7 +171,8 @@ describe('a change of an existing pin', () => {
   })
 
   it('takes over a request of the same commit, but not that of an earlier one', async () => {
-    const [first, second] = [valueOf({ name: 'first' }), valueOf({ name: 'second' })]
+    const first = valueOf({ name: 'first' })
+    const second = valueOf({ name: 'second' })
     const request = (await written([swap(ORIGINAL, first, true)], ORIGINAL))!
     expect(revisionOf(request).survivesUnpin).toBe(true)
     expect(revisionOf((await written([swap(first, second)], request))!).survivesUnpin).toBe(false)

@@ -105,7 +105,8 @@ class Peer {
   async edit(key: number, fields: Partial<Pin>, survivesUnpin = false): Promise<void> {
     const pin = await this.get(key)
     if (pin === undefined) return
-    const [before, value] = [encodePin(pin), encodePin({ ...pin, ...fields })]
+    const before = encodePin(pin)
+    const value = encodePin({ ...pin, ...fields })
     await this.#change({
       type: 'swap',
       key: KEYS[key]!,
@@ -120,7 +121,8 @@ class Peer {
   async correct(key: number, fields: Partial<Pin>): Promise<void> {
     const pin = await this.get(key)
     if (pin === undefined) return
-    const [before, value] = [encodePin(pin), encodePin({ ...pin, ...fields })]
+    const before = encodePin(pin)
+    const value = encodePin({ ...pin, ...fields })
     await this.#change({ type: 'swap', key: KEYS[key]!, before, value, cause: 'placement', onChanged: () => {} })
   }
 
@@ -133,7 +135,8 @@ class Peer {
 
   /** Changes a pin as a user, followed by a repair in the same group commit. */
   async changeTogether(pin: Pin, repaired: Pin): Promise<void> {
-    const [key, value] = [pinKey(pin.cid), encodePin(pin)]
+    const key = pinKey(pin.cid)
+    const value = encodePin(pin)
     const changes: LocalChange[] = [
       { type: 'add', key, value },
       { type: 'swap', cause: 'placement', onChanged() {}, key, value: encodePin(repaired), before: value }

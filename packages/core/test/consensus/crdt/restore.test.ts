@@ -15,10 +15,12 @@ it.each([
   ['', async () => {}, {}],
   [', also after a cleanup', (own: TestReplica) => own.consensus.clean(), { nonce: Uint8Array.of(1) }]
 ])('a backup restores a pin that another peer has removed, on all peers%s', async (_, prepare, options) => {
-  const [topic, blocks] = [new TestTopic(), new TestBlocks()]
+  const topic = new TestTopic()
+  const blocks = new TestBlocks()
   const make = (peerId: string): TestReplica =>
     testReplica({}, { peerId, broadcaster: topic.broadcaster(peerId), deltas: blocks })
-  const [own, other] = [make(PEER_A), make(PEER_B)]
+  const own = make(PEER_A)
+  const other = make(PEER_B)
   blocks.peers.push(own.consensus.set, other.consensus.set)
   await own.start()
   await other.start()

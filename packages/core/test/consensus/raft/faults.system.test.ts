@@ -72,7 +72,8 @@ describe('the log of another cluster', () => {
       await raft.replaceAll(Readable.from([pins]))
       await datastore.close()
     }
-    const [a, b] = [await cluster.restart(servers[0]), await cluster.restart(servers[1])]
+    const a = await cluster.restart(servers[0])
+    const b = await cluster.restart(servers[1])
     await Promise.all([a.raft.ready(), b.raft.ready()])
     const c = await cluster.restart(servers[2])
     await until('it reports the fault', () => c.raft.fault !== undefined)

@@ -327,7 +327,8 @@ describe('three peers', () => {
     await first.raft.logPin(pin(2))
 
     // Most members of the old cluster come back, and form their own cluster.
-    const [lost, other] = [await cluster.restart(b), await cluster.restart(c)]
+    const lost = await cluster.restart(b)
+    const other = await cluster.restart(c)
     await lost.raft.logPin(pin(3))
     await until('it is told', () => first.lines.some((line) => line.includes('log has diverged')))
     await first.raft.logPin(pin(4))

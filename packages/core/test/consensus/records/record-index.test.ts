@@ -69,7 +69,8 @@ it('agrees with a scan of the records after any commits, and after a rebuild', a
 
 it('counts removed content for its last owner until the grace period ends', async () => {
   using now = jest.spyOn(Date, 'now').mockReturnValue(0)
-  const [datastore, cid] = [memoryDatastore(), testCid(1)]
+  const datastore = memoryDatastore()
+  const cid = testCid(1)
   const records = new Records({ datastore, logger: nullLogger, gracePeriod: 60_000 })
   await startAll([datastore, records])
   await records.caughtUp()

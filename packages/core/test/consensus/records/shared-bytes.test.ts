@@ -19,9 +19,7 @@ it('never lets the versions of a user cost less than their distinct blocks', () 
 })
 
 it('subtracts the shared bytes of a version only while its base is kept', () => {
-  const [first, second] = [
-    { id: '1', key: 'a' },
-    { id: '2', key: 'b', base: { id: '1', sharedBytes: 90 } }
-  ]
+  const first = { id: '1', key: 'a' }
+  const second = { id: '2', key: 'b', base: { id: '1', sharedBytes: 90 } }
   expect([sharedBytes([second, first]), sharedBytes([second])]).toEqual([90, 0])
 })

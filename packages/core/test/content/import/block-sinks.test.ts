@@ -32,7 +32,8 @@ const block: Block = { cid: testCid(1), data: new Uint8Array() }
 
 describe('BlockSinks', () => {
   it('sends every block to all sinks, at the speed of the slowest', async () => {
-    const [a, b] = [new FakeSink(), new FakeSink()]
+    const a = new FakeSink()
+    const b = new FakeSink()
     const sinks = new BlockSinks([a, b], ['x', 'y'])
     expect(sinks.allocations).toEqual(['x', 'y'])
     expect(sinks.put(block)).toBeUndefined()
@@ -49,7 +50,8 @@ describe('BlockSinks', () => {
   })
 
   it('fails only once all sinks have failed', async () => {
-    const [a, b] = [new FakeSink(), new FakeSink()]
+    const a = new FakeSink()
+    const b = new FakeSink()
     const sinks = new BlockSinks([a, b], [])
     a.abort(new Error('a is full'))
     expect(sinks.put(block)).toBeUndefined()
@@ -62,7 +64,8 @@ describe('BlockSinks', () => {
   })
 
   it('aborts all sinks', () => {
-    const [a, b] = [new FakeSink(), new FakeSink()]
+    const a = new FakeSink()
+    const b = new FakeSink()
     const sinks = new BlockSinks([a, b], [])
     sinks.abort(new Error('canceled'))
     expect([a.failed.aborted, b.failed.aborted, sinks.failed.aborted]).toEqual([true, true, true])
@@ -71,7 +74,9 @@ describe('BlockSinks', () => {
 
 describe('optional sinks', () => {
   it('share one timeout, after which those that stall are dropped', async () => {
-    const [required, quick, stalled] = [new FakeSink(), new FakeSink(), new FakeSink()]
+    const required = new FakeSink()
+    const quick = new FakeSink()
+    const stalled = new FakeSink()
     const sinks = new BlockSinks([required], [], { sinks: [quick, stalled], timeout: 10 })
     stalled.wait = new Promise(() => {})
     await sinks.put(block)

@@ -11,7 +11,8 @@ import type { StoredBlocks } from '../../../src/ipfs/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
 
 const DAY = 24 * 3_600_000
-const [FIRST, SECOND] = [testCid(1), testCid(2)]
+const FIRST = testCid(1)
+const SECOND = testCid(2)
 const LEAF = rawBlock(Buffer.from('leaf')).cid
 const INTERIOR = cborBlock([LEAF]).cid
 const NO_BLOCKS = { getBlock: () => Promise.reject(new Error('not expected')) }

@@ -7,7 +7,8 @@ import type { LocalReplicas } from '../../../src/content/verify/local-replicas.t
 import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
 
 const INTACT: ReplicaReading = { blocks: 1, size: 1, found: 0, repaired: 0, accepted: 0, damaged: [], error: '' }
-const [CID, HOUR] = [testCid(1), 3_600_000]
+const CID = testCid(1)
+const HOUR = 3_600_000
 
 function setUp() {
   useFakeClock()

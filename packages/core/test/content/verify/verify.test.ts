@@ -24,7 +24,8 @@ afterEach(() => void jest.useRealTimers())
 const DAMAGES = ['flipped', 'truncated', 'missing'] as const
 
 function damage(peer: string, cid: CID, kind: (typeof DAMAGES)[number]): void {
-  const [blocks, key] = [cluster.blocksOf(peer), blockKey(cid)]
+  const blocks = cluster.blocksOf(peer)
+  const key = blockKey(cid)
   const data = blocks.get(key)!
   if (kind === 'missing') blocks.delete(key)
   else blocks.set(key, kind === 'flipped' ? data.with(0, data[0]! ^ 1) : data.subarray(0, -1))

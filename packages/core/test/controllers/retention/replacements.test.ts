@@ -16,8 +16,11 @@ import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
 import { replacingPeer } from './replacing-peer.ts'
 import type { ReplacingPeer } from './replacing-peer.ts'
 
-const [A, B, C] = [testCid(1), testCid(2), testCid(3)]
-const [CREATED, LATER] = [new Time(1_700_000_000), new Time(1_700_000_060)]
+const A = testCid(1)
+const B = testCid(2)
+const C = testCid(3)
+const CREATED = new Time(1_700_000_000)
+const LATER = new Time(1_700_000_060)
 const UNCONFIRMED = '0 of 1 (peer1: pinning)'
 
 let consensus: SyncingConsensus

@@ -16,7 +16,8 @@ import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
 const GRACE_PERIOD = 60_000
 /** Milliseconds in which each candidate is checked during its grace period. */
 const CHECK = 2500
-const [ROOT, SECOND_ROOT] = [testCid(1), testCid(2)]
+const ROOT = testCid(1)
+const SECOND_ROOT = testCid(2)
 const SHARDS = [testCid(11), testCid(12)] as const
 const BLOCK = cborBlock({ ...SHARDS })
 const CHILD_PINS = [...SHARDS, BLOCK.cid]

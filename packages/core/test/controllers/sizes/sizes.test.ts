@@ -56,7 +56,9 @@ afterEach(async () => {
 
 /** Starts a peer whose fetches report 100 bytes. */
 function startPeer(followerMode = false): { sizes: Sizes; consensus: FakeConsensus } {
-  const [consensus, events, peerId] = [new FakeConsensus(), new EventBus<ClusterEvents>(), PEERS[writers.length + 2]!]
+  const consensus = new FakeConsensus()
+  const events = new EventBus<ClusterEvents>()
+  const peerId = PEERS[writers.length + 2]!
   consensus.hooks = { onPut() {}, onDelete: (cid) => events.emit('pin:delete', { cid }) }
   const ipfs: SizesComponents['ipfs'] = {
     pin: async (_pin, options) => options?.onBytes?.(100),
@@ -130,7 +132,9 @@ it('writes nothing on a follower', async () => {
 })
 
 it('keeps a size until every peer has removed the pin', async () => {
-  const [first, second, pin] = [startPeer(), startPeer(), newPin()]
+  const first = startPeer()
+  const second = startPeer()
+  const pin = newPin()
   for (const { consensus } of [first, second]) await consensus.logPin(pin)
   await first.sizes.fetch(pin, {})
   await elapse(10)
@@ -152,7 +156,8 @@ it('removes a size whose unpin was missed', async () => {
 })
 
 it('checks the quota of a request that arrives after its fetch has ended', async () => {
-  const [{ sizes, consensus }, block] = [startPeer(), randomBlock(100)]
+  const { sizes, consensus } = startPeer()
+  const block = randomBlock(100)
   const pin = asRequested(newPin(block.cid))
   await node.putBlocks([block])
   await consensus.logPin(pin)

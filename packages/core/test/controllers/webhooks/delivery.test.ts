@@ -72,7 +72,8 @@ class Sender {
 
 async function pin(n: number, fields: Partial<Pin> = {}): Promise<void> {
   const cid = CID.createV1(0x55, identity.digest(Buffer.from(String(n))))
-  const [key, next] = [pinKey(cid), { ...emptyPin(cid), name: `pin${n}`, timestamp: Time.now(), ...fields }]
+  const key = pinKey(cid)
+  const next = { ...emptyPin(cid), name: `pin${n}`, timestamp: Time.now(), ...fields }
   const before = pinset.get(key)
   pinset.set(key, next)
   for (const { datastore, webhooks, events } of running.values()) {

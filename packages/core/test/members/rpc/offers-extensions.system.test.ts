@@ -14,7 +14,8 @@ it.each([
   { kind: 'a peer of this project', protocols: [EXTENSION_PROTOCOL, RPC_PROTOCOL], isOffered: true },
   { kind: 'a Go peer', protocols: [RPC_PROTOCOL], isOffered: false }
 ])('recognizes $kind before and after it announces its protocols', async ({ protocols, isOffered }) => {
-  const [{ net: network }, other] = [await networks.start(), await networks.start()]
+  const { net: network } = await networks.start()
+  const other = await networks.start()
   const { peerId } = other.net
   const rpc = rpcClient()({ peerId: network.peerId, network })
   const ask = (): Promise<boolean> => offersExtensions({ network, rpc }, peerId, {})
@@ -37,7 +38,8 @@ it.each([
 })
 
 it('does not take a peer with another version of the extensions for a Go peer', async () => {
-  const [{ net: network }, other] = [await networks.start(), await networks.start()]
+  const { net: network } = await networks.start()
+  const other = await networks.start()
   const { peerId } = other.net
   for (const protocol of [EXTENSION_PROTOCOL.replace(/[^/]+$/, '99.0.0'), RPC_PROTOCOL])
     await other.net.handle(protocol, (stream) => void stream.close())

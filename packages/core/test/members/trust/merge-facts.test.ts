@@ -108,7 +108,9 @@ describe('facts that a compromised peer has padded', () => {
 })
 
 it('drops only the invalid entries of another peer', () => {
-  const [a, b, c] = [idOf('a'), idOf('b'), idOf('c')]
+  const a = idOf('a')
+  const b = idOf('b')
+  const c = idOf('c')
   const valid = factsOf({ revoked: [a], tags: { [a]: TAGS }, scheduling: { [a]: CORDON } })
   const tags = {
     ...valid.tags,

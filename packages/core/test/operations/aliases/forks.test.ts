@@ -54,7 +54,8 @@ it('reports exactly the edits that the newest version lacks, whatever was pruned
   const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
     /** The IDs of each version and of its ancestors. */
     const lineage = new Map<string, Set<string>>()
-    const [edits, pruned] = [[] as string[], new Set<string>()]
+    const edits = [] as string[]
+    const pruned = new Set<string>()
     let sides = [history('0'), history('0')]
     const heal = (): void => {
       const all = sides.flatMap(({ versions }) => versions).filter(({ id }) => !pruned.has(id))
@@ -68,7 +69,9 @@ it('reports exactly the edits that the newest version lacks, whatever was pruned
         heal()
         continue
       }
-      const [id, before, { cid }] = [String(i + 1), sides[side]!, rawBlock(Buffer.of(i))]
+      const id = String(i + 1)
+      const before = sides[side]!
+      const { cid } = rawBlock(Buffer.of(i))
       const parents = parentsFor(before.versions, cid)
       lineage.set(id, new Set([id, ...parents.flatMap((parent) => [...(lineage.get(parent) ?? [])])]))
       if (action === 'edit') edits.push(id)

@@ -51,7 +51,8 @@ describe('the order of runs', () => {
 
   it.each([10, 1e12])('orders overlapping runs by their starts, after a version from the time %d', (time) => {
     const first = run(new History(), '1', { epoch: 0, started: time })
-    const [slow, fast] = [first.nextOrder(20), first.nextOrder(30)]
+    const slow = first.nextOrder(20)
+    const fast = first.nextOrder(30)
     expect(idsOf(run(run(first, '2', fast), '3', slow).versions)).toBe('2 3 1')
   })
 })
@@ -125,7 +126,8 @@ describe('a merge', () => {
             all
               .filter((each) => each.isSaved === isSaved)
               .map(({ text, epoch, started }) => withTag(version(text), { order: { epoch, started } }))
-          const [live, saved] = [pruned(new History(part(false), { keep })), { versions: part(true), rules: rules({}) }]
+          const live = pruned(new History(part(false), { keep }))
+          const saved = { versions: part(true), rules: rules({}) }
           const { history } = merge(live, saved, NOW)
           const kept = pruned(history).versions.map(({ id }) => id)
           expect(kept).toEqual(

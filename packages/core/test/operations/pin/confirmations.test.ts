@@ -256,7 +256,8 @@ it('keeps both replicas if two peers each allocate a pin to the other, until the
   const [one, two] = peers as [TestPeer, TestPeer]
   const data = Buffer.from('content')
   const cid = CID.createV1(0x55, await sha256.digest(data))
-  const [here, there] = [allocated(1, [PEER], cid), allocated(1, [OTHER_PEER], cid)]
+  const here = allocated(1, [PEER], cid)
+  const there = allocated(1, [OTHER_PEER], cid)
   const holds = ({ ipfs: node }: TestPeer): boolean => node.held.has(here.cid.toString())
   const retains = async ({ useCases }: TestPeer): Promise<boolean> =>
     (await useCases.local.holdings())?.retained.length === 1

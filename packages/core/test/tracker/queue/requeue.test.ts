@@ -126,7 +126,8 @@ it('can be stopped while it waits for capacity', async () => {
 
 it('can be stopped while it lists the pins of the IPFS node, even if the queue is full', async () => {
   const scene = new Scene(1, 2)
-  const [asked, answered] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const asked = Promise.withResolvers<void>()
+  const answered = Promise.withResolvers<void>()
   scene.ipfs.pins = async function* () {
     asked.resolve()
     await answered.promise

@@ -39,7 +39,8 @@ async function restart(retention = HOUR): Promise<void> {
 
 /** Removes a pin that the node holds, as the consensus and the tracker do. */
 async function remove(n: number, { bytes = 10, owner = '' } = {}): Promise<void> {
-  const [key, pin] = [keyOf(n), owner === '' ? pinOf(testCid(n)) : asRequested(pinOf(testCid(n)))]
+  const key = keyOf(n)
+  const pin = owner === '' ? pinOf(testCid(n)) : asRequested(pinOf(testCid(n)))
   const release = RELEASES.put(key, { at: Time.now(), requests: [{ ...PinRequest.zero(), cid: pin.cid, owner }] })
   await records.change([SIZES.put(key, { bytes }), release])
   await ipfs.pin(pin)

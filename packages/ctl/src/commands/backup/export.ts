@@ -28,7 +28,8 @@ so after it has written a backup that may be incomplete, and prints warnings.
     const { stderr } = this.context
     return this.ask(async (client, output) => {
       await requireExtended(client, 'create backups')
-      const [line, verifier] = [new LiveLine(stderr), new BackupVerifier('the response of the peer')]
+      const line = new LiveLine(stderr)
+      const verifier = new BackupVerifier('the response of the peer')
       const { promise: verified, resolve } = Promise.withResolvers<BackupFooter>()
       async function* bytes(): AsyncGenerator<Uint8Array> {
         try {

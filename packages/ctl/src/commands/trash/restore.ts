@@ -66,7 +66,8 @@ and exits with status 2.
           if (!(error instanceof ApiError)) throw error
           stderr.write(`error : ${cidToText(cid)}: ${escapeControls(error.message)}\n`)
         })
-      let [total, restored] = [0, 0]
+      let total = 0
+      let restored = 0
       const entries = flags.all ? selectTrash(client, flags, given) : named
       for await (const pin of pMapIterable(entries, restore, { concurrency: CONCURRENCY })) {
         total++

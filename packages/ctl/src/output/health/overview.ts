@@ -80,7 +80,8 @@ function percent(fraction: number): string {
 
 function workOf(peers: readonly PeerOverview[]): string {
   const sum = (key: 'inProgress' | 'failed'): number => peers.reduce((total, peer) => total + (peer[key] ?? 0), 0)
-  const [inProgress, failed] = [sum('inProgress'), sum('failed')]
+  const inProgress = sum('inProgress')
+  const failed = sum('failed')
   return `${inProgress > 0 ? `, ${countOf(inProgress)} in progress` : ''}${failed > 0 ? `, ${countOf(failed, 'failed pin')}` : ''}`
 }
 

@@ -36,7 +36,9 @@ export async function readPage(
   options: PageOptions
 ): Promise<Page> {
   const pins: StoredPin[] = []
-  let [count, bytes, last] = [0, 0, undefined as RankedPin | undefined]
+  let count = 0
+  let bytes = 0
+  let last = undefined as RankedPin | undefined
   for await (const batch of (selection.order === 'key' ? byKey : byTime)(source, selection, limit + 1, options))
     for (const pin of batch) {
       if (last !== undefined && (count === limit || bytes > MAX_PAGE_BYTES))

@@ -99,7 +99,8 @@ class Issuer {
   /** Starts the authorization code flow with PKCE. The provider validates the redirect URI. */
   async authorize(redirectUri: string): Promise<OidcLogin> {
     const client = await this.#client('browser')
-    const [state, codeVerifier] = [openid.randomState(), openid.randomPKCECodeVerifier()]
+    const state = openid.randomState()
+    const codeVerifier = openid.randomPKCECodeVerifier()
     const parameters = { ...(await this.#parameters(codeVerifier)), redirect_uri: redirectUri, state }
     let url
     try {

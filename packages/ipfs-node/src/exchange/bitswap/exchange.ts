@@ -285,7 +285,8 @@ class Peer implements WantPeer {
 
   constructor(id: string, components: ResponderComponents, newSender: NewSender) {
     // Two streams, so that our wants are not queued behind blocks.
-    const [forResponses, forWants] = [newSender(true), newSender(false)]
+    const forResponses = newSender(true)
+    const forWants = newSender(false)
     this.id = id
     this.#newSender = newSender
     this.#senders = [forResponses, forWants]

@@ -136,7 +136,8 @@ export const filesStat: Command<ReadContext> = {
     const blocks = blocksOf(path)
     const { cid } = await resolve(blocks, parsePath(path), read)
     const node = await unixfsNode(blocks, cid, read)
-    let [links, linkedSize] = [0, 0]
+    let links = 0
+    let linkedSize = 0
     for await (const { size } of listLinks(node)) {
       links++
       linkedSize += size

@@ -22,7 +22,8 @@ async function nodeWith(blocks: readonly Uint8Array[]): Promise<{ node: TestNode
 
 describe('a peer that sends wants by Bitswap', () => {
   it('receives blocks and presences', async () => {
-    const [small, large] = [Buffer.from('small'), Buffer.alloc(2000, 'large')]
+    const small = Buffer.from('small')
+    const large = Buffer.alloc(2000, 'large')
     const { address, cids } = await nodeWith([small, large])
     const messages: Message[] = []
     await using client = await BitswapClient.connect(address, (message) => messages.push(message))

@@ -9,7 +9,8 @@ import type { WantPeer } from '../../../src/exchange/bitswap/want-manager.ts'
 import { HEDGE_DELAY, STALL_TIMEOUT } from '../../../src/exchange/hedging.ts'
 import { keyOf } from '../../../src/store/block-store.ts'
 
-const [one, other] = [rawBlock('one'), rawBlock('other')]
+const one = rawBlock('one')
+const other = rawBlock('other')
 const keyOfCid = ({ multihash }: CID): string => keyOf(multihash.bytes)
 const never = new AbortController().signal
 

@@ -17,7 +17,8 @@ const LOOPBACK = { profile: 'loopback' } as const
 
 describe('the blocks protocol', () => {
   it('is supported by every node that is not offline', async () => {
-    const [node, offline] = [await startNode(LOOPBACK), await startNode()]
+    const node = await startNode(LOOPBACK)
+    const offline = await startNode()
     expect((await node.client.id()).protocols).toContain(BLOCKS_PROTOCOL)
     expect((await offline.client.id()).protocols ?? []).not.toContain(BLOCKS_PROTOCOL)
   })
@@ -66,7 +67,8 @@ describe('the blocks protocol', () => {
   it('resumes with another peer when the first one disconnects', async () => {
     const { root, blocks } = await dagOf(pseudoRandom(5_000_000))
     const node = await startNode(LOOPBACK)
-    const [breaking, whole] = [new ServingHost(), new ServingHost()]
+    const breaking = new ServingHost()
+    const whole = new ServingHost()
     for (const [key, bytes] of blocks) breaking.blocks.set(key, bytes)
     const first = await breaking.start()
     const { get } = breaking.store
@@ -90,7 +92,8 @@ describe('the blocks protocol', () => {
 
   it('fetches only missing blocks', async () => {
     const content = pseudoRandom(2_000_000)
-    const [old, fresh] = [await dagOf(content), await dagOf(Buffer.concat([content, Buffer.from('and more')]))]
+    const old = await dagOf(content)
+    const fresh = await dagOf(Buffer.concat([content, Buffer.from('and more')]))
     const host = new ServingHost()
     for (const { blocks } of [old, fresh]) for (const [key, bytes] of blocks) host.blocks.set(key, bytes)
     const node = await startNode(LOOPBACK)
@@ -105,7 +108,8 @@ describe('the blocks protocol', () => {
   it('asks another peer if one is busy', async () => {
     const { root, blocks } = await dagOf(pseudoRandom(1_000_000))
     const node = await startNode(LOOPBACK)
-    const [busy, free] = [new ServingHost(), new ServingHost()]
+    const busy = new ServingHost()
+    const free = new ServingHost()
     for (const host of [busy, free]) for (const [key, bytes] of blocks) host.blocks.set(key, bytes)
     await connect(node, await busy.start(0))
     await connect(node, await free.start())

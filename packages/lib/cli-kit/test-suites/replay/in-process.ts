@@ -19,7 +19,8 @@ export type RunHere = (
 /** Runs a program within this process, with its own streams and environment. */
 export function inProcess(run: (argv: readonly string[], io: Io) => Promise<number>): RunHere {
   return async (argv, env = {}, { stdin = '', isTTY = false, columns } = {}) => {
-    const [stdout, stderr] = [new Memory(isTTY, columns), new Memory(isTTY, columns)]
+    const stdout = new Memory(isTTY, columns)
+    const stderr = new Memory(isTTY, columns)
     const input = Object.assign(new PassThrough().end(stdin), { isTTY })
     const status = await run(argv, { env, stdin: input, stdout, stderr })
     return { status, stdout: stdout.text, stderr: stderr.text }

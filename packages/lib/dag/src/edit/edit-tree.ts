@@ -97,7 +97,8 @@ class Tree {
   }
 
   async #put(root: CID | undefined, path: readonly string[], cid: CID): Promise<CID> {
-    const [found, { type, link }] = [await this.#find(root, path), await this.#linkTo(cid)]
+    const found = await this.#find(root, path)
+    const { type, link } = await this.#linkTo(cid)
     const old = found[path.length]
     const oldType = old === undefined ? type : await this.#typeOf(old)
     if ((oldType === 'directory') !== (type === 'directory'))

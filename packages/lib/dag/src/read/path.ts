@@ -144,7 +144,8 @@ async function findInShard(
   let cid = root
   let bytes = rootBytes
   for (let used = 0; ;) {
-    const [shard, block] = [cid, bytes]
+    const shard = cid
+    const block = bytes
     const fanout = await timeSliced(() => fanoutOf(unixfsOf(shard, block) ?? {}))
     const bits = Math.log2(fanout)
     used += bits

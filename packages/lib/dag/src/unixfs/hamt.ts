@@ -55,7 +55,8 @@ function* shardBlocks(
 
 /** One node of a HAMT. @param links - in any order. Their names start with their {@link slotName} */
 export function shardNode(nodes: NodeBuilder, links: readonly NamedNode[], fanout: number): BuiltNode {
-  const [bits, digits] = [new Uint8Array(fanout / 8), slotName(0, fanout).length]
+  const bits = new Uint8Array(fanout / 8)
+  const digits = slotName(0, fanout).length
   for (const { name } of links) {
     const slot = Number.parseInt(name.slice(0, digits), 16)
     // The field is a big-endian number: slot 0 is the lowest bit of the last byte.

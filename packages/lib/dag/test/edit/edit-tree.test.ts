@@ -155,7 +155,8 @@ it.each(PROFILES)('gives the CID of an import of the whole tree, with %s', async
 it('reads a few blocks to replace a file in a large directory', async () => {
   const store = new Store({ hamtThreshold: 1000, maxHamtFanout: 16 })
   const model: Model = new Map(Array.from({ length: 3000 }, (_, i) => [`big/${i}`, file('old')]))
-  const [root, cid] = [await store.add(model), await store.add(new Map([['', file('new')]]))]
+  const root = await store.add(model)
+  const cid = await store.add(new Map([['', file('new')]]))
   const { blocks } = await editTree(store, root, { action: 'put', path: ['big', '7'], cid }, { profile: store.profile })
   expect(blocks.length).toBeLessThan(8)
   expect(store.reads).toBeLessThan(25)
@@ -179,11 +180,9 @@ it('starts from an empty directory', async () => {
 
 it('explains a missing path, a root that is a file, and a CID that is not UnixFS', async () => {
   const store = new Store()
-  const [root, single, cbor] = [
-    await store.add(new Map([['a', file('1')]])),
-    await store.add(new Map([['', file('1')]])),
-    cborBlock({})
-  ]
+  const root = await store.add(new Map([['a', file('1')]]))
+  const single = await store.add(new Map([['', file('1')]]))
+  const cbor = cborBlock({})
   store.put(cbor)
   await expect(store.edit(root, { action: 'remove', path: ['b', 'c'] })).rejects.toMatchObject({ code: 'ERR_NO_FILE' })
   await expect(store.edit(single, { action: 'remove', path: ['a'] })).rejects.toThrow('a single file')

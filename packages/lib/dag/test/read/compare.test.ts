@@ -24,7 +24,8 @@ function setUp(before: Tree, after: Tree, slowRead = 0) {
     into.set(blockKey(node.cid), node.data.length)
     return node
   }
-  const [old, fresh] = [new Map<string, number>(), new Map<string, number>()]
+  const old = new Map<string, number>()
+  const fresh = new Map<string, number>()
   const dag = { base: build(before, old).cid, root: build(after, fresh).cid }
   const only = (own: typeof old, other: typeof old): number =>
     own.entries().reduce((sum, [key, size]) => sum + (other.has(key) ? 0 : size), 0)
@@ -57,7 +58,8 @@ it.each(READS)('counts added and removed blocks, but no moved or shared ones, if
 
 it('needs the added blocks, but not the removed ones', async () => {
   const { compare, stored, keyOf } = setUp({ file: 'old' }, { file: 'new' })
-  const [old, fresh] = [keyOf('old'), keyOf('new')]
+  const old = keyOf('old')
+  const fresh = keyOf('new')
   stored.delete(old)
   await compare()
   stored.delete(fresh)

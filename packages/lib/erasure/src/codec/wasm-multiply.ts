@@ -20,8 +20,17 @@ export const TABLE_BYTES = 64
 const STEP_BYTES = 2 * VECTOR_BYTES
 
 /** Indices of the parameters and local variables. */
-const [TABLES, INPUTS, COUNT, OUTPUTS, LENGTH, TABLE, INPUT, LEFT] = [0, 1, 2, 3, 4, 5, 6, 7] as const
-const [NIBBLE_MASK, LOW, HIGH] = [8, 9, 10] as const
+const TABLES = 0
+const INPUTS = 1
+const COUNT = 2
+const OUTPUTS = 3
+const LENGTH = 4
+const TABLE = 5
+const INPUT = 6
+const LEFT = 7
+const NIBBLE_MASK = 8
+const LOW = 9
+const HIGH = 10
 /** Lookup tables for low and high nibbles, for each output. */
 const PRODUCTS = [11, 12, 13, 14] as const
 /** Two vectors of the first output, two of the second. */

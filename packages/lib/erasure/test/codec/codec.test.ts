@@ -43,7 +43,8 @@ describe('the code', () => {
         const all = order.map(() => new Uint8Array(50))
         shardMultiplier(range(0, order.length), range(0, data))(shards, all)
         expect(all.slice(0, data)).toEqual(shards)
-        const [given, lost] = [order.slice(0, data), order.slice(data)]
+        const given = order.slice(0, data)
+        const lost = order.slice(data)
         const rebuilt = lost.map(() => new Uint8Array(50))
         shardMultiplier(lost, given)(
           given.map((i) => all[i]!),

@@ -52,7 +52,8 @@ function blockEnds(file: DataFile): number[] {
 function* versionsIn(block: Buffer): Generator<Version> {
   let first: Buffer | undefined
   for (let at = 0; at + ROW_HEADER <= block.length;) {
-    const [shared, own] = [block.readUInt16BE(at), block.readUInt16BE(at + 2)]
+    const shared = block.readUInt16BE(at)
+    const own = block.readUInt16BE(at + 2)
     if (shared === 0 && own === 0) return
     const value = at + ROW_HEADER + own
     const key = Buffer.concat([(first ?? block).subarray(0, shared), block.subarray(at + ROW_HEADER, value)])
@@ -64,7 +65,8 @@ function* versionsIn(block: Buffer): Generator<Version> {
 
 function entryLength(start: Buffer): number | undefined {
   if (start.length < ENTRY_HEADER) return undefined
-  const [key, value] = [start.readUInt32BE(0), start.readUInt32BE(4)]
+  const key = start.readUInt32BE(0)
+  const value = start.readUInt32BE(4)
   return key < 8 || key > MAX_KEY || value > MAX_VALUE ? undefined : ENTRY_HEADER + key + value + 4
 }
 

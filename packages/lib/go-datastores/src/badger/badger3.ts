@@ -111,7 +111,9 @@ function headerOf(start: Buffer): EntryHeader | undefined {
     const reader = new ByteReader(start)
     const meta = reader.byte()
     reader.byte()
-    const [key, value, expiresAt] = [reader.varint(), reader.varint(), reader.varint()]
+    const key = reader.varint()
+    const value = reader.varint()
+    const expiresAt = reader.varint()
     if (key < 8 || key > MAX_KEY || value > MAX_VALUE) return undefined
     const keyStart = reader.at
     return { meta, expiresAt, keyStart, valueStart: keyStart + key, valueEnd: keyStart + key + value }

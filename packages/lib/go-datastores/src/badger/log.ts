@@ -33,7 +33,8 @@ export function readLog(file: DataFile, { format, start, mayBeTorn }: LogOptions
   let at = start
   for (let entry = entryAt(file, at, format); entry !== undefined; entry = entryAt(file, at, format)) {
     const { key, version, meta, expiresAt } = entry
-    const [valueAt, length] = [at + entry.valueStart, entry.valueEnd - entry.valueStart]
+    const valueAt = at + entry.valueStart
+    const length = entry.valueEnd - entry.valueStart
     const change = { key, version, meta, expiresAt, content: () => file.readAt(valueAt, length) }
     at += entry.length
     if ((meta & Meta.END_OF_TRANSACTION) !== 0) {

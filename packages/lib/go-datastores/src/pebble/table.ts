@@ -119,7 +119,8 @@ function namedValues(block: Buffer, hasColumns: boolean, file: DataFile): [strin
   return decoding(file.name, () => {
     if (!hasColumns) return Array.from(rowsOf(block), ({ key, value }): [string, Buffer] => [key.toString(), value])
     const columns = new ColumnBlock(block)
-    const [names, values] = [columns.strings(0), columns.strings(1)]
+    const names = columns.strings(0)
+    const values = columns.strings(1)
     return Array.from({ length: columns.rows }, (_, row): [string, Buffer] => [names(row).toString(), values(row)])
   })
 }
@@ -134,7 +135,8 @@ function handlesIn(block: Buffer, version: number, file: DataFile): Handle[] {
   return decoding(file.name, () => {
     if (version < 5) return Array.from(rowsOf(block), ({ value }) => readHandle(new ByteReader(value)))
     const columns = new ColumnBlock(block)
-    const [offsets, lengths] = [columns.numbers(1), columns.numbers(2)]
+    const offsets = columns.numbers(1)
+    const lengths = columns.numbers(2)
     return Array.from({ length: columns.rows }, (_, row) => ({ offset: offsets.at(row), length: lengths.at(row) }))
   })
 }
@@ -163,8 +165,10 @@ const LONGEST_KEY_SIZE = 4
 
 function* columnEntries(block: Buffer, file: DataFile): Generator<Entry> {
   const columns = new ColumnBlock(block, LONGEST_KEY_SIZE)
-  const [suffixes, trailers] = [columns.strings(Column.SUFFIX), columns.numbers(Column.TRAILER)]
-  const [values, isElsewhere] = [columns.strings(Column.VALUE), columns.bits(Column.IS_ELSEWHERE)]
+  const suffixes = columns.strings(Column.SUFFIX)
+  const trailers = columns.numbers(Column.TRAILER)
+  const values = columns.strings(Column.VALUE)
+  const isElsewhere = columns.bits(Column.IS_ELSEWHERE)
   let row = 0
   for (const prefix of columns.keys(Column.KEY)) {
     const at = row++

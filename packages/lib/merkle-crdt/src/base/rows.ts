@@ -81,7 +81,8 @@ export function decodeBucket(bucket: Uint8Array): ShortId[] {
 
 export function bucketHas(bucket: Uint8Array, id: ShortId): boolean {
   const bytes = asBuffer(bucket)
-  let [low, high] = [0, bytes.length / SHORT_ID_SIZE]
+  let low = 0
+  let high = bytes.length / SHORT_ID_SIZE
   while (low < high) {
     const middle = (low + high) >>> 1
     const found = idAt(bytes, middle)

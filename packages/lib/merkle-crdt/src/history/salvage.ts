@@ -27,7 +27,8 @@ export async function importBase(
 ): Promise<boolean> {
   const { keys } = target.replica
   const baseIn = (slot: number | 'salvaged'): BaseReader => new BaseReader(store, keys.base(slot))
-  const [root, version] = [await readRoot(store, keys), await store.get(keys.version)]
+  const root = await readRoot(store, keys)
+  const version = await store.get(keys.version)
   // Either entry can be lost or outdated.
   const hasLostState = root === undefined && version === undefined && !target.replica.isComplete
   const hasNoBlocks = target.replica.heads.size === 0

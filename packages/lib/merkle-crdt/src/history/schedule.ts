@@ -49,7 +49,8 @@ export async function loadSchedule(datastore: Datastore, key: string): Promise<S
 
 /** Writes the schedule if it has changed. */
 export async function storeSchedule(datastore: Datastore, key: string, schedule: Schedule): Promise<void> {
-  const [bytes, stored] = [Schedule.encode(schedule), await datastore.get(key)]
+  const bytes = Schedule.encode(schedule)
+  const stored = await datastore.get(key)
   if (stored === undefined || Buffer.compare(stored, bytes) !== 0) await datastore.put(key, bytes)
 }
 

@@ -101,7 +101,8 @@ describe('deltaExchange', () => {
   })
 
   it('syncs in both directions, and with several heads', async () => {
-    const [a, b] = [await peer(), await peer()]
+    const a = await peer()
+    const b = await peer()
     await put(a, 40, 'a')
     await put(b, 60, 'b')
     await connect(a, b)
@@ -124,7 +125,8 @@ describe('deltaExchange', () => {
   })
 
   it('sends only what the other side lacks', async () => {
-    const [a, b] = [await peer(), await peer()]
+    const a = await peer()
+    const b = await peer()
     await put(a, 100, 'both')
     await connect(b, a)
     await untilEqual(b, a)
@@ -144,7 +146,8 @@ describe('deltaExchange', () => {
   })
 
   it('waits for a block until a peer has it', async () => {
-    const [a, b] = [await peer(), await peer()]
+    const a = await peer()
+    const b = await peer()
     await connect(b, a)
     await put(a, 1)
     const [head] = a.set.heads
@@ -159,7 +162,9 @@ describe('deltaExchange', () => {
   })
 
   it('forwards a block to peers that requested it earlier', async () => {
-    const [source, middle, asker] = [await peer(), await peer(), await peer()]
+    const source = await peer()
+    const middle = await peer()
+    const asker = await peer()
     await put(source, 1)
     const [head] = source.set.heads
     await connect(asker, middle)
@@ -171,7 +176,8 @@ describe('deltaExchange', () => {
   })
 
   it('continues with another peer, or by bitswap, when the provider disconnects', async () => {
-    const [first, second] = [await peer(), await peer()]
+    const first = await peer()
+    const second = await peer()
     await put(first, 400)
     await connect(second, first)
     await untilEqual(second, first)
@@ -219,7 +225,8 @@ describe('deltaExchange', () => {
   })
 
   it('syncs over a new connection while a dead one is still open', async () => {
-    const [a, b] = [await peer(), await peer()]
+    const a = await peer()
+    const b = await peer()
     using link = await TcpLink.to(String(a.libp2p.getMultiaddrs()[0]))
     await put(a, 1, 'BEFORE')
     await b.libp2p.dial(multiaddr(link.address))
@@ -233,7 +240,8 @@ describe('deltaExchange', () => {
   })
 
   it('fetches by bitswap over a new connection while a dead one is still open', async () => {
-    const [a, b] = [await peer({ useDeltasProtocol: false }), await peer({ useDeltasProtocol: false })]
+    const a = await peer({ useDeltasProtocol: false })
+    const b = await peer({ useDeltasProtocol: false })
     using link = await TcpLink.to(String(a.libp2p.getMultiaddrs()[0]))
     const fetchNew = async (label: string): Promise<string | undefined> => {
       await put(a, 1, label)
@@ -263,7 +271,8 @@ describe('deltaExchange', () => {
   })
 
   it('pushes new blocks to trusted peers at once, without a broadcast', async () => {
-    const [a, b] = [await peer(), await peer()]
+    const a = await peer()
+    const b = await peer()
     await put(a, 1, 'before')
     await connect(b, a)
     await untilEqual(b, a)
@@ -281,7 +290,8 @@ describe('deltaExchange', () => {
   })
 
   it('merges a pushed block that it has requested and no other peer has', async () => {
-    const [maker, asker] = [await peer(), await peer()]
+    const maker = await peer()
+    const asker = await peer()
     const [block] = chainOf(1)
     await connect(asker, maker)
     tell(asker, [block!.cid])
@@ -380,7 +390,8 @@ describe('deltaExchange', () => {
   })
 
   it('can be stopped at any time, and started again', async () => {
-    const [a, b] = [await peer(), await peer()]
+    const a = await peer()
+    const b = await peer()
     await put(a, 50)
     await connect(b, a)
     await b.exchange.stop?.()
@@ -428,7 +439,8 @@ function hostile(i: number, valid: readonly Uint8Array[], random: () => number):
 
 it('serves a private set to trusted peers only, and without Bitswap', async () => {
   const privateProtocol = '/private/1.0.0'
-  const [trusted, untrusted] = [await peer({ privateProtocol }), await peer({ privateProtocol })]
+  const trusted = await peer({ privateProtocol })
+  const untrusted = await peer({ privateProtocol })
   const source = await peer({ privateProtocol, trustedPeers: [trusted.libp2p.peerId.toString()] })
   for (const key of ['a', 'b', 'c']) await source.set.put(key, Buffer.from(key))
   for (const { libp2p } of [untrusted, trusted]) await libp2p.dial(source.libp2p.getMultiaddrs())

@@ -87,7 +87,8 @@ describe('a replica with a history duration', () => {
   })
 
   it.each([{}, { privateProtocol: '/private/1' }])('starts from a base and the newer blocks with %j', async (init) => {
-    const [a, b] = [await peer({ ...WEEK, ...init }), await peer({ ...WEEK, ...init })]
+    const a = await peer({ ...WEEK, ...init })
+    const b = await peer({ ...WEEK, ...init })
     await put(a, 'abc')
     expect(await a.set.compact()).toEqual({ folded: 3, deleted: 3, heldFor: [] })
     await a.set.delete('b')
@@ -98,7 +99,8 @@ describe('a replica with a history duration', () => {
   })
 
   it('exchanges changes that both sides compacted during a partition', async () => {
-    const [a, before] = [await peer(WEEK), await peer(WEEK)]
+    const a = await peer(WEEK)
+    const before = await peer(WEEK)
     await put(a, 'abc')
     await connect(a, before)
     await untilHas(before, 'abc')
@@ -113,7 +115,8 @@ describe('a replica with a history duration', () => {
   })
 
   it('keeps blocks for an archive that is down, until it is no member', async () => {
-    const [archive, first] = [await peer({}), await peer(WEEK)]
+    const archive = await peer({})
+    const first = await peer(WEEK)
     await connect(first, archive)
     await put(first, 'a')
     await untilHas(archive, 'a')
@@ -127,7 +130,8 @@ describe('a replica with a history duration', () => {
   })
 
   it('keeps blocks for an archive that it met before it had a duration', async () => {
-    const [archive, first] = [await peer({}), await peer({})]
+    const archive = await peer({})
+    const first = await peer({})
     await put(archive, 'a')
     await connect(first, archive)
     await untilHas(first, 'a')
@@ -136,7 +140,8 @@ describe('a replica with a history duration', () => {
   })
 
   it('deletes blocks only after the archive has synced them to disk', async () => {
-    const [archive, a] = [await peer({}), await peer(WEEK)]
+    const archive = await peer({})
+    const a = await peer(WEEK)
     await connect(a, archive)
     await put(a, 'a')
     await untilHas(archive, 'a')
@@ -147,7 +152,8 @@ describe('a replica with a history duration', () => {
   })
 
   it('becomes an archive again by fetching the deleted blocks', async () => {
-    const [archive, first] = [await peer({}), await peer(WEEK)]
+    const archive = await peer({})
+    const first = await peer(WEEK)
     await put(archive, 'abc')
     await connect(first, archive)
     await untilHas(first, 'abc')
@@ -170,7 +176,8 @@ describe('a replica with a history duration', () => {
 describe('a damaged base', () => {
   it('is not joined, and both sides report it', async () => {
     const reasons: string[] = []
-    const [a, b] = [await peer(WEEK, { hooks: { onDamage: (reason) => reasons.push(reason) } }), await peer(WEEK)]
+    const a = await peer(WEEK, { hooks: { onDamage: (reason) => reasons.push(reason) } })
+    const b = await peer(WEEK)
     await put(a, 'abc')
     await a.set.compact()
     await loseFirstAddition(a)
@@ -192,7 +199,8 @@ describe('a damaged base', () => {
   })
 
   it('neither loses nor restores an entry if another replica has a base', async () => {
-    const [damaged, b] = [await peer(WEEK), await peer(WEEK)]
+    const damaged = await peer(WEEK)
+    const b = await peer(WEEK)
     await put(damaged, 'abc')
     await damaged.set.compact()
     await connect(damaged, b)
@@ -225,7 +233,8 @@ describe('a damaged base', () => {
 })
 
 it('reports that an archive is syncing while it waits for a head that its provider has deleted', async () => {
-  const [a, archive] = [await peer(WEEK), await peer({})]
+  const a = await peer(WEEK)
+  const archive = await peer({})
   await put(a, 'a')
   await a.set.compact()
   await connect(a, archive)

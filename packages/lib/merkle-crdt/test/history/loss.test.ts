@@ -12,7 +12,8 @@ import { LossDetector } from '../../src/set/loss-detector.ts'
 import { findMissingBlocks } from '../../src/set/missing-blocks.ts'
 
 const chain = chainOf(2).toSorted((a, b) => a.delta.priority - b.delta.priority)
-const [lost, top] = [chain[0]!, chain[1]!]
+const lost = chain[0]!
+const top = chain[1]!
 
 async function lacking(others: ModelPeer[] = []): Promise<ModelPeer> {
   const peer = new ModelPeer(`peer ${others.length}`, 'compacting', () => others)

@@ -8,7 +8,8 @@ const EMPTY: Schedule = { history: 0, checkpoints: [], dependents: [] }
 it('expires only heads that are older than the history, and keeps few checkpoints', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(300), { size: 'large' }), (pauses) => {
-      let [schedule, now] = [EMPTY, 0]
+      let schedule = EMPTY
+      let now = 0
       for (const pause of pauses) {
         now += pause
         const { heads, rest } = takeExpired(withCheckpoint(schedule, 800, [String(now)], now), now)

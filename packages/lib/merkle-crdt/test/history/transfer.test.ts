@@ -7,7 +7,8 @@ import { applyChanges } from '../../src/set/changes.ts'
 import type { BaseChunk, BaseRequest } from '../../src/sync/interface.ts'
 
 const ENTRIES = 150
-const [sender, receiver] = [new ModelPeer('a', 'compacting', () => []), new ModelPeer('b', 'compacting', () => [])]
+const sender = new ModelPeer('a', 'compacting', () => [])
+const receiver = new ModelPeer('b', 'compacting', () => [])
 
 async function addAndCompact(keys: readonly string[]): Promise<void> {
   await sender.replica.update((tx) =>

@@ -6,7 +6,8 @@ const [low, middle, high] = chainOf(3)
 
 describe('AnnouncedHeads', () => {
   it('has the height of the last heads of each replica, and reads them once', async () => {
-    const [blocks, announced] = [new MapBlocks([low!, middle!, high!]), new AnnouncedHeads()]
+    const blocks = new MapBlocks([low!, middle!, high!])
+    const announced = new AnnouncedHeads()
     announced.set('a', [high!.cid])
     announced.set('a', [low!.cid, middle!.cid])
     announced.set('b', [high!.cid, someCid('not fetched')])
@@ -21,7 +22,8 @@ describe('AnnouncedHeads', () => {
   })
 
   it('leaves out replicas whose heads are not stored yet', async () => {
-    const [blocks, announced] = [new MapBlocks(), new AnnouncedHeads()]
+    const blocks = new MapBlocks()
+    const announced = new AnnouncedHeads()
     announced.set('a', [low!.cid])
     expect(await announced.heights(blocks)).toEqual(new Map())
     blocks.add(low!)

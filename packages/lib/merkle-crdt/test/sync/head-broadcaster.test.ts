@@ -6,7 +6,9 @@ import { HeadBroadcaster } from '../../src/sync/head-broadcaster.ts'
 import { decodeBroadcast } from '../../src/sync/broadcast.ts'
 import { Heads } from '../../src/set/heads.ts'
 
-const [ONE, TWO, THREE] = [someCid('one'), someCid('two'), someCid('three')]
+const ONE = someCid('one')
+const TWO = someCid('two')
+const THREE = someCid('three')
 
 describe('HeadBroadcaster', () => {
   const told: string[][] = []

@@ -3,7 +3,8 @@ import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals
 import type { CID } from 'multiformats/cid'
 import { SubscriberRebroadcaster } from '../../src/sync/subscriber-rebroadcaster.ts'
 
-const [ONE, TWO] = [someCid('one'), someCid('two')]
+const ONE = someCid('one')
+const TWO = someCid('two')
 
 describe('SubscriberRebroadcaster', () => {
   const published: (readonly CID[])[] = []

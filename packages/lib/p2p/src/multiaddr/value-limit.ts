@@ -15,7 +15,8 @@ export function limitMultiaddrValues(): void {
   isLimited = true
   for (const code of [CODE_P2P, CODE_CERTHASH]) {
     const codec = registry.getProtocol(code)
-    const [bytesToValue, valueToBytes] = [codec.bytesToValue?.bind(codec), codec.valueToBytes?.bind(codec)]
+    const bytesToValue = codec.bytesToValue?.bind(codec)
+    const valueToBytes = codec.valueToBytes?.bind(codec)
     const check = <T extends { length: number }>(value: T): T => {
       if (value.length > MAX_VALUE) throw new RangeError(`the value of /${codec.name} is too long`)
       return value

@@ -34,7 +34,8 @@ async function host(services = {}): Promise<Libp2p> {
 
 /** A host with the service, connected through a link to a host without any service. */
 async function connected(): Promise<{ local: Libp2p; remote: Libp2p; link: TcpLink; older: Connection }> {
-  const [local, remote] = [await host({ stale: staleConnections({ timeout: TIMEOUT }) }), await host()]
+  const local = await host({ stale: staleConnections({ timeout: TIMEOUT }) })
+  const remote = await host()
   const link = await TcpLink.to(String(remote.getMultiaddrs()[0]))
   return { local, remote, link, older: await local.dial(multiaddr(link.address)) }
 }

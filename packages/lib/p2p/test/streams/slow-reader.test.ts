@@ -11,7 +11,8 @@ it('keeps back-pressure if resuming a stream fills the queue of its reader again
   const streamOptions = { initialStreamWindowSize: WINDOW, maxStreamWindowSize: WINDOW, maxReadBufferLength: WINDOW }
   const muxers = yamux({ enableKeepAlive: false, streamOptions })()
   const [dialer, listener] = multiaddrConnectionPair({ delay: 1, capacity: 1000 })
-  const [client, server] = [muxers.createStreamMuxer(dialer), muxers.createStreamMuxer(listener)]
+  const client = muxers.createStreamMuxer(dialer)
+  const server = muxers.createStreamMuxer(listener)
   const accepted = new Promise<Stream>((resolve) => server.addEventListener('stream', ({ detail }) => resolve(detail)))
   const sender = await client.createStream()
   const stream = await accepted

@@ -78,7 +78,8 @@ export class BoltFile {
     const pages = new PageWriter()
     const data = pages.update(buckets)
     const head = [pages.nextMeta(), pages.nextMeta(), page(2, PageType.freelist, 0, Buffer.alloc(0))]
-    const [directory, draft] = [dirname(this.#path), `${this.#path}.tmp`]
+    const directory = dirname(this.#path)
+    const draft = `${this.#path}.tmp`
     if ((await mkdir(directory, { recursive: true, mode: 0o700 })) !== undefined)
       await syncDirectory(dirname(directory))
     try {
@@ -227,7 +228,8 @@ function branchBody(children: BucketEntries): Buffer {
 /** Splits elements into at least one page. */
 function groups(elements: BucketEntries): BucketEntries[] {
   const pages: BucketEntries[] = []
-  let [start, size] = [0, 0]
+  let start = 0
+  let size = 0
   for (const [i, [key, value]] of elements.entries()) {
     const added = ELEMENT + key.length + value.length
     if (size + added > FILL && Math.min(i - start, elements.length - i) >= MIN_ELEMENTS) {

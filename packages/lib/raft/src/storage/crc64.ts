@@ -12,7 +12,8 @@ export class Crc64 {
 
   update(bytes: Uint8Array): void {
     const remainders = (table ??= makeTable())
-    let [high, low] = [this.#high, this.#low]
+    let high = this.#high
+    let low = this.#low
     for (let i = 0; i < bytes.length; i++) {
       const place = 2 * ((low ^ (bytes[i] ?? 0)) & 0xff)
       low = ((low >>> 8) | (high << 24)) ^ (remainders[place + 1] ?? 0)
@@ -34,7 +35,8 @@ export class Crc64 {
 function makeTable(): Uint32Array {
   const made = new Uint32Array(512)
   for (let byte = 0; byte < 256; byte++) {
-    let [high, low] = [0, byte]
+    let high = 0
+    let low = byte
     for (let bit = 0; bit < 8; bit++) {
       const isOdd = (low & 1) === 1
       low = (low >>> 1) | (high << 31)

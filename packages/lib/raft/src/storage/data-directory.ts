@@ -42,7 +42,8 @@ export async function namesIn(directory: string): Promise<string[]> {
 
 /** Backups are next to the data if that place is writable and on the same volume, and otherwise in its directory. */
 async function backupParent(directory: string): Promise<string> {
-  const [inside, outside] = [join(directory, 'old.tmp'), `${directory}.old.tmp`]
+  const inside = join(directory, 'old.tmp')
+  const outside = `${directory}.old.tmp`
   await mkdir(inside, { recursive: true })
   const probe = await rename(inside, outside).then(
     () => outside,

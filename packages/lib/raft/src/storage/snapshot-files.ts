@@ -117,7 +117,8 @@ export class SnapshotFiles {
     return names
       .filter((name) => /^\d+-\d+-\d+$/.test(name))
       .sort((a, b) => {
-        const [one, other] = [placeOf(a), placeOf(b)]
+        const one = placeOf(a)
+        const other = placeOf(b)
         const differing = one.findIndex((number, i) => number !== other[i])
         return (other[differing] ?? 0) - (one[differing] ?? 0)
       })

@@ -66,7 +66,8 @@ describe('a file that is updated', () => {
   ]
 
   it('has the new content after each transaction, and the old one without its meta page', async () => {
-    const [path, torn] = [join(directory, 'updated.db'), join(directory, 'torn.db')]
+    const path = join(directory, 'updated.db')
+    const torn = join(directory, 'torn.db')
     const step = fc.record({ dropped: fc.constantFrom(0, 0, 0, 9), cut: fc.nat(8), added: fc.nat(40) })
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 6 }), async (steps) => {
@@ -74,7 +75,8 @@ describe('a file that is updated', () => {
         let logs: BucketEntries = []
         await file.write({ logs })
         for (const [n, { dropped, cut, added }] of steps.entries()) {
-          const [before, metas] = [logs, readFileSync(path).subarray(0, 8192)]
+          const before = logs
+          const metas = readFileSync(path).subarray(0, 8192)
           logs = [
             ...logs.slice(dropped, -cut || undefined),
             ...Array.from({ length: added }, (_, i) => entry(100 * n + i))

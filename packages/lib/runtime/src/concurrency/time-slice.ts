@@ -52,8 +52,10 @@ const sparse = new Map<string, number>()
 let isResuming = false
 /** Start of the last period for accepting connections, in which steps wait. A turn without a connection ends it early. */
 let acceptsStartAt = -Infinity
-let [hasAccepted, acceptsResumeAt] = [false, -Infinity]
-let [lastRequestAt, longStepsResumeAt] = [-Infinity, -Infinity]
+let hasAccepted = false
+let acceptsResumeAt = -Infinity
+let lastRequestAt = -Infinity
+let longStepsResumeAt = -Infinity
 
 export interface StepOptions extends AbortOptions {
   /**

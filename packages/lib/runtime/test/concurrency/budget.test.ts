@@ -49,7 +49,9 @@ describe('a budget', () => {
 
   it('admits waiting requests in order, and lets smaller ones and other callers pass', async () => {
     const { open, budget } = setUp(1000, 100)
-    const [first, second, third] = [open('a1'), open('a2'), open('a3')]
+    const first = open('a1')
+    const second = open('a2')
+    const third = open('a3')
     const admitted: number[] = []
     expect(first.admit(40, { share: 0.5 })).toBeUndefined()
     const waits = [second, third].map(async (each, i) => each.admit(40, { share: 0.5 })?.then(() => admitted.push(i)))
@@ -107,7 +109,8 @@ it('closes the longest idle connection above the limit, and keeps a running requ
   const busy = await open()
   busy.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n')
   await once(server, 'request')
-  const [idle, last] = [await open(), await open()]
+  const idle = await open()
+  const last = await open()
   await once(idle, 'close')
   expect([busy.closed, last.closed]).toEqual([false, false])
   server.closeAllConnections()

@@ -122,7 +122,8 @@ it('the new requests of a busy caller wait for its turn, unless they end', async
   let now = 0
   using _ = jest.spyOn(performance, 'now').mockImplementation(() => now)
   await withTimeShare('busy', () => timeSliced(() => (now += 21)))
-  const [started, abort] = [[] as string[], new AbortController()]
+  const started = [] as string[]
+  const abort = new AbortController()
   const start = async (name: string, caller: string, signal?: AbortSignal): Promise<void> => {
     await withTimeShare('proxy', () => continueAs(caller, { signal }))
     started.push(name)
@@ -160,7 +161,8 @@ it('charges a worker to no request that has triggered it', async () => {
 })
 
 it('skips a long step whose request has ended', async () => {
-  const [step, abort] = [jest.fn(), new AbortController()]
+  const step = jest.fn()
+  const abort = new AbortController()
   const result = timeSliced(step, { estimate: 100, signal: abort.signal })
   abort.abort()
   await expect(result).rejects.toMatchObject({ name: 'AbortError' })

@@ -41,7 +41,9 @@ it('merges workers with the same name', async () => {
   jest.useFakeTimers({ now: 1000 })
   const registry = new WorkerRegistry()
   const add = (queue: QueueStatus): WorkerStats => registry.collect(() => started('webhook', queue))
-  const [first, second, third] = [add({ queued: 1 }), add({ queued: 2 }), add({})]
+  const first = add({ queued: 1 })
+  const second = add({ queued: 2 })
+  const third = add({})
   await fail(first, 'older')
   jest.setSystemTime(2000)
   await fail(second, 'newer')

@@ -101,7 +101,8 @@ export class Publishing {
   async record(name: string): Promise<Uint8Array | undefined> {
     const { table } = this.#components
     await table.loaded()
-    const [key, signed] = [table.ipns.key(name), table.ipns.signed(name)]
+    const key = table.ipns.key(name)
+    const signed = table.ipns.signed(name)
     if (key === undefined || !isActive(key) || table.history(key.alias).current === undefined) return undefined
     return signed?.alias === key.alias && isValid(signed) ? Buffer.from(signed.record, 'base64') : undefined
   }
@@ -115,7 +116,8 @@ export class Publishing {
   /** Signs a record for a change, or renews the last one with its number, if either is due. */
   sign(name: string): Promise<void> {
     return this.#writes.run(name, async () => {
-      const [target, previous] = [this.#target(name), this.#components.table.ipns.signed(name)]
+      const target = this.#target(name)
+      const previous = this.#components.table.ipns.signed(name)
       if (target === undefined || (signingTime(target, previous) ?? Infinity) > Date.now()) return
       if (previous !== undefined && !isChange(target, previous)) return this.#sign(previous)
       const state = { publishedUntil: Time.ZERO, isLocal: false, isFinal: false, error: '' }
@@ -125,7 +127,8 @@ export class Publishing {
 
   /** The record that {@link announce} has to publish. */
   unannounced(name: string): SignedName | undefined {
-    const [target, signed] = [this.#target(name), this.#components.table.ipns.signed(name)]
+    const target = this.#target(name)
+    const signed = this.#components.table.ipns.signed(name)
     if (target === undefined || signed === undefined || !target.cid.equals(signed.cid) || !isValid(signed))
       return undefined
     return this.#isPublished(signed) ? undefined : signed
@@ -185,8 +188,10 @@ export class Publishing {
   /** Gives an alias a key in place of its unused ones. */
   async #assign({ name, key }: IpnsKey, target: AliasName): Promise<void> {
     const { records, table } = this.#components
-    const [alias, { owner }] = [fullName(target), target]
-    const [held, others] = [table.ipns.key(name), table.ipns.keysOf(alias).filter((each) => each.name !== name)]
+    const alias = fullName(target)
+    const { owner } = target
+    const held = table.ipns.key(name)
+    const others = table.ipns.keysOf(alias).filter((each) => each.name !== name)
     const isInUse = held !== undefined && isActive(held)
     if (isInUse && held.alias !== alias) throw keyConflict('another alias is published with this key', 'NAME')
     if (!isInUse && others.some(isActive)) throw keyConflict('the alias is published with another key', alias)

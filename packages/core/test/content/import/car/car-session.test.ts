@@ -39,7 +39,8 @@ it('the roots are pinned, and their outputs have the bytes of all blocks and the
 })
 
 it('a root that is listed several times is pinned once', async () => {
-  const [one, two] = [blockOf('one'), blockOf('two')]
+  const one = blockOf('one')
+  const two = blockOf('two')
   const { outputs, pinned } = await runAdd(
     [file('x.car', await carOf([one, two], [one.cid, two.cid, one.cid, one.cid]))],
     { format: 'car' }

@@ -6,7 +6,8 @@ import { BLOCK_TIMEOUT, HEDGE_DELAY, REBROADCAST_DELAY } from '../../../src/exch
 import { Wants } from '../../../src/exchange/bitswap/wants.ts'
 import type { OutgoingWant } from '../../../src/exchange/bitswap/wants.ts'
 
-const [one, two] = [someCid('one'), someCid('two')]
+const one = someCid('one')
+const two = someCid('two')
 const id = blockIdOf(one)
 
 /** For example `a have`, `b block`, `c cancel`. */
