@@ -13,11 +13,13 @@ export const RAFT_PROTOCOL = '/raft/1.0.0/rpc'
 
 /** Largest message in bytes: a Go peer sends 64 entries, each of which may be as large as a pin. */
 const MAX_MESSAGE = 64 * 1024 * 1024
-/** The same for a peer that is not known to be a member. A leader is known after its first heartbeat. */
+/**
+ * Largest message in bytes from a peer that is not known to be a member. A leader is known after its first heartbeat.
+ */
 const MAX_FOREIGN_MESSAGE = 256 * 1024
-/** Streams of such peers. A leader needs three. */
+/** Limits for the streams of peers that are not known to be members. A leader needs three streams. */
 const FOREIGN_STREAMS = { perPeer: 8, total: 32 }
-/** Largest response in bytes; it has a few numbers, or an error. */
+/** Largest response in bytes; a response contains a few numbers, or an error. */
 const MAX_RESPONSE = 64 * 1024
 /** Concurrent requests per stream. */
 const MAX_PENDING_REQUESTS = 16
@@ -42,7 +44,7 @@ export interface RaftGate {
   isRevoked: (peer: PeerId) => boolean
   /** True if the requests of the peer count. */
   isAdmitted: (peer: PeerId) => boolean
-  /** Checks a request of any other peer. Resolves to true if it counts as well. */
+  /** Checks a request of a peer that is not admitted. Resolves to true if it counts as well. */
   admit: (peer: PeerId, request: Request) => Promise<boolean>
   /** Responds to a request that does not count. */
   refuse: (peer: PeerId, request: Request) => Promise<Response>
@@ -56,7 +58,7 @@ export interface RaftTransportInit {
   log: Logger
   /** Resolves when a peer responds to calls; it gets no entries before that. */
   ping?: (peer: PeerId, options: AbortOptions) => Promise<void>
-  /** Decides which peers take part. Absent: all do. */
+  /** Decides which peers take part. If absent, all peers do. */
   gate?: RaftGate
   /** Handles a request. Called in the order in which the requests of a peer arrive. */
   handleRequest: (from: PeerId, request: Request, snapshot?: IncomingSnapshot) => Promise<Response>
@@ -89,7 +91,7 @@ export class RaftTransport implements Startable {
   /** @throws Error if no response arrives in time */
   async request(to: PeerId, request: Request): Promise<Response> {
     this.#checkRevoked(to)
-    // Separate streams, so that votes and heartbeats do not wait for entries being written.
+    // Votes and heartbeats use a separate stream, so that they do not wait for entries being written.
     const kind = request.type === 'append' && request.previous.index + request.entries.length > 0 ? 'log' : 'signals'
     const key = `${to} ${kind}`
     let link = this.#links.get(key)
@@ -110,6 +112,8 @@ export class RaftTransport implements Startable {
     const snapshotTimeout = timeout * (1 + size / SNAPSHOT_SCALE)
     return withDeadline(snapshotTimeout, undefined, async (signal) => {
       const stream = await this.#open(to, signal)
+      // A follower can accept all bytes and then never respond.
+      signal.addEventListener('abort', () => stream.abort(signal.reason as Error))
       try {
         await stream.write(encodeRequest(peerId, request, size), { signal })
         for await (const piece of read()) await stream.write(piece, { signal })
