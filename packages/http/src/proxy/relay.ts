@@ -62,7 +62,7 @@ export class Relay implements Dispatcher.DispatchHandler {
     const hasBody = method !== 'HEAD' && !BODILESS.has(status)
     this.#isChunked = hasBody && supportsChunks && !hasHeader(raw, 'content-length')
     response.writeHead(status, statusText ?? '', [...withCors(relayedHeaders(raw, this.#isChunked))])
-    // A stream may have no data for a long time, but the client should know that it is open.
+    // A stream may send no data for a long time, but the client needs the headers to see that the stream is open.
     response.flushHeaders()
   }
 
@@ -75,8 +75,10 @@ export class Relay implements Dispatcher.DispatchHandler {
     const trailers = rawList(controller.rawTrailers)
     const { response } = this.#target
     if (this.#isChunked) {
-      for (let i = 0; i + 1 < trailers.length; i += 2)
-        response.addTrailers([[trailers[i] ?? '', trailers[i + 1] ?? '']])
+      const pairs: [string, string][] = []
+      for (let i = 0; i + 1 < trailers.length; i += 2) pairs.push([trailers[i] ?? '', trailers[i + 1] ?? ''])
+      // A second call would replace the trailers of the first.
+      if (pairs.length > 0) response.addTrailers(pairs)
     }
     response.end()
     this.#release()
@@ -98,7 +100,7 @@ export class Relay implements Dispatcher.DispatchHandler {
   readonly #onAbort = (): void => this.#controller?.abort(this.#target.signal.reason as Error)
 }
 
-/** Headers as node:http writes them byte for byte. */
+/** Decodes raw headers as Latin-1, so that node:http writes the same bytes. */
 function rawList(raw: Dispatcher.DispatchController['rawHeaders']): RawHeaders {
   if (!Array.isArray(raw)) return []
   return raw.map((text) => (typeof text === 'string' ? text : text.toString('latin1')))

@@ -43,7 +43,7 @@ describe('a request for the node', () => {
       void textOf(request).then((body) => {
         response.writeHead(202, 'Fine', ['Server', 'kubo', 'X-Twice', 'a', 'X-Twice', 'b', 'Trailer', 'X-Stream-Error'])
         response.write(`${request.method} ${request.url} ${body}`)
-        response.addTrailers({ 'X-Stream-Error': 'too late' })
+        response.addTrailers({ 'X-Stream-Error': 'too late', 'X-Other': 'a' })
         response.end()
       })
     })
@@ -56,7 +56,10 @@ describe('a request for the node', () => {
       status: 202,
       framing: 'chunked',
       body: 'PATCH /api/v0/cat?arg=a%2Fb&x=; hello',
-      trailers: [['X-Stream-Error', 'too late']]
+      trailers: [
+        ['X-Stream-Error', 'too late'],
+        ['X-Other', 'a']
+      ]
     })
     expect(response.headers.filter(([name]) => name === 'X-Twice')).toEqual([
       ['X-Twice', 'a'],
