@@ -7,6 +7,7 @@
  * const transport = undiciTransport({ endpoint: parseEndpoint('/ip4/127.0.0.1/tcp/9094') })
  */
 import { Readable } from 'node:stream'
+import * as nodeTls from 'node:tls'
 import { Agent, request as send } from 'undici'
 import type { Dispatcher } from 'undici'
 import { authority, originOf } from '../endpoint.ts'
@@ -15,6 +16,7 @@ import { bodyFailed, requestFailed } from './failure.ts'
 import type { Transport, TransportRequest, TransportResponse } from './interface.ts'
 import { followRedirects } from './redirect.ts'
 import { withStallTimeout } from './stall.ts'
+import { verification } from './socket/connect.ts'
 import type { TlsTrust } from './socket/connect.ts'
 import { SocketTransport } from './socket/transport.ts'
 
@@ -22,7 +24,7 @@ import { SocketTransport } from './socket/transport.ts'
 export interface UndiciTransportInit {
   readonly endpoint: Endpoint
   readonly tls?: TlsTrust
-  /** Most open connections. Further requests wait for a free one. @default 16 */
+  /** Maximum number of open connections. Further requests wait for a free one. @default 16 */
   readonly connections?: number
 }
 
@@ -40,6 +42,7 @@ class UndiciTransport implements Transport {
     this.#endpoint = endpoint
     this.origin = originOf(endpoint)
     this.#url = `${endpoint.scheme}://${authority(endpoint)}`
+    const verified = endpoint.scheme === 'https' ? verification(nodeTls, tls) : {}
     const socketPath = endpoint.unixPath === undefined ? {} : { socketPath: endpoint.unixPath }
     const family = endpoint.family === undefined ? {} : { family: endpoint.family }
     // A live peer has no time limit: recovering a large pinset may take long.
@@ -47,7 +50,7 @@ class UndiciTransport implements Transport {
       connections,
       bodyTimeout: 0,
       headersTimeout: 0,
-      connect: { ...tls, ...socketPath, ...family }
+      connect: { ...verified, ...socketPath, ...family }
     })
   }
 

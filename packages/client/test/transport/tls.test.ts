@@ -20,7 +20,7 @@ describe.each<[string, Open]>([
 ])('TLS of transport %s', (_, open) => {
   it('accepts a trusted certificate, or any on request', async () => {
     await using server = await serve((request, response) => response.end(request.headers.host), pem)
-    for (const tls of [{ ca: pem }, { rejectUnauthorized: false }]) {
+    for (const tls of [{ ca: pem }, { extraCa: pem }, { rejectUnauthorized: false }]) {
       for (const host of [server.host, `/dns4/localhost/tcp/${server.port}`]) {
         const transport = open({ endpoint: parseEndpoint(host, { tls: true }), tls })
         const response = await transport.request(GET)

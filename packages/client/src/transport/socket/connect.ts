@@ -5,7 +5,10 @@ import type { Endpoint } from '../../endpoint.ts'
 
 /** Verification of the server's certificate. */
 export interface TlsTrust {
-  /** Trusted authorities in PEM. @default those of the runtime, the system store, `SSL_CERT_FILE` and `SSL_CERT_DIR` */
+  /**
+   * Trusted authorities in PEM. @default the authorities of the runtime, the system store, `SSL_CERT_FILE` and
+   * `SSL_CERT_DIR`
+   */
   readonly ca?: string
   /** Authorities in PEM that are trusted in addition to the default ones. Ignored with `ca`. */
   readonly extraCa?: string
@@ -16,7 +19,7 @@ export interface TlsTrust {
 /** Opens a connection with `node:net`, or `node:tls` for HTTPS. */
 export async function connect(endpoint: Endpoint, trust: TlsTrust, signal: AbortSignal | undefined): Promise<Socket> {
   const target = targetOf(endpoint)
-  // Loaded on demand: these modules take much of the start-up time of a short-lived program.
+  // These modules are loaded on demand, because they take much of the start-up time of a short-lived program.
   if (endpoint.scheme === 'http') {
     const net = await import('node:net')
     signal?.throwIfAborted()
@@ -46,10 +49,11 @@ export async function secure(
   return opened(socket, 'secureConnect', signal)
 }
 
-/** Parsing the system store takes too long to repeat it for each connection. */
+/** Caches TLS contexts, because parsing the system store for each connection is too slow. */
 const contexts = new WeakMap<TlsTrust, Tls.SecureContext>()
 
-function verification(tls: typeof Tls, trust: TlsTrust): Tls.ConnectionOptions {
+/** Converts the trust settings to options for `tls.connect`. */
+export function verification(tls: typeof Tls, trust: TlsTrust): Tls.ConnectionOptions {
   const { extraCa = '', ...options } = trust
   if (options.ca !== undefined || options.rejectUnauthorized === false) return options
   let secureContext = contexts.get(trust)
