@@ -6,6 +6,7 @@ import { ApiError } from '@ipfs-cluster/client'
 import type { BatchChange, ClusterClient } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import { pMapIterable } from 'p-map'
 import { EXIT } from '../exit-status.ts'
 import { isExtended } from '../connection/extended.ts'
 import { batchPrinter } from '../output/operator.ts'
@@ -14,10 +15,10 @@ import { namesFor } from '../peer-names.ts'
 import type { Line } from './lines.ts'
 import { pinAt } from './overwritten.ts'
 
-/** Parallel requests to peers of the Go release, which have no batches. */
+/** Parallel requests to peers of the Go release, which do not support batches. */
 const CONCURRENCY = 16
 
-/** A change. If it has a path, the peer resolves that, and `cid` is unused. */
+/** A change to one pin. If `path` is set, the peer resolves it, and `cid` is unused. */
 type Change = BatchChange & { readonly path?: string }
 
 /** Changes to many pins. */
@@ -111,7 +112,7 @@ function readChange(text: string, changeOf: ManyChanges['changeOf']): Change {
   }
 }
 
-/** A batch takes only CIDs, so each path ends the batch and gets its own request. */
+/** Sends changes in batches. A batch takes only CIDs, so each path ends the batch and gets its own request. */
 async function* changeInBatches(
   client: ClusterClient,
   changes: AsyncGenerator<Change, void, void>
@@ -120,7 +121,10 @@ async function* changeInBatches(
   let count = 0
   const isBatchable = (): boolean => next.done !== true && next.value.path === undefined
   async function* untilPath(): AsyncGenerator<BatchChange, void, void> {
-    for (; next.done !== true && isBatchable(); next = await changes.next()) yield next.value
+    while (next.done !== true && isBatchable()) {
+      yield next.value
+      next = await changes.next()
+    }
   }
   while (next.done !== true) {
     if (isBatchable()) {
@@ -134,22 +138,8 @@ async function* changeInBatches(
 }
 
 /** Sends a request for each change, for peers of the Go release. */
-async function* changeEach(
-  client: ClusterClient,
-  changes: AsyncIterable<Change>
-): AsyncGenerator<BatchResult, void, void> {
-  const running: Promise<BatchResult>[] = []
-  let count = 0
-  for await (const change of changes) {
-    running.push(changeOne(client, change, ++count))
-    if (running.length === CONCURRENCY) yield* first(running)
-  }
-  while (running.length > 0) yield* first(running)
-}
-
-async function* first(running: Promise<BatchResult>[]): AsyncGenerator<BatchResult, void, void> {
-  const result = running.shift()
-  if (result !== undefined) yield await result
+function changeEach(client: ClusterClient, changes: AsyncIterable<Change>): AsyncIterable<BatchResult> {
+  return pMapIterable(changes, (change, index) => changeOne(client, change, index + 1), { concurrency: CONCURRENCY })
 }
 
 async function changeOne(client: ClusterClient, { path, ...change }: Change, line: number): Promise<BatchResult> {
