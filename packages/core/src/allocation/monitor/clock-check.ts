@@ -10,21 +10,21 @@ const MAX_TRANSIT_TIME = MINUTE
 
 const TOLERANCE = BigInt(TTL_TOLERANCE) * 1_000_000n
 
-/** Maximum number of suspects; further ones are not reported. Half of it is reserved for trusted peers. */
+/** Maximum number of suspects; further ones are not reported. Half of the slots are reserved for trusted peers. */
 const MAX_PEERS = 256
 
 interface Suspicion {
   readonly since: bigint
   /** Time of the last ping. */
   seenAt: bigint
-  /** Set once it is certain. */
+  /** The warning, set once the clock skew is certain. */
   warning?: string
 }
 
 /**
- * Detects peers whose clocks differ enough to do harm: the expiry of a metric is on the clock of its sender
- * (docs/dev/spec/wire.md#5-metrics), so a peer that is behind never counts as a member, and one that is ahead still
- * does long after it is down.
+ * Detects peers with harmful clock skew. The expiry of a metric is on the clock of its sender
+ * (docs/dev/spec/wire.md#5-metrics). A peer whose clock is behind therefore never counts as a member, and a peer whose
+ * clock is ahead still counts long after it is down.
  */
 export class ClockCheck {
   readonly #ttl: bigint
@@ -40,7 +40,7 @@ export class ClockCheck {
   /**
    * Checks the clock of a peer by its ping.
    *
-   * @returns a warning, once until the clock was right in between
+   * @returns a warning. It is not repeated until the clock has been correct again
    */
   check({ peer, expire }: Metric, now: bigint): string | undefined {
     const late = now - expire
@@ -50,9 +50,9 @@ export class ClockCheck {
       return undefined
     }
     const suspicion = this.#suspect(peer, now)
-    const mayBeTheWay = late >= 0n && late <= MAX_TRANSIT_TIME && now - (suspicion?.since ?? now) <= MAX_TRANSIT_TIME
+    const mayBeDelayed = late >= 0n && late <= MAX_TRANSIT_TIME && now - (suspicion?.since ?? now) <= MAX_TRANSIT_TIME
     if (suspicion !== undefined) suspicion.seenAt = now
-    if (suspicion === undefined || suspicion.warning !== undefined || mayBeTheWay) return undefined
+    if (suspicion === undefined || suspicion.warning !== undefined || mayBeDelayed) return undefined
     suspicion.warning =
       late >= 0n
         ? `clock skew: ${peer} is ${minutes(late + this.#ttl)} behind this peer. Its metrics expire ` +
@@ -62,7 +62,7 @@ export class ClockCheck {
     return `${suspicion.warning}. Synchronize both clocks`
   }
 
-  /** The warnings about peers whose clocks are still wrong, as far as they have sent a ping lately. */
+  /** Returns the warnings about peers that still have clock skew and have sent a ping recently. */
   warnings(now: bigint): ReadonlyMap<PeerId, string> {
     const current = [...this.#suspects].filter(([, { seenAt }]) => now - seenAt <= TOLERANCE)
     return new Map(current.flatMap(([peer, { warning }]) => (warning === undefined ? [] : [[peer, warning]])))
@@ -75,10 +75,23 @@ export class ClockCheck {
 
   #suspect(peer: PeerId, now: bigint): Suspicion | undefined {
     const known = this.#suspects.get(peer)
-    if (known !== undefined || this.#suspects.size >= MAX_PEERS / (this.#isTrusted(peer) ? 1 : 2)) return known
+    if (known !== undefined) return known
+    const limit = this.#isTrusted(peer) ? MAX_PEERS : MAX_PEERS / 2
+    if (this.#suspects.size >= limit) this.#evictStale(now)
+    if (this.#suspects.size >= limit) return undefined
     const suspicion = { since: now, seenAt: now }
     this.#suspects.set(peer, suspicion)
     return suspicion
+  }
+
+  /**
+   * Frees the slots of peers that have stopped sending pings. Neither {@link warnings} nor {@link suspects} lists such
+   * a peer any more, so a new suspect never displaces a current one.
+   */
+  #evictStale(now: bigint): void {
+    for (const [peer, { seenAt }] of this.#suspects) {
+      if (now - seenAt > this.#ttl + TOLERANCE) this.#suspects.delete(peer)
+    }
   }
 }
 

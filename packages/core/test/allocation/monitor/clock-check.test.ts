@@ -58,6 +58,26 @@ describe('ClockCheck', () => {
     const told = Array.from({ length: 300 }, (_, n) => check.check({ ...ping(NOW - HOUR), peer: `peer ${n}` }, NOW))
     expect(told.at(-1)).toContain('behind this peer')
   })
+
+  it.each([true, false])('reports a new suspect after the others have departed (trusted: %s)', (isTrusted) => {
+    const check = new ClockCheck(30_000, () => isTrusted)
+    const skewed = (peer: string, at: bigint): string | undefined => check.check({ ...ping(at - HOUR), peer }, at)
+    for (let n = 0; n < 300; n++) skewed(`peer ${n}`, NOW)
+    expect(skewed('new', NOW + TTL)).toBeUndefined()
+    expect(skewed('new', NOW + HOUR)).toContain('behind this peer')
+    expect(check.suspects(NOW + HOUR)).toEqual(['new'])
+  })
+
+  it('does not evict a current trusted suspect for untrusted ones', () => {
+    const check = new ClockCheck(30_000, (peer) => peer === 'trusted')
+    const skewed = (peer: string, at: bigint): string | undefined => check.check({ ...ping(at - HOUR), peer }, at)
+    skewed('trusted', NOW)
+    for (let n = 0; n < 300; n++) skewed(`old ${n}`, NOW)
+    skewed('trusted', NOW + HOUR)
+    for (let n = 0; n < 300; n++) skewed(`new ${n}`, NOW + HOUR)
+    expect(check.warnings(NOW + HOUR).has('trusted')).toBe(true)
+    expect(check.suspects(NOW + HOUR)).toHaveLength(128)
+  })
 })
 
 function ping(expire: bigint): Metric {
