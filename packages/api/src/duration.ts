@@ -8,7 +8,7 @@ const UNITS: Readonly<Record<string, bigint>> = {
   m: 60_000_000_000n,
   h: 3_600_000_000_000n
 }
-/** Units that Go does not have. A day has 24 hours. */
+/** Units that Go does not support. A day is always 24 hours. */
 const LONG_UNITS: Readonly<Record<string, bigint>> = { d: 24n * 3_600_000_000_000n, w: 7n * 24n * 3_600_000_000_000n }
 const MAX = 2n ** 63n - 1n
 
@@ -23,8 +23,8 @@ export function parseGoDuration(text: string): number {
 }
 
 /**
- * Reads a duration from user input: like {@link parseGoDuration}, and with days and weeks: `2d`, `1w`, `1d12h`. Not for
- * files that Go peers read as well.
+ * Reads a duration from user input. Accepts the syntax of {@link parseGoDuration}, plus days and weeks: `2d`, `1w`,
+ * `1d12h`. Do not use this parser for files that Go peers also read.
  *
  * @returns milliseconds, with fractions down to a nanosecond
  * @throws Error with Go's text
@@ -75,7 +75,7 @@ function parseNanoseconds(text: string, units: Readonly<Record<string, bigint>>)
     rest = rest.slice(all.length)
     const [name] = /^[^.\d]*/.exec(rest) ?? ['']
     if (name === '') throw new Error(`time: missing unit in duration ${JSON.stringify(text)}`)
-    const unit = units[name]
+    const unit = Object.hasOwn(units, name) ? units[name] : undefined
     if (unit === undefined)
       throw new Error(`time: unknown unit ${JSON.stringify(name)} in duration ${JSON.stringify(text)}`)
     rest = rest.slice(name.length)
@@ -85,7 +85,7 @@ function parseNanoseconds(text: string, units: Readonly<Record<string, bigint>>)
   return negative ? -total : total
 }
 
-/** Digits after the dot, in nanoseconds, cut off below one. */
+/** Converts the digits after the decimal point to nanoseconds, rounding down. */
 function fractionOf(digits: string, unit: bigint): bigint {
   const kept = digits.slice(0, 18)
   return kept === '' ? 0n : (BigInt(kept) * unit) / 10n ** BigInt(kept.length)

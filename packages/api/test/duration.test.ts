@@ -26,6 +26,7 @@ describe('Go durations', () => {
     ['-', 'time: invalid duration "-"'],
     ['.s', 'time: invalid duration ".s"'],
     ['5', 'time: missing unit in duration "5"'],
+    ['1constructor', 'time: unknown unit "constructor" in duration "1constructor"'],
     ['1d', 'time: unknown unit "d" in duration "1d"'],
     ['1h30', 'time: missing unit in duration "1h30"'],
     ['s', 'time: invalid duration "s"'],
