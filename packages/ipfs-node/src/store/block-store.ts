@@ -32,7 +32,7 @@ import type { Segments } from './segments.ts'
 /** Limits of one write to a segment, in bytes and blocks. */
 const WRITE_BYTES = 4 << 20
 const WRITE_BLOCKS = 512
-/** Bytes and blocks that are written but not indexed, at which a flush starts by itself. */
+/** Numbers of bytes and blocks that are written but not indexed, at which a flush starts automatically. */
 const FLUSH_BYTES = 32 << 20
 const FLUSH_BLOCKS = 8192
 /** Multiple of the two limits above at which writers wait for the flush. */
@@ -53,9 +53,9 @@ export interface Entry {
 /** A block that is not indexed yet. */
 interface Pending {
   multihash: Uint8Array
-  /** Undefined once written to a segment. */
+  /** The bytes of the block; undefined once they are written to a segment. */
   data: Uint8Array | undefined
-  /** Undefined until written to a segment. */
+  /** The location of the block; undefined until it is written to a segment. */
   location: Location | undefined
   /** Previous location of a block that is moved by compaction, or replaced. */
   movedFrom: Location | undefined
@@ -65,13 +65,14 @@ interface Pending {
 /**
  * Stores blocks by multihash, so that the same bytes under several CIDs are stored once.
  *
- * Blocks are appended to segments, and their locations go to the index, in that order: after a crash, the index refers to
- * no incomplete block. A block can be read as soon as {@link put} resolves, and is durable after {@link flush}, which
- * shares one sync of the disk among all its callers.
+ * Blocks are appended to segments, and their locations go to the index, in that order: after a crash, the index refers
+ * to no incomplete block. A block can be read as soon as {@link put} resolves, and is durable after {@link flush},
+ * which shares one sync of the disk among all its callers.
  *
- * Every block is verified when it is read, by its hash or its checksum. A damaged one is removed from the index, so that it counts as missing, and
- * listed by {@link lost} until it is {@link clearLost cleared}. Blocks in a bucket stay in the index instead, because
- * the fault may be temporary: reads fail with a `BucketError`, and {@link put} replaces the block.
+ * Every block is verified when it is read, by its hash or its checksum. A damaged block is removed from the index, so
+ * that it counts as missing, and is listed by {@link lost} until it is {@link clearLost cleared}. Blocks in a bucket
+ * stay in the index instead, because the fault may be temporary: reads fail with a `BucketError`, and {@link put}
+ * replaces the block.
  */
 export class BlockStore {
   readonly segments: Segments
@@ -96,11 +97,14 @@ export class BlockStore {
     this.segments = segments
   }
 
-  /** Opens the store, after repairing the index: it adds blocks that are not indexed, and drops those beyond the end of a file. */
+  /**
+   * Opens the store, after repairing the index: it adds blocks that are not indexed, and drops blocks beyond the end of
+   * a file.
+   */
   async open(): Promise<void> {
     const { unindexed, truncated } = await this.segments.open(this.#database)
     const files = unindexed.filter(({ object }) => object === undefined)
-    // The newest object first: it may replace damaged blocks of an older one.
+    // The newest object is indexed first, because it may replace damaged blocks of an older one.
     const objects = unindexed.filter(({ object }) => object !== undefined).reverse()
     for (const segment of files) await this.#index(segment)
     if (truncated.length > 0) await this.#dropTruncated(truncated)
@@ -132,7 +136,9 @@ export class BlockStore {
     await this.#written(this.#pending.get(key) ?? this.#enqueue(key, multihash, data, replaced))
   }
 
-  /** Like {@link put}, but the block does not count as recently written, so garbage collection may remove it at once. */
+  /**
+   * Like {@link put}, but the block does not count as recently written, so garbage collection may remove it at once.
+   */
   async cache(multihash: Uint8Array, data: Uint8Array): Promise<void> {
     const key = keyOf(multihash)
     await this.#removal(key)
@@ -175,7 +181,7 @@ export class BlockStore {
     if (found !== undefined && !(found instanceof Uint8Array)) await this.#markLost([{ multihash, location: found }])
   }
 
-  /** Size of a stored block that has no links as dag-pb, in bytes; undefined for other blocks. Reads only the index. */
+  /** Size of a stored block that is a dag-pb leaf, in bytes; undefined for other blocks. Reads only the index. */
   async leafSize(multihash: Uint8Array): Promise<number | undefined> {
     const found = await this.#find(multihash)
     const isLeaf = found instanceof Uint8Array ? isPbLeaf(found) : found?.isLeaf === true
@@ -222,7 +228,8 @@ export class BlockStore {
   async *lost(): AsyncGenerator<Uint8Array[]> {
     let batch: Uint8Array[] = []
     for await (const [key] of this.#database.entries(LOST_PREFIX)) {
-      if (batch.push(multihashOfKey(key)) < LOST_BATCH) continue
+      batch.push(multihashOfKey(key))
+      if (batch.length < LOST_BATCH) continue
       yield batch
       batch = []
     }
@@ -235,7 +242,7 @@ export class BlockStore {
     return false
   }
 
-  /** Records that pins may lack blocks which are not {@link lost} by name. */
+  /** Records that pins may lack blocks that {@link lost} does not list individually. */
   async markUnknownLoss(): Promise<void> {
     await this.#database.write([{ type: 'put', key: UNKNOWN_LOST_KEY, value: Buffer.alloc(0) }])
     this.#onLost()
@@ -251,14 +258,14 @@ export class BlockStore {
     await this.#database.write(multihashes.map((multihash) => ({ type: 'del', key: lostKey(multihash) })))
   }
 
-  /** True if a block had no links as dag-pb when it was lost. */
+  /** True if a lost block was a dag-pb leaf. */
   isLostLeaf(multihash: Uint8Array): boolean {
     return this.#database.get(lostLeafKey(multihash)) !== undefined
   }
 
   /** Forgets the lost leaves that are stored again, or for which `isNeeded` returns false. */
   async pruneLostLeaves(isNeeded: (multihash: Uint8Array) => boolean): Promise<void> {
-    // Otherwise, a block could be lost again between the check and the deletion.
+    // Without the lock, a block could be lost again between the check and the deletion.
     using _lock = await this.#indexLock.lock()
     for await (const rows of inBatches(this.#database.entries(LOST_LEAF_PREFIX), INDEX_BATCH)) {
       const unused = rows
@@ -313,7 +320,9 @@ export class BlockStore {
     await this.flush()
   }
 
-  /** Runs `commit`, then replaces the file of a retired segment by an object. Does nothing if the segment was dropped. */
+  /**
+   * Runs `commit`, then replaces the file of a retired segment by an object. Does nothing if the segment was dropped.
+   */
   async offload(segment: Segment, object: RemoteObject, commit: () => Promise<void>): Promise<void> {
     using _lock = await this.#indexLock.lock()
     if (this.segments.get(segment.id) !== segment) return
@@ -350,13 +359,14 @@ export class BlockStore {
     let failed: Location | undefined
     for (;;) {
       const found = await this.#find(multihash)
-      // Copy the bytes, as their owner may reuse the memory once the block is written.
-      if (found === undefined || found instanceof Uint8Array) return found?.slice()
+      if (found === undefined) return undefined
+      // The writer may reuse the memory once the block is written, and `slice` would not copy a Buffer.
+      if (found instanceof Uint8Array) return new Uint8Array(found)
       const bytes = await this.#readAt(found, options)
       if (bytes !== undefined && (await this.#isIntact(multihash, bytes, found, options))) return bytes
       const object = this.#objectAt(found)
       object?.invalidate(found.offset, found.length)
-      // Look it up again: compaction may have moved the block before it was read.
+      // Look the block up again: compaction may have moved it before it was read.
       if (isSameLocation(found, failed)) {
         if (object !== undefined) this.segments.remote?.onDamage(multihash)
         return found
@@ -365,7 +375,10 @@ export class BlockStore {
     }
   }
 
-  /** If the checksum does not match, the damage can be in the index, so the hash decides. */
+  /**
+   * Verifies a block by its checksum, if allowed, or by its hash. If the checksum does not match, the damage can be in
+   * the index, so the hash decides.
+   */
   #isIntact(
     multihash: Uint8Array,
     bytes: Uint8Array,
@@ -379,7 +392,7 @@ export class BlockStore {
   /** @returns undefined if the data is lost */
   async #readAt(location: Location, options?: StoreReadOptions): Promise<Uint8Array | undefined> {
     const segment = this.segments.get(location.segment)
-    // A damaged row can have any length, and Node.js aborts on a read of 2 GiB.
+    // A damaged row can contain any length, and Node.js aborts on a read of 2 GiB.
     if (segment === undefined || location.length > segment.size) return undefined
     try {
       return await segment.read(location.offset, location.length, options)
@@ -402,12 +415,12 @@ export class BlockStore {
   }
 
   async #drain(): Promise<void> {
-    // Coalesces all blocks that are put in the same turn of the event loop.
+    // The wait coalesces all blocks that are put in the same turn of the event loop.
     await Promise.resolve()
     while (this.#queue.length > 0) {
       const batch = this.#takeBatch()
       try {
-        // Not part of the append, which an upload waits for.
+        // The wait for backlog space must stay outside `#appending`, which an upload waits for.
         if (this.segments.remote !== undefined) await this.segments.remote.admit()
         this.#appending = this.#append(batch)
         await this.#appending
