@@ -1,14 +1,12 @@
-import { randomBytes } from 'node:crypto'
-import { mkdir, open, rename, rm } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { mkdir } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
 import { ClusterError } from '@ipfs-cluster/api'
-import { syncDirectory } from '@ipfs-cluster/runtime'
+import { replaceFile } from '@ipfs-cluster/runtime'
 
 /**
- * Replaces a file atomically: writes and syncs a temporary file, then renames it. After a crash, the file has either
- * the old or the new content.
+ * Replaces a file of the peer directory atomically, and gives it exactly the specified permissions.
  *
- * @param owner - owner of the file if root writes it; absent: root
+ * @param owner - the owner of the file if root writes it, which defaults to root
  * @throws ClusterError `ERR_FILE_ACCESS` if the user has no permission
  */
 export async function writeFileAtomic(
@@ -17,24 +15,17 @@ export async function writeFileAtomic(
   mode: number,
   owner?: { uid: number; gid: number }
 ): Promise<void> {
-  const temporary = `${path}.${randomBytes(4).toString('hex')}.tmp`
+  const write = async (file: FileHandle): Promise<void> => {
+    await file.writeFile(text)
+    if (owner !== undefined && process.getuid?.() === 0) await file.chown(owner.uid, owner.gid)
+    // The umask may have reduced the mode.
+    await file.chmod(mode)
+  }
   try {
-    const file = await open(temporary, 'wx', mode)
-    try {
-      await file.writeFile(text)
-      if (owner !== undefined && process.getuid?.() === 0) await file.chown(owner.uid, owner.gid)
-      // The umask may have reduced the mode.
-      await file.chmod(mode)
-      await file.sync()
-    } finally {
-      await file.close()
-    }
-    await rename(temporary, path)
+    await replaceFile(path, write, { mode })
   } catch (err) {
-    await rm(temporary, { force: true })
     throw accessError('open', path, err)
   }
-  await syncDirectory(dirname(path))
 }
 
 /**
@@ -61,7 +52,7 @@ export function isDenied(err: unknown): boolean {
   return ['EACCES', 'EPERM', 'EROFS'].includes((err as NodeJS.ErrnoException).code ?? '')
 }
 
-/** Message about a failed file operation, in the form of Go. */
+/** Describes a failed file operation in the words of the Go release. */
 export function fileFailure(operation: string, path: string, err: unknown): string {
   const code = (err as NodeJS.ErrnoException).code ?? ''
   const reason = SYSTEM_MESSAGES[code] ?? (err instanceof Error ? err.message : String(err))

@@ -1,10 +1,10 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { openOutputFile } from '@ipfs-cluster/cli-kit/output-file'
+import { openOutputFile } from '@ipfs-cluster/runtime'
 import { explainSystemError } from '@ipfs-cluster/api'
 
 /**
- * Writes a file atomically: after an error an existing file is unchanged, and no incomplete one is left. A device or pipe,
- * such as `/dev/null`, is written to directly.
+ * Writes a file atomically: after an error an existing file is unchanged, and no incomplete one is left. A device or
+ * pipe, such as `/dev/null`, is written to directly.
  *
  * @param options - `mode` defaults to the permissions of the existing file
  * @throws ExitError if writing fails

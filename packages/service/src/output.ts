@@ -1,14 +1,14 @@
 import { writeOut } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
-import { openOutputFile } from '@ipfs-cluster/cli-kit/output-file'
-import type { OutputFile } from '@ipfs-cluster/cli-kit/output-file'
 import { fileFailure } from '@ipfs-cluster/config'
+import { openOutputFile } from '@ipfs-cluster/runtime'
+import type { OutputFile } from '@ipfs-cluster/runtime'
 import { takeText, writePieces, writeSyncing } from './pieces.ts'
 import type { Piece } from './pieces.ts'
 
 const NEW_FILE_MODE = 0o644
 
-/** Target of a document. Disposing of it before `write` has resolved discards the document. */
+/** The destination of a document. Disposing of it before `write` has resolved discards the document. */
 export interface Output extends AsyncDisposable {
   write(pieces: AsyncIterable<Piece>): Promise<void>
 }
@@ -40,7 +40,8 @@ function standardOutput(stdout: TextSink): Output {
 function fileOutput(file: OutputFile): Output {
   return {
     write: async (pieces) => {
-      await (file.isDevice ? writePieces : writeSyncing)(file.handle, pieces)
+      const writeAll = file.isDevice ? writePieces : writeSyncing
+      await writeAll(file.handle, pieces)
       await file.commit()
     },
     [Symbol.asyncDispose]: () => file[Symbol.asyncDispose]()

@@ -1,7 +1,7 @@
 /**
  * @packageDocumentation
  *
- * What every component of a peer needs to run: life cycle, logging, events, timers, cancellation and limits.
+ * Building blocks for the components of a peer: life cycle, logging, events, timers, cancellation and limits.
  */
 export * from './address-listener.ts'
 export * from './byte-queue.ts'
@@ -45,4 +45,5 @@ export * from './prefix-sums.ts'
 export * from './process-name.ts'
 export * from './startable.ts'
 export * from './lock-file.ts'
-export * from './sync-directory.ts'
+export * from './output-file.ts'
+export * from './replace-file.ts'

@@ -1,14 +1,18 @@
-import { mkdir, open, rename, rm, stat } from 'node:fs/promises'
+import { mkdir, open, rm, stat } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { KeyedQueue, messageOf, RepeatingTask, syncDirectory } from '@ipfs-cluster/runtime'
+import { KeyedQueue, messageOf, RepeatingTask, replaceFile } from '@ipfs-cluster/runtime'
 import type { Logger, Startable } from '@ipfs-cluster/runtime'
 import { DENIALS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 
 /** Milliseconds between checks that the file is intact, which also retry a failed write. */
 const INTERVAL = 2000
-/** Changes that wait in memory. After more, the entire file is written again. */
+/** The maximum number of changes that wait in memory. Beyond it, the entire file is rewritten. */
 const MAX_PENDING = 50_000
+const FILE_MODE = 0o600
+
+type Texts = AsyncIterable<string> | Iterable<string>
 
 /**
  * Keeps a `.deny` file equal to the replicated denylist. The embedded node starts before the peer, and loads the file before
@@ -20,11 +24,11 @@ export class Mirror implements Startable {
   readonly #path: string
   readonly #task: RepeatingTask
   readonly #writes = new KeyedQueue<string>()
-  /** By record ID; false for a removal. */
+  /** The unwritten changes by record ID: true for a denial, false for a removal. */
   readonly #pending = new Map<string, boolean>()
   /** Bytes of the file after the last write; undefined if the file can lack entries that are not pending. */
   #size: number | undefined
-  /** True if the file can have entries that the records lack. */
+  /** True if the file can contain entries that the records lack. */
   #hasLostEntries = false
   #isFailing = false
   #unsubscribe: (() => void) | undefined
@@ -94,8 +98,8 @@ export class Mirror implements Startable {
     this.#pending.clear()
     if (!hasLoss && (!isIntact || this.#hasLostEntries)) await this.#replace()
     // Lost records must not lift a denial, so the old lines stay. The newline ends a line that a crash has cut off.
-    else if (!isIntact) this.#size = await write(this.#path, 'a', this.#allRules(`\n${changes}`))
-    else if (changes !== '') this.#size = await write(this.#path, 'a', [changes])
+    else if (!isIntact) this.#size = await append(this.#path, this.#allRules(`\n${changes}`))
+    else if (changes !== '') this.#size = await append(this.#path, [changes])
     this.#hasLostEntries = hasLoss
   }
 
@@ -105,14 +109,11 @@ export class Mirror implements Startable {
       this.#size = 0
       return
     }
-    const temporary = `${this.#path}.new`
-    try {
-      this.#size = await write(temporary, 'w', this.#allRules(''))
-      await rename(temporary, this.#path)
-      await syncDirectory(dirname(this.#path))
-    } finally {
-      await rm(temporary, { force: true })
+    const writeAll = async (file: FileHandle): Promise<void> => {
+      this.#size = await write(file, this.#allRules(''))
     }
+    await mkdir(dirname(this.#path), { recursive: true })
+    await replaceFile(this.#path, writeAll, { mode: FILE_MODE, suffix: '.new' })
   }
 
   async *#allRules(preamble: string): AsyncGenerator<string> {
@@ -121,17 +122,25 @@ export class Mirror implements Startable {
   }
 }
 
-/** The prefix makes a raw CID in base16 of the ID, so that no record needs to be decoded. */
+/**
+ * Formats a record ID as a rule. The prefix turns the ID into a raw CID in base16, so no record needs to be decoded.
+ */
 function ruleOf(id: string): string {
   return `/ipfs/f0155${id}\n`
 }
 
 /** @returns the size of the file in bytes */
-async function write(path: string, flags: 'a' | 'w', texts: AsyncIterable<string> | Iterable<string>): Promise<number> {
+async function append(path: string, texts: Texts): Promise<number> {
   await mkdir(dirname(path), { recursive: true })
-  await using file = await open(path, flags, 0o600)
-  for await (const text of texts) await file.writeFile(text)
+  await using file = await open(path, 'a', FILE_MODE)
+  const size = await write(file, texts)
   await file.sync()
+  return size
+}
+
+/** @returns the size of the file in bytes */
+async function write(file: FileHandle, texts: Texts): Promise<number> {
+  for await (const text of texts) await file.writeFile(text)
   return (await file.stat()).size
 }
 

@@ -1,7 +1,7 @@
-import { constants, mkdir, open, rename, rm } from 'node:fs/promises'
+import { constants, mkdir, open } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { syncDirectory } from '@ipfs-cluster/runtime'
+import { replaceFile, syncDirectory } from '@ipfs-cluster/runtime'
 import { BUCKET, checksum, ELEMENT, IS_BUCKET, MAGIC, META, PAGE_HEADER, PageType, VERSION } from './format.ts'
 
 /** `O_DSYNC` saves a trip to the thread pool for each write. On macOS, it would not flush the cache of the disk. */
@@ -31,7 +31,7 @@ type Buckets = Readonly<Record<string, BucketEntries>>
 interface TreeNode {
   /** The entries of a leaf, or the references to the children of a branch. */
   readonly elements: BucketEntries
-  /** Its first key and its page ID. */
+  /** The first key of the page, and its page ID. */
   readonly reference: BucketEntry
 }
 
@@ -79,25 +79,17 @@ export class BoltFile {
     const data = pages.update(buckets)
     const head = [pages.nextMeta(), pages.nextMeta(), page(2, PageType.freelist, 0, Buffer.alloc(0))]
     const directory = dirname(this.#path)
-    const draft = `${this.#path}.tmp`
     if ((await mkdir(directory, { recursive: true, mode: 0o700 })) !== undefined)
       await syncDirectory(dirname(directory))
-    try {
-      await using file = await open(draft, 'w', 0o600)
-      await writeSynced(file, Buffer.concat([...head, data]), 0)
-    } catch (err) {
-      await rm(draft, { force: true })
-      throw err
-    }
-    await rename(draft, this.#path)
-    await syncDirectory(directory)
+    const content = Buffer.concat([...head, data])
+    await replaceFile(this.#path, (file) => file.writeFile(content), { mode: 0o600, suffix: '.tmp' })
     this.#maxPages = MAX_GROWTH * pages.count + SLACK
     return pages
   }
 }
 
-async function writeSynced(file: FileHandle, bytes: Buffer, position: number, syncsWrites = false): Promise<void> {
-  // A disk that is almost full takes only a part, and fails the next call.
+async function writeSynced(file: FileHandle, bytes: Buffer, position: number, syncsWrites: boolean): Promise<void> {
+  // A disk that is almost full accepts only part of the bytes, and fails the next call.
   for (let done = 0; done < bytes.length;) {
     done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten
   }
@@ -106,7 +98,7 @@ async function writeSynced(file: FileHandle, bytes: Buffer, position: number, sy
 
 /** Lays out copy-on-write B+ trees. */
 class PageWriter {
-  /** Pages in the file, including those that are no longer used. */
+  /** Pages in the file, including pages that are no longer used. */
   count = FIRST_PAGE
   /** The levels of each bucket, from the leaves up. */
   readonly #trees = new Map<string, TreeNode[][]>()

@@ -14,7 +14,9 @@ async function writeNew(path: string, mode?: number): Promise<void> {
 
 describe('openOutputFile', () => {
   let directory = ''
-  beforeEach(async () => void (directory = await temporaryDirectory()))
+  beforeEach(async () => {
+    directory = await temporaryDirectory()
+  })
   afterEach(() => removeDirectory(directory))
 
   it('writes into a pipe or device instead of replacing it', async () => {
