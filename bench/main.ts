@@ -38,6 +38,7 @@ import { raft } from './scenarios/raft.ts'
 import { recovery } from './scenarios/recovery.ts'
 import { repairs } from './scenarios/repairs.ts'
 import { largePinset } from './scenarios/scale.ts'
+import { soak } from './scenarios/soak.ts'
 import { state } from './scenarios/state.ts'
 import { status } from './scenarios/status.ts'
 import { content } from './scenarios/content.ts'
@@ -77,6 +78,7 @@ const SCENARIOS: readonly Scenario[] = [
   repairs,
   growth,
   aliasReplacement,
+  soak,
   tenants,
   webConsole
 ]

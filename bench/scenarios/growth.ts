@@ -8,12 +8,13 @@ import { ipfsPins } from '../../e2e/harness/pins.ts'
 import { until } from '../../e2e/harness/until.ts'
 import { noise } from '../lib/noise.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
-import { blockCount, ipfs, post, Stack } from '../lib/stack.ts'
+import { ipfs, post, Stack } from '../lib/stack.ts'
 import { formOf, tree } from './content.ts'
 
+/** Ten times the versions must stay within the limit of 400 for an alias. */
 const SIZES = {
   small: { blocks: 200, versions: 5, files: 200 },
-  full: { blocks: 2000, versions: 50, files: 20_000 }
+  full: { blocks: 2000, versions: 40, files: 20_000 }
 }
 const FACTOR = 10
 /** The smaller pin has to be large enough for `ec convert` to choose an erasure code. */
@@ -25,7 +26,7 @@ const HISTORY = 50
 const KINDS = {
   replicated: { query: 'replication=2', level: 'standard' },
   sharded: { query: `replication=2&shard=true&shard-size=${SHARD_SIZE}`, level: 'standard' },
-  'erasure-coded': { query: `data-shards=2&parity-shards=1&shard-size=${SHARD_SIZE}`, level: 'none' }
+  'erasure-coded': { query: `erasure=true&data-shards=2&parity-shards=1&shard-size=${SHARD_SIZE}`, level: 'none' }
 }
 
 /** CPU seconds of all peers and nodes, by step. */
@@ -77,7 +78,8 @@ async function compare(
 async function pinCosts(context: ScenarioContext, kind: (typeof KINDS)['sharded'], blocks: number): Promise<Costs> {
   // Peers must notice a failure soon, but survive a busy machine.
   await using stack = new Stack({ ...context, env: { ...context.env, ...QUICK, CLUSTER_MONITORPINGINTERVAL: '5s' } })
-  for (let i = 0; i < 6; i++) await stack.add()
+  // After two losses, four holders remain for the erasure code of the last step.
+  for (let i = 0; i < 7; i++) await stack.add()
   await stack.cluster.settled()
   const first = stack.cluster.at(0)
   const holders = (): Peer[] => stack.cluster.peers.slice(1).filter(({ running }) => running)
@@ -85,14 +87,17 @@ async function pinCosts(context: ScenarioContext, kind: (typeof KINDS)['sharded'
   await ctl(first, `peers cordon ${first.id}`)
   const content = noise(blocks, blocks * BLOCK_SIZE)
 
+  const untilPinned = (): Promise<void> =>
+    until(async () => (await (await fetch(`${first.rest}/pins?filter=queued,pinning`)).text()) === '')
   const add = async (): Promise<string> => {
     const url = `${first.rest}/add?chunker=size-${BLOCK_SIZE}&${kind.query}`
     const lines = (await post(url, formOf([['file', content]]))).trim().split('\n')
     const added = JSON.parse(lines.find((line) => line.includes('"file"')) ?? '') as { cid: string }
-    await until(async () => (await (await fetch(`${first.rest}/pins?filter=queued,pinning`)).text()) === '')
+    await untilPinned()
     return added.cid
   }
   const cid = await step('add', add)
+  await expectSharded(first, kind !== KINDS.replicated)
   const read = async (name: string): Promise<void> => {
     const bytes = await step(name, async () => (await fetch(`${first.rest}/content/${cid}`)).bytes())
     if (Buffer.compare(bytes, content) !== 0)
@@ -102,12 +107,12 @@ async function pinCosts(context: ScenarioContext, kind: (typeof KINDS)['sharded'
   await read('read')
   await step('verify', () => ctl(first, `verify ${cid}`))
 
-  const drained = await fullest(holders())
+  const drained = await mostAllocated(first, holders())
   await step('drain', () => ctl(first, `peers drain --wait ${drained.id}`))
   // A retained copy would save the later steps their work.
   await drained.killWithNode()
 
-  const lost = await fullest(holders())
+  const lost = await mostAllocated(first, holders())
   await lost.killWithNode()
   await stack.cluster.settled()
   await read('degraded read')
@@ -120,7 +125,11 @@ async function pinCosts(context: ScenarioContext, kind: (typeof KINDS)['sharded'
     }
   })
   await add()
-  await step('convert', () => ctl(first, `ec convert --redundancy ${kind.level} ${cid}`))
+  await step('convert', async () => {
+    await ctl(first, `ec convert --redundancy ${kind.level} ${cid}`)
+    await untilPinned()
+  })
+  await expectSharded(first, kind.level !== 'none')
   return costs
 }
 
@@ -170,9 +179,10 @@ async function replaceHolder(context: ScenarioContext, files: number, versions: 
     writeFileSync(file, bytes)
     await ctl(first, `alias put --wait home/${path} ${file}`)
   }
-  const hasAll = (peer: Peer): Promise<void> => until(async () => (await ipfsPins(peer.ipfsRpc)).length === versions)
+  // The first node also has a provisional pin for the file of each edit.
+  const hasAll = (peer: Peer): Promise<void> => until(async () => (await ipfsPins(peer.ipfsRpc)).length >= versions)
   await hasAll(first)
-  return stack.measure(`fetch ${versions} of ${HISTORY} versions`, async () => hasAll(await stack.add()))
+  return await stack.measure(`fetch ${versions} of ${HISTORY} versions`, async () => hasAll(await stack.add()))
 }
 
 function steps(stack: Stack): { costs: Costs; step: <T>(name: string, action: () => Promise<T>) => Promise<T> } {
@@ -186,9 +196,22 @@ function steps(stack: Stack): { costs: Costs; step: <T>(name: string, action: ()
   return { costs, step }
 }
 
-async function fullest(peers: readonly Peer[]): Promise<Peer> {
-  const counts = await Promise.all(peers.map(blockCount))
+/** The number of stored blocks would mislead, because a peer also stores the blocks that it has only read. */
+async function mostAllocated(first: Peer, peers: readonly Peer[]): Promise<Peer> {
+  const pins = await pinsOf(first)
+  const counts = peers.map(({ id }) => pins.filter(({ allocations }) => allocations?.includes(id)).length)
   const peer = peers[counts.indexOf(Math.max(...counts))]
   if (peer === undefined) throw new Error('no peer is running')
   return peer
+}
+
+/** A peer stores replicas when it cannot encode the content, and the figures would then have the wrong name. */
+async function expectSharded(peer: Peer, expected: boolean): Promise<void> {
+  const isSharded = (await pinsOf(peer)).some(({ type }) => type === 'meta-pin')
+  if (isSharded !== expected) throw new Error(`the pin is ${isSharded ? 'sharded' : 'replicated'}`)
+}
+
+async function pinsOf(peer: Peer): Promise<{ type: string; allocations: string[] | null }[]> {
+  const text = await (await fetch(`${peer.rest}/allocations?filter=all`)).text()
+  return JSON.parse(`[${text.trim().replaceAll('\n', ',')}]`) as { type: string; allocations: string[] | null }[]
 }

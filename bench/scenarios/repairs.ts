@@ -37,8 +37,10 @@ export const repairs: Scenario = {
     await victim.killWithNode()
 
     let seed = 1_000_000
-    const addOne = async (): Promise<number> =>
-      add(first, largeFile(ADD_BYTES, (seed += 1000)), { redundancy: 'standard' })
+    const addOne = async (): Promise<number> => {
+      seed += 1000
+      return add(first, largeFile(ADD_BYTES, seed), { redundancy: 'standard' })
+    }
     const replicasOfShard = (cid: string): Promise<Replicas> => replicasOf(cid, { peers: cluster.peers, asked: first })
     const areHealthy = async (): Promise<boolean> =>
       (await Promise.all(shards.map(replicasOfShard))).every(({ live }) => live > 0)

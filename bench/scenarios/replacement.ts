@@ -32,7 +32,8 @@ export const replacement: Scenario = {
     const quarters: Figure[] = []
     const all = await stack.measure(`refill ${count} pins`, async () => {
       const peer = await stack.add()
-      for (let n = 1, since = performance.now(); n <= QUARTERS; n++, since = performance.now()) {
+      for (let n = 1; n <= QUARTERS; n++) {
+        const since = performance.now()
         while ((await blockCount(peer)) < (count * n) / QUARTERS) await sleep(500)
         quarters.push({ name: `quarter ${n}`, value: (performance.now() - since) / 1000, unit: 's' })
       }

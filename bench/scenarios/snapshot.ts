@@ -111,14 +111,17 @@ async function clusterTools(stack: Stack, home: string): Promise<Tool[]> {
   for (let i = 0; i < 3; i++) await stack.add()
   await stack.cluster.settled()
   const peer = stack.cluster.at(0)
-  const ctl = (...words: string[]): Promise<ClientRun> =>
+  const measureCtl = (...words: string[]): Promise<ClientRun> =>
     runClient(home, CTL, ['--host', `/ip4/127.0.0.1/tcp/${peer.restPort}`, ...words])
   const job = ['add', '--archive', '--rmin', '3', '--rmax', '3', '--wait', '-Q']
   return ['plain', 'encrypted'].map((name) => ({
     name,
     save: (history, source) =>
-      ctl(...job, `--encrypt=${name === 'encrypted'}`, '--alias', `${name}-${history}`, source),
-    restore: async (history, _, target) => [await ctl('get', '--archive', '-o', target, `@${name}-${history}`), target],
+      measureCtl(...job, `--encrypt=${name === 'encrypted'}`, '--alias', `${name}-${history}`, source),
+    restore: async (history, _, target) => [
+      await measureCtl('get', '--archive', '-o', target, `@${name}-${history}`),
+      target
+    ],
     stored: () => sizeOf(join(peer.directory, 'peer/ipfs/blocks'))
   }))
 }
