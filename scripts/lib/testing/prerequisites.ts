@@ -111,6 +111,8 @@ const PREREQUISITES = {
   prometheus: debian('prometheus', 'prometheus', 'promtool'),
   python: debian('python3'),
   qemu: { ...debian('qemu-user', 'qemu-x86_64'), implies: ['linux-amd64'] },
+  /** An emulator for arm64, and the shared libraries that its programs load. */
+  'qemu-arm64': { implies: ['linux-amd64', 'namespaces'], locate: locateArmLibraries },
   rclone: debian('rclone'),
   schemathesis: programs(['schemathesis'], pypi('schemathesis', '4.32.5')),
   strace: { ...debian('strace'), isPossible: isLinux },
@@ -233,6 +235,12 @@ function programs(names: readonly [string, ...string[]], fix: Fix): Prerequisite
 /** Programs of a Debian package. By default, the one with the name of the package. */
 function debian(name: string, first = name, ...others: string[]): Prerequisite {
   return programs([first, ...others], { packages: [name] })
+}
+
+function locateArmLibraries(): string | Missing {
+  const prefix = '/usr/aarch64-linux-gnu'
+  if (findProgram('qemu-aarch64') !== undefined && existsSync(join(prefix, 'lib/libstdc++.so.6'))) return prefix
+  return { problem: 'programs for arm64 cannot run', packages: ['qemu-user', 'libstdc++6-arm64-cross'] }
 }
 
 function condaForge(directory: string, spec: string): Fix & { command: string } {
