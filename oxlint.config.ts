@@ -196,6 +196,8 @@ export default defineConfig({
   ignorePatterns: ['**/fixtures/**', 'packages/**/proto/**', 'scripts/tools/{site,verified-fetch}/**'],
   rules: {
     ...Object.fromEntries(RULES.map((rule) => [rule, 'error'])),
+    // Without `await`, a `finally` block or a disposal runs before the returned promise settles.
+    'typescript/return-await': ['error', 'error-handling-correctness-only'],
     'typescript/consistent-type-imports': ['error', { fixStyle: 'separate-type-imports' }],
     'typescript/restrict-template-expressions': ['error', { allowNumber: true, allowBoolean: true, allowAny: false }],
     'typescript/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],

@@ -9,14 +9,8 @@ import { temporaryDirectory } from '../harness/directory.ts'
 import { discardUnpinned } from '../harness/garbage.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
-import { OUR_BINS, Peer } from '../harness/peer.ts'
+import { ctl, OUR_BINS, Peer } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
-
-async function ctl(peer: Peer, ...args: string[]): Promise<string> {
-  const outcome = await peer.ctl(...args)
-  expect(outcome).toMatchObject({ code: 0 })
-  return outcome.stdout.trim()
-}
 
 /** @returns 0 if the server does not respond */
 async function statusOf(url: string): Promise<number> {
@@ -38,8 +32,8 @@ it('responds with 410 to a denied CID on all peers, in every encoding, and throu
   const second = await cluster.make(OUR_BINS, { ipfsPort: undefined })
   await cluster.joinAll(cluster.peers)
   for (const name of ['open', 'secret']) writeFileSync(join(directory.path, name), `${name} content`)
-  const site = await ctl(first, 'add', '-r', '-Q', directory.path)
-  const secret = await ctl(first, 'add', '-Q', join(directory.path, 'secret'))
+  const site = await ctl(first, ['add', '-r', '-Q', directory.path])
+  const secret = await ctl(first, ['add', '-Q', join(directory.path, 'secret')])
   const urlsOf = (paths: string[]): string[] =>
     cluster.peers.flatMap((peer) =>
       paths.flatMap((path) => [`${peer.gateway}/ipfs/${path}`, `${peer.rest}/content/${path}`])
@@ -55,11 +49,11 @@ it('responds with 410 to a denied CID on all peers, in every encoding, and throu
   ]
   expect(await others(urlsOf([secret, `${site}/secret`]), 200)).toEqual([])
 
-  expect(await ctl(first, 'denylist', 'add', secret, '--reason', 'case 7')).toContain('still pinned')
+  expect(await ctl(first, ['denylist', 'add', secret, '--reason', 'case 7'])).toContain('still pinned')
   await until(async () => (await others(urlsOf([secret]), 410)).length === 0)
   expect(await others(denied, 410)).toEqual([])
   expect(await others(urlsOf([`${site}/open`]), 200)).toEqual([])
-  expect(JSON.parse(await ctl(second, '--enc', 'json', 'denylist', 'ls'))).toMatchObject({
+  expect(JSON.parse(await ctl(second, '--enc json denylist ls'))).toMatchObject({
     cid: secret,
     reason: 'case 7'
   })
@@ -70,12 +64,12 @@ it('responds with 410 to a denied CID on all peers, in every encoding, and throu
   expect(seen).not.toContain(200)
   expect(await others(denied, 410)).toEqual([])
 
-  await ctl(second, 'ipfs', 'gc')
+  await ctl(second, 'ipfs gc')
   await discardUnpinned(cluster.peers)
-  await ctl(second, 'denylist', 'rm', secret)
+  await ctl(second, ['denylist', 'rm', secret])
   await until(async () => (await others(urlsOf([secret]), 200)).length === 0)
 
-  await ctl(first, 'denylist', 'add', '--unpin', site)
+  await ctl(first, ['denylist', 'add', '--unpin', site])
   await until(async () => !(await (await fetch(`${second.ipfsRpc}/pin/ls`, { method: 'POST' })).text()).includes(site))
 })
 
@@ -92,14 +86,14 @@ needs('kubo').describe('an exported denylist', () => {
     mkdirSync(lists)
     const add = (name: string): Promise<string> => {
       writeFileSync(join(directory.path, name), name)
-      return ctl(peer, 'add', '-Q', join(directory.path, name))
+      return ctl(peer, ['add', '-Q', join(directory.path, name)])
     }
     const [plain, hashed, open] = await Promise.all([add('plain'), add('hashed'), add('open')])
-    await ctl(peer, 'denylist', 'add', plain)
-    await ctl(peer, 'denylist', 'export', join(lists, 'plain.deny'))
-    await ctl(peer, 'denylist', 'rm', plain)
-    await ctl(peer, 'denylist', 'add', hashed)
-    await ctl(peer, 'denylist', 'export', '--hashed', join(lists, 'hashed.deny'))
+    await ctl(peer, ['denylist', 'add', plain])
+    await ctl(peer, ['denylist', 'export', join(lists, 'plain.deny')])
+    await ctl(peer, ['denylist', 'rm', plain])
+    await ctl(peer, ['denylist', 'add', hashed])
+    await ctl(peer, ['denylist', 'export', '--hashed', join(lists, 'hashed.deny')])
     await kubo.stop()
     await kubo.start()
     const cids = [plain, hashed, CID.parse(hashed).toV1().toString(), open]

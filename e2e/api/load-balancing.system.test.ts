@@ -70,7 +70,9 @@ needs('nginx').describe('load balancing', () => {
     const first = await addPeer('us')
     const hosts = [`/ip4/127.0.0.1/tcp/${first.restPort}`] as const
     let preferred = ''
-    const onUpdate = (peers: readonly { id: string }[]): void => void (preferred = peers.map(({ id }) => id).join())
+    const onUpdate = (peers: readonly { id: string }[]): void => {
+      preferred = peers.map(({ id }) => id).join()
+    }
     const tagged = nodeClient({ hosts, discover: { interval: 200, tags: { group: 'eu' }, onUpdate } })
     const clients = [
       nodeClient({ hosts, discover: { interval: 200 } }),

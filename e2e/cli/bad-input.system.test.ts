@@ -55,7 +55,7 @@ describe('ipfs-cluster-ctl with invalid input', () => {
   })
 
   it.each(cases)('%j exits with status %i', async (args, code, { stdout = /^$/, stderr = /^$/ }) => {
-    const outcome = await ctl(...args)
+    const outcome = await ctlWithoutPeer(...args)
     expect(outcome).toEqual({
       code,
       stdout: expect.stringMatching(stdout) as unknown as string,
@@ -65,14 +65,14 @@ describe('ipfs-cluster-ctl with invalid input', () => {
 
   it('prints the address of an unreachable peer', async () => {
     const refused = `Get "http://127.0.0.1:${port}/id": dial tcp 127.0.0.1:${port}: connect: connection refused`
-    const text = await ctl('id')
+    const text = await ctlWithoutPeer('id')
     expect(text).toMatchObject({ code: 1, stdout: `An error occurred:\n  Code: 0\n  Message: ${refused}\n` })
-    const json = await ctl('--enc', 'json', 'id')
+    const json = await ctlWithoutPeer('--enc', 'json', 'id')
     expect(json.code).toBe(1)
     expect(JSON.parse(json.stdout)).toEqual({ code: 0, message: refused })
   })
 
-  async function ctl(...args: string[]): Promise<Outcome> {
+  async function ctlWithoutPeer(...args: string[]): Promise<Outcome> {
     const host = ['--host', `/ip4/127.0.0.1/tcp/${port}`]
     return await runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), [...host, ...args], { env: { HOME: directory.path } })
   }

@@ -39,7 +39,7 @@ const HEAD = 'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\ntrailer: X-Stream
 describe('the built ipfs-cluster-ctl', () => {
   it('times out when a host accepts the connection but never responds', async () => {
     await using server = await serve((socket) => socket.resume())
-    const { code, stdout } = await ctl('--host', server.host, '--timeout', '1', 'id')
+    const { code, stdout } = await ctlWithoutPeer('--host', server.host, '--timeout', '1', 'id')
     expect(code).toBe(1)
     expect(stdout).toMatch(/^An error occurred:\n {2}Code: 0\n {2}Message: Get ".*\/id": context deadline exceeded\n$/)
   })
@@ -48,7 +48,7 @@ describe('the built ipfs-cluster-ctl', () => {
     await using server = await serve((socket) => {
       socket.once('data', () => socket.write(HEAD + chunk(`{"cid":"${CID}"}\n`)))
     })
-    const { code, stdout, stderr } = await ctl('--host', server.host, '--timeout', '1', 'pin', 'ls')
+    const { code, stdout, stderr } = await ctlWithoutPeer('--host', server.host, '--timeout', '1', 'pin', 'ls')
     expect(code).toBe(62)
     expect(stdout.startsWith(`${CID} | `)).toBe(true)
     expect(stderr).toContain('context deadline exceeded')
@@ -58,7 +58,7 @@ describe('the built ipfs-cluster-ctl', () => {
     await using server = await serve((socket) => {
       socket.once('data', () => socket.write(HEAD + chunk(`{"cid":"${CID}"}\n{"cid":`), () => socket.destroy()))
     })
-    const { code, stdout, stderr } = await ctl('--host', server.host, 'pin', 'ls')
+    const { code, stdout, stderr } = await ctlWithoutPeer('--host', server.host, 'pin', 'ls')
     expect(code).toBe(1)
     expect(stdout.startsWith(`${CID} | `)).toBe(true)
     expect(stdout.split('\n')).toHaveLength(2)
@@ -93,7 +93,7 @@ describe('the built ipfs-cluster-ctl', () => {
     for (const name of ['.env', 'bunfig.toml', 'package.json', 'tsconfig.json']) {
       writeFileSync(join(directory.path, name), 'CLUSTER_CREDENTIALS=a:b\n{ nonsense')
     }
-    const { code, stderr } = await ctl('--debug', '--host', '/ip4/127.0.0.1/tcp/1', 'id')
+    const { code, stderr } = await ctlWithoutPeer('--debug', '--host', '/ip4/127.0.0.1/tcp/1', 'id')
     expect(code).toBe(1)
     expect(stderr).not.toMatch(/SSL|nonsense/)
   })
@@ -102,8 +102,12 @@ describe('the built ipfs-cluster-ctl', () => {
     await using server = await serve((socket) => {
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncontent-length: 16\r\n\r\n{"version":"v1"}'))
     })
-    expect(await ctl('context', 'defaults', 'host', server.host)).toEqual({ code: 0, stdout: '', stderr: '' })
-    expect(await ctl('version')).toMatchObject({ code: 0, stdout: 'v1\n' })
+    expect(await ctlWithoutPeer('context', 'defaults', 'host', server.host)).toEqual({
+      code: 0,
+      stdout: '',
+      stderr: ''
+    })
+    expect(await ctlWithoutPeer('version')).toMatchObject({ code: 0, stdout: 'v1\n' })
     expect(readFileSync(join(directory.path, '.config/ipfs-cluster-ctl/config.json'), 'utf8')).toContain(server.host)
   })
 
@@ -111,11 +115,11 @@ describe('the built ipfs-cluster-ctl', () => {
     await using server = await serve((socket) => {
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncontent-length: 16\r\n\r\n{"version":"v1"}'))
     })
-    const outcome = await ctl('--host', server.host, '--enc', 'table', 'version')
+    const outcome = await ctlWithoutPeer('--host', server.host, '--enc', 'table', 'version')
     expect(outcome).toEqual({ code: 0, stdout: 'v1\n', stderr: '' })
   })
 
-  async function ctl(...args: string[]): Promise<Outcome> {
+  async function ctlWithoutPeer(...args: string[]): Promise<Outcome> {
     return runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), args, { env: { HOME: directory.path }, cwd: directory.path })
   }
 })

@@ -181,7 +181,5 @@ describe('ipfs-cluster-ctl extensions to the Go release', () => {
     return peer
   }
 
-  async function ctl(...args: string[]): Promise<Outcome> {
-    return first().ctl(...args)
-  }
+  const ctl = (...args: string[]): Promise<Outcome> => first().ctl(...args)
 })

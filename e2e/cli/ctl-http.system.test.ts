@@ -29,13 +29,14 @@ needs('bun', 'linux').describe('HTTP in ipfs-cluster-ctl', () => {
     ['Bun', join(root, 'packages/ctl/dist/bin/ipfs-cluster-ctl')],
     ['Node', join(root, 'packages/ctl/bin/ipfs-cluster-ctl')]
   ])('on %s', (_, program) => {
-    const ctl = (args: string[], env = {}): Promise<Outcome> => runProgram(program, args, { env: { ...ENV, ...env } })
+    const ctlOnRuntime = (args: string[], env = {}): Promise<Outcome> =>
+      runProgram(program, args, { env: { ...ENV, ...env } })
 
     it('prints the error in a trailer', async () => {
       await using server = await serve((_, response) =>
         sendStream(response, [], Buffer.from('no 世界').toString('latin1'))
       )
-      const { stdout, stderr } = await ctl(['--host', server.host, 'pin', 'ls'])
+      const { stdout, stderr } = await ctlOnRuntime(['--host', server.host, 'pin', 'ls'])
       expect(stdout + stderr).toContain('no 世界')
     })
 
@@ -50,10 +51,10 @@ needs('bun', 'linux').describe('HTTP in ipfs-cluster-ctl', () => {
       })
       const env = { HTTPS_PROXY: `http://127.0.0.1:${proxy.port}` }
       const args = ['--host', '/ip4/192.0.2.1/tcp/9094', '--https', 'version']
-      const { stdout, stderr } = await ctl(args, env)
+      const { stdout, stderr } = await ctlOnRuntime(args, env)
       expect(stdout).toContain('tls: failed to verify certificate')
       expect(stderr).toMatch(/^error : .*\nhint: .*\n$/)
-      expect(await ctl(['--no-check-certificate', ...args], env)).toMatchObject({ code: 0, stdout: '9.9.9\n' })
+      expect(await ctlOnRuntime(['--no-check-certificate', ...args], env)).toMatchObject({ code: 0, stdout: '9.9.9\n' })
     })
 
     describe.each([
@@ -89,7 +90,7 @@ needs('bun', 'linux').describe('HTTP in ipfs-cluster-ctl', () => {
           const body = JSON.stringify({ code, message: 'refused early' })
           response.writeHead(code, { 'content-type': 'application/json', 'content-length': body.length }).write(body)
         }, tls)
-        const outcome = await ctl(['--host', server.host, ...flags, 'add', sparseFile(directory.path)])
+        const outcome = await ctlOnRuntime(['--host', server.host, ...flags, 'add', sparseFile(directory.path)])
         expect(outcome).toMatchObject({ code: 2, stdout: expect.stringContaining(`Code: ${code}`) })
       })
     })

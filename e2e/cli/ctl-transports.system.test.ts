@@ -111,20 +111,20 @@ describe('ipfs-cluster-ctl over libp2p', () => {
   afterAll(async () => cluster[Symbol.asyncDispose]())
 
   it('supports requests, uploads and streamed responses', async () => {
-    expect(await ctl(['--https', 'version'])).toEqual({ code: 0, stdout: `${VERSION}\n`, stderr: '' })
-    const added = await ctl(['add', '-Q', import.meta.filename])
+    expect(await ctlAtHost(['--https', 'version'])).toEqual({ code: 0, stdout: `${VERSION}\n`, stderr: '' })
+    const added = await ctlAtHost(['add', '-Q', import.meta.filename])
     expect(added).toMatchObject({ code: 0, stderr: '' })
-    expect((await ctl(['pin', 'ls'])).stdout.startsWith(added.stdout.trim())).toBe(true)
-    expect((await ctl(['pin', 'ls', 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'])).code).toBe(2)
+    expect((await ctlAtHost(['pin', 'ls'])).stdout.startsWith(added.stdout.trim())).toBe(true)
+    expect((await ctlAtHost(['pin', 'ls', 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'])).code).toBe(2)
   })
 
   it('reads standard input and fails over to the next host', async () => {
     const nobody = address.replace(/tcp\/\d+/, 'tcp/1')
-    const outcome = await ctl(['pin', 'add', '-'], `${nobody},${address}`, 'bafkqaaa\n')
+    const outcome = await ctlAtHost(['pin', 'add', '-'], `${nobody},${address}`, 'bafkqaaa\n')
     expect(outcome).toMatchObject({ code: 0, stdout: expect.stringMatching(/^bafkqaaa \| /), stderr: '' })
   })
 
-  async function ctl(words: readonly string[], host = address, stdin = ''): Promise<Outcome> {
+  async function ctlAtHost(words: readonly string[], host = address, stdin = ''): Promise<Outcome> {
     return runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), ['--host', host, ...words], { stdin })
   }
 })

@@ -77,8 +77,8 @@ needs('bash').describe('ipfs-cluster-ctl in shell scripts', () => {
   })
 
   async function bash(script: string): Promise<Outcome> {
-    const ctl = `ctl() { "${join(OUR_BINS, 'ipfs-cluster-ctl')}" ${host().join(' ')} "$@"; }`
-    return await runProgram('bash', ['-c', `${ctl}\n${script}`], { env: { HOME: directory.path } })
+    const ctlFunction = `ctl() { "${join(OUR_BINS, 'ipfs-cluster-ctl')}" ${host().join(' ')} "$@"; }`
+    return await runProgram('bash', ['-c', `${ctlFunction}\n${script}`], { env: { HOME: directory.path } })
   }
 
   function host(): string[] {

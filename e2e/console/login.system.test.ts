@@ -75,18 +75,20 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     const { access_token: jwt } = (await response.json()) as { access_token: string }
     const file = join(peer.directory, 'jwt')
     writeFileSync(file, `${jwt}\n`)
-    expect(await ctl(['login', '--jwt-file', file])).toMatchObject({
+    expect(await ctlAsUser(['login', '--jwt-file', file])).toMatchObject({
       code: 0,
       stderr: expect.stringContaining('as deploy')
     })
     const saved = join(peer.directory, '.config/ipfs-cluster-ctl/logins.json')
     expect(statSync(saved).mode & 0o777).toBe(0o600)
-    expect(await ctl(['pin', 'ls'])).toMatchObject({ code: 0, stdout: '' })
-    expect((await ctl(['pin', 'ls'], `${peer.rest},127.0.0.2:1`)).stdout).toContain('no auth provided')
-    expect((await ctl(['login'], 'http://192.0.2.1')).stderr).toContain('unencrypted')
-    expect(await ctl(['logout'])).toMatchObject({ code: 0 })
+    expect(await ctlAsUser(['pin', 'ls'])).toMatchObject({ code: 0, stdout: '' })
+    expect((await ctlAsUser(['pin', 'ls'], `${peer.rest},127.0.0.2:1`)).stdout).toContain('no auth provided')
+    expect((await ctlAsUser(['login'], 'http://192.0.2.1')).stderr).toContain('unencrypted')
+    expect(await ctlAsUser(['logout'])).toMatchObject({ code: 0 })
     expect(await Array.fromAsync(root.access.tokens({ user: 'deploy' }))).toMatchObject([{ revoked: true }])
-    expect((await ctl(['login', '--jwt-file', '-', '--print-only'], peer.rest, jwt)).stdout).toMatch(/^ict_\w+\n$/)
+    expect((await ctlAsUser(['login', '--jwt-file', '-', '--print-only'], peer.rest, jwt)).stdout).toMatch(
+      /^ict_\w+\n$/
+    )
     expect(readFileSync(saved, 'utf8')).toBe('{}')
     expect(peer.daemon.stderr).not.toContain(jwt)
   })
@@ -99,7 +101,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     await click('Continue')
     await confirmAs('bob.staff')
     expect([await login.exited, login.stderr]).toEqual([0, expect.stringContaining('Logged in as bob+')])
-    expect(await ctl(['pin', 'ls'])).toMatchObject({ code: 0 })
+    expect(await ctlAsUser(['pin', 'ls'])).toMatchObject({ code: 0 })
   })
 
   it('prints the reason of the provider when the person aborts the device flow', async () => {
@@ -229,7 +231,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     expect([name, token?.expires.isZero]).toEqual(['deploy', true])
   })
 
-  const ctl = (args: string[], host = peer.rest, stdin = '') =>
+  const ctlAsUser = (args: string[], host = peer.rest, stdin = '') =>
     runProgram(CTL, ['--host', host, ...args], { env: { HOME: peer.directory }, stdin })
   const click = (name: string | RegExp) => page.getByRole('button', { name, exact: true }).click()
   const shows = (text: string | RegExp) => page.getByText(text).first().waitFor()

@@ -9,7 +9,7 @@ import { temporaryDirectory } from '../harness/directory.ts'
 import { Follower } from '../harness/follower.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
-import { OUR_BINS } from '../harness/peer.ts'
+import { ctl, OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { ipfsPins } from '../harness/pins.ts'
 import { runProgram } from '../harness/process.ts'
@@ -29,12 +29,6 @@ async function rpc<T>(api: string, command: string): Promise<T> {
   const response = await fetch(`${api}/${command}`, { method: 'POST' })
   expect(response.status).toBe(200)
   return (await response.json()) as T
-}
-
-async function ctl(peer: Peer, ...args: string[]): Promise<string> {
-  const outcome = await peer.ctl(...args)
-  if (outcome.code !== 0) throw new Error(outcome.stdout + outcome.stderr)
-  return outcome.stdout.trim()
 }
 
 needs('namespaces', 'kubo', 'chromium', 'verified-fetch').describe('a public gateway', () => {
@@ -72,7 +66,7 @@ needs('namespaces', 'kubo', 'chromium', 'verified-fetch').describe('a public gat
     const path = join(directory.path, randomBytes(4).toString('hex'))
     mkdirSync(path)
     for (const [name, content] of Object.entries(files)) writeFileSync(join(path, name), content)
-    return (await ctl(peer, 'add', '-r', '-Q', '--wait', ...flags, path)).split('\n')[0] ?? ''
+    return (await ctl(peer, ['add', '-r', '-Q', '--wait', ...flags, path])).split('\n')[0] ?? ''
   }
 
   async function untilKnown(cid: string): Promise<void> {
@@ -97,7 +91,7 @@ needs('namespaces', 'kubo', 'chromium', 'verified-fetch').describe('a public gat
     ).toContain('not found')
 
     // The same Kubo does observe the request for a pin. The holder is not connected to it.
-    await ctl(edge, 'pin', 'add', '--no-status', ...onHolder(), cid)
+    await ctl(edge, ['pin', 'add', '--no-status', ...onHolder(), cid])
     expect(await status(edge.gateway, cid)).toBe(200)
     expect(await received()).toBeGreaterThan(0)
     await fetch(`${edge.rest}/pins/${cid}`, { method: 'DELETE' })
@@ -168,7 +162,7 @@ needs('namespaces', 'kubo', 'chromium', 'verified-fetch').describe('a public gat
     expect(await heading('/old/7')).toBe('v1 /users/7')
     await deploy('v2')
     expect(await heading('/users/8')).toBe('v2 /users/8')
-    await ctl(edge, 'alias', 'rollback', 'www')
+    await ctl(edge, 'alias rollback www')
     expect(await heading('/')).toBe('v1 /')
     expect(await heading(`/ipfs/${first}/users/9`, 'gateway.test')).toBe('v1 /users/9')
     await until(async () => (await check()) === 'ok')

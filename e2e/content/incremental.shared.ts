@@ -24,7 +24,8 @@ export function uploadBlocks(client: ClusterClient, blocks: readonly Block[]): P
 
 /** @param start - returns three peers whose IPFS nodes are connected, and the URLs of the commands of those nodes */
 export function skipsStoredBlocks(start: () => Promise<{ peers: readonly Peer[]; rpcs: readonly string[] }>): void {
-  let [peers, rpcs]: [readonly Peer[], readonly string[]] = [[], []]
+  let peers: readonly Peer[] = []
+  let rpcs: readonly string[] = []
   let entry: Peer
   const at = (path: string): string => join(entry.directory, path)
   const ipfs = (rpc: string, command: string): Promise<Response> => fetch(`${rpc}/${command}`, { method: 'POST' })

@@ -107,7 +107,7 @@ needs('bash', 'rsync').describe('an incremental upload to embedded nodes', () =>
   it('resumes an upload and a download', async () => {
     const size = 100 * MIB
     using link = await Link.open(cluster.at(0).restPort)
-    const ctl = `ipfs-cluster-ctl --host ${link.host}`
+    const ctlCommand = `ipfs-cluster-ctl --host ${link.host}`
     const repeated = async (direction: 'up' | 'down', command: string): Promise<number> => {
       link.after(direction, 0.7 * size, () => run('kill -9 $(cat pid)'))
       await expect(run(`echo $$ > pid; exec ${command}`)).rejects.toThrow('SIGKILL')
@@ -116,8 +116,8 @@ needs('bash', 'rsync').describe('an incremental upload to embedded nodes', () =>
     }
     writeFileSync(join(cluster.at(0).directory, 'video'), randomBytes(size))
     // The buffers of the sockets take the same bytes as for a file of ten times the size.
-    expect(await repeated('up', `${ctl} add --rmin 1 --rmax 1 --alias video --wait video`)).toBeLessThan(0.25)
-    expect(await repeated('down', `${ctl} get -o copy @video`)).toBeLessThan(0.25)
+    expect(await repeated('up', `${ctlCommand} add --rmin 1 --rmax 1 --alias video --wait video`)).toBeLessThan(0.25)
+    expect(await repeated('down', `${ctlCommand} get -o copy @video`)).toBeLessThan(0.25)
     expect(await run('cmp video copy; ls | grep -c part || true')).toBe('0')
   })
 

@@ -320,8 +320,8 @@ async function createToken(machine: string, role: string): Promise<string> {
 
 async function checkClientOnIpv6(): Promise<void> {
   await installWorkstation('node4', 'ops')
-  const ctl = `SSL_CERT_FILE=api.crt ipfs-cluster-ctl --host 'https://[${IPV6_NETWORK}1]:9094' --token $(cat my.token)`
-  expect(await machines.run('node4', `${ctl} pin ls`)).toContain('hello')
+  const ctlCommand = `SSL_CERT_FILE=api.crt ipfs-cluster-ctl --host 'https://[${IPV6_NETWORK}1]:9094' --token $(cat my.token)`
+  expect(await machines.run('node4', `${ctlCommand} pin ls`)).toContain('hello')
 }
 
 async function checkHealth(): Promise<void> {

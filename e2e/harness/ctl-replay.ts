@@ -45,7 +45,7 @@ export function replayEach(transcripts: readonly Transcript[], options: ReplayOp
 async function replay(transcript: Transcript, options: ReplayOptions): Promise<string[]> {
   const { name } = transcript
   const placeholders = options.placeholders()
-  const ctl = async (words: readonly string[]): ReturnType<typeof runProgram> => {
+  const runInFixture = async (words: readonly string[]): ReturnType<typeof runProgram> => {
     const argv = words.map((word) => fillIn(word, placeholders))
     const env = Object.entries(transcript.env).map(([key, value]) => [key, fillIn(value, placeholders)])
     return runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), argv, {
@@ -54,14 +54,14 @@ async function replay(transcript: Transcript, options: ReplayOptions): Promise<s
       stdin: transcript.stdin
     })
   }
-  let outcome = await ctl(transcript.argv.slice(1))
+  let outcome = await runInFixture(transcript.argv.slice(1))
   const isTransient = (): boolean => outcome.code === 0 && options.transient?.[name]?.test(outcome.stdout) === true
   for (let left = MAX_REPETITIONS; left > 0 && isTransient(); left--) {
-    outcome = await ctl(transcript.argv.slice(1))
+    outcome = await runInFixture(transcript.argv.slice(1))
   }
   const { code, stdout, stderr } = outcome
   const afterwards = options.afterwards?.[name]
-  if (afterwards !== undefined) expect(await ctl(afterwards)).toMatchObject({ code: 0 })
+  if (afterwards !== undefined) expect(await runInFixture(afterwards)).toMatchObject({ code: 0 })
   const without = (text: string): string => text.replace(options.ignored?.[name] ?? '', '')
   const volatile = [...transcript.volatile, ...(options.volatile?.[name] ?? [])]
   const expected = { ...transcript, stdout: without(transcript.stdout), volatile }

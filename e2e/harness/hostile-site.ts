@@ -98,7 +98,13 @@ async function attack(requests: readonly PageRequest[]): Promise<void> {
   const within = (ms: number, promise: Promise<unknown>) =>
     Promise.race([promise, new Promise((resolve) => setTimeout(resolve, ms))]).catch(() => {})
   const loaded = (element: any) =>
-    within(5000, new Promise<void>((resolve) => (element.onload = element.onerror = () => resolve())))
+    within(
+      5000,
+      new Promise<void>((resolve) => {
+        element.onload = () => resolve()
+        element.onerror = () => resolve()
+      })
+    )
   const byForm = async ({ url, body = '' }: PageRequest, enctype: string) => {
     const frame = document.body.appendChild(document.createElement('iframe'))
     frame.name = `frame${Math.random()}`

@@ -76,8 +76,8 @@ export class Link implements Disposable {
         if (direction === 'up') this.onRequest(chunk)
         this.bytes[direction] += chunk.length
         const now = performance.now()
-        const end = (this.#busyUntil[direction] =
-          Math.max(this.#busyUntil[direction], now) + (1000 * chunk.length) / this.#rate)
+        const end = Math.max(this.#busyUntil[direction], now) + (1000 * chunk.length) / this.#rate
+        this.#busyUntil[direction] = end
         if (end > now + BURST) await sleep(end - now - BURST)
         await new Promise((resolve) => to.write(chunk, resolve))
       }

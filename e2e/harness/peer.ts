@@ -239,12 +239,14 @@ export class Peer {
 }
 
 /**
- * Runs `ipfs-cluster-ctl` with the words of a line, and returns its trimmed output.
+ * Runs `ipfs-cluster-ctl` on a peer, and returns its trimmed output. For the raw outcome, use {@link Peer.ctl}.
  *
- * @throws Error if it fails
+ * @param command - a line, which is split at spaces, or the words, which may contain spaces
+ * @throws Error if the command fails
  */
-export async function ctl(peer: Peer, line: string): Promise<string> {
-  const { code, stdout, stderr } = await peer.ctl(...line.split(/ +/))
-  if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
+export async function ctl(peer: Peer, command: string | readonly string[]): Promise<string> {
+  const words = typeof command === 'string' ? command.split(/ +/) : command
+  const { code, stdout, stderr } = await peer.ctl(...words)
+  if (code !== 0) throw new Error(`${words.join(' ')}: ${stdout}${stderr}`)
   return stdout.trim()
 }

@@ -104,7 +104,10 @@ async function awaitRecovery(
 /** Polls until there is no finding. Returns the last one after the timeout. Peers refuse requests until they have caught up. */
 async function waitForNone(find: () => Promise<string | undefined>, timeout: number): Promise<string | undefined> {
   let finding: string | undefined
-  const isNone = async (): Promise<boolean> => (finding = await find().catch(messageOf)) === undefined
+  const isNone = async (): Promise<boolean> => {
+    finding = await find().catch(messageOf)
+    return finding === undefined
+  }
   await poll(isNone, { timeout, describe: () => '' }).catch(() => {})
   return finding
 }

@@ -189,11 +189,11 @@ describe('hostile sources', () => {
 
   it('are not asked before a trusted node', async () => {
     const streams: Stream[] = []
-    const stranger = await testHost((stream) => void streams.push(stream))
+    const untrusted = await testHost((stream) => void streams.push(stream))
     const trusted = await servingHost().start()
     const neighbors = new Neighbors()
     neighbors.members.add(trusted.peerId.toString(), true)
-    const exchange = await exchangeWith([stranger, trusted], neighbors, { hedgeDelay: 240_000 })
+    const exchange = await exchangeWith([untrusted, trusted], neighbors, { hedgeDelay: 240_000 })
     expect(await exchange.fetch(blocks[0]!.cid, never)).toBeDefined()
     expect(streams).toEqual([])
   })
@@ -271,19 +271,19 @@ describe('the slots of the block server', () => {
 
   it('go to trusted nodes before followers, and to followers before strangers', async () => {
     const { serving, open, occupy } = await startServer(1)
-    const stranger = await testHost()
+    const untrusted = await testHost()
     const follower = await testHost()
     const trusted = await testHost()
     serving.neighbors.members.add(follower.peerId.toString())
     serving.neighbors.members.add(trusted.peerId.toString(), true)
     const request = (from: Libp2p): Promise<unknown> => new BlockClient(() => open(from)).request(wanted.cid, never)
-    const evicted = await occupy(stranger)
+    const evicted = await occupy(untrusted)
     await occupy(follower)
     await until(async () => evicted.status !== 'open')
-    for (const from of [stranger, follower]) await expect(request(from)).rejects.toThrow(PeerBusyError)
+    for (const from of [untrusted, follower]) await expect(request(from)).rejects.toThrow(PeerBusyError)
     expect(await request(trusted)).toBeDefined()
     // The stream of the trusted node is idle now, and still not given up.
-    await expect(request(stranger)).rejects.toThrow(PeerBusyError)
+    await expect(request(untrusted)).rejects.toThrow(PeerBusyError)
     expect(serving.neighbors.logged).toEqual([expect.stringContaining('slots for serving blocks')])
   })
 

@@ -153,9 +153,10 @@ describe('a publicly reachable embedded IPFS node', () => {
 /** A dag-pb block of 2 MB whose links all carry their target in themselves. */
 function manyLinks(seed: number): Uint8Array<ArrayBuffer> {
   const link = [0x12, 9, 0x0a, 7, 1, 0x55, 0, 3]
-  const block = Buffer.alloc(190_000 * (link.length + 3))
-  for (let i = 0, at = 0; at < block.length; i++, at += link.length + 3) {
-    block.set([...link, seed, i >> 8, i], at)
+  const linkSize = link.length + 3
+  const block = Buffer.alloc(190_000 * linkSize)
+  for (let i = 0; i * linkSize < block.length; i++) {
+    block.set([...link, seed, i >> 8, i], i * linkSize)
   }
   return block
 }

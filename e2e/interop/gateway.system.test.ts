@@ -142,7 +142,9 @@ needs('namespaces', 'kubo').describe("the gateway, compared with Kubo's", () => 
 
   it('parses DNSLink records', async () => {
     const cids = await add({ a: 'a', b: 'b', ['c'.repeat(250)]: 'c' })
-    const [root, a = '', b] = [cids.get(''), cids.get('a'), cids.get('b')]
+    const root = cids.get('')
+    const a = cids.get('a') ?? ''
+    const b = cids.get('b')
     const records = {
       plain: [`dnslink=/ipfs/${a}`],
       path: [`dnslink=/ipfs/${root}/b`],

@@ -30,18 +30,18 @@ needs('go-release').describe('the REST API over libp2p, with the Go release', ()
   })
 
   async function drivenByGo(peer: Peer, address: string): Promise<void> {
-    const ctl = async (...args: string[]): Promise<string> => {
+    const goCtl = async (...args: string[]): Promise<string> => {
       const words = ['--host', address, ...args]
       const prefix = peer.prefix
       const outcome = await runProgram(join(goBins, 'ipfs-cluster-ctl'), words, { env: peer.env, prefix })
       expect(outcome).toEqual({ code: 0, stdout: expect.any(String), stderr: '' })
       return outcome.stdout
     }
-    expect(await ctl('version')).toMatch(/^1\.1\.6/)
+    expect(await goCtl('version')).toMatch(/^1\.1\.6/)
     const cid = rawCid('by Go').toString()
-    await ctl('pin', 'add', '--name', 'by Go', '--no-status', cid)
-    expect(await ctl('pin', 'ls')).toContain(cid)
+    await goCtl('pin', 'add', '--name', 'by Go', '--no-status', cid)
+    expect(await goCtl('pin', 'ls')).toContain(cid)
     // An upload, whose body is streamed, and an answer that is streamed while it is sent.
-    expect(await ctl('add', '--no-stream', join(import.meta.dirname, '../package.json'))).toMatch(/^added /)
+    expect(await goCtl('add', '--no-stream', join(import.meta.dirname, '../package.json'))).toMatch(/^added /)
   }
 })

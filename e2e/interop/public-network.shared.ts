@@ -25,10 +25,10 @@ export async function expectRead(reader: PublicKubo, peer: Peer, cid: string): P
   await until(async () => (await providersOf(reader, cid)).includes(ID), 90_000)
   const stored = await call(peer.ipfsRpc, `block/get?arg=${cid}`)
   let fetched: Buffer | undefined
-  await until(
-    async () => (fetched = await call(reader.rpc, `block/get?arg=${cid}`).catch(() => undefined)) !== undefined,
-    90_000
-  )
+  await until(async () => {
+    fetched = await call(reader.rpc, `block/get?arg=${cid}`).catch(() => undefined)
+    return fetched !== undefined
+  }, 90_000)
   expect(fetched?.equals(stored)).toBe(true)
 }
 
@@ -36,9 +36,10 @@ export async function expectRead(reader: PublicKubo, peer: Peer, cid: string): P
 export async function expectReason(peer: Peer, cid: string, reason: RegExp): Promise<void> {
   await pin(peer, cid)
   let output = ''
-  await until(async () => reason.test((output = (await peer.ctl('status', '--why', cid)).stdout)), 60_000).catch(
-    () => {}
-  )
+  await until(async () => {
+    output = (await peer.ctl('status', '--why', cid)).stdout
+    return reason.test(output)
+  }, 60_000).catch(() => {})
   expect(output).toMatch(reason)
   expect(await ipfsPins(peer.ipfsRpc)).not.toContain(cid)
 }

@@ -76,13 +76,13 @@ needs('go-release', 'kubo').describe('users in a cluster with a Go peer', () => 
 
   it("add and list with Go's ctl", async () => {
     const login = ['--force-http', '--basic-auth', `alice:${await addUser('alice')}`]
-    const ctl = async (...args: string[]): Promise<string> =>
+    const goCtl = async (...args: string[]): Promise<string> =>
       outputOf(await ours.ctlOf(pathOf('go-release'), ...login, ...args))
     const cid = await newCid('in a CAR')
     const car = join(ours.directory, 'site.car')
     await writeFile(car, await (await fetch(`${ours.ipfsRpc}/dag/export?arg=${cid}`, { method: 'POST' })).bytes())
-    expect(await ctl('add', '--format', 'car', '--local', '--wait', '--name', 'site', car)).toContain(`added ${cid}`)
-    expect((await ctl('pin', 'ls')).split('\n')).toEqual([expect.stringContaining(`${cid} | site | PIN`)])
+    expect(await goCtl('add', '--format', 'car', '--local', '--wait', '--name', 'site', car)).toContain(`added ${cid}`)
+    expect((await goCtl('pin', 'ls')).split('\n')).toEqual([expect.stringContaining(`${cid} | site | PIN`)])
   })
 
   it('pin with ipfs pin remote', async () => {

@@ -98,7 +98,10 @@ describe('an overview of three peers with embedded IPFS nodes', () => {
 
   async function when(condition: (overview: Overview) => boolean): Promise<Overview> {
     let overview = await client.overview()
-    await until(async () => condition((overview = await client.overview())))
+    await until(async () => {
+      overview = await client.overview()
+      return condition(overview)
+    })
     return overview
   }
 

@@ -76,7 +76,11 @@ async function untilChecksPass(testbed: SeverityTestbed): Promise<void> {
 
 async function untilHealthy(testbed: SeverityTestbed): Promise<void> {
   let report: Report | undefined
-  await poll(async () => matches((report = await testbed.report()), { severity: 'ok' }), {
+  const reportsOk = async (): Promise<boolean> => {
+    report = await testbed.report()
+    return matches(report, { severity: 'ok' })
+  }
+  await poll(reportsOk, {
     timeout: RECOVERY_TIMEOUT,
     describe: () => `the cluster is healthy: ${JSON.stringify(report, null, 2)}`
   })

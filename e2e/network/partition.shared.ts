@@ -122,7 +122,11 @@ async function pinNames(peer: Peer): Promise<string> {
 /** Waits until a text is as it should be, and shows the difference when it does not become so. */
 async function settles(wanted: string, look: () => Promise<string>): Promise<void> {
   let seen = ''
-  await until(async () => (seen = await look()) === wanted, 30_000).catch(() => expect(seen).toBe(wanted))
+  const hasSettled = async (): Promise<boolean> => {
+    seen = await look()
+    return seen === wanted
+  }
+  await until(hasSettled, 30_000).catch(() => expect(seen).toBe(wanted))
 }
 
 /** Changes the pinset on both sides of a partition, and expects all peers to converge when it ends. */

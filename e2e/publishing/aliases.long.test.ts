@@ -7,7 +7,7 @@ import { TestCluster } from '../harness/cluster.ts'
 import { runDns } from '../harness/dns.ts'
 import { discardUnpinned } from '../harness/garbage.ts'
 import { Namespace } from '../harness/namespace.ts'
-import { OUR_BINS } from '../harness/peer.ts'
+import { ctl, OUR_BINS } from '../harness/peer.ts'
 import type { Peer, PeerOptions } from '../harness/peer.ts'
 import { ipfsPins } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
@@ -24,17 +24,11 @@ async function addPeer(cluster: TestCluster, options: Partial<PeerOptions>): Pro
 /** Several blocks, so that a response could mix versions. */
 const pageOf = (version: string): string => `${version}\n`.repeat(150_000)
 
-async function ctl(peer: Peer, ...args: string[]): Promise<string> {
-  const outcome = await peer.ctl(...args)
-  if (outcome.code !== 0) throw new Error(`${args.join(' ')}: ${outcome.stdout}${outcome.stderr}`)
-  return outcome.stdout.trim()
-}
-
 function deploy(peer: Peer, version: string, ...flags: string[]): Promise<string> {
   const site = join(peer.directory, 'dist')
   mkdirSync(site, { recursive: true })
   writeFileSync(join(site, 'index.html'), pageOf(version))
-  return ctl(peer, 'add', '-Q', '-r', site, '--alias', 'www', '--wait', ...flags)
+  return ctl(peer, ['add', '-Q', '-r', site, '--alias', 'www', '--wait', ...flags])
 }
 
 /** Returns the version that a peer serves, or a description of the failure. */
@@ -60,7 +54,7 @@ it.each(['crdt', 'raft'])(
     await cluster.settled()
     const reader = cluster.at(2)
     const cids = [await deploy(reader, 'v0', '--keep', '5', '--rmin', '2', '--rmax', '2')]
-    await ctl(reader, 'alias', 'set', 'archive', cids[0]!, '--wait')
+    await ctl(reader, ['alias', 'set', 'archive', cids[0]!, '--wait'])
 
     const seen: string[] = []
     const end = new AbortController()
@@ -90,11 +84,11 @@ it.each(['crdt', 'raft'])(
 
     await discardUnpinned(cluster.peers)
     for (const peer of cluster.peers) {
-      expect(JSON.parse(await ctl(peer, '--enc=json', 'alias', 'show', 'www')).versions).toHaveLength(5)
+      expect(JSON.parse(await ctl(peer, '--enc=json alias show www')).versions).toHaveLength(5)
     }
-    expect((await ctl(reader, 'get', '-o', '-', '@archive/index.html')) === pageOf('v0').trim()).toBe(true)
+    expect((await ctl(reader, 'get -o - @archive/index.html')) === pageOf('v0').trim()).toBe(true)
     const start = performance.now()
-    await ctl(cluster.at(0), 'alias', 'rollback', 'www')
+    await ctl(cluster.at(0), 'alias rollback www')
     await until(async () => (await read(reader)) === 'v49')
     console.log(
       `${consensus}: ${seen.length} reads; rollback visible on another peer after ${Math.round(performance.now() - start)} ms`
@@ -130,7 +124,7 @@ needs('namespaces').describe('across networks', () => {
     await untilNodesHold(majority, [concurrent])
     await discardUnpinned(majority)
     await deploy(second, 'right', '--local')
-    await ctl(second, 'alias', 'rollback', 'www', '--wait')
+    await ctl(second, 'alias rollback www --wait')
     right.setCable('up')
 
     // The rollback is the latest run, and the other side has lowered the retention.
@@ -151,7 +145,7 @@ needs('namespaces').describe('across networks', () => {
     const content = async (): Promise<string> => (await fetch(`${peer.rest}/content/@docs`)).text()
     const isReported = async (): Promise<boolean> =>
       (await (await fetch(`${peer.rest}/health/checks`)).text()).includes('cannot follow')
-    await ctl(peer, 'alias', 'set', 'docs', '/ipns/docs.example', '--follow-every', '2s', '--wait')
+    await ctl(peer, 'alias set docs /ipns/docs.example --follow-every 2s --wait')
     expect(await content()).toBe('a')
     const start = performance.now()
     publish(recordOf('/ipfs/bafkqaalc'))
@@ -164,6 +158,6 @@ needs('namespaces').describe('across networks', () => {
       publish(recordOf('/ipfs/bafkqaalc'))
       await until(async () => !(await isReported()))
     }
-    expect(JSON.parse(await ctl(peer, '--enc=json', 'alias', 'show', 'docs')).versions).toHaveLength(2)
+    expect(JSON.parse(await ctl(peer, '--enc=json alias show docs')).versions).toHaveLength(2)
   })
 })

@@ -9,7 +9,7 @@ import { chromium } from '../../scripts/tools/browser/index.ts'
 import type { Browser, Page } from '../../scripts/tools/browser/index.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { runNginx } from '../harness/nginx.ts'
-import { Peer } from '../harness/peer.ts'
+import { ctl, Peer } from '../harness/peer.ts'
 import { until } from '../harness/until.ts'
 
 const SVG = `<svg xmlns="http://www.w3.org/2000/svg" width="42" height="9"><script>localStorage.ran = 1</script></svg>`
@@ -51,12 +51,6 @@ needs('chromium', 'nginx', 'openssl', 'verified-fetch').describe('a page of anot
   let gateway: string
   let album: string
 
-  async function ctl(...args: string[]): Promise<string> {
-    const { code, stdout, stderr } = await peer.ctl(...args)
-    if (code !== 0) throw new Error(stdout + stderr)
-    return stdout.trim()
-  }
-
   async function open(url: string): Promise<Page> {
     const page = await browser.newPage({ ignoreHTTPSErrors: true })
     await page.goto(url)
@@ -80,7 +74,7 @@ needs('chromium', 'nginx', 'openssl', 'verified-fetch').describe('a page of anot
     await peer.start()
     const files = ['image', 'image.svg'].map((name) => join(path, name))
     for (const file of files) writeFileSync(file, SVG)
-    album = await ctl('add', '-Q', '-w', '--wait', ...files)
+    album = await ctl(peer, ['add', '-Q', '-w', '--wait', ...files])
 
     const key = join(path, 'key.pem')
     const cert = join(path, 'cert.pem')
@@ -173,8 +167,8 @@ needs('chromium', 'nginx', 'openssl', 'verified-fetch').describe('a page of anot
   })
 
   it('uploads through the proxy with a token', async () => {
-    await ctl('user', 'add', 'alice')
-    const token = await ctl('token', 'add', '--user', 'alice', '--scope', 'add-only')
+    await ctl(peer, 'user add alice')
+    const token = await ctl(peer, 'token add --user alice --scope add-only')
     const page = await open(app)
     const cid = await page.evaluate<string>(`upload('${peer.ipfsProxy}', '${token}')`)
     expect(await (await fetch(`${peer.gateway}/ipfs/${cid}`)).text()).toBe('from a browser')

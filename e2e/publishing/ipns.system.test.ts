@@ -11,7 +11,7 @@ import { until } from '../harness/until.ts'
 /** Seconds for which a record is valid. */
 const LIFETIME = 30
 
-/** Further aliases, so that the destroyed peer almost certainly owns one. */
+/** Further aliases, so that the destroyed peer almost certainly coordinates one. */
 const OTHERS = ['a', 'b', 'c', 'd']
 
 /** @returns the CID */

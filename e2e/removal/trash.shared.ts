@@ -178,7 +178,11 @@ async function untilPinned(client: ClusterClient): Promise<void> {
 
 async function untilNone(list: () => Promise<readonly object[]>): Promise<void> {
   let left: readonly object[] = []
-  await until(async () => (left = await list()).length === 0).catch((cause: unknown) => {
+  const isNoneLeft = async (): Promise<boolean> => {
+    left = await list()
+    return left.length === 0
+  }
+  await until(isNoneLeft).catch((cause: unknown) => {
     throw new Error(`${left.length} pins are left, such as ${inspect(left.slice(0, 2), { depth: 3 })}`, { cause })
   })
 }

@@ -184,7 +184,11 @@ export function replicaHealthScenario({ lastBins, pins, intervals }: ReplicaHeal
       )
       await client.peerDrain(killed.id)
       let progress = await client.peerDrainProgress(killed.id)
-      await poll(async () => (progress = await client.peerDrainProgress(killed.id)).left === 0, {
+      const isDrainComplete = async (): Promise<boolean> => {
+        progress = await client.peerDrainProgress(killed.id)
+        return progress.left === 0
+      }
+      await poll(isDrainComplete, {
         timeout: STEP_TIMEOUT - DEADLINE,
         describe: () => JSON.stringify({ ...progress, blocking: progress.blocking.slice(0, 5) })
       })

@@ -121,7 +121,10 @@ needs('kubo', 'namespaces').describe('an IPFS node', () => {
 
       for (const { proxy, command, fault } of members) proxy.faults.set(command, fault)
       let failing: string[] = []
-      await until(async () => (failing = await failingPeers(asked)).length >= sick.length, DEADLINE)
+      await until(async () => {
+        failing = await failingPeers(asked)
+        return failing.length >= sick.length
+      }, DEADLINE)
       expect(failing).toEqual(sick.map(({ id }) => id).sort())
       // On a busy machine, late reports can make the check unknown.
       expect(await clientOf(asked).healthChecks()).not.toContainEqual(

@@ -18,7 +18,9 @@ const PLUGINS = {
 
 describe('npm run simulate', () => {
   let directory: string
-  beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'simulate-'))))
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'simulate-'))
+  })
   afterEach(() => rmSync(directory, { recursive: true }))
 
   const read = (name: string): string => readFileSync(join(directory, 'simulation-results', name), 'utf8')

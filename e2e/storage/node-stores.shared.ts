@@ -119,7 +119,9 @@ async function bucketBed(state: State, stack: AsyncDisposableStack): Promise<Bed
   const credentials = { AWS_ACCESS_KEY_ID: garage.keyId, AWS_SECRET_ACCESS_KEY: garage.secret }
   const environment = process.env
   process.env = { ...environment, ...credentials }
-  stack.defer(() => void (process.env = environment))
+  stack.defer(() => {
+    process.env = environment
+  })
   const cluster = stack.use(new TestCluster())
   const make = async (prefix: string): Promise<S3Bucket> => {
     const s3 = {

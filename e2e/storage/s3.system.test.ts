@@ -87,7 +87,9 @@ async function untilStored(names: readonly string[]): Promise<void> {
 /** Waits for requests that match a pattern. */
 async function untilRequests(pattern: RegExp, count: number): Promise<void> {
   let seen = 0
-  service.onRequest = (request) => void (seen += Number(pattern.test(request)))
+  service.onRequest = (request) => {
+    if (pattern.test(request)) seen++
+  }
   await until(async () => seen >= count)
 }
 
@@ -116,10 +118,14 @@ async function serve(listener: RequestListener): Promise<string> {
 
 /** Declares the tests that every service passes. */
 function testService(start: () => Promise<S3Service>): void {
-  beforeAll(async () => void (service = await start()))
+  beforeAll(async () => {
+    service = await start()
+  })
   afterAll(() => service[Symbol.asyncDispose]())
   beforeEach(() => {
-    ;[Bucket, prefix, warnings] = ['blocks', `cluster/${randomUUID()}`, []]
+    Bucket = 'blocks'
+    prefix = `cluster/${randomUUID()}`
+    warnings = []
     process.env = { ...environment, AWS_ACCESS_KEY_ID: service.keyId, AWS_SECRET_ACCESS_KEY: service.secret }
   })
   afterEach(() => {

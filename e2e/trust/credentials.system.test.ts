@@ -18,7 +18,7 @@ import type { Peer } from '../harness/peer.ts'
 import { Program, runProgram } from '../harness/process.ts'
 import type { Outcome } from '../harness/process.ts'
 import { until } from '../harness/until.ts'
-import { accept, ctl, invite, tryCtl, untilHealthy } from './production.shared.ts'
+import { accept, invite, localCtl, tryCtl, untilHealthy } from './production.shared.ts'
 
 const ENV = { CLUSTER_PEERWATCHINTERVAL: '1s' }
 const EMBEDDED = { ipfsPort: undefined }
@@ -78,23 +78,29 @@ async function untilRefused(peers: readonly Peer[], token: string): Promise<void
 
 /** The line of a command's output that contains a text; empty if there is none. */
 async function lineOf(peer: Peer, command: string, wanted: string): Promise<string> {
-  return (await ctl(peer, ...command.split(' '))).split('\n').find((line) => line.includes(wanted)) ?? ''
+  return (await localCtl(peer, ...command.split(' '))).split('\n').find((line) => line.includes(wanted)) ?? ''
 }
 
 async function untilLine(peer: Peer, command: string, wanted: string, pattern: RegExp): Promise<void> {
   let line = ''
-  await until(async () => pattern.test((line = await lineOf(peer, command, wanted)))).catch((cause: unknown) => {
+  const lineMatches = async (): Promise<boolean> => {
+    line = await lineOf(peer, command, wanted)
+    return pattern.test(line)
+  }
+  await until(lineMatches).catch((cause: unknown) => {
     throw new Error(`"${command}" prints "${line}" for ${wanted}, which does not match ${pattern}`, { cause })
   })
 }
 
 async function overviewOf(peer: Peer, id: string): Promise<{ trust: string; invited_by?: string } | undefined> {
-  const overview = JSON.parse(await ctl(peer, '--enc=json', 'overview')) as { peers: { id: string; trust: string }[] }
+  const overview = JSON.parse(await localCtl(peer, '--enc=json', 'overview')) as {
+    peers: { id: string; trust: string }[]
+  }
   return overview.peers.find((each) => each.id === id)
 }
 
 async function createInvitation(login: Login, ...flags: string[]): Promise<Invitation> {
-  return JSON.parse(await ctl(...login, '--enc=json', 'peers', 'invite', ...flags)) as Invitation
+  return JSON.parse(await localCtl(...login, '--enc=json', 'peers', 'invite', ...flags)) as Invitation
 }
 
 /** Runs `init` for a peer that never starts, in a new directory below that of another peer. */
@@ -179,13 +185,13 @@ for (const consensus of ['crdt', 'raft']) {
       await Promise.all(peers.map((peer) => peer.start()))
       const name = randomUUID()
       await until(async () => (await tryCtl(first, 'user', 'add', name)).code === 0)
-      await untilAccepted(both, await ctl(first, 'token', 'add', '--user', name))
+      await untilAccepted(both, await localCtl(first, 'token', 'add', '--user', name))
     }
 
     /** Adds an administrator, and returns a token that both peers accept. */
     async function addAdministrator(name: string): Promise<string> {
-      await ctl(first, 'user', 'add', name, '--role=admin')
-      const token = await ctl(first, 'token', 'add', '--user', name)
+      await localCtl(first, 'user', 'add', name, '--role=admin')
+      const token = await localCtl(first, 'token', 'add', '--user', name)
       await untilAccepted(both, token)
       return token
     }
@@ -208,8 +214,8 @@ for (const consensus of ['crdt', 'raft']) {
       const { token: jwt } = (await login.json()) as { token: string }
       await untilAccepted([first], jwt)
       expect(REFUSALS).toContain(await statusOf(`${second.rest}/whoami`, basic('initial')))
-      await ctl(...root, 'user', 'add', 'planted')
-      const token = await ctl(...root, 'token', 'add', '--user=planted')
+      await localCtl(...root, 'user', 'add', 'planted')
+      const token = await localCtl(...root, 'token', 'add', '--user=planted')
       const invitation = await createInvitation(root)
       const unused = await createInvitation(root)
 
@@ -223,41 +229,41 @@ for (const consensus of ['crdt', 'raft']) {
       await untilAccepted(both, token)
       expect(await lineOf(second, 'token ls', idOf(token))).toMatch(/ active .* root\b/)
       expect(await lineOf(second, 'token ls', invitation.id)).toMatch(/ join +active .* root /)
-      const user = await ctl(second, '--enc=json', 'user', 'show', 'planted')
+      const user = await localCtl(second, '--enc=json', 'user', 'show', 'planted')
       expect(JSON.parse(user)).toMatchObject({ created_by: 'root' })
       // Unlike a revoked token, a changed password does not cancel its invitations.
       const id = await redeem(first, invitation)
       await untilInvitedBy(id, 'root')
       expect((await tryCtl(second, 'token', 'rm', '--all-of=root')).stderr).toContain(`peers rm --revoke ${id}`)
       await expectRefusal(first, unused, REVOKED)
-      await ctl(second, 'peers', 'rm', '--revoke', id)
+      await localCtl(second, 'peers', 'rm', '--revoke', id)
     })
 
     it('token: ends on both peers with each command, and user rm lists its creations', async () => {
       const stolen = await addAdministrator('tom')
       const tom = withToken(first, stolen)
-      await ctl(...tom, 'user', 'add', 'accomplice')
+      await localCtl(...tom, 'user', 'add', 'accomplice')
       await clientOf(first, stolen).access.setPublicKeys('accomplice', [`age1${'q'.repeat(58)}`])
-      await ctl(...tom, 'webhook', 'add', '--name=planted', 'http://127.0.0.1:1/')
-      const own = await ctl(...tom, 'token', 'add')
-      const issued = await ctl(...tom, 'token', 'add', '--user=accomplice')
+      await localCtl(...tom, 'webhook', 'add', '--name=planted', 'http://127.0.0.1:1/')
+      const own = await localCtl(...tom, 'token', 'add')
+      const issued = await localCtl(...tom, 'token', 'add', '--user=accomplice')
       await untilAccepted(both, issued)
       expect(await lineOf(second, 'token ls', idOf(stolen))).toMatch(/ tom +full +active /)
 
-      await ctl(second, 'token', 'rm', idOf(stolen))
+      await localCtl(second, 'token', 'rm', idOf(stolen))
       await untilRefused(both, stolen)
       await untilAccepted(both, own)
-      await ctl(second, 'token', 'rm', '--all-of=tom')
+      await localCtl(second, 'token', 'rm', '--all-of=tom')
       await untilRefused(both, own)
-      const renewed = await ctl(second, 'token', 'add', '--user=tom')
+      const renewed = await localCtl(second, 'token', 'add', '--user=tom')
       await untilAccepted(both, renewed)
-      const creations = await ctl(second, 'user', 'rm', 'tom')
+      const creations = await localCtl(second, 'user', 'rm', 'tom')
       await untilRefused(both, renewed)
       for (const row of ['keys +accomplice', `token +${idOf(issued)}`, 'user +accomplice', 'webhook +\\w+'])
         expect(creations).toMatch(new RegExp(`^${row} +tom `, 'm'))
 
       await untilAccepted(both, issued)
-      await ctl(second, 'user', 'rm', '--revoke', 'tom')
+      await localCtl(second, 'user', 'rm', '--revoke', 'tom')
       await untilRefused(both, issued)
       for (const peer of both) await untilLine(peer, 'webhook ls', 'planted', /^$/)
     })
@@ -269,7 +275,7 @@ for (const consensus of ['crdt', 'raft']) {
         const invitation = await inviteWith(token)
         const { id } = invitation
         expect(await lineOf(second, 'token ls', id)).toMatch(/ ida +join .* invitation of a peer by peer0$/)
-        await ctl(...withToken(second, token), 'token', 'rm', id)
+        await localCtl(...withToken(second, token), 'token', 'rm', id)
         await expectRefusal(first, invitation, REVOKED)
         expect(await lineOf(first, 'token ls', id)).toMatch(/ join +revoked /)
         await untilLine(second, 'token ls', brief.id, / join +expired /)
@@ -289,14 +295,14 @@ for (const consensus of ['crdt', 'raft']) {
       ])('is canceled by %s on another peer', async (_cause, name, command, reason) => {
         const token = await addAdministrator(name)
         const invitation = await inviteWith(token)
-        await ctl(second, ...command(token))
+        await localCtl(second, ...command(token))
         await expectRefusal(first, invitation, reason)
       })
 
       it('is traced to the administrator who issued the token of its creator', async () => {
         const own = await addAdministrator('victim')
         const thief = await addAdministrator('thief')
-        const issued = await ctl(...withToken(first, thief), 'token', 'add', '--user=victim')
+        const issued = await localCtl(...withToken(first, thief), 'token', 'add', '--user=victim')
         const used = await inviteWith(issued)
         const unused = await inviteWith(issued)
         const honest = await inviteWith(own)
@@ -307,7 +313,7 @@ for (const consensus of ['crdt', 'raft']) {
         expect(suggestionsOf(revocation)).toEqual([`peers rm --revoke ${id}`])
         await expectRefusal(first, unused, REVOKED)
         expect(await lineOf(first, 'token ls', honest.id)).toMatch(/ join +active /)
-        await ctl(second, 'peers', 'rm', '--revoke', id)
+        await localCtl(second, 'peers', 'rm', '--revoke', id)
       })
 
       it('authenticates no HTTP request', async () => {
@@ -332,7 +338,7 @@ for (const consensus of ['crdt', 'raft']) {
         const token = await addAdministrator('mallory')
         const invitation = await inviteWith(token)
         const [invited, { id: trusted }] = await Promise.all([redeem(first, invitation), initDormant(first)])
-        await ctl(...withToken(first, token), 'peers', 'set', '--trust', trusted)
+        await localCtl(...withToken(first, token), 'peers', 'set', '--trust', trusted)
         await expectAudited(first, {
           operation: 'redeem-invitation',
           target: `${invitation.id}/${invited}`,
@@ -345,12 +351,12 @@ for (const consensus of ['crdt', 'raft']) {
           await untilInvitedBy(id, 'mallory')
           expect(await lineOf(second, 'peers ls --all', id)).toContain('Down, last seen: never')
         }
-        expect(await ctl(second, 'overview')).toContain('invited by mallory')
+        expect(await localCtl(second, 'overview')).toContain('invited by mallory')
 
         const commands = ids.map((id) => `peers rm --revoke ${id}`)
         expect(suggestionsOf(await tryCtl(second, 'token', 'rm', '--all-of=mallory'))).toEqual(commands)
         expect(suggestionsOf(await tryCtl(second, 'user', 'rm', 'mallory'))).toEqual(commands)
-        for (const command of commands) await ctl(second, ...command.split(' '))
+        for (const command of commands) await localCtl(second, ...command.split(' '))
         for (const id of ids) {
           await until(async () => (await overviewOf(first, id))?.trust !== 'trusted')
           expect((await tryCtl(first, 'peers', 'set', '--trust', id)).stderr).toContain('was revoked')
@@ -377,13 +383,13 @@ for (const consensus of ['crdt', 'raft']) {
       const row = await lineOf(second, 'token ls', idOf(session))
       expect(row).toMatch(/ active .* oidc ci$/)
       const [, user = ''] = row.split(/ +/)
-      const created = await ctl(...withToken(second, session), 'token', 'add')
+      const created = await localCtl(...withToken(second, session), 'token', 'add')
       await untilLine(first, `token ls --user ${user}`, idOf(created), / active /)
 
-      await ctl(second, 'token', 'rm', idOf(session))
+      await localCtl(second, 'token', 'rm', idOf(session))
       await untilRefused(both, session)
       const next = await sessionOf(second)
-      await ctl(second, 'user', 'rm', user)
+      await localCtl(second, 'user', 'rm', user)
       for (const token of [next, created]) await untilRefused(both, token)
       for (const peer of both) {
         const { stdout, stderr } = await logIn(peer)
@@ -405,7 +411,7 @@ for (const consensus of ['crdt', 'raft']) {
       }
 
       await third.killWithNode()
-      await ctl(second, 'peers', 'rm', '--revoke', third.id)
+      await localCtl(second, 'peers', 'rm', '--revoke', third.id)
       for (const { daemon } of both) await daemon.waitFor(new RegExp(`${third.id}.* is now revoked`))
       if (consensus === 'crdt') {
         // A peer that has received its revocation refuses changes itself. Another secret isolates it until it has signed one.
@@ -471,13 +477,13 @@ for (const consensus of ['crdt', 'raft']) {
       await once(receiver.listen(0, '127.0.0.1'), 'listening')
       const add = async (name: string): Promise<string> => {
         const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/${name}`
-        const secret = await ctl(first, 'webhook', 'add', '--name', name, '--events=pin:complete', url)
+        const secret = await localCtl(first, 'webhook', 'add', '--name', name, '--events=pin:complete', url)
         await untilLine(second, 'webhook ls', name, / ok /)
         return secret
       }
       const upload = (name: string): Promise<string> => {
         writeFileSync(join(second.directory, name), name)
-        return ctl(second, 'add', '-Q', '--rmin=2', '--rmax=2', join(second.directory, name))
+        return localCtl(second, 'add', '-Q', '--rmin=2', '--rmax=2', join(second.directory, name))
       }
       const deliveryOf = (name: string, cid: string): (typeof requests)[number] | undefined =>
         requests.find(({ path, body }) => path === `/${name}` && body.includes(cid))
@@ -489,13 +495,13 @@ for (const consensus of ['crdt', 'raft']) {
       expect(new Webhook(secret).verify(body, headers)).toMatchObject({ type: 'pin:complete' })
       for (const { rest } of both) expect(REFUSALS).toContain(await statusOf(`${rest}/whoami`, `Bearer ${secret}`))
 
-      await ctl(second, 'webhook', 'rm', 'leaked')
+      await localCtl(second, 'webhook', 'rm', 'leaked')
       await untilLine(first, 'webhook ls', 'leaked', /^$/)
       const after = await upload('after')
       await until(async () => deliveryOf('control', after) !== undefined)
       for (const peer of both) expect(await tryCtl(peer, 'webhook', 'test', 'leaked')).toMatchObject({ code: 2 })
       expect(deliveryOf('leaked', after)).toBeUndefined()
-      await ctl(second, 'webhook', 'rm', 'control')
+      await localCtl(second, 'webhook', 'rm', 'control')
     })
   })
 
@@ -507,9 +513,9 @@ for (const consensus of ['crdt', 'raft']) {
       const second = await accept(cluster, used.token)
       const invitation = await createInvitation([first])
       await untilLine(second, 'token ls', invitation.id, / join +active /)
-      await ctl(second, 'token', 'rm', invitation.id)
+      await localCtl(second, 'token', 'rm', invitation.id)
       await expectRefusal(first, invitation, REVOKED)
-      expect(await ctl(first, '--enc=json', 'user', 'ls')).toBe('')
+      expect(await localCtl(first, '--enc=json', 'user', 'ls')).toBe('')
       await first.daemon.waitFor(new RegExp(`"invite-peer","target":"${invitation.id}","status":200`))
       await first.daemon.waitFor(new RegExp(`"redeem-invitation","target":"${used.id}/${second.id}","status":200`))
       await second.daemon.waitFor(new RegExp(`"revoke-token","target":"${invitation.id}","status":200`))

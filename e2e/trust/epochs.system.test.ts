@@ -14,7 +14,7 @@ import type { Peer } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
 import { LONG_GRACE_PERIOD } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
-import { accept, ctl, invite, tryCtl, untilHealthy } from './production.shared.ts'
+import { accept, invite, localCtl, tryCtl, untilHealthy } from './production.shared.ts'
 
 const ENV = { ...LONG_GRACE_PERIOD, CLUSTER_PEERWATCHINTERVAL: '1s' }
 
@@ -51,7 +51,7 @@ function tryPin(peer: Peer, name: string): ReturnType<typeof tryCtl> {
 }
 
 async function hasPin(peer: Peer, name: string): Promise<boolean> {
-  return (await ctl(peer, 'pin', 'ls')).includes(rawCid(name).toString())
+  return (await localCtl(peer, 'pin', 'ls')).includes(rawCid(name).toString())
 }
 
 async function replicate(from: Peer, to: readonly Peer[], name: string): Promise<void> {
@@ -79,7 +79,7 @@ describe.each(['crdt', 'raft'])('a compromised peer with %s', (consensus) => {
 
     // Raft needs the vote of that peer for the removal.
     if (consensus === 'crdt') await absent.stop()
-    await ctl(first, 'peers', 'rm', '--revoke', attacker.id)
+    await localCtl(first, 'peers', 'rm', '--revoke', attacker.id)
     if (consensus === 'crdt') await absent.start()
     const spare = await accept(cluster, await invite(first))
     await tryPin(attacker, 'revoked')
@@ -129,7 +129,7 @@ describe.each(['crdt', 'raft'])('a compromised peer with %s', (consensus) => {
 
     await tryPin(attacker, 'attack')
     await replicate(second, [first, late], 'after')
-    if (consensus === 'raft') await ctl(first, 'peers', 'rm', '--revoke', attacker.id)
+    if (consensus === 'raft') await localCtl(first, 'peers', 'rm', '--revoke', attacker.id)
     await expect(cluster.make(OUR_BINS, { init: ['--join', unused] })).rejects.toThrow('earlier epoch')
     await accomplice.start('rest')
     await tryPin(accomplice, 'attack')
@@ -166,7 +166,7 @@ needs('namespaces').describe('a follower', () => {
     await follower.run('--init', await invite(first, '--follower'))
     const attacker = await accept(cluster, await invite(first), { ...(await machines.add()), ipfsPort: undefined })
     await until(async () => readFileSync(join(follower.home, 'facts.json'), 'utf8').includes(attacker.id))
-    await until(async () => (await ctl(attacker, 'peers', 'ls')).includes(`${follower.id} |`))
+    await until(async () => (await localCtl(attacker, 'peers', 'ls')).includes(`${follower.id} |`))
     await first.stop()
     await until(async () => (await tryPin(attacker, 'attack')).code === 0)
     await until(async () => (await follower.command('list')).stdout.includes(rawCid('attack').toString()))
@@ -181,7 +181,7 @@ needs('namespaces').describe('a follower', () => {
     await follower.run()
     const file = join(first.directory, 'file')
     writeFileSync(file, 'after the epoch')
-    const cid = await ctl(first, 'add', '-Q', '--rmin=-1', '--rmax=-1', file)
+    const cid = await localCtl(first, 'add', '-Q', '--rmin=-1', '--rmax=-1', file)
     await until(async () => (await follower.pinned()).includes(cid))
     expect((await follower.command('list')).stdout).not.toContain(rawCid('attack').toString())
   })
@@ -195,8 +195,8 @@ it('shows a trusted peer that declares itself a follower, also while it is down'
   hidden.env['CLUSTER_FOLLOWERMODE'] = 'true'
   await hidden.start()
   const line = `Also trusted, although not a writing member: ${hidden.id}`
-  await until(async () => (await ctl(first, 'overview')).includes(line))
+  await until(async () => (await localCtl(first, 'overview')).includes(line))
   await hidden.stop()
-  await until(async () => (await ctl(first, 'peers', 'ls', '--all')).includes('| Down'))
-  expect(await ctl(first, 'overview')).toContain(line)
+  await until(async () => (await localCtl(first, 'peers', 'ls', '--all')).includes('| Down'))
+  expect(await localCtl(first, 'overview')).toContain(line)
 })

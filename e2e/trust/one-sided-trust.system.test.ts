@@ -87,7 +87,7 @@ describe('a peer that trusts only one of the others', () => {
     }
     for (const peer of [careful, leaving]) await until(async () => holdsAll(peer, cids))
 
-    const draining = ctl(friend, 'peers', 'drain', '--wait', leaving.id)
+    const draining = startCtl(friend, 'peers', 'drain', '--wait', leaving.id)
     await draining.waitFor(
       /delayed: peer3 \(12D3\w+\) does not trust peer[12] .*ipfs-cluster-ctl peers set --trust 12D3/
     )
@@ -106,7 +106,7 @@ async function holdsAll(peer: Peer, cids: readonly string[]): Promise<boolean> {
 }
 
 /** A command that is watched while it runs. */
-function ctl(peer: Peer, ...args: string[]): Program {
+function startCtl(peer: Peer, ...args: string[]): Program {
   const host = ['--host', `/ip4/127.0.0.1/tcp/${peer.restPort}`]
   return new Program(join(peer.bins, 'ipfs-cluster-ctl'), [...host, ...args], { env: peer.env })
 }

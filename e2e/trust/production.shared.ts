@@ -12,14 +12,19 @@ export function tryCtl(peer: Peer, ...args: string[]): Promise<Outcome> {
   return runProgram(join(OUR_BINS, 'ipfs-cluster-ctl'), args, { env: peer.env, prefix: peer.prefix })
 }
 
-export async function ctl(peer: Peer, ...args: string[]): Promise<string> {
+/**
+ * Like {@link tryCtl}, but returns the trimmed output.
+ *
+ * @throws Error if the command fails
+ */
+export async function localCtl(peer: Peer, ...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await tryCtl(peer, ...args)
   if (code !== 0) throw new Error(`${args.join(' ')} has failed:\n${stdout}${stderr}`)
   return stdout.trim()
 }
 
 export async function invite(peer: Peer, ...args: string[]): Promise<string> {
-  return (await ctl(peer, 'peers', 'invite', ...args)).split(' ').at(-1) ?? ''
+  return (await localCtl(peer, 'peers', 'invite', ...args)).split(' ').at(-1) ?? ''
 }
 
 export async function accept(cluster: TestCluster, token: string, options: Partial<PeerOptions> = {}): Promise<Peer> {

@@ -19,22 +19,22 @@ import { LONG_GRACE_PERIOD } from '../harness/safeguards.ts'
 import { storesIntact } from '../harness/stored-dag.ts'
 import { until } from '../harness/until.ts'
 import { ipfsPins } from '../harness/pins.ts'
-import { accept, ctl, invite, tryCtl, untilHealthy } from './production.shared.ts'
+import { accept, invite, localCtl, tryCtl, untilHealthy } from './production.shared.ts'
 
 /** Only the commands of the operator move replicas. */
 const ENV = { ...LONG_GRACE_PERIOD, CLUSTER_PEERWATCHINTERVAL: '1s' }
 
 /** Calls {@link discardUnpinned} with the token of a new user. */
 async function discardAsAdministrator(peers: readonly [Peer, ...Peer[]]): Promise<void> {
-  await ctl(peers[0], 'user', 'add', 'operator', '--role=admin')
-  const token = await ctl(peers[0], 'token', 'add', '--user=operator')
+  await localCtl(peers[0], 'user', 'add', 'operator', '--role=admin')
+  const token = await localCtl(peers[0], 'token', 'add', '--user=operator')
   const headers = { authorization: `Bearer ${token}` }
   for (const { rest } of peers) await until(async () => (await fetch(`${rest}/whoami`, { headers })).ok)
   await discardUnpinned(peers, token)
 }
 
 function untilListed(peer: Peer, cid: string): Promise<void> {
-  return until(async () => (await ctl(peer, 'pin', 'ls')).includes(cid))
+  return until(async () => (await localCtl(peer, 'pin', 'ls')).includes(cid))
 }
 
 for (const consensus of ['crdt', 'raft'])
@@ -48,8 +48,8 @@ for (const consensus of ['crdt', 'raft'])
       await first.start()
       const dead = await accept(cluster, await invite(first, '--tag', 'region=us'), await place())
       const absent = await accept(cluster, await invite(dead, '--tag', 'region=ap'), await place())
-      await ctl(first, 'policy', 'add', 'two', '--rmin=2', '--rmax=2', '--spread=region=2')
-      await ctl(first, 'policy', 'set', 'two', '--default')
+      await localCtl(first, 'policy', 'add', 'two', '--rmin=2', '--rmax=2', '--spread=region=2')
+      await localCtl(first, 'policy', 'set', 'two', '--default')
       await untilHealthy(first)
       for (const { rest, ipfsRpc, ipfsProxy } of cluster.peers) {
         expect((await fetch(`${rest}/pins`)).status).toBe(401)
@@ -60,7 +60,7 @@ for (const consensus of ['crdt', 'raft'])
       const file = join(first.directory, 'file')
       const content = randomBytes(1000)
       writeFileSync(file, content)
-      const cid = await ctl(
+      const cid = await localCtl(
         first,
         'add',
         '-Q',
@@ -81,7 +81,7 @@ for (const consensus of ['crdt', 'raft'])
       await dead.killWithNode()
       // Raft needs the vote of the third peer for the removal.
       if (consensus === 'crdt') await absent.stop()
-      await ctl(first, 'peers', 'rm', 'peer1')
+      await localCtl(first, 'peers', 'rm', 'peer1')
       if (consensus === 'raft') await absent.stop()
       const token = await invite(first, '--tag', 'region=us')
       const spare = await cluster.make(OUR_BINS, { ...(await place()), init: ['--join', token] })
@@ -96,10 +96,10 @@ for (const consensus of ['crdt', 'raft'])
         '--rmax=-1',
         rawCid('old key').toString()
       )
-      const everywhere = await ctl(spare, 'add', '-Q', '--rmin=-1', '--rmax=-1', '--cid-version=1', file)
+      const everywhere = await localCtl(spare, 'add', '-Q', '--rmin=-1', '--rmax=-1', '--cid-version=1', file)
       for (const peer of [first, absent, spare]) {
         await untilListed(peer, everywhere)
-        expect(await ctl(peer, 'pin', 'ls', '--count')).toBe('2')
+        expect(await localCtl(peer, 'pin', 'ls', '--count')).toBe('2')
       }
       if (consensus === 'crdt') {
         await until(async () => (await follower.pinned()).includes(everywhere))
@@ -127,7 +127,7 @@ for (const consensus of ['crdt', 'raft'])
         expect((await tryCtl(first, 'health', 'checks')).stdout).toContain(`peers set --trust ${outsider.id}`)
       }
 
-      await ctl(first, 'peers', 'set', '--trust', outsider.id)
+      await localCtl(first, 'peers', 'set', '--trust', outsider.id)
       await until(async () => (await tryCtl(outsider, 'pin', 'add', '--no-status', cid)).code === 0)
       await untilListed(first, cid)
       expect((await fetch(`${outsider.rest}/pins`)).status).toBe(401)
@@ -180,19 +180,19 @@ describe('a revocation', () => {
       await untilHealthy(founder)
       const file = join(founder.directory, 'file')
       writeFileSync(file, randomBytes(1000))
-      const cid = await ctl(founder, 'add', '-Q', '--wait', '--rmin=1', '--rmax=1', '--allocations=peer0', file)
+      const cid = await localCtl(founder, 'add', '-Q', '--wait', '--rmin=1', '--rmax=1', '--allocations=peer0', file)
       await untilListed(other, cid)
       expect((await tryCtl(other, 'peers', 'rm', 'peer0')).stdout).toContain('content would become unavailable')
 
       // A cordoned peer gets no replica before the founder is down.
-      await ctl(other, 'peers', 'cordon', 'peer1')
+      await localCtl(other, 'peers', 'cordon', 'peer1')
       expect((await tryCtl(other, 'peers', 'rm', '--revoke', 'peer0')).stderr).toContain('1 pin would be unavailable')
       await Promise.all([consensus === 'raft' ? founder.daemon.exited : founder.stop(), other.stop()])
       rmSync(join(other.directory, 'peer/facts.json'))
       await other.start()
       expect((await tryCtl(other, 'peers', 'set', '--trust', founder.id)).stderr).toContain('was revoked')
       await founder.start('rest')
-      await ctl(other, 'peers', 'cordon', '--cancel', 'peer1')
+      await localCtl(other, 'peers', 'cordon', '--cancel', 'peer1')
       await until(async () => (await tryCtl(other, 'verify', cid)).code === 0)
       await discardAsAdministrator([other])
       expect(await storesIntact(other, parseCid(cid))).toBe(true)
@@ -254,9 +254,9 @@ describe('the health of writes', () => {
     const first = await cluster.add(OUR_BINS, { init: ['--production'] })
     const second = await accept(cluster, await invite(first))
     await untilHealthy(first)
-    expect(await ctl(first, 'policy', 'add', 'both', '--rmin=2')).toContain('refused while peer0 or peer1 is down')
-    await ctl(first, 'policy', 'set', 'both', '--default')
-    expect(await ctl(first, 'safety', '--without', 'peer1')).toContain('default settings are refused')
+    expect(await localCtl(first, 'policy', 'add', 'both', '--rmin=2')).toContain('refused while peer0 or peer1 is down')
+    await localCtl(first, 'policy', 'set', 'both', '--default')
+    expect(await localCtl(first, 'safety', '--without', 'peer1')).toContain('default settings are refused')
     expect((await tryCtl(first, 'peers', 'maintenance', 'peer1')).stderr).toContain('default settings are refused')
     await second.stop()
 
@@ -269,9 +269,9 @@ describe('the health of writes', () => {
       stdout: expect.stringMatching(/writes[^]*return peer1 to service/i)
     })
     expect((await first.service(['doctor'])).stdout).toMatch(/^fail +writes/m)
-    await ctl(first, 'pin', 'add', '--no-status', '--rmin=1', '--rmax=2', cid)
+    await localCtl(first, 'pin', 'add', '--no-status', '--rmin=1', '--rmax=2', cid)
     await second.start()
-    await ctl(first, 'peers', 'maintenance', '--cancel', 'peer1')
+    await localCtl(first, 'peers', 'maintenance', '--cancel', 'peer1')
     await until(async () => (await ipfsPins(second.ipfsRpc)).includes(cid))
   })
 })

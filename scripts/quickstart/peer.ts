@@ -92,7 +92,8 @@ export class QuickstartPeer {
     if (this.#client !== undefined) return this.#client
     const { password } = this
     const login = password === undefined ? {} : { auth: { username: ADMIN, password } }
-    return (this.#client = nodeClient({ hosts: [this.#address('REST API')], ...login }))
+    this.#client = nodeClient({ hosts: [this.#address('REST API')], ...login })
+    return this.#client
   }
 
   get id(): string {

@@ -19,7 +19,9 @@ export async function verify(
   options: { signal: AbortSignal }
 ): Promise<void> {
   let verified = 0
-  const onVerified: OnVerified = (bytes) => void (verified += bytes)
+  const onVerified: OnVerified = (bytes) => {
+    verified += bytes
+  }
   const read = async (): Promise<void> => {
     const answer = await fetch(`${gateway}/ipfs/${cid}${source.isDirectory ? '?format=tar' : ''}`, options)
     if (!answer.ok || answer.body === null) {

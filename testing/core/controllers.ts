@@ -9,21 +9,21 @@ import type {
 } from '../../packages/core/src/controllers/runtime/controller-runtime.ts'
 import { ControllerRuntime } from '../../packages/core/src/controllers/runtime/index.ts'
 import type { Controller, Queue } from '../../packages/core/src/controllers/runtime/index.ts'
-import { Ownership } from '../../packages/core/src/members/ownership.ts'
-import type { OwnershipComponents } from '../../packages/core/src/members/ownership.ts'
+import { Coordination } from '../../packages/core/src/members/coordination.ts'
+import type { CoordinationComponents } from '../../packages/core/src/members/coordination.ts'
 import type { RemovalGate } from '../../packages/core/src/members/removal-gate.ts'
 import { FakeState, PEER } from './tracker/fakes.ts'
 import { declaredPing, testPeerTable, WRITER } from './members.ts'
 
-/** Ownership among healthy, trusted peers. An IPFS node may be down for 20 ms. */
-export function testOwnership(
+/** Coordination among healthy, trusted peers. An IPFS node may be down for 20 ms. */
+export function testCoordination(
   peerId: PeerId = PEER,
   livePeers: () => PeerId[] = () => [],
-  components: Partial<OwnershipComponents> = {}
-): Ownership {
+  components: Partial<CoordinationComponents> = {}
+): Coordination {
   const holdings = { mergeFailedAt: () => undefined, nodeDownFor: () => 0 }
   const peerTable = testPeerTable(() => livePeers().map((peer) => declaredPing(peer, WRITER)), { peerId })
-  return new Ownership({ peerId, peerTable, consensus: {}, holdings, ...components }, 20)
+  return new Coordination({ peerId, peerTable, consensus: {}, holdings, ...components }, 20)
 }
 
 /** Started. Stores that are not given are up to date. */
@@ -39,7 +39,7 @@ export class TestRuntime extends ControllerRuntime {
   readonly #added: { queue: Queue; resyncs: number }[] = []
 
   constructor(components: Partial<ControllerRuntimeComponents> = {}, init: Partial<ControllerRuntimeInit> = {}) {
-    const defaults = { log: nullLogger.forComponent(''), freshness: testFreshness(), ownership: testOwnership() }
+    const defaults = { log: nullLogger.forComponent(''), freshness: testFreshness(), coordination: testCoordination() }
     super(
       { ...defaults, facts: { unsupported: undefined }, state: new FakeState(), events: new EventBus(), ...components },
       { interval: 3_600_000, ...init }

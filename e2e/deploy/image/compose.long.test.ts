@@ -62,12 +62,12 @@ async function work(containers: Containers, file: string, env: Record<string, st
   const peers = await Promise.all(PEERS.map(async (name) => compose.container(name)))
   const [first] = peers
   if (first === undefined) throw new Error('there is no peer')
-  const ctl = async (...args: string[]): Promise<string> => first.exec('ipfs-cluster-ctl', ...args)
+  const ctlInContainer = async (...args: string[]): Promise<string> => first.exec('ipfs-cluster-ctl', ...args)
   await Promise.all(peers.map(async (peer) => peer.ready()))
-  await until(async () => (await ctl('peers', 'ls')).split('Sees 2 other peers').length === 4)
+  await until(async () => (await ctlInContainer('peers', 'ls')).split('Sees 2 other peers').length === 4)
 
-  const added = await ctl('add', '--quieter', '/etc/os-release')
-  await until(async () => (await ctl('status', added.trim())).split(' PINNED ').length === 4)
+  const added = await ctlInContainer('add', '--quieter', '/etc/os-release')
+  await until(async () => (await ctlInContainer('status', added.trim())).split(' PINNED ').length === 4)
   // The port that is published on this machine.
   expect(JSON.parse(await containers.check('curl', ['-fsS', 'http://127.0.0.1:9094/id']))).toHaveProperty('id')
 

@@ -59,7 +59,8 @@ function print(line: string): void {
 }
 
 function step<T>(started: T): T {
-  const count = (steps[phase] = (steps[phase] ?? 0) + 1)
+  const count = (steps[phase] ?? 0) + 1
+  steps[phase] = count
   if (phase === fatalPhase && count === Number(fatalStep)) {
     print(`killed ${phase}`)
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Math.random() * MAX_KILL_DELAY)

@@ -1,6 +1,6 @@
 /**
- * A backup has one JSON object per line: a header, the records, the pins, the aliases, and a footer. Each entry is
- * self-contained, so a restore needs no memory for the pins that it has passed.
+ * A backup contains one JSON object per line: a header, the records, the pins, the aliases, and a footer. Each entry is
+ * self-contained, so a restore does not keep earlier pins in memory.
  */
 import type { CID } from 'multiformats/cid'
 import { PinRequest } from './access/records.ts'
@@ -21,13 +21,16 @@ export const BackupHeader = struct('BackupHeader', {
   backup: field('backup', unsigned),
   /** Version of the program that created the backup. */
   version: field('version', text),
-  /** Features that a restore needs, each with the version that has required it. */
+  /** Features that a restore needs, each with the version that made it a requirement. */
   requiredFeatures: optional('required_features', record(text)),
   /** Time when the backup began. */
   created: field('created', time),
   /** The peer that created the backup. */
   peer: field('peer', peerId),
-  /** The latest changes of its records. A cluster that lacks them has lost its records since. */
+  /**
+   * The latest changes to the records of the peer. A cluster that lacks these changes has lost its records since the
+   * backup.
+   */
   heads: field('heads', list(cid))
 })
 
@@ -49,12 +52,12 @@ export interface BackupEntry extends Infer<typeof BackupEntry> {}
 export const BackupEntry = struct('BackupEntry', {
   /** Kind and identifier of a record, such as `user:alice`. */
   key: optional('key', text),
-  /** That record as JSON text. */
+  /** The record as JSON text. */
   value: optional('value', text),
   ...BackupContent.fields,
-  /** The versions of an alias, newest first. Each has one request. */
+  /** The versions of an alias, newest first. Each version contains one pin request. */
   versions: optional('versions', list(BackupContent)),
-  /** The rules of that alias. */
+  /** The rules of the alias. */
   rules: optional('rules', absentable(AliasRules))
 })
 
@@ -80,13 +83,13 @@ export const RestoreResult = struct('RestoreResult', {
   subject: field('subject', text),
   /** `restored` if anything was missing, and `present` if nothing was. A `warning` concerns the whole restore. */
   outcome: field('outcome', word('restored', 'present', 'skipped', 'failed', 'warning')),
-  /** Why the entry or a part of it was not restored as it was. */
+  /** Reason why the entry, or a part of it, was not restored unchanged. */
   reason: optional('reason', text)
 })
 
 /** Options of a restore. Without `cids` and `users`, everything is restored. With both, content has to match both. */
 export interface RestoreOptions {
-  /** Restores only these CIDs, and the aliases that have them as a version. @default all */
+  /** Restores only these CIDs, and the aliases that list them as a version. @default all */
   cids?: readonly CID[] | undefined
   /** Restores only these users, with their tokens, pin requests and aliases. @default all */
   users?: readonly string[] | undefined

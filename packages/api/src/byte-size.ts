@@ -5,18 +5,18 @@ const PREFIXES = ['', 'K', 'M', 'G', 'T', 'P']
  * Parses a size such as `500GB` or `2TiB`. Kubernetes quantities such as `10Gi` are valid, too.
  *
  * @returns bytes
- * @throws Error if the text is no size
+ * @throws Error if the text is not a size
  */
 export function parseByteSize(text: string): number {
   const [, number, prefix = '', binary] = /^\s*(\d+(?:\.\d+)?)\s*(?:([KMGTP])(i)?)?B?\s*$/i.exec(text) ?? []
   const power = PREFIXES.indexOf(prefix.toUpperCase())
-  // An exponent is exact where a product is not: 8.3 * 1e9 is above 8,300,000,000.
+  // An exponent is exact, unlike a product: 8.3 * 1e9 is above 8,300,000,000.
   const bytes = Math.ceil(binary === undefined ? Number(`${number}e${3 * power}`) : Number(number) * 1024 ** power)
   if (Number.isSafeInteger(bytes)) return bytes
   throw new Error(`invalid size ${JSON.stringify(text)}`)
 }
 
-/** Formats bytes exactly, with the largest unit that allows that. */
+/** Formats bytes exactly, in the largest unit that needs no fraction. */
 export function formatByteSize(bytes: number): string {
   for (const [power, prefix] of [...PREFIXES.entries()].slice(1).reverse()) {
     if (bytes > 0 && bytes % 1000 ** power === 0) return `${bytes / 1000 ** power}${prefix}B`

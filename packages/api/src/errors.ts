@@ -16,7 +16,7 @@ export const ERRORS = {
     status: 404,
     next: 'Check the CID with `ipfs-cluster-ctl pin ls`. The CIDv0 and CIDv1 of the same content are different pins.'
   },
-  /** The peer does not have the requested API endpoint. */
+  /** The peer does not serve the requested API endpoint. */
   ERR_NO_ROUTE: {
     status: 404,
     next: 'The peer may run the Go release, which lacks this feature. Select another peer with `--host`.'
@@ -38,7 +38,9 @@ export const ERRORS = {
     status: 500,
     next: 'Pin the content again. If you imported the pin, correct it in the imported file.'
   },
-  /** An alias does not have the expected version, has too many pending ones, or needs the pin that you tried to change. */
+  /**
+   * An alias is not at the expected version, has too many pending versions, or needs the pin that you tried to change.
+   */
   ERR_ALIAS_CONFLICT: { status: 409, next: 'List the versions with `ipfs-cluster-ctl alias show NAME`.' },
   /** The snapshots of an alias come from another machine or directory. */
   ERR_OTHER_SOURCE: {
@@ -198,7 +200,7 @@ export const ERRORS = {
     status: 500,
     next: 'To allow unpinning, set `ipfs_connector.ipfshttp.unpin_disable` to false.'
   },
-  /** An upload has omitted blocks, and none of its holders has all of them. */
+  /** An upload has omitted blocks, and none of its holders stores all of them. */
   ERR_BLOCKS_MISSING: { status: 422, next: 'Nothing was pinned. Add the content again.' },
   /** Uploaded blocks could not be stored on the IPFS nodes. */
   ERR_BLOCK_PUT: {
@@ -242,7 +244,7 @@ export const ERRORS = {
     status: 503,
     next: 'Use another peer. An administrator can find the cause with `ipfs-cluster-ctl health checks`.'
   },
-  /** The peer may lack pins or records that other peers have, so it refuses to create or restore a backup. */
+  /** The peer may lack pins or records that other peers store, so it refuses to create or restore a backup. */
   ERR_NOT_SYNCED: {
     status: 503,
     next: 'Start the peers that are down, or use another peer. Remove a lost peer with `ipfs-cluster-ctl peers rm PEER`.'
@@ -333,7 +335,7 @@ export const ERRORS = {
     status: 500,
     next: 'Fix the plugin or remove it from service.json, then restart the peer. See docs/how-to/embedding.md.'
   },
-  /** A placement policy no longer has the version that the request expects. */
+  /** A placement policy is no longer at the version that the request expects. */
   ERR_POLICY_CHANGED: { status: 412, next: 'Read the policy again, and repeat your change.' },
   /** An option of a pin contradicts its placement policy. */
   ERR_POLICY_CONFLICT: { status: 400, next: 'Omit the option, or select another policy.' },
@@ -342,15 +344,18 @@ export const ERRORS = {
     status: 409,
     next: 'Start the peers that are down, add eligible peers, or change the policy. See `ipfs-cluster-ctl policy ls`.'
   },
-  /** The peer refuses changes, because the cluster does not trust it, it lacks a required feature, or its IPFS node would publish private content. */
+  /**
+   * The peer rejects changes, because the cluster does not trust it, it lacks a required feature, or its IPFS node
+   * would publish private content.
+   */
   ERR_PEER_EXCLUDED: { status: 503, next: 'Use another peer, and run `ipfs-cluster-ctl health checks` there.' },
-  /** A peer directory or a backup has a format or a feature of a newer version. */
+  /** A peer directory or a backup uses a format or a feature of a newer version. */
   ERR_NEWER_FORMAT: { status: 400, next: 'Use the version in the error message, or a later one.' },
   /** A peer lacks a feature that `peers upgrade` would require. */
   ERR_UPGRADE_BLOCKED: { status: 409, next: 'Upgrade and start the peers in the error message, or remove them.' },
   /** The request needs a feature that the cluster does not require yet. */
   ERR_UPGRADE_NEEDED: { status: 409, next: 'Run `ipfs-cluster-ctl peers upgrade`, and try again.' },
-  /** The loss of a block cannot be accepted, because a peer has it, or may have it. */
+  /** The loss of a block cannot be accepted, because a peer stores the block, or may store it. */
   ERR_LOSS_UNPROVEN: { status: 409, next: 'Start or remove the peer in the error message, and verify the pin again.' },
   /** An invitation is malformed, expired, already used or unknown. */
   ERR_BAD_INVITATION: { status: 400, next: 'Create a new invitation with `ipfs-cluster-ctl peers invite`.' },
@@ -446,7 +451,8 @@ export const ERROR_CODE_HEADER = 'X-Error-Code'
 export type ErrorCode = keyof typeof ERRORS
 
 /**
- * A failure with a stable code. The message is the one that clients of the Go release match, where there is one.
+ * A failure with a stable code. If the Go release reports the same failure, the message is identical, because clients
+ * match it.
  *
  * @example
  * throw new ClusterError('ERR_NOT_PINNED', 'pin is not part of the pinset')

@@ -36,7 +36,7 @@ export const PinResultEvent = struct('PinResultEvent', {
   metadata: optional('metadata', record(text)),
   /** Time when the CID was pinned. */
   created: field('created', time),
-  /** Users who have requested the CID. Only webhooks receive them. */
+  /** Users who have requested the CID. Only webhooks receive this field. */
   owners: optional('owners', absentable(list(text))),
   /** Reason why the pin has failed. */
   error: optional('error', text)

@@ -20,14 +20,14 @@ export class GoValueError extends Error {
   }
 }
 
-/** A boolean as `strconv.ParseBool` reads it. */
+/** Parses a boolean like `strconv.ParseBool`. */
 export function parseGoBool(text: string): boolean {
   if (TRUE.has(text)) return true
   if (FALSE.has(text)) return false
   throw new GoValueError('ParseBool', text)
 }
 
-/** An integer as `strconv.ParseInt(text, 0, 64)` reads it; the nearest double of one beyond 2^53. */
+/** Parses an integer like `strconv.ParseInt(text, 0, 64)`. A value beyond 2^53 is rounded to the nearest double. */
 export function parseGoInt(text: string): number {
   const negative = text.startsWith('-')
   const magnitude = readMagnitude(/^[+-]/.test(text) ? text.slice(1) : text)
@@ -36,7 +36,7 @@ export function parseGoInt(text: string): number {
   return Number(negative ? -magnitude : magnitude)
 }
 
-/** An integer as `strconv.ParseUint(text, 0, 64)` reads it; the nearest double of one beyond 2^53. */
+/** Parses an integer like `strconv.ParseUint(text, 0, 64)`. A value beyond 2^53 is rounded to the nearest double. */
 export function parseGoUint(text: string): number {
   const magnitude = readMagnitude(text)
   if (magnitude === undefined) throw new GoValueError('ParseUint', text)
@@ -44,7 +44,7 @@ export function parseGoUint(text: string): number {
   return Number(magnitude)
 }
 
-/** A number as `strconv.ParseFloat(text, 64)` reads it, without its hexadecimal form. */
+/** Parses a number like `strconv.ParseFloat(text, 64)`, except for the hexadecimal form. */
 export function parseGoFloat(text: string): number {
   if (!/^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text)) throw new GoValueError('ParseFloat', text)
   return Number(text)

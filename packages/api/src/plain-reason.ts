@@ -4,7 +4,7 @@ const IPFS_PREFIX = '/api/v0/'
 /** Message about an error response of an IPFS node. */
 const IPFS_ERROR = /^IPFS (?:error|request failed) .*?\)\.? Code:? \d+(?:\. Message)?: (.*)$/s
 const NOT_LISTENING = /connect: (?:connection refused|no such file or directory)$/
-/** The timeout of a pin. The IPFS node works, but finds nobody who has the content. */
+/** Message about a pin timeout. The IPFS node works, but finds no provider of the content. */
 const NO_PROGRESS = /^no response within (\S+) \(pin_timeout[^)]*\)?(: .*)?/s
 /** The error of the operating system, after a description of what was attempted. */
 const SYSTEM_REASON = /^(.*): (no space left on device|disk quota exceeded|read-only file system|permission denied)$/s

@@ -1,8 +1,8 @@
 const REDACTED = 'REDACTED'
 
 /**
- * Hides the parts of a URL that may be secret: user and password, the values of the query, and the fragment. The URL may
- * lack a scheme, or be malformed. A secret in the path cannot be recognized.
+ * Hides the parts of a URL that may be secret: user and password, the values of the query, and the fragment. The URL
+ * may lack a scheme, or be malformed. A secret in the path cannot be recognized.
  *
  * @example
  * redactUrl('https://user:password@example.org/a?token=b') // https://REDACTED@example.org/a?token=REDACTED
@@ -10,7 +10,7 @@ const REDACTED = 'REDACTED'
 export function redactUrl(url: string): string {
   const [scheme = ''] = /^[a-z][a-z\d+.-]*:\/\//i.exec(url) ?? []
   const rest = url.slice(scheme.length)
-  // A URL is often malformed because its password has a `/`, `?` or `#`.
+  // A URL is often malformed because its password contains a `/`, `?` or `#`.
   const user = URL.canParse(`http://${rest}`) ? /^[^/?#]*@/ : /^.*@/s
   const [, base = '', query, fragment] =
     /^([^?#]*)(?:\?([^#]*))?(#.*)?$/s.exec(rest.replace(user, `${REDACTED}@`)) ?? []
@@ -23,7 +23,7 @@ export function redactUrl(url: string): string {
 /** Hides the secrets of a URL in a text that may repeat them, such as an error or the response to a request for it. */
 export function redactUrlIn(text: string, url: string): string {
   const { username = '', password = '', search = '' } = URL.parse(url) ?? {}
-  // Short values are no secrets, and would match unrelated text.
+  // Short values are not secrets, and would match unrelated text.
   const values = [
     username,
     password,
@@ -40,7 +40,9 @@ export function redactUrlIn(text: string, url: string): string {
   )
 }
 
-/** Hides JWTs, private age keys and the secrets of tokens and webhooks, even truncated. Keeps the public ID of a token. */
+/**
+ * Hides JWTs, private age keys and the secrets of tokens and webhooks, even truncated. Keeps the public ID of a token.
+ */
 export function redactTokens(text: string): string {
   return text
     .replace(/([0-9a-f]{16}(?:_|%5f))[0-9a-f]{8,}/gi, `$1${REDACTED}`)

@@ -4,7 +4,7 @@ const DAY = 86_400
 const ZERO = 0x30
 const LAYOUT = '2006-01-02T15:04:05Z07:00'
 
-/** Seconds since the Unix epoch of the first and the last second that have a four-digit year. */
+/** The first and the last second with a four-digit year, in seconds since the Unix epoch. */
 const FIRST_SECOND = -62_167_219_200
 const LAST_SECOND = 253_402_300_799
 
@@ -27,7 +27,7 @@ export function localOffsetMinutes(seconds: number): number {
   return offsetOfQuarter
 }
 
-/** Formats a time by arithmetic, ten times as fast as a Date and its ISO form, which matters in long listings. */
+/** Formats a time with arithmetic, which is ten times as fast as `Date.toISOString`. That matters in long listings. */
 export function formatRfc3339(seconds: number, nanoseconds: number, offsetMinutes: number): string {
   const local = Math.min(Math.max(seconds + offsetMinutes * 60, FIRST_SECOND), LAST_SECOND)
   const day = Math.floor(local / DAY)
@@ -37,7 +37,7 @@ export function formatRfc3339(seconds: number, nanoseconds: number, offsetMinute
   return `${dateOfDay(day)}T${clock}${fraction}${formatOffset(offsetMinutes)}`
 }
 
-/** Cached dates, each in the slot of its day modulo the size. A listing jumps between few days. */
+/** Cached dates, indexed by the day modulo the size of the cache. A listing usually covers few distinct days. */
 const dates = new Array<{ day: number; text: string } | undefined>(DATES_KEPT).fill(undefined)
 
 function dateOfDay(day: number): string {
@@ -84,7 +84,10 @@ function three(value: number): string {
   return (threeDigits[value] ??= String(value).padStart(3, '0'))
 }
 
-/** V8 keeps the text of each number for a while, until only a full collection frees it: 25 MB in a list of 800,000 times. */
+/**
+ * Formats nine digits from cached strings. V8 caches the text of each converted number until only a full garbage
+ * collection frees it, which took 25 MB for a list of 800,000 times.
+ */
 function nineDigits(value: number): string {
   return three(Math.floor(value / 1e6)) + three(Math.floor(value / 1000) % 1000) + three(value % 1000)
 }

@@ -6,8 +6,8 @@ const ZERO_SECONDS = -62135596800
 const ZERO_TEXT = '0001-01-01T00:00:00Z'
 
 /**
- * A point in time with nanoseconds and a UTC offset. JavaScript's Date has neither, and clients see both: a new
- * timestamp has nanoseconds, and `expire_at` keeps the offset that the user gave.
+ * A point in time with nanoseconds and a UTC offset. JavaScript's Date stores neither, but clients see both: a new
+ * timestamp includes nanoseconds, and `expire_at` keeps the offset that the user gave.
  */
 export class Time {
   /** The time that stands for "not set": `0001-01-01T00:00:00Z`. */
@@ -17,7 +17,7 @@ export class Time {
   readonly seconds: number
   /** Nanoseconds within the second, 0 to 999,999,999. */
   readonly nanoseconds: number
-  /** UTC offset of the text form, in minutes east; undefined: the local time zone. */
+  /** UTC offset of the text form, in minutes east. Undefined selects the local time zone. */
   readonly offsetMinutes: number | undefined
 
   constructor(seconds: number, nanoseconds: number = 0, offsetMinutes?: number) {
@@ -71,7 +71,7 @@ export class Time {
    * @throws SyntaxError with the message of Go's `time.Parse`
    */
   static parse(text: string): Time {
-    // The expiry of nearly every pin.
+    // Nearly every pin has the zero time as its expiry.
     if (text === ZERO_TEXT) return Time.ZERO
     const { seconds, nanoseconds, offsetMinutes } = parseRfc3339(text)
     return new Time(seconds, nanoseconds, offsetMinutes)
@@ -86,7 +86,7 @@ export class Time {
     return BigInt(this.seconds) * 1_000_000_000n + BigInt(this.nanoseconds)
   }
 
-  /** The same instant to the second, as the state stores it. */
+  /** Truncates the time to whole seconds, which is the precision of the stored state. */
   truncate(): Time {
     return new Time(this.seconds, 0, this.offsetMinutes)
   }

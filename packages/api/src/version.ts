@@ -7,9 +7,9 @@ const GO_RELEASE = '1.1.6'
 export const VERSION = `${GO_RELEASE}+ts.${manifest.version}`
 
 /**
- * States that data is too new for this program, without a final period.
+ * Returns a message, without a final period, that reports data as too new for this program.
  *
- * @param subject - such as the path of a file
+ * @param subject - name of the data, such as the path of a file
  * @param supported - the highest format number that this program reads
  */
 export function describeNewerFormat(subject: string, found: number, supported: number): string {

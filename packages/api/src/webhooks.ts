@@ -48,7 +48,7 @@ export interface WebhookDeliveries extends Infer<typeof WebhookDeliveries> {}
 export const WebhookDeliveries = struct('WebhookDeliveries', {
   /** ID of the peer. */
   peer: field('peer', peerId),
-  /** Number of events in the outbox, including those that the peer keeps in case the sender fails. */
+  /** Number of events in the outbox, including the events that the peer keeps in case the sender fails. */
   pending: field('pending', unsigned),
   /** Size of the pending events in bytes. */
   pendingBytes: field('pending_bytes', unsigned),

@@ -78,8 +78,8 @@ export class AccessClient {
   /**
    * Removes a user and invalidates their tokens. The name stays reserved.
    *
-   * @param options - `unpin` also removes the pin requests of the user. `revoke` revokes the tokens, webhooks and public
-   * keys in the result
+   * @param options - `unpin` also removes the pin requests of the user. `revoke` revokes the tokens, webhooks and
+   * public keys in the result
    * @returns the objects that the user has created for others
    */
   async removeUser(
@@ -163,7 +163,8 @@ export class AccessClient {
   }
 
   /**
-   * Revokes all tokens and invitations of a user, who keeps their pins and can get new tokens. Requires the role `admin`.
+   * Revokes all tokens and invitations of a user, who keeps their pins and can get new tokens. Requires the role
+   * `admin`.
    *
    * @returns the peers that the user could have invited. They stay trusted
    */

@@ -18,7 +18,7 @@ import type { Requester } from './requester.ts'
 
 /** Options of a change of an alias. */
 export interface AliasChangeOptions extends AbortOptions {
-  /** Changes nothing, and returns the alias as it would be. @default false */
+  /** Returns the resulting alias without applying the change. @default false */
   dryRun?: boolean | undefined
 }
 
@@ -48,7 +48,7 @@ export class AliasClient {
   /**
    * Returns an alias, with the sizes of its versions, and why they are kept or pending.
    *
-   * @throws ApiError with status 404 if it does not exist
+   * @throws ApiError with status 404 if the alias does not exist
    */
   async get(name: string, options: AbortOptions = {}): Promise<Alias> {
     return this.#requester.document('GET', pathOf(name), Alias, options)
@@ -65,11 +65,11 @@ export class AliasClient {
   }
 
   /**
-   * Uploads one file or directory to a path of a plain alias, as a new version. The name of its root is ignored. Creates the
-   * alias and the parents of the path if necessary.
+   * Uploads one file or directory to a path of a plain alias, as a new version. The name of its root is ignored.
+   * Creates the alias and the parents of the path if necessary.
    *
-   * @throws ApiError with status 400 for a path through a file or link, 403 for an encrypted alias, or 409 if the alias does not
-   *   match `ifCid`
+   * @throws ApiError with status 400 for a path through a file or link, 403 for an encrypted alias, or 409 if the alias
+   * does not match `ifCid`
    */
   async put(
     name: string,
@@ -109,8 +109,9 @@ export class AliasClient {
   }
 
   /**
-   * Starts a run. Call it before you read the content, and pass the result as `alias.run` to `ClusterClient.add`. A slow run
-   * then does not replace the content of one that has started later.
+   * Starts a run, which orders concurrent uploads to an alias. Call this method before you read the content, and pass
+   * the result as `alias.run` to `ClusterClient.add`. A slow run then does not replace the content of a run that
+   * started later.
    */
   async startRun(name: string, options: AbortOptions = {}): Promise<string> {
     return (await this.#requester.document('POST', `${pathOf(name)}/runs`, AliasRun, options)).run
@@ -144,10 +145,11 @@ export class AliasClient {
   }
 
   /**
-   * Publishes an alias under an IPNS name, which then follows its current version. The result has the name in `ipns`.
+   * Publishes an alias under an IPNS name, which then follows its current version. The result contains that name in
+   * `ipns`.
    *
-   * @throws ApiError with status 400 for an unsupported key, or 409 if the key is in use for another alias, or another key for
-   *   this one
+   * @throws ApiError with status 400 for an unsupported key, or 409 if the key is in use for another alias, or this
+   * alias uses another key
    */
   async publish(name: string, { key, ...options }: AbortOptions & IpnsSettings = {}): Promise<Alias> {
     const content = IpnsSettings.toJSON({ key })
@@ -162,7 +164,7 @@ export class AliasClient {
   /**
    * Returns the private IPNS key of an alias.
    *
-   * @throws ApiError with status 404 if it has none
+   * @throws ApiError with status 404 if the alias has no key
    */
   async exportKey(name: string, options: AbortOptions = {}): Promise<ExportedIpnsKey> {
     return this.#requester.document('POST', `${pathOf(name)}/ipns/export`, ExportedIpnsKey, options)
@@ -171,7 +173,7 @@ export class AliasClient {
   /**
    * Moves an alias with all versions to the trash.
    *
-   * @throws ApiError with status 404 if it does not exist
+   * @throws ApiError with status 404 if the alias does not exist
    */
   async remove(name: string, options: AbortOptions = {}): Promise<void> {
     await this.#requester.document('DELETE', pathOf(name), nothing, options)
@@ -180,11 +182,11 @@ export class AliasClient {
   /**
    * Moves one version to the trash.
    *
-   * @param version - its number or ID
-   * @throws ApiError with status 404 if it does not exist, or 409 if it is current
+   * @param version - the number or ID of the version
+   * @throws ApiError with status 404 if the version does not exist, or 409 if it is current
    */
   async removeVersion(name: string, version: string, options: AbortOptions = {}): Promise<void> {
-    // A URL would drop these segments, and name the whole alias.
+    // URL normalization would drop a dot segment, and the request would remove the whole alias.
     if (/^\.*$/.test(version)) throw new RangeError('the version must be a number or an ID')
     await this.#requester.document(
       'DELETE',

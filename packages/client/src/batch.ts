@@ -29,7 +29,7 @@ export interface BatchRemoval {
   readonly cid: CID
   /** Also removes the pin for all users and aliases. @default false */
   readonly force?: boolean | undefined
-  /** Changes nothing. @default false */
+  /** Reports the result without removing the pin. @default false */
   readonly dryRun?: boolean | undefined
 }
 

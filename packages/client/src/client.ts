@@ -140,7 +140,7 @@ export interface SizeOptions extends AbortOptions {
 export interface UnpinOptions extends AbortOptions {
   /** Also removes the pin for all users and aliases. Go peers ignore this option. @default false */
   readonly force?: boolean | undefined
-  /** Returns or throws as usual, but changes nothing. Go peers respond with status 404. @default false */
+  /** Reports the result or error without removing the pin. Go peers respond with status 404. @default false */
   readonly dryRun?: boolean | undefined
 }
 
@@ -263,7 +263,8 @@ export class ClusterClient {
   }
 
   /**
-   * Requires the features and the format of the version of the peer of all peers. That ends the option of a rollback.
+   * Makes the features and the format of the contacted peer's version mandatory for all peers. A rollback is impossible
+   * afterwards.
    *
    * @param options - `dryRun` only checks the peers
    * @throws ApiError with status 409 if a peer lacks a feature
@@ -339,7 +340,8 @@ export class ClusterClient {
    * Finds the blocks that an add with the format `blocks` has to include (docs/dev/spec/rest.md#incremental-uploads).
    * Not available on Go peers.
    *
-   * @param params - those of the add. Without `holders`, the peer selects them, and `cids` are a sample of the content
+   * @param params - the parameters of the add. Without `holders`, the peer selects them, and `cids` are a sample of the
+   * content
    */
   async missingBlocks(
     cids: CID[],
@@ -386,7 +388,8 @@ export class ClusterClient {
   }
 
   /**
-   * Reads blocks as a CAR, which the caller has to verify (docs/dev/spec/rest.md#verified-downloads). Not available on Go peers.
+   * Reads blocks as a CAR, which the caller has to verify (docs/dev/spec/rest.md#verified-downloads). Not available on
+   * Go peers.
    *
    * @param path - see {@link content}
    */
@@ -409,7 +412,7 @@ export class ClusterClient {
     return this.#requester.document('GET', `/content/${escapePath(path)}?format=stat`, FileInfo, options)
   }
 
-  /** Like {@link contentList}, with the type, size, mode and time of each entry. The peer reads a block for each. */
+  /** Like {@link contentList}, with the type, size, mode and time of each entry. The peer reads one block per entry. */
   contentDetails(path: string, options: AbortOptions = {}): AsyncIterable<FileInfo> {
     return this.#requester.stream('GET', `/content/${escapePath(path)}?format=details`, FileInfo, options)
   }
@@ -577,9 +580,9 @@ export class ClusterClient {
   }
 
   /**
-   * Returns recent figures, oldest first. The peer keeps them in memory, so they begin with its start.
+   * Returns recent trend samples, oldest first. The peer keeps them in memory, so they begin with its start.
    *
-   * @param options - `range` defaults to `hour`. `peer` selects the figures of a trusted peer instead of the cluster.
+   * @param options - `range` defaults to `hour`. `peer` selects the samples of a trusted peer instead of the cluster.
    */
   async trends({ range = 'hour', peer, ...options }: PeerOptions & { range?: TrendRange } = {}): Promise<
     TrendSample[]
@@ -594,8 +597,8 @@ export class ClusterClient {
   }
 
   /**
-   * Returns the background workers of the peer and of its embedded IPFS node, sorted by name. Requires the role `operator`.
-   * Not available on Go peers.
+   * Returns the background workers of the peer and of its embedded IPFS node, sorted by name. Requires the role
+   * `operator`. Not available on Go peers.
    */
   async workers(options: AbortOptions = {}): Promise<WorkerStatus[]> {
     return this.#requester.document('GET', '/health/workers', answers.listOf(WorkerStatus), options)
@@ -709,13 +712,13 @@ export class ClusterClient {
    */
   async *events(options: EventsOptions = {}): AsyncGenerator<ClusterEvent, void, void> {
     const { types = [], lastEventId = '', signal, onOpen } = options
-    // In the query, since CORS would have to allow a header.
+    // The last event ID goes in the query, because a header would need to be allowed by CORS.
     const query = encodeQuery([
       ['last-event-id', lastEventId],
       ['types', types.join(',')]
     ])
     const how = { isEndless: true, ...(signal && { signal }), ...(onOpen && { onAnswer: onOpen }) }
-    // Not framed: proxies recognize this type, and do not buffer it.
+    // The stream is not framed, because proxies recognize this content type and do not buffer it.
     const bytes = this.#requester.bytes(`/events?${query}`, { ...how, headers: { accept: 'text/event-stream' } })
     const { readEvents } = await import('./events.ts')
     yield* readEvents(bytes)
@@ -753,7 +756,7 @@ export class ClusterClient {
     return this.#requester.document('GET', '/sync', SyncProgressInfo, options)
   }
 
-  /** Stops retrying missing changes that no connected peer has. A change that arrives later is still merged. */
+  /** Stops retrying missing changes that no connected peer stores. A change that arrives later is still merged. */
   async syncGiveUp(options: AbortOptions = {}): Promise<SyncProgressInfo> {
     return this.#requester.document('DELETE', '/sync/missing', SyncProgressInfo, options)
   }
@@ -859,8 +862,8 @@ export class ClusterClient {
   }
 
   /**
-   * Verifies the blocks of a pin on the peers that store it, and repairs corrupt and missing ones. Yields one result for
-   * each replica, whose state is never `running`.
+   * Verifies the blocks of a pin on the peers that store it, and repairs corrupt and missing ones. Yields one result
+   * for each replica, whose state is never `running`.
    *
    * @param cid - the root CID, or undefined for all pins
    */
@@ -872,7 +875,8 @@ export class ClusterClient {
   }
 
   /**
-   * Accepts the loss of blocks. Every pin that links them then counts as healthy without them. Rejects if a peer has or may have one.
+   * Accepts the loss of blocks. Every pin that links them then counts as healthy without them. Rejects if a peer stores
+   * or may store one of the blocks.
    *
    * @param blocks - up to 1,000 of the blocks that {@link verify} could not repair in the pin
    */

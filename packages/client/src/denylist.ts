@@ -20,7 +20,9 @@ export interface DenyOptions extends AbortOptions {
   readonly unpin?: boolean
 }
 
-/** Manages the CIDs that the cluster refuses to pin and to serve. Go peers respond to these requests with status 404. */
+/**
+ * Manages the CIDs that the cluster refuses to pin and to serve. Go peers respond to these requests with status 404.
+ */
 export class DenylistClient {
   readonly #requester: Requester
 

@@ -29,7 +29,9 @@ export interface DiscoveryOptions {
   readonly accept?: (url: URL) => boolean
   /** Called after each update with the preferred peers. */
   readonly onUpdate?: (peers: readonly PeerApi[]) => void
-  /** Called if an update fails, or ignores an unsafe URL. After a failure, the client keeps the peers that it has. */
+  /**
+   * Called if an update fails, or ignores an unsafe URL. After a failure, the client keeps its current list of peers.
+   */
   readonly onError?: (error: unknown) => void
 }
 
@@ -43,7 +45,7 @@ export interface DiscoveryInit extends DiscoveryOptions {
 const DEFAULT_INTERVAL = 30_000
 /** Longest delay of a timer, in milliseconds. */
 const MAX_INTERVAL = 2 ** 31 - 1
-/** Milliseconds for one peer to return the list. */
+/** Time limit for one peer to return the list, in milliseconds. */
 const LIST_TIMEOUT = 5000
 const MAX_LIST_BYTES = 4 * 1024 * 1024
 const MAX_PEERS = 1000
@@ -62,7 +64,9 @@ export class DiscoveryTransport implements Transport {
   readonly #failed = new Set<Transport>()
   #firstUpdate: Promise<void> | undefined
   #timer: NodeJS.Timeout | undefined
-  /** Random, so that short-lived clients do not all start with the same peer. */
+  /**
+   * Round-robin counter. Its initial value is random, so that short-lived clients do not all start with the same peer.
+   */
   #turn = Math.floor(Math.random() * MAX_PEERS)
 
   /** @throws RangeError for an invalid interval */
@@ -73,11 +77,12 @@ export class DiscoveryTransport implements Transport {
     this.origin = originOf(hosts[0])
     this.#init = init
     this.#interval = interval
-    this.#known = this.#hosts = hosts.map((host) => this.#open(host))
+    this.#hosts = hosts.map((host) => this.#open(host))
+    this.#known = this.#hosts
   }
 
   async request(request: TransportRequest): Promise<TransportResponse> {
-    // If the signal aborts, the transport reports that in its usual form.
+    // If the signal aborts, the transport call below reports the abort.
     await abortable((this.#firstUpdate ??= this.#poll()), request).catch(() => {})
     const responsive = this.#preferred.filter((each) => !this.#failed.has(each))
     const first = rotate(responsive, this.#init.balance === 'round-robin' ? this.#turn++ : this.#turn)
@@ -103,7 +108,9 @@ export class DiscoveryTransport implements Transport {
     }
   }
 
-  /** Always starts with the configured hosts, so that a revoked peer cannot keep itself on the list. */
+  /**
+   * Fetches the list of peers. Tries the configured hosts first, so that a revoked peer cannot keep itself on the list.
+   */
   async #fetchList(): Promise<{ source: Transport; peers: PeerApi[] }> {
     const { auth } = this.#init
     const errors: unknown[] = []

@@ -5,11 +5,11 @@ export interface Endpoint {
   readonly scheme: 'http' | 'https'
   /** Name or IP address, without brackets; `restapi` for a Unix socket. */
   readonly host: string
-  /** Absent if the address has none: then 80 or 443. */
+  /** TCP port, if the address specifies one. @default 80 or 443, depending on the scheme */
   readonly port?: number
   /** Absolute path of a Unix socket, used in place of host and port. */
   readonly unixPath?: string
-  /** For a name: the only address family to use. */
+  /** The only address family that a DNS name may resolve to. */
   readonly family?: 4 | 6
   /** True if `host` is a DNS name. */
   readonly isName: boolean
@@ -23,7 +23,7 @@ export interface EndpointOptions {
 
 const NAME_FAMILY = { dns: undefined, dns4: 4, dns6: 6 } as const
 
-/** True if the address is one of libp2p: it contains a peer ID or a `/dnsaddr` name. */
+/** True for a libp2p address, which contains a peer ID or a `/dnsaddr` name. */
 export function isPeerAddress(address: string): boolean {
   return parseMultiaddr(address).some(({ protocol }) => ['p2p', 'ipfs', 'dnsaddr'].includes(protocol))
 }
@@ -32,7 +32,7 @@ export function isPeerAddress(address: string): boolean {
  * Parses the multiaddress of an HTTP API: `/ip4/127.0.0.1/tcp/9094`, `/dns4/example.org/tcp/443/https`,
  * `/unix/run/api.sock`.
  *
- * @throws ClusterError `ERR_BAD_MULTIADDR` if the text is not a multiaddress, or not one of HTTP
+ * @throws ClusterError `ERR_BAD_MULTIADDR` if the text is not an HTTP multiaddress
  */
 export function parseEndpoint(address: string, options: EndpointOptions = {}): Endpoint {
   const parts = parseMultiaddr(address)
@@ -65,7 +65,8 @@ export function endpointOf({ protocol, hostname, port }: URL): Endpoint {
 /** The multiaddress of an endpoint with host and port. */
 export function multiaddrOf(endpoint: Endpoint): string {
   const { scheme, host, isName } = endpoint
-  const protocol = isName ? 'dns' : host.includes(':') ? 'ip6' : 'ip4'
+  const ipProtocol = host.includes(':') ? 'ip6' : 'ip4'
+  const protocol = isName ? 'dns' : ipProtocol
   return `/${protocol}/${host}/tcp/${portOrDefault(endpoint)}${scheme === 'https' ? '/https' : ''}`
 }
 

@@ -12,12 +12,12 @@ interface ApiErrorOptions extends AdviceOptions {
   code?: string | undefined
 }
 
-/** The form of all codes, including those of later versions. */
+/** The syntax of all error codes, including the codes of later versions. */
 const CODE = /^ERR_[A-Z0-9_]{1,64}$/
 
 /** The server responded with an error, or ended a stream with one. */
 export class ApiError extends ClusterError {
-  /** A newer peer can send a code that this version does not know. It is passed on unchanged. */
+  /** The error code. An unknown code from a newer peer is preserved unchanged. */
   override readonly code: ErrorCode
   /** HTTP status of the response; 500 for an error at the end of a stream. */
   override readonly status: number
@@ -41,12 +41,12 @@ export class ApiError extends ClusterError {
   }
 }
 
-/** True for an error of the server that has one of some codes. */
+/** True for an ApiError with one of the given codes. */
 export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): boolean {
   return error instanceof ApiError && codes.includes(error.code)
 }
 
-/** Why there was no response, or an incomplete one. */
+/** The reason for a missing or incomplete response. */
 export type TransportErrorCode =
   | 'ERR_UNREACHABLE'
   | 'ERR_TIMEOUT'

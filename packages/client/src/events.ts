@@ -26,7 +26,7 @@ export interface EventData {
   'pin:status': PinStatusEvent
   /** The IPFS nodes store the minimum number of replicas of a new pin. Listening makes the peer poll new pins. */
   'pin:complete': PinResultEvent
-  /** Errors keep a new pin below its minimum number of replicas. It can still complete. */
+  /** Errors keep a new pin below its minimum number of replicas. The pin can still complete. */
   'pin:failed': PinResultEvent
   /** A health check of the cluster or of the contacted peer has changed its state. */
   'check:changed': CheckEvent
@@ -37,7 +37,7 @@ export interface EventData {
   alert: { alert: Alert }
   /** An erasure-coded pin has lost its last redundant shard. */
   'erasure:critical': CodedPinEvent
-  /** A pin that was reported by `erasure:critical` has all of its shards again. */
+  /** A pin that was reported by `erasure:critical` has regained all of its shards. */
   'erasure:healthy': CodedPinEvent
   /** Events were missed: reload whatever state you keep. */
   reset: ResetEvent
@@ -49,7 +49,7 @@ export type EventName = keyof EventData
 export type ClusterEvent = {
   [T in EventName]: EventData[T] & {
     readonly type: T
-    /** Pass it as `lastEventId` to continue after this event. */
+    /** The event ID. Pass it as `lastEventId` to continue after this event. */
     readonly id: string
   }
 }[EventName]
@@ -80,7 +80,7 @@ const READERS: { readonly [T in EventName]: (data: JsonValue) => EventData[T] } 
   reset: ResetEvent.fromJSON
 }
 
-/** Decodes the events of a response. Skips types that this release does not know. */
+/** Decodes the events of a response. Skips unknown event types. */
 export async function* readEvents(body: AsyncIterable<Uint8Array>): AsyncGenerator<ClusterEvent, void, void> {
   for await (const event of parseEvents(body)) if (isKnown(event)) yield readEvent(event)
 }

@@ -2,7 +2,7 @@ import { StallError, TransportError } from './errors.ts'
 import { isRead } from './transport/interface.ts'
 import type { Transport, TransportRequest, TransportResponse } from './transport/interface.ts'
 
-/** Milliseconds for which a silent peer is tried last, so that not every request waits for it. */
+/** Milliseconds for which a stalled peer is tried last, so that not every request waits for it. */
 const AVOID_STALLED_FOR = 10 * 60_000
 
 /** Time of the last StallError of each transport, by `performance.now`. */
@@ -16,7 +16,7 @@ export interface FailoverInit {
 
 /**
  * Creates a transport that tries the peers in order until one responds. An error response does not cause a failover. A
- * change is not repeated after any of its body has been sent, nor if it was sent to a peer that stays silent. A silent
+ * change is not repeated after any of its body has been sent, nor if it was sent to a peer that then stalls. A stalled
  * peer is tried last for the next 10 minutes.
  *
  * @param transports - in order of preference

@@ -1,4 +1,7 @@
-/** Infers the codes of errors that have none: those of Go peers, and of other servers. Only this file matches their texts. */
+/**
+ * Infers the codes of errors that arrive without one, from Go peers and other servers. No other file matches their
+ * messages.
+ */
 import type { ErrorCode } from '@ipfs-cluster/api'
 
 /** The messages of the Go release (docs/dev/spec/rest.md). */

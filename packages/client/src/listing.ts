@@ -15,7 +15,7 @@ export interface PinSelection {
   readonly peer?: PeerId
   /** Lists the pins of this user, with their own names. Cannot be combined with `replicas`. @default the pinset */
   readonly owner?: string
-  /** Order by key, which reads only the page, or by time, which scans the whole pinset. @default 'key' */
+  /** Sorts by key, which reads only the page, or by time, which scans the whole pinset. @default 'key' */
   readonly order?: 'key' | 'newest' | 'oldest'
 }
 
@@ -23,7 +23,7 @@ export interface PinSelection {
 export interface PageOptions extends AbortOptions, PinSelection {
   /** Maximum number of pins per page, from 1 to 1000. @default 100 */
   readonly limit?: number
-  /** `next` of the previous page. @default the first page */
+  /** The `next` cursor of the previous page. @default the first page */
   readonly cursor?: string
 }
 
@@ -36,7 +36,11 @@ export interface Page<T> {
 
 const DEFAULT_LIMIT = 100
 
-/** @param more - further parameters */
+/**
+ * Encodes page options as a query string.
+ *
+ * @param more - additional query parameters
+ */
 export function pageQuery(options: PageOptions, more: Readonly<Record<string, string>>): string {
   const { name, match, metadata = {}, replicas, peer, owner, order, limit = DEFAULT_LIMIT, cursor } = options
   const params = new Map<string, string>([...Object.entries(more), ['limit', String(limit)]])

@@ -40,7 +40,7 @@ function parseDocument(line: string): JsonValue {
   }
 }
 
-/** Why a text is not JSON, with the message of the Go release for the two usual cases: truncated, or another format. */
+/** Explains why a text is not JSON. Uses the messages of the Go release for truncated JSON and for other formats. */
 export function describe(text: string): string {
   const start = text.trimStart()
   if (start === '' || start.startsWith('{') || start.startsWith('[')) return 'unexpected end of JSON input'

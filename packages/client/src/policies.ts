@@ -14,8 +14,9 @@ export interface ChangePolicyOptions extends AbortOptions {
 }
 
 /**
- * Manages placement policies. A pin selects one with `metadata: { policy: NAME }`. Go peers and clusters without policies
- * treat that entry as ordinary metadata, so call {@link get} first. Go peers respond to these requests with status 404.
+ * Manages placement policies. A pin selects one with `metadata: { policy: NAME }`. Go peers and clusters without
+ * policies treat that entry as ordinary metadata, so call {@link get} first. Go peers respond to these requests with
+ * status 404.
  */
 export class PolicyClient {
   readonly #requester: Requester
@@ -33,7 +34,7 @@ export class PolicyClient {
   /**
    * Returns a policy and its version.
    *
-   * @throws ApiError with status 404 if it does not exist, or 403 if the caller is not allowed to select it
+   * @throws ApiError with status 404 if the policy does not exist, or 403 if the caller is not allowed to select it
    */
   async get(name: string, options: AbortOptions = {}): Promise<VersionedPolicy> {
     return this.#requester.document('GET', pathOf(name), VersionedPolicy, options)
@@ -55,13 +56,15 @@ export class PolicyClient {
   /**
    * Removes a policy.
    *
-   * @throws ApiError with status 404 if it does not exist, or 409 if it is in use
+   * @throws ApiError with status 404 if the policy does not exist, or 409 if it is in use
    */
   async remove(name: string, options: ChangePolicyOptions = {}): Promise<void> {
     await this.#requester.document('DELETE', pathOf(name), nothing, conditional(options))
   }
 
-  /** Selects the policy of new pins that specify neither a policy nor replication options. An empty name selects none. */
+  /**
+   * Selects the policy of new pins that specify neither a policy nor replication options. An empty name selects none.
+   */
   async setDefault(name: string, options: AbortOptions = {}): Promise<void> {
     await this.#requester.document('PUT', '/default-policy', nothing, { ...options, content: { name } })
   }

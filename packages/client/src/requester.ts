@@ -9,7 +9,10 @@ import { unframe } from './unframe.ts'
 /** Options for all requests of a client. */
 export interface RequesterInit {
   readonly auth?: BasicAuth | BearerAuth
-  /** Milliseconds for one request, including its response; 0: no limit while the peer is alive. @default 0 */
+  /**
+   * Time limit of one request, including its response, in milliseconds. With 0, there is no limit while the peer is
+   * alive. @default 0
+   */
   readonly timeout?: number
   /** Longest document of a stream, in UTF-16 units. A longer one is an error. @default 16 Mi */
   readonly maxDocument?: number
@@ -17,7 +20,7 @@ export interface RequesterInit {
    * Longest response that is a single document, in bytes. Garbage collection lists every removed key. @default 256 MiB
    */
   readonly maxAnswer?: number
-  /** Called before each request, for a log. */
+  /** Called before each request, for logging. */
   readonly onRequest?: (method: string, url: string) => void
   /**
    * Called with the start of the outage, in RFC 3339, for each response of a peer whose cluster has no leader: its data
@@ -45,8 +48,8 @@ export interface RequestOptions {
   /** Each document of the stream can be as long as a whole response. */
   readonly hasLargeDocuments?: boolean
   /**
-   * Called when the head of a successful response has arrived, which may be long before its first byte. Reads its
-   * headers, by names in lower case.
+   * Called when the head of a successful response has arrived, which may be long before its first byte. `header` looks
+   * up a response header by its lowercase name.
    */
   readonly onAnswer?: (header: (name: string) => string | undefined) => void
   /** Additional headers; names in lower case. */
@@ -78,7 +81,7 @@ export class Requester {
     this.#headers = init.auth === undefined ? {} : { authorization: authorization(init.auth) }
   }
 
-  /** False for passwords and their JWTs, which belong to administrators. */
+  /** True if the credentials are a user token. False for passwords and their JWTs, which belong to administrators. */
   get hasUserToken(): boolean {
     const { auth } = this.#init
     return auth !== undefined && ('token' in auth ? auth.token : auth.password).startsWith(TOKEN_PREFIX)
@@ -87,7 +90,7 @@ export class Requester {
   /**
    * Requests a single document.
    *
-   * @param answer - decoder; gets null for a response without content
+   * @param answer - decodes the response. It receives null if the response is empty
    */
   async document<T>(
     method: TransportRequest['method'],
@@ -196,7 +199,10 @@ export class Requester {
   }
 }
 
-/** Asks for a closing record. Go peers ignore the header, and browsers send it without a CORS preflight. */
+/**
+ * Requests a framed stream, which ends with a closing record. Go peers ignore the header, and browsers send it without
+ * a CORS preflight.
+ */
 function framed(options: RequestOptions): RequestOptions {
   return { ...options, headers: { accept: `${FRAMED_STREAM_TYPE}, */*`, ...options.headers } }
 }
@@ -229,7 +235,10 @@ function readAnswer<T>(status: number, text: string, answer: Decoder<T>): T {
   }
 }
 
-/** The error of a response. The body of another kind of server, which is not an error document, becomes the message. */
+/**
+ * Converts an error response to an ApiError. A body that is not an error document, such as from a proxy, becomes the
+ * message.
+ */
 function errorOf(response: TransportResponse, text: string): ApiError {
   const { status } = response
   try {
@@ -258,7 +267,7 @@ function authorization(auth: BasicAuth | BearerAuth): string {
   return `Basic ${btoa(String.fromCharCode(...bytes))}`
 }
 
-/** Marks errors of the body's source, so that they are not taken for errors of the connection. */
+/** Marks errors of the body's source, so that they are not mistaken for errors of the connection. */
 async function* guarded<T>(body: AsyncIterable<T>): AsyncGenerator<T, void, void> {
   try {
     yield* body

@@ -3,7 +3,7 @@ import { TransportError } from './errors.ts'
 
 /** A server-sent event. */
 export interface ServerSentEvent {
-  /** ID of this event, or of the last one that had an ID. */
+  /** ID of this event, or else the most recent ID in the stream. */
   readonly id: string
   readonly event: string
   readonly data: string

@@ -13,7 +13,7 @@ export class TrashClient {
     this.#requester = requester
   }
 
-  /** Lists the entries of the peers that are up. The role `user` gets only its own. */
+  /** Lists the entries of the peers that are up. The role `user` gets only its own entries. */
   list(options: AbortOptions = {}): AsyncIterable<TrashEntry> {
     return this.#requester.stream('GET', '/trash', TrashEntry, options)
   }

@@ -21,7 +21,8 @@ export async function* unframe(body: AsyncIterable<Uint8Array>): AsyncGenerator<
       let at = 0
       while (at < chunk.length && prefixLeft + contentLeft > 0) {
         if (prefixLeft > 0) {
-          contentLeft = contentLeft * 256 + (chunk[at++] ?? 0)
+          contentLeft = contentLeft * 256 + (chunk[at] ?? 0)
+          at++
           prefixLeft--
           continue
         }

@@ -32,7 +32,7 @@ export class WebhookClient {
   /**
    * Removes a webhook, by ID or name, and discards its pending events.
    *
-   * @throws ApiError with status 404 if it does not exist
+   * @throws ApiError with status 404 if the webhook does not exist
    */
   async remove(webhook: string, options: AbortOptions = {}): Promise<void> {
     await this.#requester.document('DELETE', pathOf(webhook), nothing, options)

@@ -10,13 +10,13 @@ import type { Endpoint, Transport, TransportRequest } from '../src/index.ts'
 /** Capabilities of a transport under test. */
 export interface TransportTraits {
   open(endpoint: Endpoint): Transport
-  /** True if it supports trailers. */
+  /** True if the transport supports trailers. */
   readonly showsTrailers: boolean
-  /** True if it supports Unix sockets. */
+  /** True if the transport supports Unix sockets. */
   readonly reachesUnix: boolean
-  /** True if it streams request bodies. */
+  /** True if the transport streams request bodies. */
   readonly streamsBody: boolean
-  /** True if it connects to the endpoint directly, and so reports connection errors. @default true */
+  /** True if the transport connects to the endpoint directly, and so reports connection errors. @default true */
   readonly dialsEndpoint?: boolean
 }
 
@@ -227,8 +227,12 @@ export function testTransport(name: string, traits: TransportTraits): void {
           signal: controller.signal
         })
         answer.catch(() => undefined)
-        // The buffers of the system take a few megabytes; when nothing is pulled any more they are full.
-        for (let last = -1; last !== meter.taken; await rest(100)) last = meter.taken
+        // The socket buffers hold a few megabytes. They are full when the transport stops reading the body.
+        let last = -1
+        while (last !== meter.taken) {
+          last = meter.taken
+          await rest(100)
+        }
         expect(meter.taken).toBeLessThan(500)
         controller.abort()
         await expect(answer).rejects.toThrow()

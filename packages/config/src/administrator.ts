@@ -13,7 +13,7 @@ const KEY = 'basic_auth_credentials'
  * new text; undefined if nothing is missing.
  *
  * @param file - name of the document for error messages
- * @throws ConfigError if it is invalid or remote, or if the administrator already has another password
+ * @throws ConfigError if the configuration is invalid or remote, or if the administrator already has another password
  */
 export function withAdministrator(text: string, name: string, password: string, file: string): string | undefined {
   requireLocal(text, KEY)

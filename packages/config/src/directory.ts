@@ -32,7 +32,7 @@ export function homeDirectory(env: Environment): string | undefined {
 /**
  * Default directory of a program, in the home directory.
  *
- * @throws ClusterError `ERR_CONFIG` if the user has none
+ * @throws ClusterError `ERR_CONFIG` if the user has no home directory
  */
 export function defaultDirectory(env: Environment, name: string = DIRECTORY_NAME): string {
   const home = homeDirectory(env)

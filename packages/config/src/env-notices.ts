@@ -22,12 +22,15 @@ const PROGRAM_VARIABLES = ['PATH', 'LOG_LEVEL', 'CONSENSUS', 'DATASTORE'].map((n
 
 const FIX = 'Unset the variable, or add the section if this peer needs it'
 
-/** Characters of a name that are compared. */
+/** Maximum number of characters of a name that are compared. */
 const MAX_NAME = 128
 
 interface Variable {
   name: string
-  /** What users may take for its name, normalized: the name, the full path in service.json, the key alone. */
+  /**
+   * The normalized names that users may confuse with this variable: its name, its path in service.json, and the bare
+   * key.
+   */
   spellings: string[]
   component?: Component
 }

@@ -7,7 +7,7 @@ import { readSection } from './schema/read.ts'
 import { SECRET_KEY } from './redact.ts'
 import { writeSection } from './schema/write.ts'
 
-/** Environment variables. A parameter, so that tests can pass their own. */
+/** Environment variables. Functions take them as a parameter, so that tests can pass their own. */
 export type Environment = Readonly<Record<string, string | undefined>>
 
 /** Abbreviations that are in capitals in the names of Go fields. */
@@ -54,7 +54,7 @@ function readVariable(name: string, text: string, path: readonly string[], optio
     return go.fromEnv(text)
   } catch (err) {
     const shown = option.hidden === true || SECRET_KEY.test(text) ? '...' : text
-    // The reason quotes a part of the value.
+    // The error message of the parser quotes a part of the value.
     const details = option.hidden === true ? messageOf(err).replace(/".*"/s, '"..."') : messageOf(err)
     const message =
       `envconfig.Process: assigning ${name} to ${goName(path.at(-1) ?? '')}: ` +

@@ -8,12 +8,12 @@ export interface ConfigFault {
   found?: string
   /** Description of the allowed values. */
   allowed?: string
-  /** The whole hint, for a fault that is not about a value. */
+  /** The complete hint, for a fault that does not concern a value. */
   advice?: string
 }
 
 /**
- * An invalid configuration. The message is that of the Go release; {@link ConfigError.hint} adds the location and the
+ * An invalid configuration. The message matches the Go release; {@link ConfigError.hint} adds the location and the
  * allowed values.
  */
 export class ConfigError extends ClusterError {
@@ -28,13 +28,17 @@ export class ConfigError extends ClusterError {
     this.fault = fault
   }
 
-  /** `service.json:14: cluster.secret is "abc"; allowed: ...`; empty if nothing but the message is known. */
+  /**
+   * The location and the allowed values, such as `service.json:14: cluster.secret is "abc"; allowed: ...`. Empty if
+   * both are unknown.
+   */
   get hint(): string {
     const { path, found, allowed, advice } = this.fault
     if (advice !== undefined) return advice
     const place = [this.file, this.line].filter((part) => part !== undefined).join(':')
     const key = path.join('.')
-    const what = key === '' ? (found ?? '') : found === undefined ? key : `${key} is ${found}`
+    const keyWithValue = found === undefined ? key : `${key} is ${found}`
+    const what = key === '' ? (found ?? '') : keyWithValue
     const hint = [place, what].filter((part) => part !== '').join(': ')
     return [hint, allowed === undefined ? '' : `allowed: ${allowed}`].filter((part) => part !== '').join('; ')
   }

@@ -24,7 +24,7 @@ export async function loadFacts(path: string): Promise<ClusterFacts> {
 /**
  * Replaces the cluster facts of a peer. Resolves when they are on disk.
  *
- * @param owner - of the file. @default the account of this process
+ * @param owner - the owner of the file. @default the account of this process
  */
 export async function saveFacts(
   path: string,
@@ -39,7 +39,7 @@ export async function saveFacts(
  *
  * @param file - name of the document for error messages
  * @returns undefined for Raft, and for a configuration that is loaded from a URL
- * @throws ConfigError if it is invalid
+ * @throws ConfigError if the configuration is invalid
  */
 export function withTrustedPeers(text: string, peers: readonly PeerId[], file: string): string | undefined {
   if (sourceOf(text) !== undefined || parseServiceConfig(text, file).consensus.crdt === undefined) return undefined

@@ -6,9 +6,9 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { ConfigError, withFile } from './errors.ts'
 import { sourceOf } from './service-config.ts'
 
-/** Milliseconds for the whole request. */
+/** Time limit of the whole request, in milliseconds. */
 const TIMEOUT = 60_000
-/** Largest configuration. A typical service.json has a few kilobytes. */
+/** Maximum size of a configuration. A typical service.json is a few kilobytes long. */
 const MAX_BYTES = 4 * 1024 * 1024
 /** Same limit as in the Go release. IPFS gateways redirect from a path to a subdomain. */
 const MAX_REDIRECTS = 10
@@ -18,7 +18,7 @@ const WEB_PAGE = /^\s*</
 /**
  * Fetches a remote configuration.
  *
- * @throws ConfigError if it is unavailable, or refers to another one
+ * @throws ConfigError if the configuration is unavailable, or refers to another URL
  */
 export async function fetchSource(url: string, { signal }: AbortOptions = {}): Promise<string> {
   if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) {

@@ -1,17 +1,20 @@
-/** The format number of a peer directory (docs/dev/spec/formats.md). A directory of the Go release has none, which counts as 1. */
+/**
+ * The format number of a peer directory (docs/dev/spec/formats.md). A directory of the Go release stores no number, and
+ * counts as format 1.
+ */
 import { readFile } from 'node:fs/promises'
 import { ClusterError, describeNewerFormat, DIRECTORY_FORMAT, quote, VERSION } from '@ipfs-cluster/api'
 import type { PeerDirectory } from './directory.ts'
 import { fileFailure, isDenied, writeFileAtomic } from './files.ts'
 
-/** Content of the file. `version` is that of the program that has set the number. */
+/** Content of format.json. `version` is the version of the program that set the number. */
 interface StoredFormat {
   readonly format: number
   readonly version?: unknown
 }
 
 /**
- * Call it before anything else in a directory is opened. Changes nothing.
+ * Checks that this version can read a peer directory, without changing it. Call it before opening anything else there.
  *
  * @throws ClusterError `ERR_NEWER_FORMAT` if the format is newer, or its number is malformed
  */
@@ -25,7 +28,7 @@ export async function checkFormat(directory: PeerDirectory): Promise<void> {
   )
 }
 
-/** Records a format, unless the directory has a higher one. Resolves when it is on disk. */
+/** Records a format number, unless the directory already stores a higher one. Resolves when the number is on disk. */
 export async function raiseFormat(directory: PeerDirectory, format: number): Promise<void> {
   const stored = await readFormat(directory)
   if (stored !== undefined && stored.format >= format) return

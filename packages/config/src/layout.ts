@@ -38,7 +38,7 @@ export const LAYOUT = {
   datastore: { badger: badgerSection, badger3: badger3Section, leveldb: leveldbSection, pebble: pebbleSection }
 } as const
 
-/** Groups whose components every peer has. Absent ones get their defaults. */
+/** Groups whose components every peer runs. Absent components get their defaults. */
 const ALWAYS = ['ipfs_connector', 'pin_tracker', 'monitor', 'allocator', 'observations'] as const
 
 type Layout = typeof LAYOUT
@@ -49,15 +49,13 @@ type Components<G extends GroupKey> = {
   -readonly [C in Exclude<keyof Layout[G], ByHand>]: ConfigOf<Layout[G][C]>
 } & { -readonly [C in Extract<keyof Layout[G], ByHand>]?: ConfigOf<Layout[G][C]> }
 
-/**
- * The parsed service.json. Absent components are undefined, except for those that every peer has.
- */
+/** The parsed service.json. Absent optional components are undefined. */
 export type ServiceConfig = {
   cluster: ConfigOf<typeof clusterSection>
   limits: ConfigOf<typeof limitsSection>
   /** Settings for users; undefined if the file has no such section. */
   access?: ConfigOf<typeof accessSection>
-  /** The embedded IPFS node; undefined if the peer has none. */
+  /** The embedded IPFS node; undefined if the file has no such section. */
   ipfsNode?: ConfigOf<typeof ipfsNodeSection>
 } & {
   [G in GroupKey as Camel<G>]: G extends AlwaysKey ? Components<G> : Partial<Components<G>>
@@ -68,7 +66,7 @@ export interface Component {
   /** Keys in the file: `['api', 'restapi']`, `['cluster']`. */
   readonly path: readonly [string] | readonly [string, string]
   readonly section: Section
-  /** True if every peer has it, even if it is absent from the file. */
+  /** True if every peer runs the component, even if it is absent from the file. */
   readonly always: boolean
 }
 

@@ -79,7 +79,7 @@ export function originNotices({ api }: ServiceConfig): string[] {
   )
 }
 
-/** Reports settings of the embedded node that lack the setting which makes them work. */
+/** Reports settings of the embedded node that cannot work without a matching change to another setting. */
 export function nodeNotices({ ipfsNode, ipfsConnector }: ServiceConfig): string[] {
   if (ipfsNode?.enabled !== true) return []
   const notices = []
@@ -118,7 +118,7 @@ export const NO_SECRET = 'Cluster secret is empty, cluster will start on unprote
 /**
  * Fetches a remote configuration. Loads the HTTP client on demand, since most peers do not need it.
  *
- * @throws ConfigError with the location `source`; has a cause if there was no response
+ * @throws ConfigError with the location `source`. Its `cause` is set if there was no response
  */
 export async function fetchConfiguration(source: string, options: AbortOptions = {}): Promise<string> {
   const { fetchSource } = await import('./fetch-source.ts')
@@ -141,7 +141,7 @@ async function readServiceFile(path: string): Promise<string> {
   }
 }
 
-/** Reads the identity. Old directories have it in service.json: saves it to identity.json then. */
+/** Reads the identity. Old directories store it in service.json, in which case it is copied to identity.json. */
 async function readIdentity(
   directory: PeerDirectory,
   text: string

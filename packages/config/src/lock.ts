@@ -17,7 +17,7 @@ export interface DirectoryLock extends AsyncDisposable {
 }
 
 /**
- * Locks a directory against other peers and commands, including those of the Go release.
+ * Locks a directory against other peers and commands, including the programs of the Go release.
  *
  * The Go programs use a POSIX record lock on `cluster.lock`, which the system releases when their process ends.
  * Nothing in this process may open `cluster.lock` or lock the directory again meanwhile: the lock belongs to the
@@ -80,7 +80,7 @@ function codeOf(root: unknown): 'ERR_FILE_ACCESS' | 'ERR_DATASTORE_FULL' | 'ERR_
   return isDiskFullMessage(messageOf(root)) ? 'ERR_DATASTORE_FULL' : 'ERR_DIRECTORY_LOCKED'
 }
 
-/** The error of the system, which LevelDB wraps. */
+/** Returns the system error that LevelDB has wrapped. */
 function rootOf(err: unknown): unknown {
   const cause = (err as Error | undefined)?.cause
   return cause === undefined ? err : rootOf(cause)
@@ -112,7 +112,7 @@ export function lockingProcess(locks: string, { dev, ino }: FileId): string | un
   for (const [, pid, ...place] of locks.matchAll(/\s(\d+)\s+([0-9a-f]+):([0-9a-f]+):(\d+)\s/g)) {
     const [lockMajor, lockMinor] = place.map((part) => Number.parseInt(part, 16))
     if (place[2] !== String(ino) || lockMajor !== major) continue
-    // File systems without a device of their own (btrfs, overlay) have several minor numbers.
+    // File systems without a device of their own (btrfs, overlay) use several minor numbers.
     if (major === 0 || lockMinor === minor) return pid
   }
   return undefined

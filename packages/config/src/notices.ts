@@ -17,7 +17,7 @@ const OTHER_KEYS = ['source', 'state']
  * are replaced by the default.
  *
  * @param text - a valid service.json
- * @param file - its name, which each notice begins with
+ * @param file - the name of the file, which prefixes each notice
  */
 export function noticesOf(text: string, file: string): string[] {
   const notices: { line: number; message: string }[] = []

@@ -16,7 +16,7 @@ export interface Setting {
   readonly isSecret: boolean
   /** `default`, the file or URL with the line, or the environment variable. */
   readonly origin: string
-  /** Meaning, in Markdown. */
+  /** Description of the setting, in Markdown. */
   readonly doc: string
 }
 
@@ -24,7 +24,7 @@ export interface Setting {
 export interface ConfigOrigin {
   readonly document: { readonly name: string; readonly text: string }
   readonly env: Environment
-  /** Leaves client secrets, and the credentials and queries in URLs. @default false */
+  /** Disables the redaction of client secrets, and of the credentials and queries in URLs. @default false */
   readonly withSecrets?: boolean
 }
 
@@ -42,17 +42,13 @@ export function* settingsOf(
       const key = [...component.path, ...path].join('.')
       const variable = envName(component.section.env, path)
       const line = lines.get(key)
+      const fileOrigin = line === undefined ? 'default' : `${document.name}:${line}`
       const json = option.kind.write(memberAt(values, path))
       yield {
         key,
         value: stringify(withSecrets ? json : redactValue(json)),
         isSecret: option.hidden === true,
-        origin:
-          env[variable] !== undefined
-            ? `environment ${variable}`
-            : line !== undefined
-              ? `${document.name}:${line}`
-              : 'default',
+        origin: env[variable] === undefined ? fileOrigin : `environment ${variable}`,
         doc: option.doc
       }
     }

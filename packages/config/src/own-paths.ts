@@ -76,7 +76,7 @@ function filesNamedBy(kind: Kind<unknown>, value: unknown): string[] {
     .flatMap(({ protocol, value: file }) => (protocol === 'unix' ? [file] : []))
 }
 
-/** True if a path is within the directory, and not one of the peer's own files. */
+/** True if a path is within the directory, and is not one of the peer's own files. */
 function isFree(file: string, directory: PeerDirectory): boolean {
   const inside = relative(directory.path, resolve(directory.path, file))
   const [first = ''] = inside.split(sep)

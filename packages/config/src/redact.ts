@@ -10,7 +10,10 @@ const CONTEXT = 10
 /** What the Go release shows in place of a secret. */
 export const HIDDEN = 'XXX_hidden_XXX'
 
-/** Keys of secrets inside an option, as in `access.oidc`. It also matches misspellings, which errors would quote. */
+/**
+ * Keys of secrets inside an option, as in `access.oidc`. The pattern also matches misspellings, which errors would
+ * quote.
+ */
 export const SECRET_KEY = /client.?secret/i
 
 /** Hides the client secrets in a value, and the secrets of all HTTP URLs. */
@@ -26,7 +29,7 @@ export function redactValue(json: JsonValue): JsonValue {
 /**
  * Parses a JSON document that contains secrets.
  *
- * @throws SyntaxError that has the position of the error, but no text of the document
+ * @throws SyntaxError that reports the position of the error, but no text of the document
  */
 export function parseSecretJSON(text: string): JsonValue {
   let message: string

@@ -7,7 +7,7 @@ import { writeSection } from './schema/write.ts'
 /**
  * Replaces the datastore section of a service.json with LevelDB. Returns the new text.
  *
- * @param directory - directory of the datastore, relative to that of the peer
+ * @param directory - directory of the datastore, relative to the peer directory
  * @throws ConfigError
  */
 export function withLeveldb(text: string, directory: string): string {

@@ -59,8 +59,9 @@ export function parseServiceConfig(text: string, file: string): ServiceConfig {
 }
 
 /**
- * Applies environment variables to all components of a configuration. They create the absent sections that the Go
- * release does not have. Its own absent components stay off, because its deployments can set variables for them.
+ * Applies environment variables to all components of a configuration. A variable creates its absent section only if the
+ * Go release lacks that section. Absent components of the Go release stay disabled, because existing deployments can
+ * set variables for them.
  *
  * @throws ConfigError
  */
@@ -100,7 +101,7 @@ export function displayServiceConfig(config: ServiceConfig): string {
   return stringify(toDocument(config, displaySection), 2)
 }
 
-/** URL of the remote configuration that a document refers to; undefined if it has its own. */
+/** Returns the URL of the remote configuration that a document refers to, or undefined for a local configuration. */
 export function sourceOf(text: string): string | undefined {
   const document = parseDocument(text)
   const key = keyIn(document, 'source')
@@ -170,7 +171,7 @@ class Draft {
   }
 }
 
-/** Value of a component in a configuration; undefined if the peer does not have it. */
+/** Value of a component in a configuration; undefined if the component is absent. */
 export function valueOf(config: ServiceConfig, { path: [group, key] }: Component): SectionValue | undefined {
   const value = (config as unknown as Record<string, SectionValue | undefined>)[camel(group)]
   return key === undefined ? value : (value?.[key] as SectionValue | undefined)
@@ -247,7 +248,7 @@ function toDocument(config: ServiceConfig, write: (section: Section, value: Sect
     const [group, key] = component.path
     const json = write(component.section, value)
     if (key !== undefined) document[group] = { ...document[group], [key]: json }
-    // Keeps the file the same as that of the Go release while nothing beyond it is set.
+    // Empty sections are omitted, so that the file matches the Go release until an additional option is set.
     else if (Object.keys(json).length > 0) document[group] = json
   }
   return document

@@ -19,8 +19,8 @@ const CLUSTER_OPTIONS = [
 ] as const
 
 /**
- * Returns a default configuration with those settings of a peer that an invited peer inherits. They include no secret,
- * password, path, address or plugin. Both sides apply this function, so neither relies on the other.
+ * Returns a default configuration with the settings that an invited peer inherits from `source`. These include no
+ * secret, password, path, address or plugin. Both sides apply this function, so neither relies on the other.
  */
 export function sharedConfig(source: ServiceConfig): ServiceConfig {
   const { cluster, consensus, allocator, informer, monitor, access, ipfsNode } = source

@@ -54,13 +54,13 @@ const SCREENS: Readonly<Record<ScreenName, readonly [ComponentType, LucideIcon]>
   settings: [SettingsScreen, SettingsIcon]
 }
 
-/** Screens of one item, with the screen in the navigation that they belong to. */
+/** The detail screens of one pin or peer, each with its parent screen in the navigation. */
 const DETAILS: ReadonlyMap<string, readonly [ComponentType, ScreenName]> = new Map([
   ['pin', [PinScreen, 'pins']],
   ['peer', [PeerScreen, 'peers']]
 ])
 
-/** The screen of the current route. If that is unknown or not permitted, the first permitted screen. */
+/** The screen of the current route, or the first permitted screen if that one is unknown or not permitted. */
 const current = computed(() => {
   const wanted = DETAILS.get(route.value.screen)?.[1] ?? route.value.screen
   return permittedScreens.value.find((name) => name === wanted) ?? permittedScreens.value[0]
@@ -87,7 +87,7 @@ export function App(): JSX.Element {
 }
 
 function Navigation(): JSX.Element {
-  // Only on a phone can the menu be closed.
+  // The menu collapses only on a phone.
   const [isOpen, setIsOpen] = useState(false)
   const canRead = can('cluster:read')
   const { value: peer } = useLoaded(

@@ -1,16 +1,16 @@
 /**
  * @packageDocumentation
  *
- * The library an IPFS Cluster peer is made of. `createPeer` builds a whole peer; each replaceable part has its own entry point,
- * such as `@ipfs-cluster/core/ipfs`, with a factory that gets what the part needs, so that it runs alone and you
- * can replace it. docs/how-to/embedding.md has whole programs.
+ * The library an IPFS Cluster peer is made of. `createPeer` builds a whole peer; each replaceable part has its own
+ * entry point, such as `@ipfs-cluster/core/ipfs`, with a factory that gets what the part needs, so that it runs alone
+ * and you can replace it. docs/how-to/embedding.md has whole programs.
  *
  * @example
  * import { defaultPinOptions, parseCid } from '@ipfs-cluster/api'
  * import { createIdentity } from '@ipfs-cluster/config'
  * import { createPeer } from '@ipfs-cluster/core'
  *
- * // Pins a CID with a cluster of this one peer, and says how far its IPFS node is.
+ * // Pins a CID with a cluster of this one peer, and returns the status of the pin on that peer.
  * export async function pinOnce(location: string, nodeMultiaddress: string, cid: string): Promise<string | undefined> {
  *   const { id: peerId } = await createIdentity()
  *   const peer = createPeer({

@@ -10,7 +10,7 @@ import type { Block, IpfsConnector } from '@ipfs-cluster/core/ipfs'
 /** A connector whose node has no other users. */
 export interface IpfsConnectorSetup {
   connector: IpfsConnector
-  /** The node does not support `dag/import`, and ignores `pin` of blocks. */
+  /** True if the node does not support `dag/import`, and so ignores the `pin` flag of blocks. */
   lacksImport?: boolean
   /** Stops connector and node. */
   close: () => Promise<void>
@@ -32,7 +32,7 @@ export function ipfsConnectorSuite(name: string, setup: () => Promise<IpfsConnec
     let connector: IpfsConnector
     let close: () => Promise<void>
     let lacksImport: boolean
-    // Differs from blocks that earlier runs may have left in the node.
+    // This prefix keeps the blocks distinct from blocks that earlier runs may have left in the node.
     const unique = `${process.pid}-${Date.now()}`
     const blockOf = (text: string): Block => rawBlock(`${unique} ${text}`)
 

@@ -11,7 +11,7 @@ const PROTOCOL = '/test/echo/1.0.0'
 /**
  * Conformance tests for implementations of Network.
  *
- * @param create - creates a network that can reach the others that it has created
+ * @param create - creates a network that can reach the other networks from the same function
  */
 export function networkSuite(name: string, create: (components: NetworkComponents) => Network): void {
   describe(`${name} as a Network`, () => {

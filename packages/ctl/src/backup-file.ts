@@ -5,15 +5,15 @@ import { buffer } from 'node:stream/consumers'
 import { BackupFooter, parseJSON } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 
-/** Bytes at the end of a backup that contain its footer. */
+/** Maximum size of the footer at the end of a backup, in bytes. */
 const MAX_FOOTER = 256 * 1024
 
 const START = '{"backup":'
 const LINE_FEED = 0x0a
 
-/** Verifies a backup while it passes by. */
+/** Verifies a backup as it is streamed. */
 export class BackupVerifier {
-  /** Bytes so far. */
+  /** The number of bytes received so far. */
   size = 0
   readonly #name: string
   readonly #hash = createHash('sha256')
@@ -21,7 +21,7 @@ export class BackupVerifier {
   #tail = Buffer.alloc(0)
   #start = ''
 
-  /** @param name - of the backup, for errors */
+  /** @param name - the name of the backup, for error messages */
   constructor(name: string) {
     this.#name = name
   }
@@ -30,7 +30,7 @@ export class BackupVerifier {
     this.size += bytes.length
     this.#start += Buffer.from(bytes.subarray(0, START.length - this.#start.length)).toString('latin1')
     const all = Buffer.concat([this.#tail, bytes])
-    // The footer begins after the last line feed but one.
+    // The footer begins after the second-to-last line feed.
     const end = Math.max(all.subarray(0, -1).lastIndexOf(LINE_FEED) + 1, all.length - MAX_FOOTER)
     this.#hash.update(all.subarray(0, end))
     this.#tail = all.subarray(end)
@@ -52,7 +52,10 @@ export class BackupVerifier {
   }
 }
 
-/** Reads the footer of a file without verifying it. Resolves to undefined if there is none, or no regular file. */
+/**
+ * Reads the footer of a file without verifying it. Resolves to undefined if the footer is missing, or the path is not a
+ * regular file.
+ */
 export async function readFooter(path: string): Promise<BackupFooter | undefined> {
   const stats = await stat(path).catch(() => undefined)
   if (stats?.isFile() !== true) return undefined

@@ -17,7 +17,12 @@ export abstract class CtlCommand extends GoCommand<Globals> {
     return !this.isAddition
   }
 
-  /** Repeats the reason for a failure that the results show, unless both go to a terminal. A script may discard the results. @returns the exit status */
+  /**
+   * Repeats on standard error the reason for a failure that the results show, because a script may discard the results.
+   * Prints nothing if both streams are terminals.
+   *
+   * @returns the exit status
+   */
   protected fail(reason: string, status: number = EXIT.refused): number {
     const { stdout, stderr } = this.context
     if (stdout.isTTY !== true || stderr.isTTY !== true) stderr.write(`error : ${escapeControls(reason)}\n`)
@@ -28,7 +33,8 @@ export abstract class CtlCommand extends GoCommand<Globals> {
    * Runs the command with a client of the peer and the requested output. Prints the error of a failed request after the
    * output so far, and returns its exit status.
    *
-   * @param work - resolves with the exit status; undefined means 0. `hosts` are the addresses that the user has selected
+   * @param work - resolves with the exit status; undefined means 0. `hosts` are the addresses that the user has
+   * selected
    */
   protected async ask(
     work: (client: ClusterClient, output: Output, hosts: readonly string[]) => Promise<number | void>

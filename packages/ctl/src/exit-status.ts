@@ -6,7 +6,7 @@ export const EXIT = {
   refused: 2,
   /** A snapshot or an edit was refused, because its input is empty, or some of its files are unreadable. */
   unreadable: 4,
-  /** A restore has saved all files except those that it has listed. */
+  /** A restore has saved all files except the ones that it reported as failed. */
   incomplete: 5,
   /** A time limit has passed: the number of ETIME. */
   timedOut: 62,

@@ -4,7 +4,7 @@ import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 
-/** Returns undefined if the alias does not exist yet. */
+/** Fetches an alias. Returns undefined if it does not exist yet. */
 export async function findAlias(client: ClusterClient, name: string | undefined): Promise<Alias | undefined> {
   try {
     return name === undefined ? undefined : checkName(await client.aliases.get(name), name)
@@ -14,7 +14,7 @@ export async function findAlias(client: ClusterClient, name: string | undefined)
   }
 }
 
-/** The newest version with some content that has not failed. */
+/** Returns the newest version with the given root that has not failed. */
 export function versionWith(alias: Alias | undefined, root: CID | null | undefined): AliasVersion | undefined {
   return alias?.versions.find(({ cid, state }) => cid.equals(root) && state !== 'failed')
 }
@@ -24,7 +24,7 @@ export function versionNumber(id: string): number {
   return Number.parseInt(id, 10)
 }
 
-/** The versions that were seen are stored by the full name. */
+/** Verifies that the peer returned the requested alias, because seen versions are stored under the returned name. */
 function checkName(alias: Alias, requested: string): Alias {
   if (alias.name === requested || (!requested.includes(':') && alias.name.endsWith(`:${requested}`))) return alias
   throw new ExitError(`error : the peer returned another alias than ${requested}. Use another peer.`)

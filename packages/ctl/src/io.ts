@@ -6,10 +6,13 @@ import { explainSystemError } from '@ipfs-cluster/api'
 const STDOUT = 1
 const STDERR = 2
 
-/** Characters of output that are written at once. */
+/** Number of buffered characters that triggers a write. */
 const CHUNK_SIZE = 64 * 1024
 
-/** Milliseconds to wait for a full pipe: doubled each time, since a fast reader empties its 64 KiB in less than 0.2. */
+/**
+ * Initial wait for a full pipe, in milliseconds. It doubles each time. A fast reader empties the 64 KiB of a pipe in
+ * less than 0.2 ms.
+ */
 const MIN_RETRY_DELAY = 0.05
 const MAX_RETRY_DELAY = 10
 
@@ -18,7 +21,7 @@ const MAX_RETRY_DELAY = 10
  * Writes block, which gives backpressure.
  */
 export class FdSink implements TextSink {
-  /** Only this sink has pending text. That keeps the order of two streams on one terminal. */
+  /** The only sink with buffered text. Flushing it first keeps the order of two streams on one terminal. */
   static #current: FdSink | undefined
   readonly #fd: number
   #pending = ''
@@ -37,7 +40,7 @@ export class FdSink implements TextSink {
     return process.stdout.columns
   }
 
-  /** Writes at once if there is much text, otherwise as soon as the program is idle. */
+  /** Buffers text. Flushes when the buffer is full, or as soon as the program is idle. */
   write(text: string): void {
     if (text === '') return
     if (FdSink.#current !== this) FdSink.#current?.flush()

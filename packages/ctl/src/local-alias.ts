@@ -1,7 +1,7 @@
 /**
  * The local record of an encrypted alias, so that a peer cannot turn its encryption off, add a recipient, or replay an
- * old version unnoticed (docs/concepts/security.md). Only the address of the peer and the name as the user has typed it select
- * a record, because the peer can report anything.
+ * old version unnoticed (docs/concepts/security.md). Only the address of the peer and the name as the user has typed it
+ * select a record, because the peer can report anything.
  */
 import { existsSync } from 'node:fs'
 import { ExitError } from '@ipfs-cluster/cli-kit'
@@ -18,7 +18,7 @@ export class LocalAlias {
   /** The addresses of the peers. */
   readonly hosts: readonly string[]
   readonly #io: Io
-  /** Each peer of a failover has a copy of the record. */
+  /** One key per host. The record is stored once for each peer of a failover. */
   readonly #keys: readonly string[]
 
   constructor(io: Io, hosts: readonly string[], name: string) {
@@ -50,7 +50,9 @@ export class LocalAlias {
     return { ...newest, isEncrypted: records.some(({ isEncrypted }) => isEncrypted) }
   }
 
-  /** Only warns if the file cannot be written, because a container may have nothing but its key. */
+  /**
+   * Updates the record. Only warns if the file cannot be written, because a container may mount nothing but its key.
+   */
   async update(change: (record: TrustRecord) => Partial<TrustRecord>): Promise<void> {
     const path = userFile(this.#io, FILE)
     const before = await this.read()
@@ -76,9 +78,9 @@ export class LocalAlias {
   }
 
   /**
-   * Saves the ID of a new history before its first upload, so that an interrupted or concurrent run has the same one.
+   * Saves the ID of a new history before its first upload, so that an interrupted or concurrent run uses the same ID.
    *
-   * @returns the ID that the record has, or the given one if none can be saved
+   * @returns the ID in the record, or the given ID if none can be saved
    */
   async startHistory(history: string): Promise<string> {
     await this.update((record) => ({ history: record.history ?? history }))

@@ -4,7 +4,9 @@ import type { Member } from './output/member.ts'
 import { compareNames } from './output/peer-list.ts'
 import { ifOffered } from './peer-names.ts'
 
-/** Lists the peers of the cluster by name. Includes peers that are down, unless the contacted peer runs the Go release. */
+/**
+ * Lists the peers of the cluster by name. Includes peers that are down, unless the contacted peer runs the Go release.
+ */
 export async function listMembers(client: ClusterClient): Promise<Member[]> {
   const [ids, known = [], free] = await Promise.all([
     Array.fromAsync<Id>(client.peers()),

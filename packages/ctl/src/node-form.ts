@@ -8,12 +8,12 @@ export function isBunExecutable(): boolean {
 }
 
 /**
- * Replaces this process by the Node form of the program, with the same arguments and open files.
+ * Replaces this process with the Node build of the program, with the same arguments and open files.
  *
- * @throws ExitError if the Node form is not installed
+ * @throws ExitError if the Node build is not installed
  */
 export function execNodeForm(env: Readonly<Record<string, string | undefined>>): never {
-  // The script that starts the Node form is in lib/bin of a release. In a checkout the executable is in dist/bin.
+  // The script that starts the Node build is in lib/bin of a release. In a checkout the executable is in dist/bin.
   const candidates = ['lib/bin', '../../bin'].map((path) => join(dirname(process.execPath), path, 'ipfs-cluster-ctl'))
   const script = candidates.find((path) => existsSync(path))
   const execve = process.execve?.bind(process)

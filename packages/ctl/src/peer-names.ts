@@ -12,10 +12,12 @@ export type NameOf = (peer: PeerId) => string
 /** Shows peers by ID. */
 export const byId: NameOf = (peer) => peer
 
-/** For callers who may not list the peers, and so have no command that takes an ID. */
+/**
+ * Shows peers by abbreviated ID, for callers who may not list the peers and so cannot use any command that takes an ID.
+ */
 const byShortId: NameOf = (peer) => `${peer.slice(0, 4)}…${peer.slice(-6)}`
 
-/** Lists the peers of the cluster, including those that are down if the contacted peer knows them. */
+/** Lists the peers of the cluster, including peers that are down if the contacted peer records them. */
 export async function listPeers(client: ClusterClient, options?: AbortOptions): Promise<NamedPeer[]> {
   return (await ifOffered(client.knownPeers(options))) ?? Array.fromAsync<NamedPeer>(client.peers(options))
 }
@@ -25,7 +27,7 @@ export function wordFor({ id, peername }: NamedPeer): string {
   return /^[\w.-]+$/.test(peername) ? peername : id
 }
 
-/** Names for tables. The other formats have IDs, which need no request. */
+/** Looks up peer names for tables. The other formats print IDs, which need no request. */
 export async function namesFor(client: ClusterClient, output: Output): Promise<NameOf> {
   try {
     if (!output.isTable) return byId
@@ -47,7 +49,7 @@ export function nameOfPeers(peers: readonly NamedPeer[]): NameOf {
   return (peer) => names.get(peer) ?? peer
 }
 
-/** Result of a request that the Go release does not support; undefined if the peer runs it. */
+/** Awaits a request that the Go release does not support. Returns undefined if the contacted peer runs that release. */
 export async function ifOffered<T>(request: Promise<T>): Promise<T | undefined> {
   try {
     return await request

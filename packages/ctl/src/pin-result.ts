@@ -14,13 +14,15 @@ export interface PinResultOptions {
   /** Names of the flags on the command line. */
   readonly given: ReadonlySet<string>
   readonly target: WaitTarget
-  /** The minimum number of replicas on the command line. @default that of the pin */
+  /** The minimum number of replicas on the command line. @default the minimum of the pin */
   readonly asked?: number
-  /** Shows the progress while waiting, if it is a terminal. */
+  /** The sink for progress while waiting. It is used only if it is a terminal. */
   readonly stderr: TextSink
 }
 
-/** Prints the result of adding or removing a pin: its status on the peers or the pin itself, after a wait with `--wait`. */
+/**
+ * Prints the result of adding or removing a pin: its status on the peers or the pin itself, after a wait with `--wait`.
+ */
 export async function printPinResult(
   client: ClusterClient,
   output: Output,
@@ -53,5 +55,6 @@ export async function printPinResult(
 function limitOf(pin: Pin, { flags, given, target, asked = 0 }: PinResultOptions): number {
   if (given.has('wait-limit')) return flags['wait-limit']
   // Another owner of the CID can have raised the minimum of the pin.
-  return target === 'pinned' ? (asked > 0 ? asked : pin.replicationFactorMin) : 0
+  const minimum = asked > 0 ? asked : pin.replicationFactorMin
+  return target === 'pinned' ? minimum : 0
 }

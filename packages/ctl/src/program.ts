@@ -5,7 +5,7 @@ import { globals } from './globals.ts'
 import type { Globals } from './globals.ts'
 import { userDefaults } from './user-defaults.ts'
 
-/** Marks a command, or a group with all its commands, as one that the Go release does not have. */
+/** Marks a command, or a group with all its commands, as an addition that the Go release lacks. */
 function ours(node: CommandNode<Globals>): CommandNode<Globals> {
   return { ...node, isAddition: true, ...(isGroup(node) && { commands: node.commands.map(ours) }) }
 }
@@ -13,7 +13,7 @@ function ours(node: CommandNode<Globals>): CommandNode<Globals> {
 const GO_WAIT_FLAGS = ['no-status', 'wait', 'wait-limit', 'wait-timeout']
 const GO_PIN_FLAGS = ['name', 'replication-min', 'replication-max', 'allocations', 'expire-in', 'metadata']
 
-/** The flags that commands have in the Go release (docs/dev/spec/ctl.md#3-commands). */
+/** The flags that commands accept in the Go release (docs/dev/spec/ctl.md#3-commands). */
 const GO_FLAGS = {
   pinAdd: [...GO_PIN_FLAGS, ...GO_WAIT_FLAGS, 'replication', 'mode'],
   pinUpdate: [...GO_WAIT_FLAGS, 'name', 'expire-in'],

@@ -1,4 +1,4 @@
-/** Gives the errors of the snapshot engine their exit statuses, and the advice that names flags and commands. */
+/** Maps the errors of the snapshot engine to exit statuses, and to advice that names flags and commands. */
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { reasonOf, SnapshotError } from '@ipfs-cluster/snapshots/errors'
 import type { SnapshotErrorCode } from '@ipfs-cluster/snapshots/errors'
@@ -6,9 +6,9 @@ import { EXIT } from './exit-status.ts'
 
 interface Presentation {
   readonly status: number
-  /** Ends the message, because warnings and WebDAV responses have no hints. */
+  /** Text appended to the message, because warnings and WebDAV responses include no hints. */
   readonly ending?: string
-  /** The first hint continues the advice of the error. */
+  /** Suggested fixes. The first hint continues the advice of the error. */
   readonly hints?: readonly string[]
 }
 
@@ -80,7 +80,7 @@ export function explain(error: unknown): string {
   return reasonOf(presented(error)).replace(/^error ?\w*: /, '')
 }
 
-/** Finds the error of the content of an upload, which the client reports as one of its request. */
+/** Finds an error from reading the content of an upload, which the client wraps in an error of the request. */
 export function refusalOf(error: unknown): Error | undefined {
   if (error instanceof ExitError || error instanceof SnapshotError) return error
   return error instanceof Error ? refusalOf(error.cause) : undefined

@@ -10,7 +10,10 @@ import { explainSystemError } from '@ipfs-cluster/api'
 /** The highest format of the JSON files in the user's configuration directory that this version reads. */
 export const USER_FILE_FORMAT = 1
 
-/** The key of the format number in each of those files. Without it, a file has format 1, so users can write one by hand. */
+/**
+ * The key of the format number in each of those files. Without it, a file counts as format 1, so users can write one by
+ * hand.
+ */
 export const FORMAT_KEY = '$format'
 
 /** The user's defaults by the first name of the option. */
@@ -61,9 +64,11 @@ export async function readDefaults(path: string): Promise<Record<string, string>
 }
 
 /**
- * Opens the file of the defaults. Only the user can read it, since it may contain credentials. A change keeps all other keys.
+ * Opens the file of the defaults. Only the user can read it, since it may contain credentials. A change keeps all other
+ * keys.
  *
- * @throws ExitError if the file is not a JSON object, or has a newer format; the error of the system if it cannot be read
+ * @throws ExitError if the file is not a JSON object, or has a newer format; the error of the system if it cannot be
+ * read
  */
 export async function openDefaults<T = string>(path: string): Promise<Defaults<T>> {
   const { default: Conf } = await importWithHome(async () => import('conf'))
@@ -83,7 +88,10 @@ export async function openDefaults<T = string>(path: string): Promise<Defaults<T
   }
 }
 
-/** conf would treat other JSON values as an empty file, and ctl would silently contact the default host. */
+/**
+ * Parses a file that must contain a JSON object. conf would treat other JSON values as an empty file, and ctl would
+ * silently contact the default host.
+ */
 function parseObject<T>(text: string, path: string): Record<string, T> {
   const document: unknown = JSON.parse(text || '{}')
   if (typeof document !== 'object' || document === null || Array.isArray(document))

@@ -21,9 +21,9 @@ export type WaitTarget = 'pinned' | 'unpinned'
 
 export interface WaitOptions {
   readonly target: WaitTarget
-  /** If this pin has a placement policy, only the peers that keep it count as pinned. */
+  /** The awaited pin. If it has a placement policy, only the peers that keep it count as pinned. */
   readonly pin?: Pin | undefined
-  /** Number of peers that must reach it; 0 or less: all. */
+  /** Number of peers that must reach the target. With 0 or less, all peers must. */
   readonly limit: number
   /** Time limit in milliseconds; 0: none. */
   readonly timeout: number
@@ -37,7 +37,7 @@ const FIRST_DELAY = 10
 const MAX_DELAY = 1000
 const HINT_TIMEOUT = 3000
 
-/** Milliseconds before a failure counts: at first, peers may still report that of an earlier attempt. */
+/** Grace period for failures, in milliseconds. At first, peers may still report the failure of an earlier attempt. */
 const GRACE = 1000
 
 /**
@@ -68,10 +68,10 @@ export function hasFailed(info: GlobalPinInfo): boolean {
 }
 
 /**
- * Decides a wait. A Go peer does not report which peers count, so any failure ends the wait, as with the client of the Go
- * release. So does any failure of an unpin.
+ * Decides whether a wait has ended. A Go peer does not report which peers count, so any failure ends the wait, as with
+ * the client of the Go release. So does any failure of an unpin.
  *
- * @param info - has the status `remote` for the peers that do not count
+ * @param info - the status, in which the peers that do not count are `remote`
  */
 export function outcomeOf(info: CountedPinInfo, options: WaitOptions): 'reached' | 'failed' | 'waiting' {
   if (info.countedPeers === undefined) {
@@ -90,7 +90,7 @@ export function outcomeOf(info: CountedPinInfo, options: WaitOptions): 'reached'
 /** Gives the status `remote` to exactly those peers that the wait ignores. */
 export function withoutUncountedPeers(info: CountedPinInfo, { limit, pin }: WaitOptions): CountedPinInfo {
   const { countedPeers, peerMap } = info
-  // A higher `--wait-limit` asks for the replicas of followers too.
+  // A higher `--wait-limit` waits for the replicas of followers too.
   if (countedPeers === undefined || limit > Math.max(countedPeers.length, pin?.replicationFactorMin ?? 0)) return info
   const entries = Object.entries(peerMap).map(([peer, entry]): [string, PinInfoShort] => [
     peer,
@@ -99,7 +99,7 @@ export function withoutUncountedPeers(info: CountedPinInfo, { limit, pin }: Wait
   return { ...info, peerMap: Object.fromEntries(entries) }
 }
 
-/** A new peer of a pin reports `remote` until the change reaches it. */
+/** Treats a peer as queued until the change reaches it. Until then, a newly allocated peer reports `remote`. */
 function expected(entry = PinInfoShort.zero()): PinInfoShort {
   return ['remote', 'undefined'].includes(entry.status) ? { ...entry, status: 'pin_queued' } : entry
 }
@@ -146,7 +146,7 @@ export async function neverStoredHints(client: ClusterClient, cid: CID): Promise
   return text === '' ? [] : [`${text.charAt(0).toUpperCase()}${text.slice(1)}.`]
 }
 
-/** The message of the Go release names neither the peer nor its error. */
+/** Returns hints that name the failed peers and their errors, which the message of the Go release omits. */
 function failureHints(cid: CID, { peerMap }: GlobalPinInfo): string[] {
   const failures = Object.entries(peerMap)
     .filter(([, { status }]) => FAILED.includes(status))
@@ -157,7 +157,10 @@ function failureHints(cid: CID, { peerMap }: GlobalPinInfo): string[] {
   ]
 }
 
-/** Reads the pin each time, because repair can choose other peers during the wait. */
+/**
+ * Restricts a status to the peers that keep a pin with a policy. Reads the pin each time, because repair can choose
+ * other peers during the wait.
+ */
 async function withoutLeavingPeers(
   client: ClusterClient,
   info: CountedPinInfo,
@@ -189,7 +192,10 @@ export async function settledStatus(client: ClusterClient, cid: CID, target: Wai
   }
 }
 
-/** A busy peer gets another request, unless this is the last. */
+/**
+ * Requests the status. Returns undefined after an error, so that the caller retries a busy peer. The last attempt
+ * throws instead.
+ */
 async function statusUnlessBusy(client: ClusterClient, cid: CID, isLast: boolean): Promise<GlobalPinInfo | undefined> {
   try {
     return await client.status(cid)

@@ -10,9 +10,9 @@ import type { CID } from 'multiformats/cid'
 const POLL_INTERVAL = 1000
 /** Milliseconds for which changes are collected, as they rarely come alone. */
 const COLLECT_TIME = 200
-/** Pins per status request. */
+/** Maximum number of pins per status request. */
 const BATCH_SIZE = 1000
-/** Changed pins in memory that are not shown yet. */
+/** Maximum number of changed pins that wait in memory to be shown. */
 const MAX_CHANGED = 100_000
 
 const { pinning, unpinning, pinned, remote, unpinned, sharded } = TrackerStatusBits
@@ -62,7 +62,7 @@ export async function* watchAll(
   const subscription = subscribe(client, changes, { signal: stop.signal, onOpen: open.resolve }).finally(open.resolve)
   const first = filter === 0 ? ACTIVE : filter & ~SETTLED
   try {
-    // Subscribes before reading the list, so as not to miss changes between the two.
+    // The subscription opens before the list is read, so that no change between the two is missed.
     await open.promise
     if (!changes.hasFailed && first !== 0) yield* client.statusAll(first, options)
     for (;;) {

@@ -10,9 +10,9 @@ const COUNT = 20_000
 /** Runs a shell script in which `ctl` is the program. */
 async function shell(script: string, stdin = ''): Promise<{ status: number | null; stdout: string; stderr: string }> {
   const main = join(import.meta.dirname, '../src/main.ts')
-  const ctl = 'ctl() { "$NODE" --conditions=@ipfs-cluster/source "$MAIN" "$@"; }'
+  const ctlFunction = 'ctl() { "$NODE" --conditions=@ipfs-cluster/source "$MAIN" "$@"; }'
   const env = { ...SHARED_ENV, NODE: process.execPath, MAIN: main }
-  const child = spawn('/bin/sh', ['-c', `${ctl}; ${script}`], { env, stdio: 'pipe' })
+  const child = spawn('/bin/sh', ['-c', `${ctlFunction}; ${script}`], { env, stdio: 'pipe' })
   child.stdin.on('error', () => undefined).end(stdin)
   const stdout = ''
   const stderr = ''

@@ -3,7 +3,7 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import { ConfigError } from '@ipfs-cluster/config'
 import { describeHolder, portHolder } from './port-holder.ts'
 
-/** Runs a step. If it fails, throws an ExitError with the step, the reason and what to do about it. */
+/** Runs a step. If the step fails, throws an ExitError with the step, the reason and advice. */
 export async function during<T>(step: string, work: () => Promise<T> | T): Promise<T> {
   try {
     return await work()
@@ -28,7 +28,7 @@ export function hintsFor(err: unknown): string[] {
   return adviceFor(err).match(/.+/g) ?? []
 }
 
-/** What to do about an error; empty if unknown. */
+/** Returns the advice for an error; empty if there is none. */
 export function adviceFor(err: unknown): string {
   if (err instanceof ConfigError) return err.hint
   if (!(err instanceof ClusterError)) return ''

@@ -11,7 +11,9 @@ import { during } from './failure.ts'
 const STEP = 'joining the cluster'
 const TOKEN = new RegExp(`${INVITATION_PREFIX}[\\w-]*`)
 
-/** An invitation that has not been redeemed yet. The methods throw ExitError, whose message never contains the token. */
+/**
+ * An invitation that has not been redeemed yet. The methods throw ExitError, whose message never contains the token.
+ */
 export interface PendingInvitation extends Pick<InvitationToken, 'isPrivate'> {
   /** Joins with the identity in the directory, or with a new one. Repeatable until service.json is written. */
   redeem(directory: PeerDirectory): Promise<Joined>
@@ -32,13 +34,13 @@ export async function findInvitation(given: string, io: Pick<Io, 'stdin'>): Prom
  * Checks a token, without contacting the cluster.
  *
  * @param options.peers - further addresses of the inviting peer, separated by commas
- * @throws ExitError if it is malformed, or meant for another kind of peer or another cluster
+ * @throws ExitError if the token is malformed, or meant for another kind of peer or another cluster
  */
 export async function openInvitation(
   tokenText: string,
   { isFollower, env, peers = '' }: Pick<Io, 'env'> & { isFollower: boolean; peers?: string | undefined }
 ): Promise<PendingInvitation> {
-  // Loads libp2p, which the other commands do not need.
+  // This import loads libp2p, which the other commands do not need.
   const { parseInvitation, redeemInvitation } = await import('@ipfs-cluster/core/internal-do-not-import/peer')
   const token = await during(STEP, () => parseInvitation(tokenText))
   if (token.isFollower !== isFollower) {

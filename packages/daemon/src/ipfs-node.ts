@@ -39,8 +39,8 @@ export interface IpfsNodeProcessInit {
    */
   stopTimeout?: number
   /**
-   * Milliseconds in which a failed first start is retried. The process of a peer that was killed a moment ago may still use
-   * the addresses and the repo.
+   * Milliseconds in which a failed first start is retried. The process of a peer that was killed a moment ago may still
+   * use the addresses and the repo.
    *
    * @default 5_000
    */
@@ -64,8 +64,8 @@ const HEALTHY_TIME = 60_000
 const MAX_LINE_LENGTH = 4096
 
 /**
- * Runs the embedded IPFS node as a child process, so that hashing does not block the event loop of the peer, and restarts it
- * when it ends. The child process stops when its standard input ends, so it never outlives this one.
+ * Runs the embedded IPFS node as a child process, so that hashing does not block the event loop of the peer, and
+ * restarts it when it ends. The child process stops when its standard input ends, so it never outlives this one.
  */
 export class IpfsNodeProcess implements Startable {
   readonly #init: IpfsNodeProcessInit
@@ -82,7 +82,7 @@ export class IpfsNodeProcess implements Startable {
   constructor({ logger }: IpfsNodeProcessComponents, init: IpfsNodeProcessInit) {
     this.#init = init
     this.#log = logger.forComponent('ipfs-node')
-    // `start` may have been aborted when it rejects.
+    // If `start` was aborted, nothing else handles this rejection.
     this.#ready.promise.catch(() => {})
   }
 
@@ -96,10 +96,11 @@ export class IpfsNodeProcess implements Startable {
   }
 
   /**
-   * Resolves once the node is ready. The peer must not start before: another node may listen on the same address.
+   * Resolves once the node is ready. The peer must not start earlier, because another node may listen on the same
+   * address.
    *
-   * @throws ClusterError `ERR_IPFS_NODE_START` with the last log line of the node; `ERR_DATASTORE_FULL` if that reports
-   *   a full disk
+   * @throws ClusterError `ERR_IPFS_NODE_START` with the last log line of the node; `ERR_DATASTORE_FULL` if that line
+   *   reports a full disk
    * @throws ExitError if the node refuses its repository or bucket
    */
   async start(options: AbortOptions = {}): Promise<void> {
@@ -119,13 +120,13 @@ export class IpfsNodeProcess implements Startable {
     clearTimeout(timer)
   }
 
-  /** Answers the calls of the node, also after it restarts. Without handlers, they fail. */
+  /** Sets the handlers for the calls of the node, also across its restarts. Without handlers, the calls fail. */
   serve(handlers: Handlers<PeerCalls> | undefined): void {
     this.#handlers = handlers
     if (this.#channel !== undefined) this.#channel.handlers = handlers
   }
 
-  /** Calls the node. @throws Error if it is not running */
+  /** Calls the node. @throws Error if the node is not running */
   readonly call: Channel<PeerCalls, NodeCalls>['call'] = async (name, input, options) => {
     if (this.#channel === undefined) throw new Error('the embedded IPFS node is not running')
     return this.#channel.call(name, input, options)
@@ -139,12 +140,12 @@ export class IpfsNodeProcess implements Startable {
       const startedAt = performance.now()
       const reason = await this.#run()
       if (signal.aborted) return
-      // The node has named the next step, which the generic advice of a ClusterError would contradict.
+      // The node's message includes the next step, which the generic advice of a ClusterError would contradict.
       if (!this.#hasBeenReady && this.#lastLine.startsWith(REFUSAL)) {
         this.#ready.reject(ExitError.during('starting the IPFS node', this.#lastLine.slice(REFUSAL.length)))
         return
       }
-      // Other refusals can pass, as when a disk is mounted again.
+      // An unsupported format is permanent. Other refusals can be temporary, as when a disk is mounted again.
       if (this.#lastLine.startsWith(REFUSAL + UNSUPPORTED_FORMAT)) {
         const refusal = this.#lastLine.slice(REFUSAL.length)
         this.#log.error(`the embedded IPFS node stays down until the peer restarts: ${refusal}`)
@@ -169,10 +170,11 @@ export class IpfsNodeProcess implements Startable {
 
   /** Runs the child process until it ends. @returns its exit status, or the signal that killed it */
   async #run(): Promise<string> {
-    // In a process group of its own, as Ctrl-C in a terminal must only stop the peer, which stops the node last.
+    // The node gets its own process group, because Ctrl-C in a terminal must stop only the peer, which stops the node
+    // last.
     const child = spawn(process.execPath, this.#init.args, {
       stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
-      // Sends blocks as bytes instead of JSON.
+      // Advanced serialization sends blocks as bytes instead of JSON.
       serialization: 'advanced',
       detached: true,
       env: withBlockMalloc(this.#init.env)
@@ -201,9 +203,10 @@ export class IpfsNodeProcess implements Startable {
 
   #logLine(line: string): void {
     this.#lastLine = line
+    // The error that ends the supervision repeats such a refusal, so it is not logged here.
+    const finalRefusal = this.#hasBeenReady ? REFUSAL + UNSUPPORTED_FORMAT : REFUSAL
     if (line.startsWith(WARNING)) this.#log.warn(line.slice(WARNING.length))
-    // The error that ends the supervision repeats such a refusal.
-    else if (!line.startsWith(this.#hasBeenReady ? REFUSAL + UNSUPPORTED_FORMAT : REFUSAL)) this.#log.info(line)
+    else if (!line.startsWith(finalRefusal)) this.#log.info(line)
   }
 
   /** The node prints its addresses as JSON when it is ready. */
@@ -311,7 +314,10 @@ function gatewayFlags(gateway: IpfsNodeConfig['gateway'], network: NodeNetwork):
   ]
 }
 
-/** Names the process that uses an address of the node, unless it is a previous node with the same repo, which is stopping. */
+/**
+ * Names the process that uses an address of the node, unless it is a previous node with the same repo, which is
+ * stopping.
+ */
 function addressInUse(lastLine: string, repo: string): string | undefined {
   if (!lastLine.includes('address in use')) return undefined
   for (const [address, port] of lastLine.matchAll(/\/\w+\/[^/\s]+\/tcp\/(\d+)/g)) {
@@ -325,7 +331,7 @@ function addressInUse(lastLine: string, repo: string): string | undefined {
 
 /** Arguments of Node.js that run the embedded node: its bundle beside ours or, in a checkout, its source. */
 function ipfsNodeProgram(): string[] {
-  // Modules that a bundle loads on demand are in a directory beside it.
+  // Modules that a bundle loads on demand are in a directory beside the bundle.
   const bundles = ['ipfs-node.mjs', '../ipfs-node.mjs'].map((path) => fileURLToPath(new URL(path, import.meta.url)))
   const bundle = bundles.find((path) => existsSync(path))
   if (bundle !== undefined) return [...process.execArgv, bundle]
@@ -334,8 +340,8 @@ function ipfsNodeProgram(): string[] {
 }
 
 /**
- * Lets glibc reuse the memory of blocks, unless the user has chosen a threshold. With the settings of the peer, it maps
- * each block separately, which takes a quarter of the CPU time of a download.
+ * Lets glibc reuse the memory of blocks, unless the user has chosen a threshold. With the settings of the peer, glibc
+ * maps each block separately, which takes a quarter of the CPU time of a download.
  */
 function withBlockMalloc(env: IpfsNodeProcessInit['env']): IpfsNodeProcessInit['env'] {
   if (env.MALLOC_MMAP_THRESHOLD_ !== undefined) return env

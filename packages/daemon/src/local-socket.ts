@@ -19,8 +19,8 @@ export interface LocalSocketComponents {
 }
 
 /**
- * Serves the REST API to the account of the peer, once other clients need credentials or are refused. The permissions of the directory
- * protect the socket from the moment that it exists.
+ * Serves the REST API to the account of the peer, once other clients need credentials or are refused. The permissions
+ * of the directory protect the socket from the moment that it exists.
  */
 export class LocalSocket implements Startable {
   readonly #components: LocalSocketComponents
@@ -55,10 +55,10 @@ export class LocalSocket implements Startable {
     const { directory } = this.#components
     const path = join(directory.path, LOCAL_SOCKET)
     if (Buffer.byteLength(path) > MAX_PATH) throw new Error(`${path} is too long. Use a shorter peer directory`)
-    // Synchronous, because scripts expect the APIs to listen once the peer has logged READY.
+    // These calls are synchronous, because scripts expect the APIs to listen once the peer has logged READY.
     mkdirSync(directory.run, { recursive: true, mode: 0o700 })
     chmodSync(directory.run, 0o700)
-    // Left by a killed peer. The lock on the directory rules out a running one.
+    // A killed peer may have left a socket. The lock on the directory rules out a running peer.
     rmSync(path, { force: true })
     const api = this.#components.createApi(`/unix${path}`)
     await api.start()

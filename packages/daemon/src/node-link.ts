@@ -65,7 +65,10 @@ export class NodeLink implements Startable {
     for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe()
   }
 
-  /** Also lists the pins of the node: if only the node has restarted, the replica counts still include pins that it lost. */
+  /**
+   * Implements the `settledPins` call. It also checks the local pin statuses: if only the node has restarted, the
+   * replica counts still include pins that the node lost.
+   */
   async #settledPins(before: number): Promise<string[]> {
     const { cluster } = this.#components
     const options = { signal: this.#stopping.signal }
@@ -97,7 +100,10 @@ export class NodeLink implements Startable {
     return record
   }
 
-  /** Precedes each answer that the node caches. A restriction that this version lacks can also apply to the gateway. */
+  /**
+   * Must precede each answer that the node caches. Throws if the cluster requires an access restriction that this
+   * version lacks, because the restriction can also apply to the gateway.
+   */
   #beginAnswer(): void {
     const { unsupported } = this.#components.cluster.facts
     if (unsupported?.concernsAccess === true) throw new Error(unsupported.reason)
@@ -144,7 +150,10 @@ export function registerGatewayMetrics(metrics: Metrics, node: Pick<IpfsNodeProc
   metrics.registerCounter('ipfscluster_gateway_sent_bytes_total', { calculate: async () => (await stats()).sentBytes })
 }
 
-/** A meta pin stands for sharded or erasure-coded content. Its shards are internal, so they open no paths. */
+/**
+ * Returns which part of a pin's DAG the node may serve. A meta pin stands for sharded or erasure-coded content. Its
+ * shards are internal, so they open no paths.
+ */
 function scopeOf(pin: Pin | undefined): PinScope {
   if (pin === undefined || isReleased(pin)) return 'none'
   return pin.type === 'meta-pin' || (pin.type === 'pin' && pin.maxDepth !== 0) ? 'dag' : 'block'

@@ -4,7 +4,7 @@ import { basename } from 'node:path'
 /** A process that listens on a port. */
 export interface PortHolder {
   readonly pid: number
-  /** Program and arguments. For a script, without the Node that runs it. */
+  /** The program and its arguments. For a script, the Node executable is omitted. */
   readonly command: readonly string[]
   /** Working directory; empty if unknown. */
   readonly directory: string
@@ -16,7 +16,7 @@ const LISTENING = '0A'
 /**
  * Finds the process that listens on a TCP port of this machine.
  *
- * @returns undefined for processes of other users, and on other systems than Linux
+ * @returns undefined for processes of other users, and on systems other than Linux
  */
 export function portHolder(port: number): PortHolder | undefined {
   const sockets = new Set(['/proc/net/tcp', '/proc/net/tcp6'].flatMap((table) => socketsIn(table, port)))
@@ -25,7 +25,9 @@ export function portHolder(port: number): PortHolder | undefined {
   return pid === undefined ? undefined : { pid: Number(pid), ...commandOf(pid) }
 }
 
-/** Describes the process for a message: `process 4711 (ipfs, in /home/me)`. Without arguments, which may be secret. */
+/**
+ * Describes the process for a message: `process 4711 (ipfs, in /home/me)`. Omits the arguments, which may be secret.
+ */
 export function describeHolder({ pid, command: [program = ''], directory }: PortHolder): string {
   return `process ${pid} (${basename(program)}${directory === '' ? '' : `, in ${directory}`})`
 }
@@ -42,8 +44,8 @@ function socketsIn(table: string, port: number): string[] {
     .split('\n')
     .flatMap((line) => {
       const [, local = '', , state, , , , , , inode] = line.trim().split(/\s+/)
-      const isIt = state === LISTENING && Number.parseInt(local.split(':')[1] ?? '', 16) === port
-      return isIt ? [`socket:[${inode}]`] : []
+      const isMatch = state === LISTENING && Number.parseInt(local.split(':')[1] ?? '', 16) === port
+      return isMatch ? [`socket:[${inode}]`] : []
     })
 }
 
@@ -64,12 +66,12 @@ function entriesOf(directory: string): string[] {
   return attempt(() => readdirSync(directory), [])
 }
 
-/** Reads a file of /proc or /sys. Empty on other systems than Linux, or if a sandbox hides the file. */
+/** Reads a file in /proc or /sys. The result is empty on systems other than Linux, or if a sandbox hides the file. */
 export function readSystemFile(path: string): string {
   return attempt(() => readFileSync(path, 'utf8'), '')
 }
 
-/** Ignores errors: processes may end meanwhile, and those of other users are not readable. */
+/** Ignores errors, because processes may end meanwhile, and the processes of other users are not readable. */
 function attempt<T>(read: () => T, fallback: T): T {
   try {
     return read()

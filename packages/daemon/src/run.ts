@@ -61,7 +61,7 @@ export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'di
  * Runs a peer until a signal stops it, or it is removed from the cluster.
  *
  * @returns the exit status
- * @throws ExitError if the peer cannot be started, is stopped before, or its consensus halts
+ * @throws ExitError if the peer cannot be started, is stopped during its start, or its consensus halts
  */
 export async function runDaemon(init: DaemonInit): Promise<number> {
   const workers = new WorkerRegistry()
@@ -88,7 +88,7 @@ async function runServices(init: DaemonInit, workers: WorkerRegistry): Promise<n
 }
 
 interface Services {
-  /** In the order of their start. */
+  /** The services, in start order. */
   readonly services: readonly Startable[]
   /** Resolves when the peer was removed from its cluster. */
   readonly removed: Promise<void>
@@ -236,11 +236,14 @@ function readinessService({ cluster }: Peer, datastore: PreparedDatastore, init:
       .confirm()
       .catch((err: unknown) => log.warn(`could not record that the new datastore is complete: ${messageOf(err)}`))
   }
-  // Rejects if the peer is stopped before.
+  // `ready` rejects if the peer is stopped before it is ready.
   return { start: () => void cluster.ready(init.stop).then(onReady, () => {}) }
 }
 
-/** Renews the stamps of the stores while the peer runs. By the end of its start, it has recorded any loss itself. */
+/**
+ * Wraps the peer to renew the stamps of its stores while it runs. Renewing is safe after the start, because the peer
+ * has recorded any loss by then.
+ */
 function guarded(
   peer: Startable,
   guard: StoreGuard,
@@ -268,7 +271,7 @@ function guarded(
   }
 }
 
-/** An HTTP API, whose errors at the start have the messages that scripts match. */
+/** Wraps an HTTP API, so that its startup errors use the messages that scripts match. */
 function apiService(name: string, api: HttpApi): Startable {
   const start = async (): Promise<void> => {
     try {

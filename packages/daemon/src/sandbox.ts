@@ -6,7 +6,10 @@ import type { Logger } from '@ipfs-cluster/runtime'
 import { proxyFor } from '@ipfs-cluster/runtime/proxy'
 import { readSystemFile } from './port-holder.ts'
 
-/** Threads of a peer and its embedded node, with a reserve. Node hangs without a message if it cannot create one. */
+/**
+ * The threads that a peer and its embedded node need, with a reserve. Node hangs without a message if it cannot create
+ * a thread.
+ */
 const MIN_TASKS = 64
 
 /**

@@ -1,7 +1,7 @@
 import type { Cluster } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 
-/** Pins that one call reads. */
+/** The maximum number of pins that one call reads. */
 const SAMPLE_SIZE = 2000
 /** Precision of the timestamp of a pin, in milliseconds. */
 const TIMESTAMP_PRECISION = 1000
@@ -24,7 +24,8 @@ export async function settledPins(
   let read = 0
   for await (const { cid, timestamp } of cluster.state.list(options)) {
     if (timestamp.toMilliseconds() + TIMESTAMP_PRECISION <= before) cids.push(cid.toString())
-    if (++read === SAMPLE_SIZE) break
+    read++
+    if (read === SAMPLE_SIZE) break
   }
   return cids
 }

@@ -9,8 +9,8 @@ type ReadWorkers = () => Promise<WorkerStatus[]>
 type EmbeddedNode = Pick<IpfsNodeProcess, 'call'>
 
 /**
- * Creates a function that lists the workers of this process and of the embedded node, sorted by name. While the node does
- * not respond, its workers are missing, and the worker `node-status` has the error.
+ * Creates a function that lists the workers of this process and of the embedded node, sorted by name. While the node
+ * does not respond, its workers are missing, and the worker `node-status` reports the error.
  */
 export function workerReader(workers: WorkerRegistry, node: EmbeddedNode | undefined): ReadWorkers {
   if (node === undefined) return async () => workers.list()

@@ -13,7 +13,9 @@ const C = '12D3KooWKmHBwzDQUeKJhWjDEuDmvwCApkFrFRLWRuqmCCPT2eSG'
 type Published = readonly [name: string, trusted: '*' | string[]]
 
 let directory: PeerDirectory
-beforeEach(async () => void (directory = peerDirectory(await temporaryDirectory())))
+beforeEach(async () => {
+  directory = peerDirectory(await temporaryDirectory())
+})
 afterEach(() => removeDirectory(directory.path))
 
 /** Each configuration has a new secret. */
@@ -25,7 +27,10 @@ function configOf([clusterName, trustedPeers]: Published): ReturnType<typeof def
 
 async function warnsAtStart(published: Published): Promise<boolean> {
   let hasWarned = false
-  const log = { ...nullLogger.forComponent(''), warn: () => void (hasWarned = true) }
+  const warn = (): void => {
+    hasWarned = true
+  }
+  const log = { ...nullLogger.forComponent(''), warn }
   await warnIfReplaced({ config: configOf(published), directory }, log)
   return hasWarned
 }

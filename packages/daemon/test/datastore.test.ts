@@ -120,7 +120,7 @@ describe('the datastore of a Go peer', () => {
     stop.abort()
     await expect(stopped).rejects.toThrow()
     expect(await readdir(directory.path)).not.toContain('leveldb')
-    // Left behind by a killed process.
+    // A killed process leaves this behind.
     await mkdir(join(directory.path, 'leveldb.partial'))
     await writeFile(join(directory.path, 'leveldb.partial', '000005.ldb'), 'half')
     expect(await pinsetIn((await prepare('pebble')).location)).toEqual(linesOf(pinset))
@@ -159,7 +159,7 @@ describe('the datastore of a Go peer', () => {
     const again = await prepare('pebble')
     expect(again).toMatchObject({ location, missing: { code: 'ERR_DATASTORE_UNREADABLE' } })
     await again.confirm()
-    // Left behind by a peer that failed to start.
+    // A peer that failed to start leaves this behind.
     await mkdir(join(directory.path, 'leveldb'))
     await writeFile(join(directory.path, 'leveldb', 'LOG'), '')
     expect(await prepare('pebble')).toMatchObject({ location: join(directory.path, 'leveldb') })
@@ -194,7 +194,7 @@ describe('the datastore of a Go peer', () => {
     await older.open()
     expect(await older.has('/older')).toBe(true)
     await older.close()
-    // As if service.json could not be written.
+    // This simulates a service.json that could not be written.
     await writeService('pebble')
     expect((await prepare('pebble')).location).toBe(location)
   })

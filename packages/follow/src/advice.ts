@@ -1,4 +1,4 @@
-/** Adapts the messages of a peer to a volunteer, who has none of the tools and permissions of an operator. */
+/** Adapts the messages of a peer for a volunteer, who lacks the tools and permissions of an operator. */
 
 const HEALTH_CHECK = /^health check (?<name>\w+) is (?<state>[\w ]+): (?<text>.*?)(?:\. Next: .*)?$/s
 const OPERATOR_TOOL = /ipfs-cluster-(?:ctl|service)\b|peerstore file|cluster\.enable_relay_hop/
@@ -39,7 +39,7 @@ function adviceByCheck(command: string): Readonly<Record<string, string>> {
  * @returns undefined if nothing in the message concerns a volunteer
  */
 export function forVolunteer(message: string, command: string): string | undefined {
-  // A share requests its pins through a recovery, which is no sign of a fault.
+  // A volunteer requests the pins of its share through a recovery, so this message is no sign of a fault.
   if (message.startsWith('recovered pins and unpins')) return undefined
   const { name, state, text } = HEALTH_CHECK.exec(message)?.groups ?? {}
   if (name === undefined) return withoutOperatorAdvice(message) || undefined
@@ -48,7 +48,10 @@ export function forVolunteer(message: string, command: string): string | undefin
   return state === 'ok again' ? message : `health check ${name} is ${state}: ${text}. Next: ${advice}`
 }
 
-/** Removes the sentences that name the programs or files of an operator. A follower has its limits only in the environment. */
+/**
+ * Removes the sentences that name an operator's programs or files. Replaces `limits.storage` with its variable, because
+ * a follower reads its limits only from the environment.
+ */
 export function withoutOperatorAdvice(message: string): string {
   const sentences = message.split(/\. (?=[A-Z])/).filter((sentence) => !OPERATOR_TOOL.test(sentence))
   return sentences.join('. ').replaceAll('limits.storage', 'CLUSTER_LIMITS_STORAGE')

@@ -26,7 +26,7 @@ export async function clearSocket({ socket }: FollowerDirectory, env: Environmen
   if ((await exists(socket)) && !(await isServed(socket))) await rm(socket, { force: true })
 }
 
-/** True if a process listens on the socket. A peer of the Go release may, since it does not lock the directory. */
+/** True if a process listens on the socket. That can be a Go peer, which does not lock the directory. */
 async function isServed(socket: string): Promise<boolean> {
   const connection = connect(socket)
   try {

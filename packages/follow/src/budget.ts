@@ -1,10 +1,16 @@
 import { parseByteSize } from '@ipfs-cluster/api'
 import type { VolunteerInit } from '@ipfs-cluster/core/internal-do-not-import/tracker/volunteer'
 
-/** Bytes. A lower value is a missing unit, or a 0 that was meant as "no limit". Either would delete the share. */
+/**
+ * The minimum budget in bytes. A lower value lacks its unit, or is a 0 that was meant as "no limit". Either mistake
+ * would delete the share.
+ */
 const MIN_BUDGET = 1_000_000
 
-/** Part of the budget for pins on an embedded node. Deleted blocks use up to an eighth of its files until a compaction. */
+/**
+ * The fraction of the budget that pins can use on an embedded node. Until a compaction, deleted blocks take up to an
+ * eighth of the node's files.
+ */
 const EMBEDDED_EFFICIENCY = 0.9
 
 export const ALLOWED_BUDGET = 'a size of at least 1MB, such as 200GB'
@@ -19,7 +25,7 @@ export function parseBudget(text: string): number | undefined {
   }
 }
 
-/** @param collectsGarbage - applies to Kubo, whose unpinned blocks may belong to its owner */
+/** @param collectsGarbage - applies only to Kubo, whose unpinned blocks may be the user's own content */
 export function volunteerInit(
   budget: number,
   { kind }: { kind: 'kubo' | 'embedded' },

@@ -20,7 +20,7 @@ $ ${PROGRAM} <clusterName> --help       - Help and subcommands for the <clusterN
 $ ${PROGRAM} <clusterName> info --help  - Help for the "info" subcommand (same for others).
 `
 
-/** Lists the followed clusters, which the program does without the name of one. */
+/** Lists the followed clusters. The program does this when it is run without a cluster name. */
 export async function printClusters({ globals, env, stdout }: CommandContext<Globals>): Promise<number> {
   const names = await followedClusters(followersDirectory(globals.config, env))
   if (names.length === 0) {
@@ -33,7 +33,7 @@ export async function printClusters({ globals, env, stdout }: CommandContext<Glo
   return 0
 }
 
-/** Sorted names of the clusters that have a configuration. */
+/** Returns the sorted names of the clusters that have a configuration. */
 async function followedClusters(directory: string): Promise<string[]> {
   const names = await subdirectoriesOf(directory)
   const areFollowed = await Promise.all(names.map((name) => exists(join(directory, name, 'service.json'))))

@@ -64,8 +64,8 @@ function isFetched(err: unknown): boolean {
 }
 
 /**
- * Runs a step. If it fails, throws an ExitError with the reason, what to do about it, and the step, each on its own
- * line as in the Go release.
+ * Runs a step. If the step fails, throws an ExitError with the reason, the advice and the name of the step, each on its
+ * own line as in the Go release.
  *
  * @param advise - returns further advice; empty if there is none
  */

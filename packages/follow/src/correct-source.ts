@@ -9,7 +9,7 @@ import { readSettings, writeSettings } from './settings.ts'
 import { readSource, withScheme } from './template/source.ts'
 
 /**
- * Replaces the source of a follower, unless a configuration was ever fetched from the old one.
+ * Replaces the source of a follower, unless a configuration was ever fetched from the old source.
  *
  * @returns true if the source was replaced
  */
@@ -34,5 +34,6 @@ export async function correctSource({ directory, source, gateway, io }: Initiali
 /** True if there is a copy of the configuration or a datastore. A Go peer leaves only the latter. */
 async function hasRun({ path, template }: FollowerDirectory): Promise<boolean> {
   const traces = [template, ...['leveldb', ...GO_ENGINES].map((engine) => join(path, engine))]
-  return (await Promise.all(traces.map(exists))).includes(true)
+  const found = await Promise.all(traces.map(exists))
+  return found.includes(true)
 }

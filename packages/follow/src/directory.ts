@@ -6,13 +6,13 @@ import { CLUSTER_RECORD } from '@ipfs-cluster/daemon'
 
 const DIRECTORY_NAME = '.ipfs-cluster-follow'
 
-/** The files of a follower. A published configuration cannot use any of them as one of its paths. */
+/** The files of a follower. A published configuration cannot use any of these files as one of its paths. */
 export interface FollowerDirectory extends PeerDirectory {
   /** Copy of the last fetched configuration. */
   readonly template: string
   /** Socket of the REST API while the peer is running. */
   readonly socket: string
-  /** The last `SyncStatus`. */
+  /** The file that stores the last `SyncStatus`. */
   readonly status: string
   /** Directory for the state of clusters that were replaced. */
   readonly former: string

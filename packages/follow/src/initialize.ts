@@ -24,8 +24,8 @@ export interface InitializeInit {
 }
 
 /**
- * Creates the directory of a follower, with an identity and the source of its configuration. Contacts the cluster only for
- * an invitation.
+ * Creates the directory of a follower, with an identity and the source of its configuration. Contacts the cluster only
+ * for an invitation.
  *
  * @throws ExitError if the follower exists
  */
@@ -52,7 +52,10 @@ export async function initialize(init: InitializeInit): Promise<void> {
   io.stdout.write(`Configuration written to ${directory.service}.\nCluster "${cluster}" follower peer initialized.\n`)
 }
 
-/** A join that was interrupted can be repeated. */
+/**
+ * True if the follower exists. With an invitation, only service.json counts, so that an interrupted join can be
+ * repeated.
+ */
 export function isInitialized({ directory, invitation }: InitializeInit): Promise<boolean> {
   return exists(invitation === undefined ? directory.path : directory.service)
 }

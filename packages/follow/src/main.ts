@@ -1,4 +1,4 @@
-/** The entry of the program `ipfs-cluster-follow`. */
+/** The entry point of the program `ipfs-cluster-follow`. */
 import process from 'node:process'
 import { importWithHome } from '@ipfs-cluster/cli-kit/home'
 import { setCommandLine } from '@ipfs-cluster/runtime/process-name'

@@ -1,4 +1,4 @@
-/** The entry for oclif's tools, which `oclif` in package.json names. */
+/** The entry point for oclif's tools, which `oclif` in package.json names. */
 import { commandClasses } from '@ipfs-cluster/cli-kit/oclif'
 import { followProgram } from './program.ts'
 

@@ -4,7 +4,7 @@ import { globals, PROGRAM } from './globals.ts'
 import type { Globals } from './globals.ts'
 import { followProgram } from './program.ts'
 
-/** Command for a cluster name without one. */
+/** The command to run if only a cluster name is given. */
 const DEFAULT_COMMAND = 'info'
 
 /** Exit status for an unknown command. */

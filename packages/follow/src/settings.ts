@@ -25,7 +25,7 @@ export interface FollowerSettings {
   readonly authSecret?: string | undefined
   /** Listen addresses that replace the published ones, whose ports were in use. */
   readonly listenMultiaddress?: readonly Multiaddr[] | undefined
-  /** Storage budget in bytes. Absent: the follower stores every pin. */
+  /** The storage budget in bytes. If absent, the follower stores every pin. */
   readonly budget?: number | undefined
 }
 
@@ -54,8 +54,8 @@ export async function readSettings({ service }: PeerDirectory): Promise<Follower
 }
 
 /**
- * Writes settings into service.json, and keeps its other content: it may be the configuration itself. Only the owner
- * can read the file, since it contains passwords.
+ * Writes settings into service.json, and keeps its other content, which may be the configuration itself. Only the owner
+ * of the file can read it, because it contains passwords.
  */
 export async function writeSettings({ service }: PeerDirectory, settings: Partial<FollowerSettings>): Promise<void> {
   const { source, ipfsNode, authSecret, listenMultiaddress: listen, budget } = settings
@@ -122,8 +122,8 @@ function readBudget(value: JsonValue, file: string): number {
 
 function readListen(addresses: JsonValue, file: string): readonly Multiaddr[] {
   const { cluster } = defaultDocument()
-  return parseWith({ cluster: { ...(cluster as JsonObject), listen_multiaddress: addresses } }, file).cluster
-    .listenMultiaddress
+  const sections = { cluster: { ...(cluster as JsonObject), listen_multiaddress: addresses } }
+  return parseWith(sections, file).cluster.listenMultiaddress
 }
 
 /** Parses and validates sections as parts of a default configuration. */

@@ -21,11 +21,14 @@ export interface Lease extends Disposable {
 interface Entry {
   /** False if the entry only records that a collection found the block in `helia.pins`. */
   isOwned: boolean
-  /** Bytes; absent until the block is stored. */
+  /** Size of the block in bytes. Absent until the block is stored. */
   size?: number | undefined
-  /** Lease IDs are valid only within one session. */
+  /** Random ID of the session that wrote the entry. Lease IDs are valid only within one session. */
   session: string
-  /** Leases, each with the codec under which it visited the block: a raw alias has the same hash, but no links. */
+  /**
+   * Leases, each with the codec under which it visited the block. A raw CID can share the hash of a block but has no
+   * links.
+   */
   claims: [lease: number, codec: number][]
 }
 
@@ -66,7 +69,7 @@ export class BlockIndex {
     return this.#size
   }
 
-  /** Sums up the sizes, once. Must resolve before the first lease. */
+  /** Sums the block sizes on the first call. The promise must resolve before the first lease. */
   async load(): Promise<void> {
     this.#loaded ??= this.#sumSizes().catch((err: unknown) => {
       this.#loaded = undefined
@@ -81,7 +84,10 @@ export class BlockIndex {
     return { id, [Symbol.dispose]: () => void this.#running.delete(id) }
   }
 
-  /** Waits for earlier collections. The new one spares every lease that overlaps with it, even if that ends first. */
+  /**
+   * Waits for earlier collections. The new collection spares every lease that overlaps with it, even if the lease ends
+   * first.
+   */
   async beginCollection(): Promise<Lease> {
     const before = this.#lastCollection
     const { promise, resolve } = Promise.withResolvers<void>()
@@ -141,7 +147,7 @@ export class BlockIndex {
    * Deletes an owned block that has no claim. Call it only after a collection has claimed the blocks of all pins.
    *
    * @param isPinned - checks `helia.pins`
-   * @returns `absent` if the cluster has no such block
+   * @returns `absent` if the cluster does not store the block
    */
   sweep(cid: CID, isPinned: () => Promise<boolean>): Promise<'deleted' | 'in use' | 'absent'> {
     return this.#withEntry(cid, async (entry, key) => {

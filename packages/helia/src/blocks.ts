@@ -32,13 +32,15 @@ export class Blocks {
     if (isInline(cid)) return
     await this.#verify(cid, data)
     await this.#index.claim(cid, lease)
-    // Through Helia, which sends the block to peers that wait for it. Copied, since the caller may reuse its buffer.
+    // The write goes through Helia, which sends the block to peers that wait for it. The data is copied, because the
+    // caller may reuse its buffer.
     await abortable(Promise.resolve(this.#helia.blockstore.put(cid, new Uint8Array(data), options)), options)
     await this.#index.count(cid, data.length)
   }
 
   /**
-   * Deletes the stored block if it differs, since Helia skips the write of a block that it has.
+   * Stores a block, and first deletes a stored version that differs, because Helia skips the write of an existing
+   * block.
    *
    * @throws Error if the bytes do not match the CID
    */
@@ -57,7 +59,10 @@ export class Blocks {
     return (await blocks.has(cid)) ? concat(blocks.get(cid)) : undefined
   }
 
-  /** Fetches a missing block. It then belongs to the cluster, whose next collection deletes it. */
+  /**
+   * Reads a block, and fetches it if it is missing. A fetched block belongs to the cluster, whose next collection
+   * deletes it.
+   */
   async get(cid: CID, options: AbortOptions): Promise<Uint8Array> {
     const local = await this.getLocal(cid)
     if (local !== undefined) return local
@@ -71,7 +76,7 @@ export class Blocks {
   /**
    * Claims a block for a pin, and fetches it if it is missing.
    *
-   * @returns its links and its size in bytes, or undefined if the lease has visited it before
+   * @returns the links of the block and its size in bytes, or undefined if the lease has visited the block before
    */
   async pin(cid: CID, lease: Lease, options: AbortOptions): Promise<{ links: CID[]; size: number } | undefined> {
     assertDigestLimit(cid)
@@ -89,9 +94,9 @@ export class Blocks {
   /**
    * Claims a block for a collection, without fetching it.
    *
-   * @param isOwned - false for blocks below `helia.pins`, which may be missing since those pins can have a depth
-   * @returns its links, or undefined if the lease has visited it before
-   * @throws Error if its links cannot be read
+   * @param isOwned - false for blocks below `helia.pins`, which may be missing because those pins can limit their depth
+   * @returns the links of the block, or undefined if the lease has visited the block before
+   * @throws Error if the links cannot be read
    */
   async mark(cid: CID, lease: Lease, isOwned: boolean): Promise<CID[] | undefined> {
     if (!isInline(cid) && !(await this.#index.claim(cid, lease, isOwned)).isFirst) return undefined
@@ -106,8 +111,9 @@ export class Blocks {
   }
 
   /**
-   * Helia verifies and stores the block. It drops a want for all of its callers when one of them aborts, or when the
-   * block is stored locally, so a single request could wait forever (docs/upstream/helia-wants.md).
+   * Fetches a block through Helia, which verifies and stores it. Helia drops a want for all of its callers when one of
+   * them aborts, or when the block is stored locally, so a single request could wait forever
+   * (docs/upstream/helia-wants.md).
    */
   async #fetch(cid: CID, options: AbortOptions): Promise<Uint8Array> {
     for (let attempt = 1; ; attempt++) {
@@ -139,7 +145,7 @@ export class Blocks {
       const codec = await this.#helia.getCodec(cid.code)
       return await decoding(cid, bytes, () => decodeBlock(codec, bytes).links)
     } catch {
-      // The cluster accepts every upload that Kubo can pin, whichever codecs Helia has.
+      // The cluster accepts every upload that Kubo can pin, whichever codecs Helia supports.
       return decoding(cid, bytes, () => Array.from(linksOf(cid, bytes), (link) => link.cid))
     }
   }

@@ -20,7 +20,7 @@ export class ClusterBlockstore extends BaseBlockstore {
   /** @internal */
   readonly roots: Roots
   readonly #child: Blockstore
-  /** A CID that no other blockstore has. */
+  /** A random CID that no other blockstore contains. */
   readonly #probe: CID = CID.createV1(raw.code, Digest.create(sha256.code, randomBytes(32)))
 
   /**

@@ -24,15 +24,15 @@ import type { HeliaConnectorInit, HeliaNode } from './interface.ts'
 import type { PinType, Roots } from './roots.ts'
 import { walk } from './walk.ts'
 
-/** Bytes: the default of Kubo. */
+/** Default storage limit in bytes, which matches Kubo's default. */
 const STORAGE_MAX = 10_000_000_000
 
-/** Origins of a pin that are dialed. */
+/** Maximum number of origins of a pin that are dialed. */
 const MAX_ORIGINS = 10
 
 const PARALLEL_DIALS = 8
 
-/** Pins in a batch of a list. */
+/** Number of pins in each batch of a listing. */
 const BATCH_SIZE = 1000
 
 /** Milliseconds between checks whether Helia has started. */
@@ -43,7 +43,7 @@ const MAX_DELAY = 2 ** 31 - 1
 
 const DAG_PB = 0x70
 
-/** Inline blocks that count toward the size of a pin. A hostile DAG can have millions. */
+/** Maximum number of inline blocks that count toward the size of a pin. A hostile DAG can contain millions. */
 const MAX_INLINE_BLOCKS = 100_000
 
 /** A running method of the connector. */
@@ -326,7 +326,10 @@ export class HeliaConnector implements IpfsConnector {
     await abortable(this.#opened, { signal })
   }
 
-  /** Verifies that Helia uses the blockstore, and drops pins whose root was deleted while it did not. */
+  /**
+   * Verifies that Helia uses the blockstore, and drops pins whose root was deleted while Helia used the blockstore
+   * without this wrapper.
+   */
   async #check(): Promise<void> {
     const { blocks } = this.#index
     await this.#index.load()

@@ -52,7 +52,7 @@ export async function getOptional(datastore: Datastore, key: Key): Promise<Uint8
   }
 }
 
-/** Base32, because a datastore may be on a case-insensitive file system. */
+/** Encodes the key in base32, because a datastore may be on a case-insensitive file system. */
 function keyOf(cid: CID): Key {
   return new Key(PREFIX + base32.encode(cid.bytes))
 }

@@ -4,10 +4,13 @@ import { traverse } from '@ipfs-cluster/dag/read'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 
-/** Blocks of one DAG that are visited at a time. */
+/** Number of blocks of one DAG that are visited concurrently. */
 const CONCURRENCY = 16
 
-/** Links that may wait for their visit, about 60 MiB. Only a DAG that is both very deep and very wide has more. */
+/**
+ * Maximum number of links that wait for their visit, about 60 MiB. Only a DAG that is both very deep and very wide
+ * exceeds it.
+ */
 const MAX_PENDING = 1_000_000
 
 /**

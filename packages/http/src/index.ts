@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * The HTTP APIs of a peer, over a `Cluster` object of `@ipfs-cluster/core`: the REST API, the IPFS Pinning Service API and
- * the IPFS proxy. Each is a table of routes on the same server.
+ * The HTTP APIs of a peer, over a `Cluster` object of `@ipfs-cluster/core`: the REST API, the IPFS Pinning Service API
+ * and the IPFS proxy. Each is a table of routes on the same server.
  *
  * @example
  * const api = restApi({ httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/9094'] })({ cluster, logger })

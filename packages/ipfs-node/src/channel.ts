@@ -1,7 +1,8 @@
 /**
  * @packageDocumentation
  *
- * Calls between a cluster peer and its embedded node, over the IPC channel of Node.js. This entry does not load the node.
+ * Calls between a cluster peer and its embedded node, over the IPC channel of Node.js. This entry does not load the
+ * node.
  */
 import { abortable, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -15,7 +16,7 @@ export interface PeerCalls {
   fetchBlock(cid: string): Uint8Array | undefined
   /** Looks up exactly these CIDs in the pinset. */
   pinScopes(cids: string[]): PinScope[]
-  /** @returns the current CID; undefined if the alias has none */
+  /** @returns the current CID; undefined if the alias does not point to one */
   resolveAlias(name: string): string | undefined
   /** See `Catalog.ipnsRecord`. */
   ipnsRecord(name: string): Uint8Array | undefined
@@ -27,9 +28,11 @@ export interface PeerCalls {
 
 /** The most frequent calls of the IPFS connector. CIDs are strings or bytes. */
 export interface StoreCalls {
-  /** True for each pin that exists, and has lost no blocks. */
+  /** Returns true for each pin that exists and has lost no blocks. */
   arePinned(pins: { cid: string; mode: 'recursive' | 'direct' }[]): boolean[]
-  /** Verifies and stores blocks, and pins those with `pin` recursively. Returns when all of that is on disk. */
+  /**
+   * Verifies and stores blocks, and recursively pins the blocks that set `pin`. Returns when all of that is on disk.
+   */
   putBlocks(blocks: { cid: Uint8Array; data: Uint8Array; pin: boolean }[]): void
 }
 
@@ -71,9 +74,9 @@ interface Reply {
 /** Maximum number of unanswered calls of each name, so that gateway clients cannot keep blocks from being rebuilt. */
 const MAX_PENDING = 1024
 
-/** One end of the channel. It answers the calls in `Local`, and makes those in `Remote`. */
+/** One end of the channel. It answers the calls in `Local`, and makes the calls in `Remote`. */
 export class Channel<Local, Remote> {
-  /** Calls of the other end fail until this is set. */
+  /** Handlers for incoming calls, which fail until this property is set. */
   handlers: Handlers<Local> | undefined
   readonly #port: Port
   readonly #pending = new Map<number, (reply: Omit<Reply, 'id'>) => void>()
@@ -89,7 +92,8 @@ export class Channel<Local, Remote> {
   }
 
   /**
-   * An aborted call counts as pending until its reply arrives, which limits the messages that queue for a stalled process.
+   * An aborted call counts as pending until its reply arrives, which limits the messages that queue for a stalled
+   * process.
    *
    * @throws Error if the handler fails, the other process has exited, or too many calls are pending
    */
@@ -129,7 +133,7 @@ export class Channel<Local, Remote> {
     } catch (err) {
       reply.error = messageOf(err)
     }
-    // Fails only if the caller has exited.
+    // The send fails only if the caller has exited.
     this.#port.send(reply, () => {})
   }
 }

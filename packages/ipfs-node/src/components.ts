@@ -17,7 +17,10 @@ export interface NodeComponents {
   repo: Repo
   identity: Identity
   blocks: Blocks
-  /** `blocks` returns stored blocks even if they are denied, so check each path and block before you serve it. */
+  /**
+   * The denylist. `blocks` returns stored blocks even if they are denied, so check each path and block before you serve
+   * it.
+   */
   denylist: DenylistFiles
   pins: Pins
   pinLookup: PinLookup
@@ -29,10 +32,10 @@ export interface NodeComponents {
   /** True if the node verifies all its blocks periodically. Otherwise, its peer does. */
   readonly isScrubbing: boolean
   networkProblems(): NetworkProblems
-  /** Absent unless the blocks are in S3. */
+  /** Status of the bucket; absent unless the blocks are in S3. */
   bucket?: Pick<BucketStorage, 'backlog' | 'fault' | 'isUnreadable' | 'damaged'>
-  /** Absent with the profile `offline`, and if `swarm.key` is malformed. */
+  /** The libp2p host and block exchanges; absent with the profile `offline`, and if `swarm.key` is malformed. */
   swarm?: Swarm
-  /** Absent unless the profile is `online`, or there are static names or a cluster peer. */
+  /** The name resolver; absent unless the profile is `online`, or there are static names or a cluster peer. */
   names?: Names
 }

@@ -7,7 +7,7 @@ export const REPO_VERSION = '18'
 /** Agent version, as reported by identify and the RPC API. */
 export const AGENT_VERSION = `ipfs-cluster-node/${manifest.version}`
 
-/** Address of the RPC API. On loopback, as it gives full control of the node. */
+/** Default address of the RPC API. It is on loopback, because the API gives full control of the node. */
 export const DEFAULT_API = '/ip4/127.0.0.1/tcp/5001'
 export const DEFAULT_GATEWAY = '/ip4/127.0.0.1/tcp/8080'
 export const DEFAULT_SWARM_LOOPBACK = ['/ip4/127.0.0.1/tcp/4001']
@@ -18,14 +18,16 @@ export const DEFAULT_ROUTERS = ['https://delegated-ipfs.dev', 'https://cid.conta
 
 /** Percentage of the capacity above which garbage is collected. */
 export const DEFAULT_GC_WATERMARK = 90
-/** Milliseconds for which that collection spares new blocks: they may belong to an add in several calls. */
+/**
+ * Milliseconds for which automatic garbage collection spares new blocks: they may belong to an add in several calls.
+ */
 export const GC_GRACE_PERIOD = 60 * 60_000
 
 /** Maximum size of a segment in bytes: small enough to rewrite quickly, large enough for few files. */
 export const SEGMENT_SIZE = 64 << 20
 /**
- * Free disk space that blocks never use, so that the index, the datastore of the peer and a compaction can always write:
- * a share of the file system, within bounds in bytes.
+ * Free disk space that blocks never use, so that the index, the datastore of the peer and a compaction can always
+ * write: a share of the file system, within bounds in bytes.
  */
 export const DISK_RESERVE = { share: 0.05, min: 64 << 20, max: 1 << 30 } as const
 

@@ -9,7 +9,10 @@ export class BlockNotFoundError extends KuboError {
   }
 }
 
-/** Kinds of failures of a bucket. `conflict` means that the prefix has another node or format, and `disk` is a local error. */
+/**
+ * Kinds of failures of a bucket. `conflict` means that the prefix belongs to another node or is in another format, and
+ * `disk` is a local error.
+ */
 export type BucketFault = 'unavailable' | 'slow' | 'denied' | 'full' | 'damaged' | 'conflict' | 'disk'
 
 /** The bucket has failed. This is never evidence that a block is lost. */
@@ -41,7 +44,7 @@ export function skipMissing(_cid: CID, err: unknown): void {
   if (err instanceof BucketError) throw err
 }
 
-/** The node cannot start until the user changes something. The message says what. */
+/** The node cannot start until the user changes something. The message describes the change. */
 export class StartError extends Error {
   override readonly name = 'StartError'
 }

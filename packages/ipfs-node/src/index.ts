@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * An IPFS node with the RPC API of Kubo and a read-only gateway, to run beside a cluster peer or alone. Clients of Kubo,
- * such as `kubo-rpc-client` and `ipfs --api`, work with it.
+ * An IPFS node with the RPC API of Kubo and a read-only gateway, to run beside a cluster peer or alone. Clients of
+ * Kubo, such as `kubo-rpc-client` and `ipfs --api`, work with it.
  *
  * @example
  * ```ts
@@ -30,7 +30,8 @@ export { REPO_FORMAT } from './repo/format.ts'
 /**
  * Starts a node.
  *
- * @throws StartError if an address or the repo is in use, the configuration is invalid, or the storage has a newer format
+ * @throws StartError if an address or the repo is in use, the configuration is invalid, or the storage is in a newer
+ *   format
  */
 export async function ipfsNode(init: IpfsNodeInit): Promise<IpfsNode> {
   return Node.start(init)

@@ -18,8 +18,8 @@ export interface IpfsNodeInit {
   /** Directory of the node, created if missing. Only one node can use it at a time. */
   repo: string
   /**
-   * ID of the cluster peer that uses the node. If the repo has recorded another one, it may be a copy, so the node gets a
-   * new key. Its blocks and pins stay.
+   * ID of the cluster peer that uses the node. If the repo records another peer, the repo may be a copy, so the node
+   * gets a new key. Its blocks and pins stay.
    *
    * @default the node keeps its key
    */
@@ -51,21 +51,21 @@ export interface IpfsNodeInit {
    */
   swarm?: readonly string[]
   /**
-   * Multiaddrs at which other nodes reach this one. They replace the listen addresses in what those nodes learn.
+   * Multiaddrs at which other nodes reach this one. They replace the listen addresses in the node's advertisements.
    *
    * @default the listen addresses, and public ones that AutoNAT confirms
    */
   announce?: readonly string[] | undefined
   /**
-   * Multiaddrs of the first nodes to connect to, each ending in `/p2p/<id>`. With the profile `private`, they count as
-   * members.
+   * Multiaddrs of the first nodes to connect to, each ending in `/p2p/<id>`. With the profile `private`, these nodes
+   * count as members.
    *
    * @default `Bootstrap` in the configuration; for a new repo with the profile `online`, nodes of the public network
    */
   bootstrap?: readonly string[] | undefined
   /**
-   * URLs of delegated routers, which are asked for providers besides the DHT, and so learn the CIDs that this node fetches.
-   * Used with the profile `online` only.
+   * URLs of delegated routers, which are asked for providers besides the DHT, and so learn the CIDs that this node
+   * fetches. Used with the profile `online` only.
    *
    * @default ['https://delegated-ipfs.dev', 'https://cid.contact']
    */
@@ -96,11 +96,14 @@ export interface IpfsNodeInit {
    */
   segmentSize?: number
   /**
-   * Rebuilds lost blocks of erasure-coded pins. Called for blocks of groups whose index shard is pinned here, if no peer
-   * sends them. If absent, such blocks are not found.
+   * Rebuilds lost blocks of erasure-coded pins. Called for blocks of groups whose index shard is pinned here, if no
+   * peer sends these blocks. If absent, such blocks are not found.
    */
   rebuildBlock?: RebuildBlock | undefined
-  /** Absent: readers get only the blocks of nodes that this one can reach. */
+  /**
+   * Fetches a block through another cluster peer. If absent, readers get blocks only from nodes that this one can
+   * reach.
+   */
   fetchThroughPeer?: FetchThroughPeer | undefined
   /** Credentials that the RPC API requires, in the format of Kubo's `AuthSecret`. @default none */
   apiAuthSecret?: string | undefined
@@ -113,7 +116,8 @@ export interface IpfsNodeInit {
    */
   diskReserve?: number
   /**
-   * Disk space that blocks may use, in bytes. Beyond it, writes fail as on a full disk; unpins and garbage collection work.
+   * Disk space that blocks may use, in bytes. Beyond it, writes fail as on a full disk; unpins and garbage collection
+   * work.
    *
    * @default 0, no limit
    */
@@ -127,7 +131,7 @@ export interface IpfsNodeInit {
   /**
    * Lets garbage collection resume after the index was rebuilt. Must not reject.
    *
-   * @default it stays suspended until you delete the file `restored` in the repo
+   * @default garbage collection stays suspended until you delete the file `restored` in the repo
    */
   settledPins?: SettledPins | undefined
   /**
@@ -176,7 +180,7 @@ export interface IpfsNode {
   readonly gatewayMultiaddr: string
   /** Traffic of the gateway since the start. */
   readonly gatewayStats: GatewayStats
-  /** For the peer that runs this node as a child process. */
+  /** Handlers of the store calls from the peer that runs this node as a child process. */
   readonly storeCalls: Handlers<StoreCalls>
   /** Multiaddrs for other nodes, with the peer ID of this node. Empty with the profile `offline`. */
   readonly swarmMultiaddrs: string[]

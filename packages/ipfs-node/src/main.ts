@@ -53,7 +53,7 @@ async function main(args: string[]): Promise<void> {
   const parent = process.send === undefined ? undefined : new Parent(process as Port)
   // Paths in the arguments contain the names of the programs, so a search for the peer would find this process too.
   if (parent !== undefined) process.title = 'ipfs-node'
-  // Lets the process exit if the node cannot start.
+  // An unreferenced channel lets the process exit if the node cannot start.
   process.channel?.unref()
   const init = readArguments(args, parent)
   if (init === undefined) return

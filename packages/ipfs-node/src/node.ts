@@ -125,7 +125,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     onProblem: log
   })
   cleanups.push(() => denylist.stop())
-  // Before the node listens on any port.
+  // The denylist must be loaded before the node listens on any port.
   await denylist.start()
   const bucket = await openBucket({ ...init, log }, repo, cleanups)
   const segments = new Segments({

@@ -12,13 +12,17 @@ import type { FetchThroughPeer } from './dag/blocks.ts'
 const LOOKUP_TIMEOUT = 5000
 /** Milliseconds for which a write waits for the peer to unpin trash. */
 const EVICT_TIMEOUT = 60_000
-/** The peer reports changes at once. The lifetime, in milliseconds, limits how long a stalled peer goes unnoticed. */
+/**
+ * Limits of the lookup caches. The peer reports changes at once, so the TTL (milliseconds) only limits how long a
+ * stalled peer goes unnoticed.
+ */
 const CACHE = { max: 4096, ttl: 1000 }
 
 /** The cluster peer that runs this node as a child process. */
 export class Parent implements Catalog {
   readonly #channel: Channel<NodeCalls, PeerCalls>
-  // Promises, so that concurrent requests share a lookup, and a late reply cannot undo an invalidation.
+  // The caches store promises, so that concurrent requests share a lookup, and a late reply cannot undo an
+  // invalidation.
   readonly #scopes = new LRUCache<string, Promise<PinScope[]>>(CACHE)
   readonly #aliases = new LRUCache<string, Promise<CID | undefined>>(CACHE)
   readonly #records = new LRUCache<string, Promise<Uint8Array | undefined>>(CACHE)

@@ -9,7 +9,7 @@ import type { Globals } from './globals.ts'
 
 /** A command that works in the directory of a peer and writes a log. */
 export abstract class ServiceCommand extends GoCommand<Globals> {
-  /** Directory of the peer, by `--config` or its default. */
+  /** The peer directory, from `--config` or the default. */
   protected get directory(): PeerDirectory {
     return directoryOf(this.context)
   }
@@ -29,7 +29,7 @@ export abstract class ServiceCommand extends GoCommand<Globals> {
   }
 }
 
-/** Directory of the peer, by `--config` or its default. */
+/** Returns the peer directory, from `--config` or the default. */
 export function directoryOf({ globals, env }: CommandContext<Globals>): PeerDirectory {
   return peerDirectory(globals.config === '' ? defaultDirectory(env) : globals.config)
 }

@@ -17,12 +17,14 @@ const LOCK_RETRY = 50
  * @throws ClusterError like `lockDirectory`
  */
 export async function lockConfig(directory: PeerDirectory): Promise<DirectoryLock> {
-  for (const end = performance.now() + LOCK_TIMEOUT; ; await sleep(LOCK_RETRY)) {
+  const end = performance.now() + LOCK_TIMEOUT
+  for (;;) {
     try {
       return await lockDirectory({ ...directory, lock: join(directory.path, 'config.lock') }, PROGRAM)
     } catch (err) {
       if (!(err instanceof ClusterError) || err.code !== 'ERR_DIRECTORY_LOCKED' || performance.now() > end) throw err
     }
+    await sleep(LOCK_RETRY)
   }
 }
 

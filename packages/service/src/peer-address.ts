@@ -4,7 +4,7 @@ import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 /** The address of a peer from the command line. */
 export interface PeerAddress {
   readonly address: Multiaddr
-  /** Peer ID in the address; undefined if it has none. */
+  /** The peer ID in the address; undefined if the address contains none. */
   readonly peer: PeerId | undefined
 }
 

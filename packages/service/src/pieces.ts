@@ -20,8 +20,8 @@ export async function writePieces(file: FileHandle, pieces: AsyncIterable<Piece>
 }
 
 /**
- * Like {@link writePieces}, and syncs each part of the file while the next one is made: a sync of 78 MB at the end would
- * take six times as long.
+ * Like {@link writePieces}, and syncs each part of the file while the next one is made: a sync of 78 MB at the end
+ * would take six times as long.
  */
 export async function writeSyncing(file: FileHandle, pieces: AsyncIterable<Piece>): Promise<void> {
   const parts = inBatches(writtenGroups(file, pieces), SYNCED_SIZE, (size) => size)

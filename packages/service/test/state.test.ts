@@ -16,7 +16,7 @@ import type { Placeholders, Transcript } from '../../lib/cli-kit/test-suites/rep
 
 const transcripts = readTranscripts(import.meta.dirname, 'service-state')
 
-/** docs/differences.md: an import that fails changes nothing, so what was there before is exported. */
+/** docs/differences.md: an import that fails changes nothing, so the previous pinset is exported. */
 const KEEPS_PINSET: Record<string, string> = {
   'export-after-bad': 'export',
   'export-after-half': 'export'

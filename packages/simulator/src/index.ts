@@ -1,8 +1,6 @@
 /**
- * @packageDocumentation
- *
- * Runs unmodified cluster peers on virtual time, injects faults and checks invariants. A scenario and its seed determine
- * the entire run.
+ * @packageDocumentation Runs unmodified cluster peers on virtual time, injects faults and checks invariants. A scenario
+ * and its seed determine the entire run.
  */
 export { batchHash, runBatch } from './batch/batch.ts'
 export type { BatchOptions, Outcome } from './batch/batch.ts'

@@ -9,13 +9,13 @@ export type SnapshotErrorCode =
   | 'ERR_BAD_SOURCE'
   /** A source is a directory, but the walk is not recursive. */
   | 'ERR_NOT_RECURSIVE'
-  /** A source has no content, as with an unmounted volume. */
+  /** A source is empty, as with an unmounted volume. */
   | 'ERR_EMPTY_SOURCE'
   /** Some files of a source cannot be read, so nothing was pinned. */
   | 'ERR_UNREADABLE_SOURCE'
   /** A key file cannot be created. */
   | 'ERR_KEY_NOT_CREATED'
-  /** A key file cannot be read, or has an invalid line. */
+  /** A key file cannot be read, or contains an invalid line. */
   | 'ERR_BAD_KEY_FILE'
   /** No key of the reader decrypts the content. */
   | 'ERR_WRONG_KEY'
@@ -25,27 +25,27 @@ export type SnapshotErrorCode =
   | 'ERR_CORRUPT'
   /** A block, an index, a page or a response is not valid. */
   | 'ERR_INVALID_CONTENT'
-  /** A later version of this package has written the snapshot. */
+  /** The snapshot was written by a later version of this package. */
   | 'ERR_NEWER_FORMAT'
-  /** A build from before the first release has written the snapshot. */
+  /** The snapshot was written by a build from before the first release. */
   | 'ERR_OLDER_FORMAT'
-  /** An encrypted snapshot has no such path. */
+  /** A path does not exist in an encrypted snapshot. */
   | 'ERR_NO_ENTRY'
   /** An edit names a path that does not exist. */
   | 'ERR_NO_EDITED_PATH'
   /** An edit would replace or move an entry in a way that is not allowed. */
   | 'ERR_BAD_EDIT'
-  /** A restore would replace a file that has other content. */
+  /** A restore would replace a file whose content differs. */
   | 'ERR_FILE_DIFFERS'
-  /** A restore has saved all paths except those where a local entry differs. It has reported them. */
+  /** A restore saved all paths except those where a local entry differs, and reported the conflicts. */
   | 'ERR_CONFLICT'
-  /** Root would have to follow a path that another account can change. */
+  /** The superuser would have to follow a path that another account can change. */
   | 'ERR_UNSAFE_PATH'
-  /** The recipients of a new version would differ from those of the last one, without a request for that. */
+  /** The recipients of a new version would differ from the previous recipients, but the caller requested no change. */
   | 'ERR_RECIPIENTS'
   /** A name cannot be stored in a TAR archive. */
   | 'ERR_TAR_NAME'
-  /** A restore has saved all paths except those that it has reported. */
+  /** A restore saved all paths except the failures that it reported. */
   | 'ERR_INCOMPLETE_RESTORE'
   /** The operation cannot be done, for the reason in the message. */
   | 'ERR_FAILED'
@@ -64,7 +64,7 @@ export class SnapshotError extends Error {
   }
 }
 
-/** Errors that every further entry would have too. */
+/** Errors that would also occur for every further entry. */
 const FATAL_SYSTEM_CODES = ['ENOSPC', 'EDQUOT', 'EROFS']
 const FATAL_CODES: readonly ErrorCode[] = [
   'ERR_UNAUTHORIZED',
@@ -86,12 +86,12 @@ export function incomparable(): SnapshotError {
   return new SnapshotError('ERR_FAILED', `${problem}. Download both, and use diff.`)
 }
 
-/** True if another version of this package has written the content. Never handle that like damage. */
+/** True if another version of this package wrote the content. Never treat such content as damaged. */
 export function isOtherFormat(error: unknown): error is SnapshotError {
   return error instanceof SnapshotError && ['ERR_NEWER_FORMAT', 'ERR_OLDER_FORMAT'].includes(error.code)
 }
 
-/** True for an error that is not about one entry. */
+/** True for an error that affects the whole operation, and not only one entry. */
 export function isFatal(error: unknown): boolean {
   if (isOtherFormat(error)) return true
   if (error instanceof ApiError) return FATAL_CODES.includes(error.code)
@@ -99,12 +99,14 @@ export function isFatal(error: unknown): boolean {
   return error instanceof TransportError || FATAL_SYSTEM_CODES.includes(code) || name === 'AbortError'
 }
 
-/** The message of an error, for use in another one. */
+/** Returns the message of an error, in a form that fits into another message. */
 export function reasonOf(error: unknown): string {
   return plainReason(messageOf(error))
 }
 
-/** Finds the error of the content of an upload, which the client reports as one of its request. */
+/**
+ * Finds a SnapshotError in the chain of causes. The client wraps errors from an upload's content in a request error.
+ */
 export function causeOf(error: unknown): SnapshotError | undefined {
   if (error instanceof SnapshotError) return error
   return error instanceof Error ? causeOf(error.cause) : undefined

@@ -1,9 +1,9 @@
-/** Absent in Node.js. */
+/** The `Bun` global, which is undefined in Node.js. */
 const { Bun } = globalThis as { Bun?: { gc(isSync: boolean): void } }
 
 /**
- * Collects garbage at intervals. A large buffer that waits in a pipeline outlives the collections of young objects, and Bun
- * would let about 70 MiB of them accumulate before a full one.
+ * Collects garbage at intervals. A large buffer that waits in a pipeline outlives the collections of young objects, and
+ * Bun would let about 70 MiB of such buffers accumulate before a full collection.
  *
  * @param interval - bytes between two collections
  * @returns a function that receives the size of each buffer that is no longer needed

@@ -1,4 +1,7 @@
-/** A snapshot and its restore in one call each. They keep no record of the alias, so they cannot detect a rollback. */
+/**
+ * Writes or restores a snapshot in one call. These functions keep no record of the alias, so they cannot detect a
+ * rollback.
+ */
 import { realpath } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { defaultAddParams } from '@ipfs-cluster/api'
@@ -33,39 +36,51 @@ export interface WriteSnapshotInit {
   readonly alias: string
   /** A directory or a file, with its modes, owners and times, or a stream. */
   readonly source: Source
-  /** Its keys decrypt and authenticate the snapshot. */
+  /** The keys that decrypt and authenticate the snapshot. */
   readonly keyFile: KeyFile
-  /** Further age public keys that can decrypt it. @default none */
+  /** Further age public keys that can decrypt the snapshot. @default none */
   readonly recipients?: readonly string[]
-  /** The public keys of the last snapshot that are no longer recipients. Any other difference is refused. @default none */
+  /**
+   * The public keys of the last snapshot that are no longer recipients. Any other difference is refused.
+   *
+   * @default none
+   */
   readonly droppedRecipients?: readonly string[]
-  /** Retention rules and conditions. @default those of the alias, and the peer refuses to replace an edit or another source */
+  /**
+   * Retention rules and conditions.
+   *
+   * @default the alias keeps its rules, and the peer refuses to replace an edit or another source
+   */
   readonly target?: Omit<AliasTarget, 'name' | 'run'>
-  /** Options of the pin, such as its replication factors. @default those of the cluster */
+  /** Options of the pin, such as its replication factors. @default the cluster's defaults */
   readonly params?: Partial<AddParams>
-  /** True for a relative path to leave out. That of a directory ends with a slash. @default none */
+  /** Returns true for a relative path to leave out. The path of a directory ends with a slash. @default none */
   readonly ignores?: (path: string) => boolean
-  /** A private directory for the cache, for one cluster. @default each run reads all files, and uploads only the changes */
+  /**
+   * A private directory for the cache, for one cluster.
+   *
+   * @default each run reads all files, and uploads only the changes
+   */
   readonly cacheDirectory?: string
   /** Receives warnings, such as that a file has changed while it was read. */
   readonly onWarning?: (text: string) => void
 }
 
 export interface RestoreSnapshotInit extends Omit<RestoreOptions, 'root' | 'copy'> {
-  /** The name that the writer has used. */
+  /** The alias name that the writer used. */
   readonly alias: string
-  /** The root of a version. @default that of the current version */
+  /** The root of a version. @default the root of the current version */
   readonly cid?: CID
   /** The path to write to. */
   readonly target: string
-  /** One of its keys must have written the version. To read that of another writer, use `openTree`. */
+  /** The keys, one of which must have written the version. To read another writer's version, use `openTree`. */
   readonly keyFile: KeyFile
 }
 
 /**
- * Adds an encrypted snapshot as a version of an alias. An unchanged source adds none.
+ * Adds an encrypted snapshot as a version of an alias. An unchanged source adds no version.
  *
- * @returns the root of the version, which becomes current once it has its replicas
+ * @returns the root of the version, which becomes current once it is replicated
  * @throws SnapshotError for a source that is empty or not readable, `ERR_RECIPIENTS`, and the errors of the client
  */
 export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotInit): Promise<CID> {
@@ -114,8 +129,8 @@ export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotIn
 /**
  * Restores a version that a key of the reader has authenticated for the alias.
  *
- * @throws SnapshotError `ERR_NOT_AUTHENTIC` for any other content, `ERR_INCOMPLETE_RESTORE` if some entries have failed, and
- *   the errors of the client
+ * @throws SnapshotError `ERR_NOT_AUTHENTIC` for any other content, `ERR_INCOMPLETE_RESTORE` if some entries have
+ *   failed, and the errors of the client
  */
 export async function restoreSnapshot(client: ClusterClient, init: RestoreSnapshotInit): Promise<void> {
   const { alias, keyFile, signal, archive = false } = init

@@ -4,7 +4,7 @@ import { nameFromBytes, nameToBytes } from '@ipfs-cluster/api'
 
 const NON_ASCII = /[^\0-\x7f]/
 
-/** A path for the functions of `node:fs`, with the bytes that it has on the disk. See `nameFromBytes`. */
+/** Converts a path for `node:fs`, restoring the exact bytes of the name on the disk. See `nameFromBytes`. */
 export function systemPath(path: string): string | Buffer {
   return path.isWellFormed() ? path : Buffer.from(nameToBytes(path))
 }
@@ -13,10 +13,12 @@ export function systemPath(path: string): string | Buffer {
 export function absolutePath(path: string): string {
   if (path.isWellFormed()) return resolve(path)
   const end = path.lastIndexOf('/') + 1
-  return `${absolutePath(end === 0 ? '.' : path.slice(0, end - 1) || '/').replace(/\/$/, '')}/${path.slice(end)}`
+  const parent = end === 0 ? '.' : path.slice(0, end - 1) || '/'
+  const directory = absolutePath(parent).replace(/\/$/, '')
+  return `${directory}/${path.slice(end)}`
 }
 
-/** Empty for a path at the top. In Bun, the functions of `node:path` replace the bytes that are not UTF-8. */
+/** Like `dirname`, but empty for a top-level path. In Bun, `node:path` replaces the bytes that are not UTF-8. */
 export function parentOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf('/')))
 }
@@ -37,12 +39,12 @@ export function sortableName(name: string): string {
   return NON_ASCII.test(name) ? Buffer.from(nameToBytes(name)).toString('latin1') : name
 }
 
-/** True for the name of an entry in a directory. Any other text could lead out of it. */
+/** True for a valid name of an entry in a directory. Any other text could lead out of the directory. */
 export function isFileName(name: string): boolean {
   return !['', '.', '..'].includes(name) && !/[/\0]/.test(name)
 }
 
-/** Such as `1 path` or `2 paths`. */
+/** Formats a count, such as `1 path` or `2 paths`. */
 export function countOfPaths(count: number): string {
   return count === 1 ? '1 path' : `${count} paths`
 }

@@ -20,7 +20,10 @@ export function brokenLinks(files: DocFiles): string[] {
     if (!files.has(path)) return false
     if (!anchor || !path.endsWith('.md')) return true
     let anchors = pages.get(path)
-    if (anchors === undefined) pages.set(path, (anchors = anchorsOf(files.text(path))))
+    if (anchors === undefined) {
+      anchors = anchorsOf(files.text(path))
+      pages.set(path, anchors)
+    }
     return anchors.has(anchor)
   }
 

@@ -38,8 +38,9 @@ export function navigation(files: DocFiles): NavigationItem[] {
   for (const line of files.text(HOME).split('\n')) {
     const [, level, text = ''] = /^(###?) (.+)/.exec(line) ?? []
     const [link] = line.startsWith('- ') ? linksOf(line).filter(({ path }) => path !== '') : []
-    if (level === '##') sections.push({ text, items: (items = []), collapsed: false })
-    else if (level === '###') sections.at(-1)?.items?.push({ text, items: (items = []), collapsed: true })
+    if (level !== undefined) items = []
+    if (level === '##') sections.push({ text, items, collapsed: false })
+    else if (level === '###') sections.at(-1)?.items?.push({ text, items, collapsed: true })
     else if (link !== undefined) items.push(entry(link.text.replaceAll('`', ''), join(dirname(HOME), link.path)))
   }
   return sections

@@ -124,7 +124,8 @@ export class ServedPeer {
         swarm: [ANY_PORT],
         announce: PUBLIC_ADDRESSES
       })
-      await mkdir((this.denylists = join(directory, 'denylists')))
+      this.denylists = join(directory, 'denylists')
+      await mkdir(this.denylists)
       const peer = createPeer(
         configure({
           peerId: PEER,

@@ -50,7 +50,9 @@ export const OidcDeviceStart = struct('OidcDeviceStart', {
   issuer: field('issuer', text)
 })
 
-/** A login with the device flow (RFC 8628) in progress. The client stores it, so that any peer can complete the login. */
+/**
+ * A login with the device flow (RFC 8628) in progress. The client stores it, so that any peer can complete the login.
+ */
 export interface OidcDeviceLogin extends Infer<typeof OidcDeviceLogin> {}
 export const OidcDeviceLogin = struct('OidcDeviceLogin', {
   /** Issuer URL of the provider. */
@@ -80,7 +82,7 @@ export const IdentityRecord = storedStruct('IdentityRecord', {
   user: field('user', text)
 })
 
-/** True for an HTTPS URL, and for an HTTP URL of this machine. */
+/** True for an HTTPS URL, and for an HTTP URL with a loopback host. */
 export function isSecureUrl(url: string): boolean {
   const { protocol, hostname = '' } = URL.parse(url) ?? {}
   return protocol === 'https:' || (protocol === 'http:' && isLoopback(hostname.replace(/^\[|\]$/g, '')))

@@ -9,7 +9,7 @@ export type Scope = (typeof SCOPES)[number]
 /** With `join`, the scope of an invitation. It permits no request. */
 export const TOKEN_SCOPES = [...SCOPES, 'join'] as const
 
-/** The roles that have each permission. Every route of the HTTP APIs requires one permission, or is public. */
+/** The roles that grant each permission. Every route of the HTTP APIs requires one permission, or is public. */
 export const PERMISSIONS = {
   identity: ROLES,
   'account:read': ROLES,
@@ -22,7 +22,7 @@ export const PERMISSIONS = {
   'content:add': ['user', 'operator', 'admin'],
   'aliases:read': ROLES,
   'aliases:write': ['user', 'operator', 'admin'],
-  // Without `operator`, who manages the aliases of others, because a key outlasts any revocation.
+  // Operators manage the aliases of others but lack this permission, because an IPNS key outlasts any revocation.
   'aliases:publish': ['user', 'admin'],
   'cluster:read': ['viewer', 'operator', 'admin'],
   'cluster:write': ['operator', 'admin'],
@@ -33,8 +33,8 @@ export const PERMISSIONS = {
 export type Permission = keyof typeof PERMISSIONS
 
 /**
- * The permission for each kind of change, whichever API receives it. Routes refer to this table to refuse a request early,
- * and the peer checks it again for each change that the request makes.
+ * The permission for each kind of change, whichever API receives it. Routes refer to this table to refuse a request
+ * early, and the peer checks it again for each change that the request makes.
  */
 export const ACTIONS = {
   add: 'content:add',
@@ -102,10 +102,10 @@ export const UPLOAD_SCOPES: { readonly [S in Scope]?: readonly Permission[] } = 
   deploy: ['content:add', 'pins:add', 'status:read', 'aliases:read', 'aliases:write']
 }
 
-/** Start of every token of a user, which secret scanners can search for. */
+/** Prefix of every user token, which secret scanners can search for. */
 export const TOKEN_PREFIX = 'ict_'
 
-/** Returns the reason why credentials lack a permission, with the next step. Returns undefined if they have it. */
+/** Returns the reason why credentials lack a permission, with a suggested fix. Returns undefined if they grant it. */
 export function missingPermission(role: Role, scope: Scope | 'join', permission: Permission): string | undefined {
   const roles: readonly Role[] = PERMISSIONS[permission]
   if (!roles.includes(role)) {

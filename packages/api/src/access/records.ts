@@ -6,7 +6,7 @@ import type { Infer } from '../json/struct.ts'
 import type { PinOptions } from '../pins/pin.ts'
 import { Placement } from '../policies/placement.ts'
 
-/** Bytes of memory for a metadata entry or an origin, apart from its text. */
+/** Bytes of memory for a metadata entry or an origin, in addition to its text. */
 const LABEL_OVERHEAD = 64
 
 /** The request of a user to keep a CID pinned. The content stays pinned until its last request is removed. */
@@ -24,7 +24,7 @@ export const PinRequest = storedStruct('PinRequest', {
   name: optional('name', text),
   /** Metadata of the user. */
   metadata: optional('metadata', record(text)),
-  /** Addresses of IPFS nodes that have the content. Peers dial only public IP addresses. */
+  /** Addresses of IPFS nodes that store the content. Peers dial only public IP addresses. */
   origins: optional('origins', list(multiaddr)),
   /** Time when the request expires. Omitted if it does not expire. */
   expireAt: optional('expire_at', time),
@@ -49,13 +49,15 @@ export const EventRecord = storedStruct('EventRecord', {
 export interface ReleaseRecord extends Infer<typeof ReleaseRecord> {}
 export const ReleaseRecord = storedStruct('ReleaseRecord', {
   ...EventRecord.fields,
-  /** The requests that a restore brings back. Those with a `failure` were ended by an operator, and omit their labels. */
+  /**
+   * The requests that a restore recreates. A request with a `failure` was ended by an operator, and omits its labels.
+   */
   requests: optional('requests', absentable(list(PinRequest))),
-  /** The denied CID, if the pin was taken down. It then skips the trash. */
+  /** The denied CID, if the pin was taken down. Such a pin bypasses the trash. */
   takedown: optional('takedown', absentable(cid))
 })
 
-/** A version that its owner has removed, as the trash keeps it. */
+/** An alias version that its owner has removed, in the form that the trash stores. */
 export interface RemovedVersion extends Infer<typeof RemovedVersion> {}
 export const RemovedVersion = storedStruct('RemovedVersion', {
   /** Time of the removal, which all versions of a removed alias share. */
@@ -77,7 +79,9 @@ export interface SizeRecord extends Infer<typeof SizeRecord> {}
 export const SizeRecord = storedStruct('SizeRecord', {
   /** Total size of the distinct blocks, in bytes. */
   bytes: field('bytes', unsigned),
-  /** Bytes by which the size can be wrong, because it was derived from that of an earlier version. Omitted if it is exact. */
+  /**
+   * Maximum error of the size in bytes, if the size was derived from an earlier version. Omitted if the size is exact.
+   */
   margin: optional('margin', absentable(unsigned))
 })
 

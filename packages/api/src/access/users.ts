@@ -7,11 +7,14 @@ import { ROLES, SCOPES, TOKEN_SCOPES } from './permissions.ts'
 const role = choice('a role', ROLES)
 const scope = choice('a scope', SCOPES)
 
-/** The fields that record who has created an object that gives access. */
+/** The fields that record who created an object that grants access. */
 export const CREATOR_FIELDS = {
-  /** Name of the user or administrator who created it. Omitted if the API required no credentials. */
+  /** Name of the user or administrator who created the object. Omitted if the API required no credentials. */
   createdBy: optional('created_by', absentable(text)),
-  /** The others who issued the credentials of that user, directly or through further tokens. Each could have used them. */
+  /**
+   * Users who issued the credentials of the creator, directly or through other tokens. Any of these users could have
+   * used the credentials.
+   */
   createdVia: optional('created_via', absentable(list(text)))
 }
 
@@ -21,7 +24,7 @@ export interface Creator {
   createdVia?: string[] | undefined
 }
 
-/** All who could have created an object. */
+/** Lists all users who could have created an object. */
 export function creatorsOf({ createdBy, createdVia = [] }: Creator): string[] {
   return createdBy === undefined ? createdVia : [...createdVia, createdBy]
 }
@@ -29,7 +32,7 @@ export function creatorsOf({ createdBy, createdVia = [] }: Creator): string[] {
 /** An object that a user has created, or could have created with a token that they issued. */
 export interface Creation extends Infer<typeof Creation> {}
 export const Creation = struct('Creation', {
-  /** Type of the object. `user` also stands for a user whose role was changed. */
+  /** Type of the object. `user` also covers a user whose role was changed. */
   kind: field('kind', word('token', 'user', 'keys', 'webhook', 'peer')),
   /** ID of a token, a webhook or a trusted peer, or the name of a user. */
   id: field('id', text),
@@ -63,7 +66,7 @@ export const User = storedStruct('User', {
   policy: optional('policy', absentable(text)),
   /** Other placement policies that the user can select. */
   allowedPolicies: optional('allowed_policies', absentable(list(text))),
-  /** True if the peers refuse plaintext from this user, and in their aliases. */
+  /** True if the peers reject plaintext from this user, and in the aliases of this user. */
   encrypt: optional('encrypt', absentable(boolean)),
   /** Time when the user was created. */
   created: field('created', time),
@@ -78,7 +81,7 @@ export const RoleRecord = storedStruct('RoleRecord', {
   ...CREATOR_FIELDS
 })
 
-/** Settings of a user. An omitted setting keeps its value. For a new user, it has its default. */
+/** Settings of a user. An omitted setting keeps its value, or gets its default for a new user. */
 export interface UserSettings extends Infer<typeof UserSettings> {}
 export const UserSettings = struct('UserSettings', {
   /** Role of the user. The default is `user`. */
@@ -108,15 +111,15 @@ export const NewUser = struct('NewUser', {
 /** Resources that count toward the quotas of a user. */
 export interface Usage extends Infer<typeof Usage> {}
 export const Usage = struct('Usage', {
-  /** Total size of the distinct CIDs in bytes, without those in progress. Replicas do not count. */
+  /** Total size of the distinct CIDs in bytes, excluding CIDs in progress. Replicas do not count. */
   bytes: field('bytes', integer),
   /**
-   * Size of the content whose last request the user has removed within `access.unpin_after`, and of what their failed
-   * uploads and fetches have recently left on this peer. The amount above the quota on bytes counts toward that quota.
-   * Omitted if there is none.
+   * Size of the content whose last request the user has removed within `access.unpin_after`, plus the data that the
+   * user's failed uploads and fetches have recently left on this peer. The amount above the quota on bytes counts
+   * toward that quota. Omitted if there is no such content.
    */
   removedBytes: optional('removed_bytes', absentable(integer)),
-  /** Like `removed_bytes`, for the number of pins. */
+  /** Like `removed_bytes`, but counts pins. */
   removedPins: optional('removed_pins', absentable(integer)),
   /** Number of pin requests, including failed requests. */
   pins: field('pins', integer),
@@ -171,9 +174,12 @@ const TOKEN_FIELDS = {
   created: field('created', time),
   /** Time when the token expires. Omitted if it does not expire. */
   expires: optional('expires', time),
-  /** For an invitation, or a session from `POST /token`, the ID of the token that created it. Revoking that token revokes both. */
+  /**
+   * ID of the token that created this invitation, or this session from `POST /token`. Revoking the parent revokes both
+   * tokens.
+   */
   parent: optional('parent', text),
-  /** If another token of the same user has created this one, the ID of the first token in that chain. */
+  /** ID of the first token in the chain, if another token of the same user created this token. */
   family: optional('family', text),
   ...CREATOR_FIELDS
 }

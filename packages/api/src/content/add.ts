@@ -30,7 +30,7 @@ export const AddedOutput = struct('AddedOutput', {
   warning: optional('warning', absentable(text))
 })
 
-/** Most CIDs in one {@link BlockQuery}. */
+/** Maximum number of CIDs in one {@link BlockQuery}. */
 export const MAX_QUERIED_BLOCKS = 1000
 
 /** Blocks that a client is about to upload. */
@@ -38,14 +38,14 @@ export interface BlockQuery extends Infer<typeof BlockQuery> {}
 export const BlockQuery = struct('BlockQuery', {
   /** CIDs of up to 1000 blocks. Without `holders`, send a sample of the content. */
   cids: field('cids', list(cid)),
-  /** Counts a block as missing unless one holder has all blocks below it too. It needs `holders`. */
+  /** Counts a block as missing unless one holder also stores all blocks below it. Requires `holders`. */
   recursive: optional('recursive', absentable(boolean))
 })
 
 /** The result of a {@link BlockQuery}. */
 export interface MissingBlocks extends Infer<typeof MissingBlocks> {}
 export const MissingBlocks = struct('MissingBlocks', {
-  /** Positions in `cids` of the blocks that none of the holders has. */
+  /** Positions in `cids` of the blocks that no holder stores. */
   missing: field('missing', list(unsigned)),
   /** Peers that have responded, best first. If there are none, send a regular upload. */
   holders: field('holders', list(peerId)),
@@ -66,7 +66,7 @@ export interface ErasureCode {
   readonly parity: number
 }
 
-/** Code of each level, if there are enough peers for all of its shards. */
+/** Erasure code of each level, if there are enough peers for all of its shards. */
 export const REDUNDANCY_CODES = {
   standard: { data: 4, parity: 2 },
   strong: { data: 6, parity: 3 },
@@ -89,12 +89,13 @@ export interface AddParams extends PinOptions, ImportOptions {
   /** If true, results are streamed. If false, they are sent as one array at the end. */
   streamChannels: boolean
   /**
-   * `blocks` is a DAG that the client has built, without the blocks that its holders have
-   * (docs/dev/spec/rest.md#incremental-uploads).
+   * Format of the upload. `blocks` is a DAG that the client has built, without the blocks that its holders already
+   * store (docs/dev/spec/rest.md#incremental-uploads).
    */
   format: 'unixfs' | 'car' | 'blocks'
   /**
-   * Trusted peers that have blocks of the content. They are preferred if they are eligible. Go peers ignore it.
+   * Trusted peers that store blocks of the content. The allocator prefers them if they are eligible. Go peers ignore
+   * this parameter.
    *
    * @default none
    */
@@ -111,13 +112,13 @@ export interface AddParams extends PinOptions, ImportOptions {
   noCopy: boolean
   /**
    * Expected size of the content in bytes. The peer rejects the add at its start if that size does not fit. Quotas and
-   * Go peers ignore it.
+   * Go peers ignore the hint.
    *
    * @default unknown
    */
   sizeHint?: number | undefined
   /**
-   * Makes the root a new version of an alias. Go peers ignore it.
+   * Makes the root a new version of an alias. Go peers ignore this parameter.
    *
    * @default none
    */

@@ -4,29 +4,33 @@ import { cid } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
-/** Characters and names of the path of an edit. */
+/** Limits on the path of an edit: its length in characters, and its number of names. */
 const MAX_PATH = { length: 4096, names: 256 }
 
-/** A change of one path of a plain alias that uploads nothing. */
+/** A change to one path of a plain alias, without an upload. */
 export interface AliasEdit extends Infer<typeof AliasEdit> {}
 export const AliasEdit = struct('AliasEdit', {
-  /** `link` puts stored content at the path, `move` moves a file or directory to it, and `remove` removes it with all below. */
+  /**
+   * `link` puts stored content at the path, `move` moves a file or directory to the path, and `remove` removes the path
+   * recursively.
+   */
   action: field('action', choice('an action', ['link', 'move', 'remove'] as const)),
   /** Path in the alias, such as `docs/index.html`. Missing parents are created. */
   path: field('path', text),
-  /** For `link`, a CID or an IPFS path. For `move`, the present path in the alias. */
+  /** Source of the edit: a CID or an IPFS path for `link`, or the current path in the alias for `move`. */
   source: optional('source', absentable(text)),
-  /** CID that the newest version must have. By default, the edit applies to whichever version is the newest. */
+  /** Expected CID of the newest version. By default, the edit applies to whichever version is the newest. */
   ifCid: optional('if_cid', absentable(cid))
 })
 
-/** Bytes of a name that common file systems can restore. */
+/** Maximum length of a name in bytes, so that common file systems can restore it. */
 const MAX_NAME = 255
 
 /**
  * Splits the path of an edit into its names.
  *
- * @throws ClusterError `ERR_BAD_REQUEST` if it is empty, too long or not UTF-8, or has an empty name, `.`, `..` or a NUL character
+ * @throws ClusterError `ERR_BAD_REQUEST` if the path is empty, too long or not UTF-8, or contains an empty name, `.`,
+ *   `..` or a NUL character
  */
 export function splitEditPath(path: string): string[] {
   const names = path.split('/')

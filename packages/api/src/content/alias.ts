@@ -9,10 +9,13 @@ export const ALIAS_NAME = /^(?!.*\.\.)[a-z0-9][a-z0-9._-]{0,62}$/
 /** Number of versions that a new alias keeps, including the current one. */
 export const DEFAULT_KEEP = 5
 
-/** Highest number in a retention rule. It allows a daily version for a year. */
+/** Highest number in a retention rule, which is enough to keep a daily version for a year. */
 export const MAX_KEEP = 400
 
-/** The versions that an alias keeps. Any rule can keep a version. Periods are in UTC, and count only if they have a version. */
+/**
+ * The versions that an alias keeps. Any rule can keep a version. Periods are in UTC, and count only if they contain a
+ * version.
+ */
 export interface RetentionRules extends Infer<typeof RetentionRules> {}
 export const RetentionRules = struct('RetentionRules', {
   /** Number of newest versions to keep, including the current one. */
@@ -47,11 +50,11 @@ export const RetentionChanges = storedStruct('RetentionChanges', {
   keep: optional('keep', absentable(unsigned)),
   /** Number of days whose newest version is kept, up to 400, or 0 for none. The default is the existing rule. */
   keepDaily: optional('keep_daily', absentable(unsigned)),
-  /** The same for weeks. */
+  /** Like `keep_daily`, but counts weeks. */
   keepWeekly: optional('keep_weekly', absentable(unsigned)),
-  /** The same for months. */
+  /** Like `keep_daily`, but counts months. */
   keepMonthly: optional('keep_monthly', absentable(unsigned)),
-  /** The same for years. */
+  /** Like `keep_daily`, but counts years. */
   keepYearly: optional('keep_yearly', absentable(unsigned))
 })
 
@@ -59,7 +62,7 @@ export const RetentionChanges = storedStruct('RetentionChanges', {
 export interface AliasRules extends Infer<typeof AliasRules> {}
 export const AliasRules = storedStruct('AliasRules', {
   ...RetentionRules.fields,
-  /** True if the alias refuses plaintext versions. An encrypted version turns it on. */
+  /** True if the alias rejects plaintext versions. Adding an encrypted version enables this rule. */
   encrypt: optional('encrypt', boolean),
   /** Seconds after the last successful run at which the health check `deadlines` warns. Omitted for no limit. */
   maxAge: optional('max_age', unsigned)
@@ -75,7 +78,7 @@ export const AliasSettings = struct('AliasSettings', {
   maxAge: optional('max_age', absentable(unsigned))
 })
 
-/** Collects a value for each retention rule. Omits the rules for which it is undefined. */
+/** Collects a value for each retention rule. Omits the rules for which `valueOf` returns undefined. */
 export function retentionChanges(valueOf: (rule: RetentionRule) => number | undefined): RetentionChanges {
   const changes: RetentionChanges = {}
   for (const rule of RETENTION_RULES) {
@@ -85,11 +88,13 @@ export function retentionChanges(valueOf: (rule: RetentionRule) => number | unde
   return changes
 }
 
-/** Why a version is kept: as the current one, by one of the retention rules, as a fork, or for a day after a restore. */
+/**
+ * Why a version is kept: as the current one, by one of the retention rules, as a fork, or for a day after a restore.
+ */
 export const KEEP_REASONS = ['current', 'last', 'daily', 'weekly', 'monthly', 'yearly', 'fork', 'restored'] as const
 export type KeepReason = (typeof KEEP_REASONS)[number]
 
-/** The word for the versions that each rule keeps. */
+/** The reason that is reported for the versions that each rule keeps. */
 export const RULE_REASONS = {
   keep: 'last',
   keepDaily: 'daily',
@@ -113,21 +118,27 @@ export const FollowedName = storedStruct('FollowedName', {
   interval: field('interval', unsigned)
 })
 
-/** The earlier version with which a version shares blocks. While it is kept, only the added bytes count toward the quota. */
+/**
+ * The earlier version with which a version shares blocks. While the earlier version is kept, only the added bytes count
+ * toward the quota.
+ */
 export interface VersionBase extends Infer<typeof VersionBase> {}
 export const VersionBase = storedStruct('VersionBase', {
   /** ID of the pin request of the earlier version. */
   id: field('id', text),
-  /** Bytes of the blocks that both versions have. */
+  /** Bytes of the blocks that both versions contain. */
   sharedBytes: field('shared_bytes', unsigned),
   /** Bytes of the other blocks of the later version. */
   addedBytes: field('added_bytes', unsigned)
 })
 
-/** The place of a run in the history of an alias. The higher epoch wins, and then the later start. */
+/** The position of a run in the history of an alias. The higher epoch wins, and then the later start. */
 export interface RunOrder extends Infer<typeof RunOrder> {}
 export const RunOrder = storedStruct('RunOrder', {
-  /** Increases when the clock of a peer is not ahead of the newest version, so that a run still beats that version. */
+  /**
+   * Counter that increases when the clock of a peer is not ahead of the newest version, so that the run still wins over
+   * that version.
+   */
   epoch: field('epoch', unsigned),
   /** Start of the run on the clock of the peer, in Unix milliseconds. */
   started: field('started', unsigned)
@@ -140,7 +151,7 @@ export const AliasTag = storedStruct('AliasTag', {
   name: field('name', text),
   /** One more than the highest number that the creating peer had seen. */
   number: field('number', unsigned),
-  /** Place of the latest run that has added this content. */
+  /** Position of the latest run that added this content. */
   order: field('order', RunOrder),
   /** Peer that received that run. */
   peer: field('peer', peerId),
@@ -150,15 +161,15 @@ export const AliasTag = storedStruct('AliasTag', {
   isEncrypted: optional('encrypted', boolean),
   /** True if the version changes one path of its parent. */
   isEdit: optional('edit', boolean),
-  /** See `AliasTarget.source`. An unchanged run replaces it. */
+  /** See `AliasTarget.source`. A run with unchanged content replaces this value. */
   source: optional('source', text),
-  /** IDs of the pin requests of the versions that it has edited or replaced. */
+  /** IDs of the pin requests of the versions that this version has edited or replaced. */
   parents: optional('parents', list(text)),
-  /** True if a version that is no longer stored had this one as a parent. */
+  /** True if this version was the parent of a version that is no longer stored. */
   isSuperseded: optional('superseded', boolean),
   /** The options with which the content was imported, as a query of `POST /add`. Omitted if they are unknown. */
   importOptions: optional('import', text),
-  /** Retention rules to lower once the version has its replicas. */
+  /** Retention rules to lower once the version reaches its minimum number of replicas. */
   lowered: optional('lowered', absentable(RetentionChanges)),
   /** Requested minimum number of replicas. Omitted for the default. */
   replicationFactorMin: optional('replication_factor_min', integer),
@@ -166,17 +177,17 @@ export const AliasTag = storedStruct('AliasTag', {
   replicationFactorMax: optional('replication_factor_max', integer),
   /** Name to follow while this version is the newest. */
   follow: optional('follow', absentable(FollowedName)),
-  /** The version before it, with the bytes that both have. Omitted if they were not measured. */
+  /** The previous version, with the bytes that both versions share. Omitted if the shared bytes were not measured. */
   base: optional('base', absentable(VersionBase)),
-  /** Time when the content first had its minimum number of replicas. Omitted until then. */
+  /** Time when the content first reached its minimum number of replicas. Omitted until then. */
   readyAt: optional('ready_at', time),
   /** Time when the replicas were last confirmed for a run. */
   succeededAt: optional('succeeded_at', time),
-  /** True while an unchanged run waits for that confirmation. */
+  /** True while a run with unchanged content waits for the confirmation of its replicas. */
   isRepeated: optional('repeated', boolean),
-  /** True while a restored version waits for that confirmation, because a backup has no content. */
+  /** True while a restored version waits for the confirmation of its replicas, because a backup contains no content. */
   isRestored: optional('restored', boolean),
-  /** Time of the latest unchanged run or restore. Either wins over a removal that has not seen it. */
+  /** Time of the latest unchanged run or restore. Either wins over a concurrent removal. */
   renewedAt: optional('renewed_at', time),
   /** End of the day for which a restore protects the version from retention. */
   sparedUntil: optional('spared_until', time)
@@ -199,17 +210,23 @@ export const AliasVersion = struct('AliasVersion', {
   /** CID of the content. */
   cid: field('cid', cid),
   /**
-   * A version is `pending` until it has its minimum number of replicas, or `retrying` if a peer has failed to pin it. It
-   * then becomes `current`, and later `previous`. A `failed` version never becomes current.
+   * A version is `pending` until it has its minimum number of replicas, or `retrying` if a peer has failed to pin it.
+   * It then becomes `current`, and later `previous`. A `failed` version never becomes current.
    */
   state: field('state', choice('a state', ['pending', 'retrying', 'current', 'previous', 'failed'])),
-  /** Time when the version was created, on the clock of the peer. It decides the day, week, month and year. */
+  /**
+   * Time when the version was created, on the clock of the peer. Retention derives the day, week, month and year from
+   * it.
+   */
   created: field('created', time),
   /** User who created the version. */
   author: optional('author', text),
-  /** True if the version changes one path. Retention counts edits apart from other versions. */
+  /** True if the version changes one path. Retention counts edits separately from other versions. */
   isEdit: optional('edit', absentable(boolean)),
-  /** True if the newest version lacks its changes, because of a concurrent edit or source. It stays until its owner removes it. */
+  /**
+   * True if the newest version lacks the changes of this version, because of a concurrent edit or source. A fork is
+   * kept until its owner removes it.
+   */
   isFork: optional('fork', absentable(boolean)),
   /** Identifies the machine and the directory that a snapshot comes from. Omitted for other versions. */
   source: optional('source', absentable(text)),
@@ -217,9 +234,12 @@ export const AliasVersion = struct('AliasVersion', {
   chunker: optional('chunker', absentable(text)),
   /** Bytes of the content. Omitted if unknown, and in the list of all aliases. */
   size: optional('size', absentable(unsigned)),
-  /** Bytes that the version adds to the one before it. Omitted like `size`. */
+  /** Bytes that the version adds to the previous version. Omitted in the same cases as `size`. */
   addedBytes: optional('added_bytes', absentable(unsigned)),
-  /** True if no peer that is up has the content of a version that once had its replicas. Omitted in the list of all aliases. */
+  /**
+   * True if the version was replicated once, but no running peer stores its content. Omitted in the list of all
+   * aliases.
+   */
   isUnavailable: optional('unavailable', absentable(boolean)),
   /** True if an unavailable version has a damaged replica, from which its intact files can be restored. */
   isDamaged: optional('damaged', absentable(boolean)),
@@ -238,15 +258,17 @@ export const AliasVersion = struct('AliasVersion', {
 /** The access of another user to an alias. */
 export interface AliasAccess extends Infer<typeof AliasAccess> {}
 export const AliasAccess = struct('AliasAccess', {
-  /** True if the user can also add versions. They count toward the quota of the owner. */
+  /** True if the user can also add versions. These versions count toward the quota of the owner. */
   write: optional('write', boolean)
 })
 
-/** The record that shares an alias with a user, or ends that. */
+/** The record that shares an alias with a user, or revokes the share. */
 export interface ShareRecord extends Infer<typeof ShareRecord> {}
 export const ShareRecord = storedStruct('ShareRecord', {
   ...AliasAccess.fields,
-  /** A share is in force if its generation is higher than that of the last revocation. */
+  /**
+   * Generation of the record. A share applies if its generation is higher than the generation of the last revocation.
+   */
   generation: field('generation', unsigned)
 })
 
@@ -257,7 +279,7 @@ export const IpnsName = struct('IpnsName', {
   name: field('name', text),
   /** Expiry of the published record of the current version. Omitted until there is one. */
   expires: optional('expires', time),
-  /** True if only the gateways of the cluster have the record, because its IPFS nodes are private. */
+  /** True if only the gateways of the cluster serve the record, because the IPFS nodes are private. */
   isLocal: optional('local', boolean),
   /** Reason why the record is not published or renewed. */
   error: optional('error', text)
@@ -273,7 +295,10 @@ export const Alias = struct('Alias', {
   /** CID of the current version. */
   cid: optional('cid', absentable(cid)),
   ...AliasRules.fields,
-  /** Time of the last run whose content has its replicas, even if it was unchanged. Omitted if there is none. */
+  /**
+   * Time of the last run whose content was replicated, even if the content was unchanged. Omitted if there is no such
+   * run.
+   */
   lastSuccess: optional('last_success', time),
   /** Name that the alias follows. */
   follow: optional('follow', absentable(FollowedName)),
@@ -285,9 +310,9 @@ export const Alias = struct('Alias', {
   readers: optional('readers', list(text)),
   /** Other users who can read and add versions. Omitted if there are none. */
   writers: optional('writers', list(text)),
-  /** In the response to a change, the CID of the version that the request has added. */
+  /** CID of the version that the request has added. Set only in the response to a change. */
   requested: optional('requested', absentable(cid)),
-  /** In the response to a change, how the result differs from the request. */
+  /** How the result differs from the request. Set only in the response to a change. */
   warning: optional('warning', absentable(text)),
   /** All versions, newest first. */
   versions: field('versions', list(AliasVersion))
@@ -319,13 +344,15 @@ export const NewAliasVersion = struct('NewAliasVersion', {
   ...RetentionChanges.fields,
   /** Seconds between two lookups of an IPNS target. By default, the target is resolved only once. */
   follow: optional('follow', absentable(unsigned)),
-  /** CID that the alias must have. The request also fails while a version with another CID is pending. */
+  /** Expected CID of the alias. The request also fails while a version with another CID is pending. */
   ifCid: optional('if_cid', absentable(cid)),
   /** Description of the version. */
   name: optional('name', absentable(text)),
   /** Metadata of the version. The entry `policy` selects a placement policy. */
   metadata: optional('metadata', absentable(record(text))),
-  /** Minimum number of replicas. Without factors and a policy, those of the previous version apply. */
+  /**
+   * Minimum number of replicas. Without replication factors and a policy, the settings of the previous version apply.
+   */
   replicationFactorMin: optional('replication_factor_min', absentable(integer)),
   /** Maximum number of replicas. */
   replicationFactorMax: optional('replication_factor_max', absentable(integer))
@@ -345,29 +372,30 @@ export interface AliasTarget extends RetentionChanges, Pick<NewAliasVersion, 'if
   /** See {@link AliasRun}. @default the run starts with the upload */
   run?: string | undefined
   /**
-   * The ID of the version that the client has last read or written, or `none`. The upload fails if the alias was edited since,
-   * or if it is shared for writing, and another user has added a version.
+   * The ID of the version that the client has last read or written, or `none`. The upload fails if the alias was edited
+   * since then, or if the alias is shared for writing and another user has added a version.
    *
    * @default no condition
    */
   ifSeen?: string | undefined
   /**
-   * Identifies the origin of a snapshot, in up to 64 letters, digits, dots, hyphens and underscores. The upload fails if the
-   * newest version that has a source has another one, because retention would then remove the snapshots of that source.
+   * Identifies the origin of a snapshot, in up to 64 letters, digits, dots, hyphens and underscores. The upload fails
+   * if the newest version with a source came from a different source, because retention would then remove the snapshots
+   * of that source.
    *
    * @default none, and no condition
    */
   source?: string | undefined
   /**
-   * Accepts another source: `always`, or the ID of the version that the client has downloaded to this source. In the latter case,
-   * that version must have the newest content.
+   * Accepts another source: `always`, or the ID of the version that the client has downloaded to this source. In the
+   * latter case, that version must contain the newest content.
    *
    * @default another source is refused
    */
   takeOver?: string | undefined
   /**
-   * True if the client has changed one path of the version `ifCid`. That condition is then exact across the peers. Without
-   * `ifCid`, the alias must have no content.
+   * True if the client has changed one path of the version `ifCid`. That condition is then checked across all peers.
+   * Without `ifCid`, the alias must be empty.
    *
    * @default false
    */

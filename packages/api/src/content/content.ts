@@ -25,9 +25,9 @@ export const FileInfo = struct('FileInfo', {
   cid: optional('cid', absentable(cid)),
   /** Type of the entry. */
   type: field('type', choice('a file type', FILE_TYPES)),
-  /** Size of a file in bytes. It is 0 for the other types. */
+  /** Size of a file in bytes, or 0 for the other types. */
   size: field('size', unsigned),
-  /** POSIX permissions. Without stored ones, they are 0644 for a file and 0755 for a directory. */
+  /** POSIX permissions. If none are stored, the value is 0644 for a file and 0755 for a directory. */
   mode: field('mode', unsigned),
   /** Modification time. Omitted if none is stored. */
   mtime: optional('mtime', time),

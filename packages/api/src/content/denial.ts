@@ -8,7 +8,7 @@ export interface Denial extends Infer<typeof Denial> {}
 export const Denial = storedStruct('Denial', {
   /** The CID as it was first denied. */
   cid: field('cid', cid),
-  /** Note for operators. Users and exported lists do not get it. */
+  /** Note for operators. The note is hidden from users, and omitted from exported lists. */
   reason: field('reason', text),
   /** Time at which the CID was denied. */
   created: field('created', time)

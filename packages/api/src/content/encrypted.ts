@@ -1,4 +1,4 @@
-/** The marks of encrypted content, which need no key (docs/dev/spec/encryption.md). */
+/** The markers that identify encrypted content without a key (docs/dev/spec/encryption.md). */
 
 /** First line of an age file (https://age-encryption.org/v1). */
 export const AGE_VERSION_LINE = 'age-encryption.org/v1\n'

@@ -1,7 +1,7 @@
 /** Values of Kubo's `Import.UnixFSHAMTDirectorySizeEstimation`. */
 export const HAMT_SIZE_ESTIMATIONS = ['links', 'block', 'disabled'] as const
 
-/** Import options of Kubo that the Go release does not have. Go peers ignore them. */
+/** Import options of Kubo that the Go release does not support. Go peers ignore them. */
 export interface ImportOptions {
   /** Maximum number of links of a file node. @default 174 */
   maxFileLinks: number
@@ -31,7 +31,7 @@ export interface ImportOptions {
   mtimeNsecs: number
 }
 
-/** The defaults of Kubo, which give the CIDs of the Go release. */
+/** The defaults of Kubo, which produce the same CIDs as the Go release. */
 export const DEFAULT_IMPORT_OPTIONS: Readonly<ImportOptions> = {
   maxFileLinks: 174,
   maxDirectoryLinks: 0,

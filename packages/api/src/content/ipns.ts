@@ -7,7 +7,9 @@ import { RunOrder } from './alias.ts'
 /** The key with which to publish an alias. */
 export interface IpnsSettings extends Infer<typeof IpnsSettings> {}
 export const IpnsSettings = struct('IpnsSettings', {
-  /** An Ed25519 key: a file of `ipfs key export`, in Base64. The default is the previous key of the alias, or a new one. */
+  /**
+   * An Ed25519 key: a file of `ipfs key export`, in Base64. The default is the previous key of the alias, or a new one.
+   */
   key: optional('key', absentable(text))
 })
 
@@ -20,17 +22,20 @@ export const IpnsKey = struct('IpnsKey', {
   key: field('key', text)
 })
 
-/** The private key of an IPNS name, with what another publisher needs to continue. */
+/** The private key of an IPNS name, with the state that another publisher needs to take over. */
 export interface ExportedIpnsKey extends Infer<typeof ExportedIpnsKey> {}
 export const ExportedIpnsKey = struct('ExportedIpnsKey', {
   ...IpnsKey.fields,
-  /** A sequence number that replaces the last record of the cluster, as text because it has 64 bits. */
+  /**
+   * A sequence number that supersedes the last record of the cluster. The value is text, because it is a 64-bit
+   * integer.
+   */
   nextSequence: field('next_sequence', text),
-  /** CID in that record. Omitted if the cluster has signed none. */
+  /** CID in the last record of the cluster. Omitted if the cluster has not signed a record. */
   cid: optional('cid', absentable(cid))
 })
 
-/** The record that gives an IPNS key to an alias. */
+/** The record that assigns an IPNS key to an alias. */
 export interface StoredIpnsKey extends Infer<typeof StoredIpnsKey> {}
 export const StoredIpnsKey = storedStruct('StoredIpnsKey', {
   ...IpnsKey.fields,
@@ -44,18 +49,18 @@ export const StoredIpnsKey = storedStruct('StoredIpnsKey', {
   removedAt: optional('removed_at', time)
 })
 
-/** A signed IPNS record, with the version for which it stands and the state of its publication. */
+/** A signed IPNS record, with the alias version that it points to and the state of its publication. */
 export interface SignedName extends Infer<typeof SignedName> {}
 export const SignedName = storedStruct('SignedName', {
   /** The name without `/ipns/`. */
   name: field('name', text),
   /** Full name of the alias. */
   alias: field('alias', text),
-  /** Sequence number, as text because it has 64 bits. */
+  /** Sequence number. JSON stores it as text, because it is a 64-bit integer. */
   sequence: field('sequence', parsed('a number', 0n, String, BigInt)),
   /** CID of the version. */
   cid: field('cid', cid),
-  /** Place of the version in its history. */
+  /** Position of the version in the history of the alias. */
   order: field('order', RunOrder),
   /** Time of the change that has caused this sequence number, in Unix milliseconds. */
   changedAt: field('changed_at', unsigned),
@@ -67,9 +72,9 @@ export const SignedName = storedStruct('SignedName', {
   expires: field('expires', time),
   /** Expiry of the last published record with this sequence number. Omitted if there is none. */
   publishedUntil: optional('published_until', time),
-  /** True if that record was not sent to any network. */
+  /** True if the last published record was not sent to any network. */
   isLocal: optional('local', boolean),
-  /** True once the network has accepted the sequence number. It then never rises for this change. */
+  /** True once the network has accepted the sequence number. The number then never increases for this change. */
   isFinal: optional('final', boolean),
   /** Reason why the publication has failed. */
   error: optional('error', text)

@@ -1,17 +1,17 @@
 /**
- * File names as text. A POSIX name is any bytes, so each byte that is not part of valid UTF-8 becomes a lone surrogate from
- * U+DC80 to U+DCFF, as in Python's `surrogateescape` (https://peps.python.org/pep-0383/).
+ * File names as text. A POSIX name is any bytes, so each byte that is not part of valid UTF-8 becomes a lone surrogate
+ * from U+DC80 to U+DCFF, as in Python's `surrogateescape` (https://peps.python.org/pep-0383/).
  */
 
 const ESCAPE = 0xdc00
 
-/** Splits text around its escaped bytes. With the flag `u`, the second half of a pair does not match. */
+/** Splits text around its escaped bytes. With the flag `u`, the second half of a surrogate pair does not match. */
 const ESCAPED_BYTE = /([\udc80-\udcff])/u
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
-/** The text for the bytes of a name, a path or the target of a link. {@link nameToBytes} is its exact inverse. */
+/** Decodes the bytes of a name, a path or a link target to text. {@link nameToBytes} is the exact inverse. */
 export function nameFromBytes(bytes: Uint8Array): string {
   const text = decoder.decode(bytes)
   if (!text.includes('\ufffd')) return text
@@ -24,14 +24,14 @@ export function nameFromBytes(bytes: Uint8Array): string {
   return name
 }
 
-/** The bytes of a name from {@link nameFromBytes}. For well-formed text, that is its UTF-8. */
+/** Encodes a name from {@link nameFromBytes} to bytes. For well-formed text, the result is its UTF-8 encoding. */
 export function nameToBytes(name: string): Uint8Array {
   if (name.isWellFormed()) return encoder.encode(name)
   const parts = name.split(ESCAPED_BYTE)
   return Uint8Array.from(parts.flatMap((part, i) => (i % 2 === 0 ? [...encoder.encode(part)] : byteOf(part))))
 }
 
-/** Writes the bytes of a name that are not UTF-8 in a notation, such as `\xe9`. @param prefix - precedes two hex digits */
+/** Escapes the bytes of a name that are not UTF-8, such as `\xe9`. @param prefix - text before the two hex digits */
 export function escapeBytes(name: string, prefix = '\\x'): string {
   return name.replace(new RegExp(ESCAPED_BYTE, 'gu'), (each) => prefix + byteOf(each).toString(16))
 }
@@ -46,7 +46,7 @@ function byteOf(escaped: string): number {
   return escaped.charCodeAt(0) - ESCAPE
 }
 
-/** Undefined unless the bytes begin with valid UTF-8. */
+/** Decodes the first character. Returns undefined unless the bytes begin with valid UTF-8. */
 function firstCharacter(bytes: Uint8Array): string | undefined {
   const [character = ''] = decoder.decode(bytes)
   return encoder.encode(character).every((byte, i) => bytes[i] === byte) ? character : undefined

@@ -1,6 +1,6 @@
 import { base32, base32upper } from 'multiformats/bases/base32'
 
-/** RFC 4648 base32 in lower case, without padding: the text of a CIDv1 less its leading `b`. */
+/** Encodes RFC 4648 base32 in lower case, without padding. This is the text of a CIDv1 without its leading `b`. */
 export function encodeBase32(bytes: Uint8Array): string {
   return base32.baseEncode(bytes)
 }
@@ -11,7 +11,7 @@ export function encodeBase32Upper(bytes: Uint8Array): string {
 }
 
 /**
- * Decodes base32 of either case. Rejects padding, as Go does, which multiformats ignores.
+ * Decodes base32 of either case. Rejects padding as Go does, whereas multiformats ignores it.
  *
  * @throws SyntaxError on a character outside the alphabet, an impossible length or unused bits that are not zero
  */

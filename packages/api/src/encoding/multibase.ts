@@ -8,8 +8,8 @@ import { decodeBase32 } from './base32.ts'
 import { decodeNumber } from './base58.ts'
 
 /**
- * Decoders by the prefixes that Go accepts. Each decoder of multiformats also reads the padded variant of its base and,
- * where case has no meaning, the one in upper case.
+ * Decoders by the prefixes that Go accepts. Each decoder of multiformats also reads the padded variant of its base, and
+ * the upper-case variant if the base is case-insensitive.
  */
 const DECODERS: readonly (readonly [prefixes: string, decode: (digits: string) => Uint8Array])[] = [
   ['bB', decodeBase32],

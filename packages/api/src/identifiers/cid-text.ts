@@ -4,7 +4,8 @@ import { decodeBase58, encodeBase58 } from '../encoding/base58.ts'
 import { decodeMultibase } from '../encoding/multibase.ts'
 import { ClusterError } from '../errors.ts'
 
-// Kept apart from the CID class, which takes longer to load: parsing a peer ID or building a request needs only this.
+// This module does not import the CID class, which is slow to load. Parsing a peer ID or building a request does not
+// need that class.
 
 /** The text of a CID: base58btc for version 0, base32 for version 1. Unlike `cid.toString()`, it caches nothing. */
 export function cidToText(cid: CID): string {

@@ -14,7 +14,7 @@ export function isDefined(cid: CID): boolean {
 }
 
 /**
- * The CID with these bytes. Copies them, so as not to keep the buffer alive that they came in, which is often large.
+ * Decodes a CID from bytes. Copies the bytes, so that the CID does not retain their buffer, which is often large.
  *
  * @throws ClusterError `ERR_BAD_CID`
  */

@@ -15,8 +15,8 @@ export interface IpfsPath {
 
 /**
  * Splits a content path into its segments, without validating them. The first segment is the namespace: `ipfs://`,
- * `ipns://` and their forms without slashes name it, and `ipfs` is assumed unless the path is absolute. Dot segments are
- * removed lexically, as in Kubo.
+ * `ipns://` and their forms without slashes name it, and `ipfs` is assumed unless the path is absolute. Dot segments
+ * are removed lexically, as in Kubo.
  */
 export function splitIpfsPath(path: string): string[] {
   // Base64 has the slash in its alphabet.

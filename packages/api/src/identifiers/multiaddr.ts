@@ -11,7 +11,7 @@ type ValueCheck = (value: string) => boolean
 const any: ValueCheck = (value) => value !== ''
 const port: ValueCheck = (value) => /^\d{1,5}$/.test(value) && Number(value) < 65536
 
-/** Protocols with the check of their value; null if the protocol has no value. */
+/** Maps each protocol to the validator of its value, or to null if the protocol takes no value. */
 const PROTOCOLS: Readonly<Record<string, ValueCheck | null>> = {
   ip4: isIp4,
   ip6: isIp6,
@@ -113,7 +113,7 @@ function refused(text: string, reason: string): ClusterError {
 
 /**
  * True if a text can be a host name. Allows letters of all scripts, and the underscore of names like
- * `_dnsaddr.example.org`; no characters that mean something to a terminal, a log or a path.
+ * `_dnsaddr.example.org`. Rejects characters that are special in a terminal, a log or a path.
  */
 export function isHostName(value: string): boolean {
   return value.length <= MAX_HOST_NAME && /^[\p{L}\p{M}\p{N}_-]+(\.[\p{L}\p{M}\p{N}_-]+)*\.?$/u.test(value)

@@ -4,7 +4,7 @@ import { decodeBase58, encodeBase58 } from '../encoding/base58.ts'
 import { ClusterError } from '../errors.ts'
 import type { PeerId } from './peer.ts'
 
-/** Enough for tens of peers and the hundreds of neighbours of their IPFS nodes. */
+/** The cache is large enough for tens of peers, and for the hundreds of nodes that their IPFS nodes connect to. */
 const CACHE_SIZE = 2048
 
 /** libp2p-key, the codec of a peer ID that is written as a CID. */
@@ -14,15 +14,15 @@ const LIBP2P_KEY = 0x72
 const IDENTITY = 0
 const SHA2_256 = 0x12
 
-/** Longest multihash with a one-byte length. Ed25519 peer IDs have 38 bytes, RSA ones 34. */
+/** Longest multihash with a one-byte length. Ed25519 peer IDs are 38 bytes long, and RSA peer IDs are 34. */
 const MAX_BYTES = 129
 
 const bytesByText = new BoundedCache<PeerId, Uint8Array>(CACHE_SIZE)
 const textByBytes = new BoundedCache<string, PeerId>(CACHE_SIZE)
 
 /**
- * The multihash of a peer ID in any of its text forms: `12D3KooW...`, `Qm...`, or a CIDv1 such as `bafz...`. The result
- * is cached: do not write to it.
+ * Returns the multihash of a peer ID in any of its text forms: `12D3KooW...`, `Qm...`, or a CIDv1 such as `bafz...`.
+ * The result is cached, so do not modify it.
  *
  * @throws ClusterError `ERR_BAD_PEER_ID`
  */
@@ -44,7 +44,10 @@ export function peerIdFromBytes(bytes: Uint8Array): PeerId {
   // Spreading a typed array takes several times as long, and listings convert the peers of each pin.
   const key = Reflect.apply(String.fromCharCode, undefined, bytes) as string
   let text = textByBytes.get(key)
-  if (text === undefined) textByBytes.set(key, (text = encodeBase58(bytes)))
+  if (text === undefined) {
+    text = encodeBase58(bytes)
+    textByBytes.set(key, text)
+  }
   return text
 }
 
@@ -104,8 +107,8 @@ function multihashOfCid(text: string): Uint8Array {
 }
 
 /**
- * Accepts only the hashes that libp2p uses for keys: identity and SHA-256. Stricter than Go, which accepts any
- * multihash, and thereby text in place of bytes.
+ * Accepts only the hashes that libp2p uses for keys: identity and SHA-256. Go accepts any multihash, so it can mistake
+ * text for bytes.
  */
 function checkMultihash(bytes: Uint8Array): void {
   const [code, size] = bytes

@@ -1,6 +1,6 @@
 /**
  * A libp2p peer ID in its text form: base58btc of the multihash (`12D3KooW...` for Ed25519, `Qm...` for RSA).
- * Text is what every JSON document, map key and log line holds; the binary form exists on the wire only.
+ * JSON documents, map keys and log lines all use this text. The binary form exists only on the wire.
  */
 export type PeerId = string
 

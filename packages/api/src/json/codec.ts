@@ -17,7 +17,10 @@ export interface JsonType {
 export interface JsonCodec<T> extends JsonType {
   /** The value as plain JSON data. */
   toJSON(value: T): JsonValue
-  /** The value as JSON text on one line, without building the data: for long listings. */
+  /**
+   * Encodes the value as one line of JSON text, without building the plain data first. Long listings use this for
+   * speed.
+   */
   toText(this: void, value: T): string
   /**
    * @param path - place of the value in the document, for error messages
@@ -31,11 +34,13 @@ export interface JsonCodec<T> extends JsonType {
 }
 
 function badJson(path: string, expected: string, value: unknown): ClusterError {
-  const found = value === null ? 'null' : Array.isArray(value) ? 'a list' : `a value of type ${typeof value}`
+  let found = `a value of type ${typeof value}`
+  if (value === null) found = 'null'
+  else if (Array.isArray(value)) found = 'a list'
   return new ClusterError('ERR_BAD_JSON', `${path === '' ? 'the document' : path} must be ${expected}, not ${found}`)
 }
 
-/** A codec for values that JSON has itself. */
+/** Creates a codec for a type that JSON supports natively. */
 function scalar<T extends JsonValue>(
   type: string,
   zero: T,
@@ -69,7 +74,7 @@ export const float: JsonCodec<number> = scalar('number', 0, formatNumber, (value
   return value
 })
 
-/** A Go integer that is small in practice; one beyond 2^53 loses its last digits. */
+/** A Go integer that is small in practice. A value beyond 2^53 loses its last digits. */
 export const integer: JsonCodec<number> = scalar('integer', 0, formatNumber, (value, path) => {
   if (typeof value === 'bigint') return Number(value)
   if (typeof value !== 'number' || !Number.isInteger(value)) throw badJson(path, 'an integer', value)
@@ -100,7 +105,7 @@ export const bigInteger: JsonCodec<bigint> = {
   isEmpty: (value) => value === 0n
 }
 
-/** A value that is text in JSON and is parsed: an enum, a CID, a time. */
+/** Creates a codec for a value that JSON stores as text, such as an enum, a CID or a time. */
 export function parsed<T>(
   expected: string,
   zero: T,
@@ -133,12 +138,14 @@ export function refine<T>(codec: JsonCodec<T>, keywords: JsonObject): JsonCodec<
   return { ...codec, schema: (define) => ({ ...codec.schema(define), ...keywords }) }
 }
 
-/** One of some words. Decoding accepts any text, because newer peers may have more words. */
+/** Creates a codec for an enum. Decoding accepts any text, because newer peers may send additional words. */
 export function word(...words: string[]): JsonCodec<string> {
   return refine(text, { enum: words })
 }
 
-/** One of these words. Unlike {@link word}, it rejects any other text. The zero value is the first word. */
+/**
+ * Creates a codec for a closed enum. Unlike {@link word}, it rejects any other text. The zero value is the first word.
+ */
 export function choice<T extends string>(what: string, words: readonly [T, ...T[]]): JsonCodec<T> {
   const parse = (value: string): T => {
     const found = words.find((each) => each === value)
@@ -148,7 +155,10 @@ export function choice<T extends string>(what: string, words: readonly [T, ...T[
   return refine(parsed<T>(what, words[0], identity, parse), { enum: words })
 }
 
-/** Like {@link choice}, but also reads the words of a newer version, so that a record stays visible. Its users must fail closed. */
+/**
+ * Like {@link choice}, but also reads the words of a newer version, so that a record stays visible. Code that uses the
+ * value must fail closed.
+ */
 export function openChoice<T extends string>(words: readonly [T, ...T[]]): JsonCodec<T> {
   return refine(
     parsed<T>('text', words[0], identity, (value) => value as T),
@@ -212,7 +222,7 @@ function readRecord<T>(item: JsonCodec<T>, value: unknown, path: string): Record
   const entries = Object.entries(asObject(value, path)).map(([key, entry]) => {
     return [key, entry === null || entry === undefined ? item.zero() : item.fromJSON(entry, join(path, key))] as const
   })
-  // Object.fromEntries makes an own property even of the key "__proto__".
+  // Object.fromEntries creates an own property even for the key "__proto__".
   return Object.fromEntries(entries)
 }
 

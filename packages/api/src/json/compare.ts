@@ -12,7 +12,7 @@ export function compareText(a: string, b: string): number {
   return a.length - b.length
 }
 
-/** Code units in the order of code points: surrogates come after all others. */
+/** Maps a UTF-16 code unit to its rank in code point order, in which surrogates come last. */
 function rank(unit: number): number {
   if (unit < 0xd800) return unit
   return unit < 0xe000 ? unit + 0x2000 : unit - 0x800

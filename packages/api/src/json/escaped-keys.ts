@@ -3,15 +3,15 @@ import type { JsonValue } from './value.ts'
 type Reviver = (key: string, value: unknown, context?: object) => unknown
 
 /**
- * Starts the keys that stand in for others. No text from outside can contain it by chance or on purpose. Made on first
- * use: the first random number of a process takes 0.2 ms.
+ * Random prefix of the placeholder keys, which no input can contain by chance or on purpose. The prefix is created on
+ * first use, because the first random number of a process takes 0.2 ms.
  */
 let standIn: string | undefined
 
 /**
- * Parses JSON whose keys may have escapes. `JSON.parse` of V8 can return a wrong key for these: after any document with
- * the key `\`, the key `"` is read as `\` too (https://github.com/nodejs/node/issues/63785). Such keys are therefore
- * parsed one by one as values, and put in place afterwards.
+ * Parses JSON whose keys may contain escapes. `JSON.parse` of V8 can return a wrong key for these: after any document
+ * with the key `\`, the key `"` is read as `\` too (https://github.com/nodejs/node/issues/63785). Such keys are
+ * therefore parsed one by one as values, and inserted afterward.
  *
  * @throws SyntaxError when the text is not JSON
  */
@@ -33,7 +33,7 @@ export function parseEscapedKeys(text: string, reviver?: Reviver): JsonValue {
   return keys.length === 0 ? value : withKeys(value, keys, prefix)
 }
 
-/** End of the string that starts here, after its closing quote. */
+/** Finds the position after the closing quote of the string that begins at `start`. */
 function endOfString(text: string, start: number): { end: number; isEscaped: boolean } {
   let isEscaped = false
   for (let i = start + 1; i < text.length; i++) {
@@ -46,7 +46,7 @@ function endOfString(text: string, start: number): { end: number; isEscaped: boo
   return { end: text.length, isEscaped }
 }
 
-/** True if a colon follows. */
+/** True if a colon follows the string that ends at `end`. */
 function isKey(text: string, end: number): boolean {
   let i = end
   while (' \n\r\t'.includes(text.charAt(i)) && i < text.length) i++

@@ -10,13 +10,14 @@ import { Time } from '../time.ts'
 import { identity, parsed, refine } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
 
-/** Empty text is accepted: the Go release writes it for an unknown peer. */
+/** A peer ID. Empty text is accepted, because the Go release writes it for an unknown peer. */
 export const peerId = refine(
   parsed<PeerId>('a peer ID', '', identity, (text) => (text === '' ? '' : parsePeerId(text))),
   { examples: ['12D3KooWMAWNNLgRRsWu5Ah4hd6ecnoWGg78kCGpHaY7UAAJiLrF'] }
 )
 
-// Only the start is checked: an address with a protocol newer than this release must not break a listing.
+// Only the leading slash is checked, because an address with a protocol newer than this release must not break a
+// listing.
 export const multiaddr = parsed<Multiaddr>('a multiaddress', '', identity, (text) => {
   if (text.startsWith('/')) return text
   throw new SyntaxError(`failed to parse multiaddr ${goQuote(text)}: must begin with /`)

@@ -72,8 +72,8 @@ type OptionalMembers<F> = { [K in keyof F as undefined extends ValueOf<F[K]> ? K
 type ObjectOf<F> = RequiredMembers<F> & OptionalMembers<F>
 
 /**
- * Declares an object type: its JSON codec, its schema and, with {@link Infer}, its TypeScript type. `npm run docs` copies
- * the docstrings to the OpenAPI document.
+ * Declares an object type: its JSON codec, its schema and, with {@link Infer}, its TypeScript type. `npm run docs`
+ * copies the docstrings to the OpenAPI document.
  *
  * @param keywords - additions to the schema
  */
@@ -83,14 +83,14 @@ export function struct<F extends JsonFields>(schemaName: string, fields: F, keyw
   return { ...document({ ...objectCodec<ObjectOf<F>>(fields), schema }), schemaName, fields }
 }
 
-/** A symbol, so that spreading a value keeps it, and no other codec writes it. */
+/** Key of the unknown members. A symbol survives when the value is spread, and other codecs do not write it. */
 const UNKNOWN = Symbol.for('ipfs-cluster.unknown-fields')
 
 type WithUnknown = { readonly [UNKNOWN]?: JsonObject }
 
 /**
- * Like {@link struct}, for a type that peers store: it writes the members again that a newer version has added
- * (docs/dev/spec/formats.md). To edit a value, spread it.
+ * Like {@link struct}, for a type that peers store. The codec preserves members that a newer version has added
+ * (docs/dev/spec/formats.md). To edit a value without losing those members, spread it.
  */
 export function storedStruct<F extends JsonFields>(schemaName: string, fields: F): JsonStruct<F> {
   const known = struct(schemaName, fields)
@@ -113,13 +113,16 @@ export function storedStruct<F extends JsonFields>(schemaName: string, fields: F
   return { ...known, ...codec }
 }
 
-/** The members of a {@link storedStruct} that this version lacks, as JSON. Empty for an absent value. */
+/**
+ * Returns the members of a {@link storedStruct} value that are unknown to this version, as JSON. Empty for an absent
+ * value.
+ */
 export function unknownFieldsOf(value: object | undefined): JsonObject {
   const stored: WithUnknown | undefined = value
   return stored?.[UNKNOWN] ?? {}
 }
 
-/** Gives a new value of a {@link storedStruct} the unknown members of the one that it replaces. */
+/** Attaches unknown members to a {@link storedStruct} value, typically the members of the value that it replaces. */
 export function withUnknownFields<T extends object>(value: T, unknown: JsonObject): T {
   return Object.keys(unknown).length === 0 ? value : { ...value, [UNKNOWN]: unknown }
 }
@@ -136,7 +139,7 @@ export function objectSchema(fields: JsonFields, define: DefineSchema): JsonObje
 }
 
 function objectCodec<T>(fields: JsonFields): Omit<JsonCodec<T>, 'schema'> {
-  // Made on first use: a short-lived program needs one or two of all these types.
+  // The table is built on first use, because a short-lived program needs only one or two of all the declared types.
   let known: Members<T> | undefined
   const table = (): Members<T> => (known ??= membersOf(fields))
   const zero = (): T => {
@@ -179,7 +182,7 @@ function objectCodec<T>(fields: JsonFields): Omit<JsonCodec<T>, 'schema'> {
 interface Members<T> {
   readonly inOrder: readonly Member<T>[]
   readonly written: readonly Member<T>[]
-  /** By the folded key. */
+  /** The members by their case-folded key. */
   readonly byKey: ReadonlyMap<string, Member<T>>
 }
 
@@ -199,7 +202,7 @@ function membersOf<T>(fields: JsonFields): Members<T> {
   return { inOrder, written, byKey: new Map(inOrder.map((member) => [fold(member.key), member])) }
 }
 
-/** Case folding of Go's decoder: ASCII, and the two letters beyond it that fold to ASCII. */
+/** Folds case as Go's decoder does. This covers ASCII, and the two non-ASCII letters that fold to ASCII. */
 function fold(key: string): string {
   return key.toLowerCase().replaceAll('\u017f', 's')
 }

@@ -11,7 +11,7 @@ export interface JsonObject {
   readonly [key: string]: JsonValue
 }
 
-/** An empty map: see {@link JsonValue}. */
+/** Creates an empty map, as {@link JsonValue} defines it. */
 export function newJsonMap(): Record<string, JsonValue> {
   return Object.create(null) as Record<string, JsonValue>
 }

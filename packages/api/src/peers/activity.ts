@@ -19,20 +19,23 @@ export const TrendSample = struct('TrendSample', {
   pins: optional('pins', absentable(integer)),
   /** Size of the IPFS repositories in bytes. The figure of the cluster covers the trusted peers that report it. */
   bytes: optional('bytes', absentable(integer)),
-  /** Bytes by which these repositories have grown since the first sample. Its rate is the write throughput. */
+  /**
+   * Bytes by which these repositories have grown since the first sample. The rate of this value is the write
+   * throughput.
+   */
   written: optional('written', absentable(integer)),
   /** Number of pins and unpins that are queued or in progress, on the same peers. */
   queued: optional('queued', absentable(integer)),
   /** Number of pins and unpins that failed and will be retried, on the same peers. */
   failed: optional('failed', absentable(integer)),
   /**
-   * Number of trusted peers that `bytes`, `queued` and `failed` do not cover, because the peer or its IPFS node is down,
-   * or because it runs the Go release. If present, these figures are lower bounds.
+   * Number of trusted peers that `bytes`, `queued` and `failed` do not cover, because the peer or its IPFS node is
+   * down, or because it runs the Go release. If present, these figures are lower bounds.
    */
   omitted: optional('omitted', absentable(integer)),
   /**
-   * Number of pins that are known to lack a replica or shard. Omitted for a peer, and instead of 0 while the health of any
-   * pin is unknown.
+   * Number of pins that are known to lack a replica or shard. Omitted for a peer, and instead of 0 while the health of
+   * any pin is unknown.
    */
   degraded: optional('degraded', absentable(integer))
 })

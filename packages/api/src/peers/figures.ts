@@ -1,13 +1,14 @@
-/** Figures that the CLI and the console derive from an overview, so that both show the same. */
+/** Figures that the CLI and the console derive from an overview, so that both show the same values. */
 import { SCHEDULING_LABELS } from './operator.ts'
 import type { Overview, PeerOverview } from './overview.ts'
 
-/** Kubo reports a larger storage limit if it has none. */
+/** Threshold in bytes. Kubo reports a larger storage limit than this if its storage is unlimited. */
 const UNLIMITED = 2n ** 60n
 
 /**
- * Number of pins and shards of a peer. For a follower, it is the number that it reports to store, and undefined without a
- * report. For other peers, it is the number that is allocated to them, with the pins for every peer unless they are down.
+ * Counts the pins and shards of a peer. For a follower, returns the number that it reports to store, or undefined
+ * without a report. For another peer, returns the number allocated to it, plus the pins for every peer unless the peer
+ * is down.
  */
 export function pinsOfPeer(peer: PeerOverview, { pins }: Pick<Overview, 'pins'>): number | undefined {
   const { allocated, state, trust, share, stored } = peer
@@ -15,7 +16,9 @@ export function pinsOfPeer(peer: PeerOverview, { pins }: Pick<Overview, 'pins'>)
   return trust === 'follower' || share !== undefined ? stored : allocated + pins.allocatedEverywhere
 }
 
-/** Storage limit of the IPFS node of a peer in bytes. Undefined if it has none, or has not reported it. */
+/**
+ * Storage limit of the IPFS node of a peer in bytes. Undefined if the storage is unlimited, or no limit was reported.
+ */
 export function storageLimitOf({ storageMax }: Pick<PeerOverview, 'storageMax'>): bigint | undefined {
   return storageMax !== undefined && storageMax <= UNLIMITED ? storageMax : undefined
 }
@@ -26,7 +29,7 @@ export interface ClusterStorage {
   readonly used: bigint | undefined
   /** Sum of the storage limits in bytes. Undefined if a peer has no limit. */
   readonly limit: bigint | undefined
-  /** Number of peers that the figures lack, because they have not reported their storage. */
+  /** Number of peers that the figures omit, because they have not reported their storage. */
   readonly unreported: number
 }
 
@@ -49,7 +52,7 @@ export function isRetired({ state, schedulingState, allocated, retained = 0 }: P
   return state !== 'up' && schedulingState === 'drain' && allocated === 0 && retained === 0
 }
 
-/** Counts the peers for a headline. Followers without pins come and go, so they are not among the members. */
+/** Counts the peers for a headline. Followers without pins join and leave freely, so they do not count as members. */
 export function countPeers(peers: readonly PeerOverview[]): { up: number; members: number; followers: number } {
   // A revoked member of Raft may respond, but does no work for the cluster.
   const isUp = ({ state, trust }: PeerOverview): boolean => state === 'up' && trust !== 'revoked'
@@ -65,7 +68,7 @@ export function isDrained({ schedulingState, allocated, retained }: DrainFigures
   return schedulingState === 'drain' && allocated === 0 && retained === 0
 }
 
-/** Label of the scheduling state of a peer; empty if it has none. */
+/** Label of the scheduling state of a peer. Empty if the peer is in normal service. */
 export function schedulingLabelOf(peer: DrainFigures): string {
   const { schedulingState, allocated, retained } = peer
   if (isDrained(peer)) return 'drained'
@@ -73,7 +76,7 @@ export function schedulingLabelOf(peer: DrainFigures): string {
   return SCHEDULING_LABELS[schedulingState] ?? schedulingState
 }
 
-/** True if a row of the peer table has no valid metrics, although they have had time to arrive. */
+/** True if a row of the peer table lacks valid metrics, although enough time has passed for them to arrive. */
 export function isDown({ liveness }: { readonly liveness: string }): boolean {
   return liveness === 'down' || liveness === 'skewed'
 }

@@ -1,6 +1,6 @@
 /**
- * The formats and features that this version supports (docs/dev/spec/formats.md). A newer version adds to them, but uses an
- * addition only after `peers upgrade` has made it a requirement in the cluster facts.
+ * The formats and features that this version supports (docs/dev/spec/formats.md). A newer version can add more, but
+ * uses an addition only after `peers upgrade` has made it a requirement in the cluster facts.
  */
 import { list, text } from '../json/codec.ts'
 import { field, struct, unknownFieldsOf } from '../json/struct.ts'
@@ -12,10 +12,13 @@ import type { ClusterFacts } from './membership.ts'
 /** The highest format of a peer directory that this version opens. */
 export const DIRECTORY_FORMAT: number = 1
 
-/** Pins continue without the blocks whose loss is accepted. */
+/** The feature that lets a pin remain valid without the blocks whose loss is accepted. */
 export const ACCEPTED_LOSS_FEATURE = 'accepted-loss'
 
-/** Features that all writers need once one uses them. A name that starts with `access-` concerns what clients may do. */
+/**
+ * Features that all writers need once any writer uses them. A name that starts with `access-` concerns the permissions
+ * of clients.
+ */
 const ADDED_FEATURES: readonly string[] = [ACCEPTED_LOSS_FEATURE]
 
 /** The features that `peers upgrade` requires. `format-N` raises the format of each peer directory to N. */
@@ -24,14 +27,14 @@ export const UPGRADE_FEATURES: readonly string[] = [
   ...ADDED_FEATURES
 ]
 
-/** The version that has required each feature, by the name of the feature. */
+/** Maps the name of each feature to the version that made it a requirement. */
 export type RequiredFeatures = ClusterFacts['requiredFeatures']
 
 /** A requirement of the cluster that this version cannot meet. */
 export interface Unsupported {
   /** Names the requirement, both versions and the next step. */
   readonly reason: string
-  /** True if the peer has to refuse clients too, and not only their changes. */
+  /** True if the peer must reject all client requests, and not only changes. */
   readonly concernsAccess: boolean
 }
 
@@ -51,17 +54,20 @@ export function directoryFormatOf(required: RequiredFeatures): number {
   return format
 }
 
-/** The required features that this version has. */
+/** Returns the required features that this version supports. */
 export function supportedFeatures(required: RequiredFeatures): RequiredFeatures {
   return Object.fromEntries(Object.entries(required).filter(([name]) => UPGRADE_FEATURES.includes(name)))
 }
 
-/** True for the name of a fact that fails closed if this version does not know it. */
+/** True for the name of a fact that fails closed if this version does not recognize it. */
 export function isRequirement(name: string): boolean {
   return name.startsWith('requires_')
 }
 
-/** Finds a required feature that this version lacks, or a fact `requires_*` that it does not know. Those of access come first. */
+/**
+ * Finds a required feature that this version lacks, or an unrecognized fact `requires_*`. Requirements that concern
+ * access take precedence.
+ */
 export function findUnsupported(facts: Pick<ClusterFacts, 'requiredFeatures'>): Unsupported | undefined {
   const features = Object.entries(facts.requiredFeatures)
     .filter(([name]) => !UPGRADE_FEATURES.includes(name))
@@ -85,7 +91,10 @@ export function findUnsupported(facts: Pick<ClusterFacts, 'requiredFeatures'>): 
   }
 }
 
-/** The fields of a record about access that this version does not know. Any of them can restrict it, unless it starts with `info_`. */
+/**
+ * Lists the unrecognized fields of an access record. Any such field can restrict access, unless its name starts with
+ * `info_`.
+ */
 export function unknownRestrictionsOf(record: object | undefined): string[] {
   return Object.keys(unknownFieldsOf(record)).filter((name) => !name.startsWith('info_'))
 }

@@ -40,7 +40,7 @@ export const BandwidthByProtocol = document(record(Bandwidth))
 /** A block that garbage collection removed or failed to remove. */
 export interface IpfsRepoGc extends Infer<typeof IpfsRepoGc> {}
 export const IpfsRepoGc = struct('IPFSRepoGC', {
-  // Has `omitempty` in the Go release, to no effect: Go never omits a struct.
+  // The Go release declares this field with `omitempty`, which has no effect, because Go never omits a struct.
   /** CID of the block. */
   key: field('key', nullable(cid)),
   /** Error message if the operation failed. */

@@ -8,7 +8,7 @@ export interface HistoryInfo extends Infer<typeof HistoryInfo> {}
 export const HistoryInfo = struct('History', {
   /** How long the peer is configured to keep old changes: `all`, or a duration such as `168h0m0s`. */
   keep: field('keep', text),
-  /** True if the peer lacks old changes, and has only their summary, the base. */
+  /** True if the peer has removed old changes, and stores only their summary, which is called the base. */
   pruned: field('pruned', boolean),
   /** Number of changes that the base summarizes. */
   baseChanges: field('base_changes', integer),
@@ -20,9 +20,11 @@ export const HistoryInfo = struct('History', {
   joinError: optional('join_error', text),
   /** Why the last compaction failed. */
   compactionError: optional('compaction_error', text),
-  /** Go peers and archives for which the peer keeps old changes, because no archive has confirmed that it has them. */
+  /**
+   * Go peers and archives for which the peer keeps old changes, because no archive has confirmed that it stores them.
+   */
   heldFor: field('held_for', list(peerId)),
-  /** Connected Go peers that cannot fetch old changes, because no connected archive has them. */
+  /** Connected Go peers that cannot fetch old changes, because no connected archive stores them. */
   stranded: field('stranded', list(peerId)),
   /** Number of entries that were recovered from a damaged base, and that no other peer has confirmed. */
   salvaged: field('salvaged', integer)

@@ -38,7 +38,7 @@ export const Id = struct('ID', {
   ipfs: field('ipfs', IpfsId),
   /** Name of the peer. */
   peername: field('peername', text),
-  // Sent between peers only: clients of the Go release get the keys that they know.
+  // The following fields are sent only between peers, so that clients of the Go release get no unexpected keys.
   /** Members whose changes this peer ignores because it does not trust them. Omitted if unknown. */
   distrusts: readOnly('distrusts', absentable<readonly PeerId[]>(list(peerId))),
   /** Members that reject calls from this peer because they do not trust it. Omitted if unknown. */

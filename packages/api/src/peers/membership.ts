@@ -3,10 +3,10 @@ import { multiaddr, peerId, time } from '../json/kinds.ts'
 import { field, optional, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
-/** Start of every invitation token, which secret scanners can search for. */
+/** Prefix of every invitation token, which secret scanners can search for. */
 export const INVITATION_PREFIX = 'icj_'
 
-/** The tags that operators have set for a peer. They override those in its configuration. */
+/** The tags that operators have set for a peer. They override the tags in the configuration of the peer. */
 export interface AssignedTags extends Infer<typeof AssignedTags> {}
 
 export const AssignedTags = storedStruct('AssignedTags', {
@@ -17,12 +17,16 @@ export const AssignedTags = storedStruct('AssignedTags', {
 })
 
 /**
- * - `maintenance`: the peer may be offline without a reallocation of its pins;
- * - `cordon`: it keeps its pins, and gets no new ones;
- * - `drain`: its pins are moved to other peers, so that it can be removed;
- * - `left`: it has been removed, so nobody misses it; without effect once it is back online;
- * - `lost`: an imported pinset names it, but it has not been online since: its pins are reallocated if it does not return;
- * - `none`: the state was cleared; kept for a while, so that a peer that was offline does not restore an old state.
+ * The scheduling states of a peer.
+ * - `maintenance`: The peer may be offline without a reallocation of its pins.
+ * - `cordon`: The peer keeps its pins, and gets no new pins.
+ * - `drain`: The pins of the peer are moved to other peers, so that the peer can be removed.
+ * - `left`: The peer was removed, so it is not reported as missing. The state has no effect once the peer is back
+ *   online.
+ * - `lost`: An imported pinset lists the peer, but the peer has not been online since. Its pins are reallocated if it
+ *   does not return.
+ * - `none`: The state was cleared. This entry is kept for a while, so that a peer that was offline does not restore an
+ *   old state.
  */
 export type SchedulingKind = (typeof SCHEDULING_KINDS)[number]
 const SCHEDULING_KINDS = ['none', 'maintenance', 'cordon', 'drain', 'left', 'lost'] as const
@@ -31,26 +35,32 @@ const SCHEDULING_KINDS = ['none', 'maintenance', 'cordon', 'drain', 'left', 'los
 export interface SchedulingFact extends Infer<typeof SchedulingFact> {}
 
 export const SchedulingFact = storedStruct('SchedulingFact', {
-  /** The highest version wins. */
+  /** Version of the state. The highest version wins. */
   version: field('version', unsigned),
-  /** Kind of the state. A newer version can have further ones. */
+  /** Kind of the state. A newer release can add other kinds. */
   kind: field('kind', word(...SCHEDULING_KINDS)),
-  /** Unix milliseconds at which it was set, by the clock of the peer that set it. */
+  /** Time when the state was set, in Unix milliseconds, by the clock of the peer that set it. */
   at: field('at', unsigned),
-  /** Unix milliseconds at which it ends; 0 if it does not. */
+  /** Time when the state ends, in Unix milliseconds, or 0 if it does not end. */
   until: optional('until', unsigned),
-  /** Drain: pins may be reduced to their minimum number of replicas if there are too few other peers. */
+  /** True if a drain may reduce pins to their minimum number of replicas when there are too few other peers. */
   toMinimum: optional('to_minimum', boolean),
-  /** Drain: number of pins on the peer when it began. */
+  /** Number of pins on the peer when its drain began. */
   pins: optional('pins', absentable(unsigned))
 })
 
-/** The effect of a scheduling state. An unknown one keeps the pins on the peer, and gives it no new ones. */
+/**
+ * Returns the effective scheduling state. An unknown state acts as `cordon`: the peer keeps its pins, and gets no new
+ * pins.
+ */
 export function schedulingKindOf({ kind }: Pick<SchedulingFact, 'kind'>): SchedulingKind {
   return SCHEDULING_KINDS.find((each) => each === kind) ?? 'cordon'
 }
 
-/** The settings that all peers of a cluster share. Apart from tags and scheduling states, they can only be added. */
+/**
+ * The settings that all peers of a cluster share. Except for tags and scheduling states, entries can be added but not
+ * removed.
+ */
 export interface ClusterFacts extends Infer<typeof ClusterFacts> {}
 
 export const ClusterFacts = storedStruct('ClusterFacts', {
@@ -58,7 +68,7 @@ export const ClusterFacts = storedStruct('ClusterFacts', {
   epoch: optional('epoch', unsigned),
   /** Peers that were invited or trusted, in addition to those in the configuration. */
   trusted: optional('trusted', list(peerId)),
-  /** Followers that a production cluster has invited. Those with a storage budget get additional replicas. */
+  /** Followers that a production cluster has invited. Followers with a storage budget get additional replicas. */
   followers: optional('followers', list(peerId)),
   /** Peers that are never trusted again. */
   revoked: optional('revoked', list(peerId)),
@@ -68,7 +78,7 @@ export const ClusterFacts = storedStruct('ClusterFacts', {
   requiresCredentials: optional('requires_credentials', boolean),
   /** True if peers with a public embedded IPFS node get no content. */
   isPrivate: optional('private', boolean),
-  /** Features that `peers upgrade` has required of all peers, each with the version that has required it. */
+  /** Features that `peers upgrade` has required of all peers, each with the version that made it a requirement. */
   requiredFeatures: optional('required_features', record(text)),
   /** Tags by peer ID. */
   tags: optional('tags', record(AssignedTags)),
@@ -86,7 +96,10 @@ export const InvitationSettings = struct('InvitationSettings', {
   follower: optional('follower', boolean),
   /** Lifetime in seconds, up to a week. Default: one hour. */
   expiresIn: optional('expires_in', absentable(unsigned)),
-  /** Further addresses of the inviting peer, such as a public one behind NAT. The new peer tries them first. */
+  /**
+   * Additional addresses of the inviting peer, such as its public address if it is behind NAT. The new peer tries them
+   * first.
+   */
   addresses: optional('addresses', list(multiaddr))
 })
 
@@ -96,7 +109,7 @@ export interface Invitation extends Infer<typeof Invitation> {}
 export const Invitation = struct('Invitation', {
   /** ID of the invitation in the list of tokens. Revoking that token cancels the invitation. */
   id: field('id', text),
-  /** Addresses of the inviting peer in the token. */
+  /** Addresses of the inviting peer that the token contains. */
   addresses: field('addresses', list(multiaddr)),
   /** The token. It contains the cluster secret, even after it was used or has expired. */
   token: field('token', text),
@@ -112,7 +125,7 @@ export const Invitation = struct('Invitation', {
 export interface PeerChanges extends Infer<typeof PeerChanges> {}
 
 export const PeerChanges = struct('PeerChanges', {
-  /** Tags to set. An empty value restores the one in the configuration of the peer. */
+  /** Tags to set. An empty value restores the value from the configuration of the peer. */
   tags: optional('tags', record(text)),
   /** Trusts the peer. Requires the role `admin`. To withdraw trust, remove the peer. */
   trust: optional('trust', boolean)
@@ -121,7 +134,7 @@ export const PeerChanges = struct('PeerChanges', {
 /**
  * Parses tags in the form `NAME=VALUE`.
  *
- * @throws RangeError if one has another form
+ * @throws RangeError if a tag is malformed
  */
 export function parseTags(pairs: readonly string[]): Record<string, string> {
   return Object.fromEntries(

@@ -80,7 +80,10 @@ export const DrainProgressInfo = struct('DrainProgress', {
   size: optional('size', absentable(SizeTotal)),
   /** Number of reallocated pins whose content is still being copied to the new peers. */
   moving: field('moving', integer),
-  /** Number of pins that are allocated to every peer and do not need to move. The last replica of one counts as `left`. */
+  /**
+   * Number of pins that are allocated to every peer and do not need to move. The last replica of such a pin counts as
+   * `left`.
+   */
   everywhere: field('everywhere', integer),
   /** Reasons why pins have not moved yet, with suggested fixes. */
   reasons: optional('reasons', list(text)),
@@ -118,7 +121,9 @@ export interface RepairProgressInfo extends Infer<typeof RepairProgressInfo> {}
 export const RepairProgressInfo = struct('RepairProgress', {
   /** Peers that have been down long enough to trigger repair. */
   down: field('down', list(peerId)),
-  /** Map from each peer that is down but within its grace period to the time when that period ends. Omitted if empty. */
+  /**
+   * Map from each peer that is down but within its grace period to the time when that period ends. Omitted if empty.
+   */
   startsAt: optional('starts_at', absentable(record(time))),
   /** Number of pins that were reallocated to other peers. */
   placed: field('placed', integer),
@@ -139,7 +144,10 @@ export const MoveInfo = struct('Move', {
   cid: field('cid', cid),
   /** ID of the source peer. Omitted if a policy adds a replica. */
   from: optional('from', peerId),
-  /** ID of the destination peer. Omitted if a policy removes a replica. Without either peer, the replication factors change. */
+  /**
+   * ID of the destination peer. Omitted if a policy removes a replica. Without either peer, the replication factors
+   * change.
+   */
   to: optional('to', peerId),
   /** Name of the policy whose violation the move corrects. Omitted for a move that balances storage. */
   policy: optional('policy', absentable(text))
@@ -152,7 +160,7 @@ export const RebalancePlanInfo = struct('RebalancePlan', {
   moves: field('moves', list(MoveInfo)),
   /** Total size of the pins to move. Ignored in requests. */
   size: optional('size', absentable(SizeTotal)),
-  /** Pinned bytes, by peer ID. If most pins have no recorded size, the disk usage instead. */
+  /** Pinned bytes, by peer ID. If most pins have no recorded size, the values are the disk usage instead. */
   before: field('before', record(float)),
   /** Expected value of `before` after the moves. */
   after: field('after', record(float)),
@@ -290,7 +298,7 @@ export const ExplainedPinInfo = struct('ExplainedPinInfo', {
   allocation: optional('allocation', absentable(AllocationInfo)),
   /** Omitted if the pin has no placement policy. */
   policy: optional('policy', absentable(PolicyCompliance)),
-  /** Set if the pin was requested by CID, and no peer has fetched it yet: the cause, and the next step. */
+  /** The cause and a suggested fix, if the pin was requested by CID and no peer has fetched it yet. */
   neverStored: optional('never_stored', absentable(text))
 })
 

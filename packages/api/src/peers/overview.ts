@@ -38,15 +38,20 @@ export const PinsOverview = struct('PinsOverview', {
   reduced: field('reduced', integer),
   /** Number of pins that have at least one replica, but fewer than their minimum. */
   underReplicated: field('under_replicated', integer),
-  /** Number of pins that have no replica, although they have had one, or may have. */
+  /** Number of pins that have no replica, although they were stored before, or may have been. */
   unavailable: field('unavailable', integer),
-  /** Number of pins that were requested by CID, and that no peer has fetched yet. They do not affect the health checks. */
+  /**
+   * Number of pins that were requested by CID, and that no peer has fetched yet. They do not affect the health checks.
+   */
   neverStored: field('never_stored', integer),
   /** Number of pins that may be under-replicated, because some peers have not reported what they store. */
   uncertain: field('uncertain', integer),
   /** Number of replicas that are no longer allocated. Peers keep them until their replacements are confirmed. */
   retained: field('retained', integer),
-  /** Map from a replica count to the number of pins with that count. Excludes `uncertain`, `never_stored` and `everywhere` pins. */
+  /**
+   * Map from a replica count to the number of pins with that count. Excludes `uncertain`, `never_stored` and
+   * `everywhere` pins.
+   */
   byReplicas: field('by_replicas', record(integer)),
   /** Replicas that untrusted peers report. */
   untrusted: field('untrusted', UntrustedReplicas)
@@ -66,7 +71,7 @@ export const VolunteersOverview = struct('VolunteersOverview', {
   coverage: field('coverage', float)
 })
 
-/** A time by which someone has to act, or else clients are locked out or backups are missed. */
+/** A time by which an operator must act, or else clients are locked out or backups are missed. */
 export interface Deadline extends Infer<typeof Deadline> {}
 export const Deadline = struct('Deadline', {
   /** `certificate`, `token` or `alias`. */
@@ -77,7 +82,7 @@ export const Deadline = struct('Deadline', {
   at: field('at', time),
   /** Time from which the health check `deadlines` warns. */
   warnAt: field('warn_at', time),
-  /** Why the files of a certificate cannot be loaded, so that the previous one is still served. */
+  /** Reason why the files of a certificate cannot be loaded. The previous certificate is still served. */
   error: optional('error', text)
 })
 
@@ -115,7 +120,8 @@ export const PeerOverview = struct('PeerOverview', {
   failed: optional('failed', absentable(integer)),
   /**
    * Number of pins that have moved to other peers but are still stored on this peer. The peer keeps them until the new
-   * replicas are confirmed. At the end of a drain, it includes pins for every peer that no other peer has confirmed.
+   * replicas are confirmed. At the end of a drain, the number also includes pins for every peer that no other peer has
+   * confirmed.
    */
   retained: optional('retained', absentable(integer)),
   /** Size of the IPFS repository in bytes. */
@@ -128,7 +134,7 @@ export const PeerOverview = struct('PeerOverview', {
   isFull: optional('full', absentable(boolean)),
   /** Why the `bucket` health check fails: `unavailable`, `slow`, `denied`, `full`, `damaged`, `conflict` or `disk`. */
   bucketFault: optional('bucket_fault', absentable(text)),
-  /** Why the peer defers automatic removals. Omitted if none is waiting. */
+  /** Reason why the peer defers automatic removals. Omitted if no removal is waiting. */
   removalObstacle: optional('removal_obstacle', absentable(text)),
   /** CID of a pin whose lost blocks make the garbage collections of the IPFS node fail. Omitted if there is none. */
   gcBlockedBy: optional('gc_pin_by', absentable(text)),
@@ -138,14 +144,19 @@ export const PeerOverview = struct('PeerOverview', {
   schedulingState: optional('scheduling_state', text),
   /** Last known tags of the peer, such as its `region`. Omitted if it has none. */
   tags: optional('tags', absentable(record(text))),
-  /** Role in the last valid ping of the peer. `go` is the Go release, which does not reveal whether it is a follower. */
+  /**
+   * Role in the last valid ping of the peer. `go` is the Go release, which does not reveal whether it is a follower.
+   */
   role: field('role', word('writer', 'follower', 'go', 'unknown')),
   /**
-   * Whether the reporting peer trusts this one. A `follower` is not meant to change the pinset. An `untrusted` peer is, but
-   * its changes are ignored.
+   * Whether the reporting peer trusts this peer. A `follower` is not meant to change the pinset. An `untrusted` peer is
+   * meant to, but its changes are ignored.
    */
   trust: field('trust', word('trusted', 'follower', 'untrusted', 'revoked')),
-  /** The administrator who has invited or trusted the peer. Omitted if that is unknown, or needed no credentials. */
+  /**
+   * The administrator who has invited or trusted the peer. Omitted if the administrator is unknown, or the request
+   * needed no credentials.
+   */
   invitedBy: optional('invited_by', absentable(text)),
   /** IDs of the members that the peer does not trust. */
   distrusts: field('distrusts', list(peerId)),
@@ -158,7 +169,10 @@ export const PeerOverview = struct('PeerOverview', {
   problems: optional('problems', record(time)),
   /** URL that the peer advertises for its REST API. Omitted if the peer is untrusted or not ready. */
   apiUrl: optional('api_url', absentable(text)),
-  /** APIs that fail the `api` health check: `restapi`, `pinsvcapi`, `ipfsproxy` or `ipfs_node`. Omitted if the peer reports none. */
+  /**
+   * APIs that fail the `api` health check: `restapi`, `pinsvcapi`, `ipfsproxy` or `ipfs_node`. Omitted if the peer
+   * reports none.
+   */
   openApis: optional('open_apis', absentable(list(text))),
   /** The most urgent deadlines that need attention, at most 10. Omitted if there are none. */
   deadlines: optional('deadlines', absentable(list(Deadline)))
@@ -195,7 +209,10 @@ export const Overview = struct('Overview', {
   cluster: field('cluster', text),
   /** True if the contacted peer automatically replaces lost replicas. See `cluster.disable_repinning`. */
   repinning: field('repinning', boolean),
-  /** True if the contacted peer unpins removed content at once, because `cluster.trash_retention` is 0. Omitted on followers. */
+  /**
+   * True if the contacted peer unpins removed content at once, because `cluster.trash_retention` is 0. Omitted on
+   * followers.
+   */
   isTrashOff: optional('trash_off', absentable(boolean)),
   /** Number of members that must be up to change the pinset. Omitted with CRDT consensus, which needs no quorum. */
   quorum: optional('quorum', absentable(integer)),
@@ -212,7 +229,9 @@ export const Overview = struct('Overview', {
   volunteers: optional('volunteers', absentable(VolunteersOverview)),
   /** All peers, sorted by name. */
   peers: field('peers', list(PeerOverview)),
-  /** The other trusted IDs: peers that have never started, were removed, or run as followers. Omitted if there are none. */
+  /**
+   * The other trusted IDs: peers that have never started, were removed, or run as followers. Omitted if there are none.
+   */
   otherTrusted: optional('other_trusted', absentable(list(peerId))),
   /** The peers grouped by the tag in the `by` parameter. Omitted without that parameter. */
   groups: optional('groups', absentable(list(PeerGroup))),

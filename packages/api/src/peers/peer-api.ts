@@ -17,7 +17,7 @@ export const PeerApi = struct('PeerApi', {
   tags: field('tags', record(text))
 })
 
-/** Enough for the longest DNS name, with a scheme and a port. */
+/** Maximum length of a URL, which is enough for the longest DNS name with a scheme and a port. */
 const MAX_URL = 300
 
 /** True if a peer may advertise this URL: HTTP or HTTPS, without credentials, a path, a query or a fragment. */

@@ -6,7 +6,7 @@ import type { Infer } from '../json/struct.ts'
 /** Maximum number of blocks in a {@link LostBlocks}, and in the list of a `ReplicaCheckInfo`. */
 export const MAX_LISTED_BLOCKS = 1000
 
-/** Blocks that no peer has. */
+/** Blocks that no peer stores. */
 export interface LostBlocks extends Infer<typeof LostBlocks> {}
 export const LostBlocks = struct('LostBlocks', {
   /** CIDs of at most 1,000 blocks. */

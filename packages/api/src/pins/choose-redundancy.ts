@@ -3,10 +3,10 @@ import type { AddParams, ErasureCode, Redundancy } from '../content/add.ts'
 import { ClusterError } from '../errors.ts'
 
 /**
- * Combines a redundancy level with an explicit erasure code. Returns the level if both mean the same code, since it
- * also defines which losses must be tolerated.
+ * Combines a redundancy level with an explicit erasure code. Returns the level if both mean the same code, because the
+ * level also defines which losses must be tolerated.
  *
- * @throws ClusterError `ERR_BAD_REQUEST` if they contradict each other
+ * @throws ClusterError `ERR_BAD_REQUEST` if the level and the code contradict each other
  */
 export function chooseRedundancy(level: Redundancy, code: ErasureCode): AddParams['redundancy'] {
   if (level === 'none') return code

@@ -1,6 +1,6 @@
 /**
  * Control state is the part of a pin that peers write for each other: moves, replacements and leases. It is stored in
- * the metadata, the only place where Go peers keep data that is new to them (docs/dev/spec/wire.md#control-state).
+ * the metadata, the only place where Go peers preserve unknown data (docs/dev/spec/wire.md#control-state).
  *
  * `pin update` on a Go peer copies the metadata to another pin, and possibly back. The state therefore names the `cid`
  * and the `pinUpdate` of its pin, and is ignored on any other. It is also ignored as a whole if a value is malformed.
@@ -17,52 +17,72 @@ import type { Pin } from './pin.ts'
 /** Prefix of the metadata keys that clients cannot set. */
 export const CONTROL_PREFIX = 'ipfs-cluster.'
 
-/** Metadata key of the CID that the control state belongs to. Every pin with control state has it. */
+/** Metadata key of the CID that the control state belongs to. Every pin with control state contains this key. */
 export const CONTROL_CID_KEY = `${CONTROL_PREFIX}cid`
 
 const SOURCE_KEY = `${CONTROL_PREFIX}pin-update`
 
 /** The control state of a pin. Most pins have none. */
 export interface ControlState {
-  /** True if the pin exists only because of pin requests. Followers can read this, so it names no user. */
+  /** True if the pin exists only because of pin requests. The flag names no user, because followers can read it. */
   readonly isRequested?: boolean | undefined
   /** True if `state import` has added a requested pin. Only a later removal of a request can release it. */
   readonly isImported?: boolean | undefined
-  /** Unix seconds at which the claim of the operator expires. Replaces `expireAt` while the pin has other owners too. */
+  /**
+   * Unix seconds at which the claim of the operator expires. Replaces `expireAt` while the pin also has other owners.
+   */
   readonly claimedUntil?: number | undefined
-  /** The placement that an operator has chosen, if other owners need another one, or if the pin has only pin requests. */
+  /**
+   * The placement that an operator has chosen. Set if other owners need a different placement, or if only pin requests
+   * keep the pin.
+   */
   readonly claimedPlacement?: Placement | undefined
-  /** The replicas that the owners need, if that is more than the policy of the pin has. */
+  /** The replicas that the owners need, if they exceed the replicas in the policy of the pin. */
   readonly raised?: PolicyReplicas | undefined
-  /** The untrusted peers that a client has chosen as the only ones. The pinset does not store `user_allocations`. */
+  /**
+   * The untrusted peers that a client has chosen as the only allocations. The pinset does not store `user_allocations`.
+   */
   readonly chosen?: readonly PeerId[] | undefined
-  /** Allocations to remove once the others have the content. */
+  /** Allocations to remove once the other allocations store the content. */
   readonly leaving?: readonly PeerId[] | undefined
-  /** Number of replicas that a drain or a manual repair has to end with. */
+  /** Target number of replicas of a drain or a manual repair. */
   readonly replicas?: number | undefined
-  /** A step of a rebalancing, which is reverted if it stalls. `from` or `to` is empty if it adds or removes a replica. */
+  /**
+   * A rebalancing move, which is reverted if it stalls. `from` is empty if the move adds a replica, and `to` is empty
+   * if it removes one.
+   */
   readonly rebalance?: { readonly from: PeerId; readonly to: PeerId } | undefined
-  /** The pin is removed once another one has its replicas. */
+  /** The pending replacement. This pin is removed once its successor is replicated. */
   readonly replacedBy?: Replacement | undefined
-  /** Of a child pin: the peer that is adding its sharded pin. */
+  /** The peer that is adding the sharded pin. Set only on a child pin. */
   readonly adding?: PeerId | undefined
-  /** Of a child pin: the lease of a removal. It is the ID of the peer, a space, and a random ID. */
+  /** The lease of a removal: the ID of the peer, a space, and a random ID. Set only on a child pin. */
   readonly removing?: string | undefined
-  /** Of a cluster DAG that shares no shard with another one: the number of sharded pins that were added with it. */
+  /**
+   * The number of sharded pins that were added with this cluster DAG. Set only if the DAG shares no shard with another
+   * cluster DAG.
+   */
   readonly roots?: number | undefined
-  /** Of a cluster DAG: its sharded pins that were converted, added again or removed automatically, and so may no longer need it. */
+  /**
+   * The sharded pins of this cluster DAG that were converted, added again or removed automatically, and so may no
+   * longer need the DAG.
+   */
   readonly converted?: readonly CID[] | undefined
-  /** Of an erasure-coded shard: the number of peers that its content may lose. */
+  /** The number of peer failures that the content tolerates. Set only on an erasure-coded shard. */
   readonly tolerance?: number | undefined
-  /** The entries of a newer version, by their metadata keys. */
+  /** The entries that a newer version has written, by their metadata keys. */
   readonly unknown?: Readonly<Record<string, string>> | undefined
 }
 
-/** A pending replacement, with the facts that reveal a re-pin which has not removed it. */
+/**
+ * A pending replacement, with the values that detect a later pin of the old CID that did not cancel the replacement.
+ */
 export interface Replacement {
-  /** The successor. */
+  /** CID of the successor. */
   readonly cid: CID
-  /** Number of times that clients had pinned the old CID. A concurrent re-pin adds to it. 0 with Raft. */
+  /**
+   * Number of times that clients had pinned the old CID. A concurrent re-pin increases the count. Always 0 with Raft.
+   */
   readonly timesPinned: number
   /** Timestamp of the old pin in Unix seconds. A Go peer that stores the same metadata again does not update it. */
   readonly timestamp: number
@@ -159,7 +179,7 @@ export function controlKey(field: Field): string {
   return CONTROL_PREFIX + FIELDS[field].key
 }
 
-/** Reads the control state. It is empty if it is absent, malformed, or copied from another pin. */
+/** Reads the control state. The result is empty if the state is absent, malformed, or copied from another pin. */
 export function controlOf(pin: ControlledPin | undefined): ControlState {
   if (pin?.metadata?.[CONTROL_CID_KEY] === undefined) return {}
   const { cid, metadata } = pin
@@ -189,12 +209,12 @@ export function withControl<T extends ControlledPin>(pin: T, changes: ControlSta
   return { ...pin, metadata: { ...metadata, ...identity, ...entries } }
 }
 
-/** True for a pin whose last owner was removed. It awaits its expiry, and must not be served. */
+/** True for a pin whose last owner was removed. Such a pin awaits its expiry, and must not be served. */
 export function isReleased(pin: ControlledPin & Pick<Pin, 'expireAt'>): boolean {
   return pin.expireAt.seconds > 0 && controlOf(pin).isRequested === true
 }
 
-/** The metadata without control state. Returns the same object if it has none. */
+/** Returns the metadata without control state, or the same object if it contains no control state. */
 export function clientMetadata<T extends Readonly<Record<string, unknown>> | null | undefined>(metadata: T): T {
   const entries = Object.entries(metadata ?? {})
   const own = entries.filter(([key]) => !key.startsWith(CONTROL_PREFIX))

@@ -63,7 +63,7 @@ export const ShardHolderInfo = struct('ShardHolder', {
    * the peer keeps a shard that was moved.
    */
   status: field('status', text),
-  /** Pinning progress, the reason for a delay or failure, or `revoked`. Empty if the peer has the shard. */
+  /** Pinning progress, the reason for a delay or failure, or `revoked`. Empty if the peer stores the shard. */
   detail: optional('detail', text),
   /** Number of damaged blocks that a check found and that have not been rebuilt yet. */
   damaged: optional('damaged', integer)
@@ -109,7 +109,7 @@ export const ShardRepairInfo = struct('ShardRepair', {
   cid: field('cid', cid),
   ...ShardPlaceInfo.fields,
   /**
-   * `lost` means that no running peer has the shard. `damaged` means that some of its blocks are corrupt or missing.
+   * `lost` means that no running peer stores the shard. `damaged` means that some of its blocks are corrupt or missing.
    */
   reason: field('reason', word('lost', 'damaged')),
   /** ID of the peer that rebuilds the shard. Empty if no peer is eligible. */

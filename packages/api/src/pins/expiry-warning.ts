@@ -16,7 +16,7 @@ export function expiryWarning(before: Pin | undefined, after: Pin | undefined): 
   )
 }
 
-/** Unix seconds. */
+/** Returns the expiry in Unix seconds, or `Infinity` if the pin does not expire. */
 function expiryOf(pin: Pin): number {
   return controlOf(pin).claimedUntil ?? (pin.expireAt.seconds > 0 ? pin.expireAt.seconds : Infinity)
 }

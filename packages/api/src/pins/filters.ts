@@ -12,7 +12,7 @@ const COMPOSITES: Readonly<Record<string, StatusFilter>> = {
 const { undefined: _, ...STATUSES } = TrackerStatusBits
 const STATUS_WORDS: Readonly<Record<string, StatusFilter>> = { ...STATUSES, ...COMPOSITES }
 
-/** Statuses by their bit. Made on first use, to keep start-up short. */
+/** Statuses by their bit. The map is built on first use, to keep startup fast. */
 let statusByBit: ReadonlyMap<number, TrackerStatus> | undefined
 
 /** Words of a status filter, for help texts: every status, `error` and `queued`. */
@@ -33,7 +33,8 @@ export function parseStatusFilter(text: string): StatusFilter {
 }
 
 /**
- * The text of a status filter: its words joined by commas, or `error` or `queued` alone where it fits; empty for all.
+ * Formats a status filter as comma-separated words, or as `error` or `queued` if it equals one of these. Returns an
+ * empty text for all statuses.
  */
 export function statusFilterNames(bits: StatusFilter): string {
   for (const [name, composite] of Object.entries(COMPOSITES)) if (bits === composite) return name
@@ -47,7 +48,7 @@ export function matchesFilter(status: TrackerStatus, filter: StatusFilter): bool
   return filter === 0 || status === 'undefined' || (TrackerStatusBits[status] & filter) !== 0
 }
 
-/** The status with this number on the wire; the status `undefined` for an unknown number. */
+/** Returns the status with this wire number, or the status `undefined` for an unknown number. */
 export function statusFromBits(bits: number): TrackerStatus {
   statusByBit ??= mapByBit()
   return statusByBit.get(bits) ?? 'undefined'

@@ -2,7 +2,7 @@ import type { Pin, PinOptions } from './pin.ts'
 
 /** Changes of a pin. Absent options stay as they are. */
 export interface PinChanges extends Partial<Omit<PinOptions, 'metadata' | 'pinUpdate' | 'shardSize'>> {
-  /** Entries to set, or to remove if the value is `null`; others stay. `null` in place of the entries removes all. */
+  /** Entries to set, or to remove if the value is `null`. Other entries are kept. A `null` map removes all entries. */
   metadata?: Readonly<Record<string, string | null>> | null
 }
 

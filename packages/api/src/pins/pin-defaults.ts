@@ -2,7 +2,9 @@ import type { CID } from 'multiformats/cid'
 import type { Pin, PinOptions } from './pin.ts'
 import { Time } from '../time.ts'
 
-/** Options of a pin without options: recursive, replication factors of the peer's configuration, no expiry. */
+/**
+ * Returns the default pin options: recursive, with the replication factors of the peer's configuration, and no expiry.
+ */
 export function defaultPinOptions(): PinOptions {
   return {
     replicationFactorMin: 0,

@@ -41,7 +41,7 @@ export const PinInfoShort = struct('PinInfo', {
   attemptCount: field('attempt_count', integer),
   /** True if the pin is in the priority queue. */
   priorityPin: field('priority_pin', boolean),
-  // Written only where a client asks for it: others get the keys of the Go release.
+  // This field is written only if a client requests it. Other clients get only the keys of the Go release.
   /** Details of the current operation, if any. */
   detail: readOnly('detail', absentable(PinDetail))
 })
@@ -57,7 +57,7 @@ export const PinInfo = struct('LocalPinInfo', {
   peer: field('peer', peerId),
   /** IDs of the peers that the pin is allocated to. An empty list means every peer. */
   allocations: field('allocations', nullable(list(peerId))),
-  /** Multiaddresses of IPFS nodes that have the content. */
+  /** Multiaddresses of IPFS nodes that store the content. */
   origins: field('origins', nullable(list(multiaddr))),
   /** Creation time of the pin. */
   created: field('created', time),
@@ -75,7 +75,7 @@ export const GlobalPinInfo = struct('GlobalPinInfo', {
   name: field('name', text),
   /** IDs of the peers that the pin is allocated to. An empty list means every peer. */
   allocations: field('allocations', nullable(list(peerId))),
-  /** Multiaddresses of IPFS nodes that have the content. */
+  /** Multiaddresses of IPFS nodes that store the content. */
   origins: field('origins', nullable(list(multiaddr))),
   /** Creation time of the pin. */
   created: field('created', time),
@@ -85,7 +85,7 @@ export const GlobalPinInfo = struct('GlobalPinInfo', {
   peerMap: field('peer_map', record(PinInfoShort))
 })
 
-/** Status of a pin on all peers, and which of them count toward its replicas. */
+/** Status of a pin on all peers, with the list of the peers whose replicas count. */
 export interface CountedPinInfo extends Infer<typeof CountedPinInfo> {}
 export const CountedPinInfo = struct('CountedPinInfo', {
   ...GlobalPinInfo.fields,

@@ -57,7 +57,7 @@ export const PinOptions = struct('PinOptions', {
   metadata: field('metadata', nullable(record(text))),
   /** CID of an existing pin whose options and allocations are copied. */
   pinUpdate: field('pin_update', nullable(cid)),
-  /** Multiaddresses of IPFS nodes that have the content. Each address must include a `/p2p/` peer ID. */
+  /** Multiaddresses of IPFS nodes that store the content. Each address must include a `/p2p/` peer ID. */
   origins: field('origins', nullable(list(multiaddr)))
 })
 
@@ -79,12 +79,12 @@ export const Pin = struct('Pin', {
   timestamp: field('timestamp', time)
 })
 
-/** The mode of that name; any other word means recursive. */
+/** Parses a pin mode. Any word other than `direct` means `recursive`. */
 export function parsePinMode(text: string): PinMode {
   return text === 'direct' ? 'direct' : 'recursive'
 }
 
-/** The type of that name; empty means all, any other word `bad-type`. */
+/** Parses a pin type. An empty text means `all`, and an unknown word means `bad-type`. */
 export function parsePinType(text: string): PinType {
   switch (text) {
     case 'pin':

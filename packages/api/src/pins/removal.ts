@@ -42,11 +42,14 @@ export const TrashEntry = struct('TrashEntry', {
   owners: optional('owners', list(PinOwner)),
   /** Time of the removal. */
   removed: field('removed', time),
-  /** Earliest time at which the last peer frees the content, unless it needs the space. Downtime adds to it. */
+  /**
+   * Earliest time at which the last peer frees the content, unless it needs the disk space. Downtime of a peer delays
+   * this time.
+   */
   due: field('due', time),
   /** Bytes of one replica. Omitted if unknown. */
   size: optional('size', unsigned),
-  /** IDs of the peers that have the entry. Empty while the pin of a user awaits `access.unpin_after`. */
+  /** IDs of the peers that store the entry. Empty while the pin of a user awaits `access.unpin_after`. */
   peers: field('peers', list(peerId))
 })
 
@@ -55,7 +58,7 @@ export interface TrashUsage extends Infer<typeof TrashUsage> {}
 export const TrashUsage = struct('TrashUsage', {
   /** Number of replicas and shards. */
   pins: field('pins', unsigned),
-  /** Sum of their sizes. Blocks that pins share count several times. */
+  /** Total size of the replicas and shards in bytes. A block counts once for each pin that contains it. */
   bytes: field('bytes', unsigned)
 })
 
@@ -76,7 +79,7 @@ export interface UntrackedPin extends Infer<typeof UntrackedPin> {}
 export const UntrackedPin = struct('UntrackedPin', {
   /** CID of the pin. */
   cid: field('cid', cid),
-  /** ID of the peer whose IPFS node has the pin. */
+  /** ID of the peer whose IPFS node holds the pin. */
   peer: field('peer', peerId)
 })
 

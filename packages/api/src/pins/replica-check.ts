@@ -11,13 +11,14 @@ export const ReplicaCheckInfo = struct('ReplicaCheck', {
   cid: field('cid', cid),
   /** CID of the shard or of the list of shards. Omitted unless the pin is sharded or erasure-coded. */
   shard: optional('shard', absentable(cid)),
-  /** ID of the peer. Empty if no peer could be asked. */
+  /** ID of the peer. Empty if no peer could be queried. */
   peer: field('peer', peerId),
   /** Name of the peer. */
   peername: field('peername', text),
   /**
-   * Result of the check. `damaged` means that the replica is not completely repaired. `incomplete` means that it lacks
-   * only blocks whose loss is accepted. `running` is not a result: it is sent every 10 seconds during a long check, so that proxies keep the connection open.
+   * Result of the check. `damaged` means that the replica is not completely repaired. `incomplete` means that the
+   * replica lacks only blocks whose loss is accepted. `running` is not a result: it is sent every 10 seconds during a
+   * long check, so that proxies keep the connection open.
    */
   state: field('state', word('intact', 'repaired', 'damaged', 'incomplete', 'unchecked', 'running')),
   /** Number of blocks that were checked. */
@@ -30,7 +31,7 @@ export const ReplicaCheckInfo = struct('ReplicaCheck', {
   repaired: field('repaired', integer),
   /** Number of blocks whose loss is accepted. They do not count as found. */
   accepted: optional('accepted', integer),
-  /** The first 1,000 corrupt or missing blocks that were found. Those without an intact copy come first. */
+  /** The first 1,000 corrupt or missing blocks that were found. Blocks without an intact copy come first. */
   damaged: field('damaged', list(DamagedBlockInfo)),
   /** Reason why the replica could not be checked or repaired. */
   error: optional('error', text)

@@ -6,7 +6,9 @@ import { CodedOverview } from './erasure.ts'
 import { PinsOverview } from '../peers/overview.ts'
 import { SizeTotal } from './size.ts'
 
-/** States of pins that lack replicas, or may lack them, named as the counts of `PinsOverview` in JSON. */
+/**
+ * States of pins that lack replicas, or may lack them. The names match the JSON keys of the counts in `PinsOverview`.
+ */
 export const REPLICATION_STATES = ['reduced', 'under_replicated', 'unavailable', 'never_stored', 'uncertain'] as const
 export type ReplicationState = (typeof REPLICATION_STATES)[number]
 
@@ -22,8 +24,8 @@ export const Safety = struct('Safety', {
   /** Number of pins that are unavailable even if the peers in `without` stay up. Included in `unavailable`. */
   alreadyUnavailable: field('already_unavailable', integer),
   /**
-   * Number of pins in `already_unavailable` that have a damaged replica on a peer in `without`. Their intact files may be
-   * lost with that peer. Omitted if there are none.
+   * Number of pins in `already_unavailable` that have a damaged replica on a peer in `without`. Their intact files may
+   * be lost with that peer. Omitted if there are none.
    */
   damaged: optional('damaged', absentable(integer)),
   /**

@@ -9,10 +9,10 @@ export const POLICY_NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/
 
 const MAX_REPLICAS = 1000
 
-/** Characters of JSON. Every trusted peer keeps all policies in memory. */
+/** Maximum length of a policy as JSON, in characters. Every trusted peer keeps all policies in memory. */
 const MAX_LENGTH = 8192
 
-/** Milliseconds. Pins store their timestamp in seconds. */
+/** Minimum age for a transition, in milliseconds. Pins store their timestamp in seconds. */
 const MIN_AGE = 1000
 
 /**

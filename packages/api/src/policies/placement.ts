@@ -2,7 +2,7 @@ import { integer, text } from '../json/codec.ts'
 import { optional, storedStruct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
-/** The redundancy that one owner of a CID asks for: a policy, or else replication factors. */
+/** The redundancy that one owner of a CID requests: a policy, or else replication factors. */
 export interface Placement extends Infer<typeof Placement> {}
 export const Placement = storedStruct('Placement', {
   /** Name of the placement policy. */

@@ -28,13 +28,15 @@ export const PolicySpread = struct('PolicySpread', {
 /** The transition of old pins to another policy. */
 export interface PolicyTransition extends Infer<typeof PolicyTransition> {}
 export const PolicyTransition = struct('PolicyTransition', {
-  /** Time since the timestamp of the pin. JSON has a duration such as `90d`, and TypeScript has milliseconds. */
+  /**
+   * Time since the timestamp of the pin. The value is a duration such as `90d` in JSON, and milliseconds in TypeScript.
+   */
   age: field('age', parsed('a duration', 0, formatGoDuration, parseDuration)),
   /** Name of the next policy. */
   policy: field('policy', text)
 })
 
-/** A placement policy. It has either `replicas` or `redundancy`. */
+/** A placement policy. It sets either `replicas` or `redundancy`. */
 export interface Policy extends Infer<typeof Policy> {}
 export const Policy = struct('Policy', {
   /** Up to 63 lowercase letters, digits and characters of `._-`. */
@@ -74,7 +76,9 @@ export interface PolicyUsage extends Infer<typeof PolicyUsage> {}
 export const PolicyUsage = struct('PolicyUsage', {
   /** Number of pins, without shards. */
   pins: field('pins', integer),
-  /** Number of pins and shards whose allocations or replication factors violate the policy, or whose move is overdue. */
+  /**
+   * Number of pins and shards whose allocations or replication factors violate the policy, or whose move is overdue.
+   */
   violations: field('violations', integer),
   /** Number of pins and shards that cannot be checked, because the tags of one of their peers are unknown. */
   unchecked: field('unchecked', integer),
@@ -110,6 +114,6 @@ export const PolicyInfo = struct('PolicyInfo', {
   warnings: field('warnings', list(text)),
   /** Omitted until the pinset has been scanned. */
   usage: optional('usage', absentable(PolicyUsage)),
-  /** For a dry run: the changes that rebalancing would make to correct the violations. */
+  /** The changes that rebalancing would make to correct the violations. Set only in a dry run. */
   plan: optional('plan', absentable(RebalancePlanInfo))
 })

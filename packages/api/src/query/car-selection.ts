@@ -7,22 +7,28 @@ import type { QueryParams } from './query.ts'
 /** See {@link CarSelection.scope}. */
 export const CAR_SCOPES = ['all', 'listing', 'path'] as const
 
-/** Most entries of a {@link CarSelection}. */
+/** Maximum number of entries in a {@link CarSelection}. */
 export const MAX_CAR_ENTRIES = 256
 
-/** The blocks of a download as a CAR (docs/dev/spec/rest.md#verified-downloads). For its names, see `nameFromBytes`. */
+/**
+ * Selects the blocks of a CAR download (docs/dev/spec/rest.md#verified-downloads). Names are encoded by
+ * `nameFromBytes`.
+ */
 export interface CarSelection {
-  /** `all` blocks of each entry, its `listing` without the blocks of its own entries, or the blocks along its `path`. */
+  /**
+   * The blocks to return for each entry: `all` blocks, its `listing` without the blocks of its children, or the blocks
+   * along its `path`.
+   */
   readonly scope: (typeof CAR_SCOPES)[number]
-  /** The steps of a path below that of the request. */
+  /** The segments of a path below the path of the request. */
   readonly below: readonly string[]
-  /** Names in that directory. Without any, the path is the only entry itself. */
+  /** Names in the directory at that path. If the list is empty, the path itself is the only entry. */
   readonly entries: readonly string[]
   /** Omits the blocks of a file that end before this byte. */
   readonly offset: number
 }
 
-/** The parameters of a selection, without those that have their defaults. */
+/** Encodes a selection as query parameters, and omits default values. */
 export function carSelectionToQuery({
   scope = 'all',
   below = [],

@@ -43,7 +43,7 @@ export function pinOptionsFromQuery(query: QueryParams): PinOptions {
 }
 
 /**
- * Like {@link pinOptionsFromQuery}, but returns only options that have a parameter.
+ * Like {@link pinOptionsFromQuery}, but returns only the options that the query sets.
  *
  * @throws ClusterError `ERR_BAD_REQUEST` with the message of the Go release
  */
@@ -74,7 +74,7 @@ function readPeers(text: string): PeerId[] | null {
   })
 }
 
-/** `expire-at` wins; `expire-in` is then not even parsed. */
+/** Reads the expiry. `expire-at` takes precedence, and `expire-in` is then not parsed. */
 function readExpiry(at: string, duration: string): Time {
   if (at !== '') return attempt('expire-at cannot be parsed', () => Time.parse(at))
   if (duration === '') return Time.ZERO

@@ -6,7 +6,7 @@ import { compareText } from '../json/compare.ts'
 export interface QueryParams {
   get(name: string): string | null | undefined
   keys(): Iterable<string>
-  /** Parameters whose name or value was not UTF-8, and has U+FFFD in place of some bytes. Absent if unknown. */
+  /** Parameters whose name or value was not UTF-8, and so contains U+FFFD in place of some bytes. Absent if unknown. */
   readonly undecodable?: ReadonlySet<string>
 }
 

@@ -28,7 +28,7 @@ export function addParamsToQuery(params: AddParams): string {
     .set('cid-version', String(params.cidVersion))
     .set('hash', params.hash)
     .set('format', params.format)
-  // Go peers do not know these parameters.
+  // Go peers ignore the following parameters.
   for (const [name, value] of importOptionsToParams(params)) query.set(name, value)
   const { redundancy, sizeHint = 0, alias, holders = [] } = params
   for (const [name, value] of alias === undefined ? [] : aliasToParams(alias))

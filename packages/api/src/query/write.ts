@@ -3,7 +3,7 @@ import { defaultPinOptions } from '../pins/pin-defaults.ts'
 import type { PinOptions } from '../pins/pin.ts'
 import { encodeQuery } from './query.ts'
 
-// Kept apart from the parsers, which load the CID class: clients only write queries.
+// This module is separate from the parsers, which load the CID class, because clients only write queries.
 
 /** Prefix of parameters that set an entry of the metadata. */
 export const META_PREFIX = 'meta-'
@@ -13,7 +13,7 @@ export function pinOptionsToQuery(options: PinOptions): string {
   return encodeQuery(pinOptionsToParams(options))
 }
 
-/** Parameters that set an option; the first one is written, the others are only read. */
+/** The query parameters of each option. The first parameter is written, and the others are only read. */
 export const PARAMETERS_OF: Readonly<Record<keyof Omit<PinOptions, 'metadata'>, readonly [string, ...string[]]>> = {
   replicationFactorMin: ['replication-min', 'replication'],
   replicationFactorMax: ['replication-max', 'replication'],

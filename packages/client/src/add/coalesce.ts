@@ -1,7 +1,7 @@
-/** Most bytes that are joined. */
+/** Maximum size of a joined chunk, in bytes. */
 const CHUNK = 64 * 1024
 
-/** Pieces of this size are passed on as they are: copying them would cost more than a write. */
+/** Pieces of at least this size are yielded unchanged, because copying them would cost more than a write. */
 const LARGE = 32 * 1024
 
 /**
@@ -28,7 +28,7 @@ export async function* coalesce(source: AsyncIterable<Uint8Array>): AsyncGenerat
       // A timer fires only when the source waits for I/O.
       let result = await (used === 0 ? next : Promise.race([next, turn]))
       if (result === undefined) {
-        // It may reject before the consumer asks for more.
+        // The pending read may reject before the consumer requests the next chunk.
         next.catch(() => undefined)
         yield flush()
         result = await next
@@ -50,7 +50,7 @@ export async function* coalesce(source: AsyncIterable<Uint8Array>): AsyncGenerat
     }
     if (used > 0) yield flush()
   } finally {
-    // Not awaited: the source may be waiting for something that never comes.
+    // The cleanup is not awaited, because the source may be blocked forever.
     iterator.return?.().catch(() => undefined)
   }
 }

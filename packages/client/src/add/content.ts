@@ -9,7 +9,7 @@ export async function* readContent(content: AddContent): AsyncGenerator<Uint8Arr
   else yield* content
 }
 
-/** Uses a reader, since a ReadableStream is not iterable in all browsers. */
+/** Reads a Blob with a reader, because a ReadableStream is not iterable in all browsers. */
 async function* readBlob(blob: Blob): AsyncGenerator<Uint8Array, void, void> {
   const stream: ReadableStream<Uint8Array> = blob.stream()
   const reader = stream.getReader()

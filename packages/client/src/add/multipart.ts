@@ -9,7 +9,10 @@ import type { AddContent } from './content.ts'
 export type AddEntry = AddedFile | AddedDirectory | AddedSymlink
 
 interface NamedEntry {
-  /** Relative path with slashes: `photos/2026/a.jpg`. Empty for content without a name. For other bytes than UTF-8, see `nameFromBytes`. */
+  /**
+   * Relative path with slashes: `photos/2026/a.jpg`. Empty for content without a name. For names that are not UTF-8,
+   * see `nameFromBytes`.
+   */
   readonly name: string
   /** POSIX permissions, such as `0o644`. Stored only with `preserveMode`. */
   readonly mode?: number

@@ -22,7 +22,7 @@ export class Upload {
     this.#onProgress = onProgress
   }
 
-  /** Passes entries on, and counts their content as it is read. */
+  /** Yields the entries, and counts their content as it is read. */
   async *counted(entries: AsyncIterable<AddEntry> | Iterable<AddEntry>): AsyncGenerator<AddEntry, void, void> {
     for await (const entry of entries) {
       if (entry.type !== 'file') yield entry

@@ -85,7 +85,7 @@ function isTimeout(reason: unknown): boolean {
 }
 
 function describe(cause: unknown, endpoint: Endpoint): Failure {
-  // The server does not speak HTTP, or the body could not be read.
+  // A TransportError means that the server does not speak HTTP, or that the body could not be read.
   if (cause instanceof TransportError) return { code: cause.code, reason: cause.message }
   const error = innermost(cause)
   const code = typeof error.code === 'string' ? error.code : ''

@@ -23,7 +23,8 @@ export interface FetchTransportInit {
   /** @default `fetch` of the platform */
   readonly fetch?: typeof fetch
   /**
-   * Largest request body in bytes without files, since it is collected before it is sent. A larger one is an error.
+   * Maximum size of a request body in bytes, excluding files. The body is buffered before it is sent, so a larger one
+   * is an error.
    * @default 1 GiB
    */
   readonly maxBodyBytes?: number
@@ -102,7 +103,7 @@ async function* readBody(
   } catch (error) {
     throw bodyFailed(error, signal)
   } finally {
-    // Stops the download if the caller stops reading.
+    // Cancelling stops the download if the caller has stopped reading.
     await reader.cancel().catch(() => undefined)
   }
 }

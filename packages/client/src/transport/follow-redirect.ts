@@ -5,13 +5,13 @@ import { ApiError, TransportError } from '../errors.ts'
 import { requestFailedBy } from './failure.ts'
 import type { Transport, TransportRequest, TransportResponse } from './interface.ts'
 
-/** Most redirects that one request follows, as in the Go release. */
+/** Maximum number of redirects that one request follows, as in the Go release. */
 const MAX_REDIRECTS = 10
 
 /** Headers that must not be sent to another server. */
 const CREDENTIALS: ReadonlySet<string> = new Set(['authorization', 'cookie'])
 
-/** The server that has redirected, and the way to others. */
+/** The server that sent a redirect, and a way to connect to other servers. */
 interface Server {
   readonly transport: Transport
   readonly endpoint: Endpoint
@@ -26,7 +26,7 @@ class RedirectError extends TransportError {
   }
 }
 
-/** Follows the redirect in a response, and those after it. */
+/** Follows the redirect in a response, and any further redirects. */
 export async function follow(
   request: TransportRequest,
   first: TransportResponse,

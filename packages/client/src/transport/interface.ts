@@ -3,13 +3,13 @@ export interface TransportRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   /** Path and query, escaped, with a leading slash. */
   readonly path: string
-  /** Names in lower case. */
+  /** Request headers, with lowercase names. */
   readonly headers: Readonly<Record<string, string>>
-  /** Streamed no faster than the connection sends it. Absent: no body. */
+  /** The request body, if any. It is read no faster than the connection sends it. */
   readonly body?: AsyncIterable<Uint8Array>
   /**
-   * The same body, in which files of a browser are Blobs, not copies. For transports that cannot stream: they use this
-   * one in place of `body`.
+   * The same body, with browser files as Blobs instead of copies. Transports that cannot stream use it in place of
+   * `body`.
    */
   readonly parts?: AsyncIterable<Uint8Array | Blob>
   /** Aborts the request, or the reading of its response. */
@@ -35,7 +35,7 @@ export interface TransportResponse {
   readonly status: number
   /** Value of a header, by its name in lower case; several lines are joined by `, `. */
   header(name: string): string | undefined
-  /** Can be iterated once. Throws TransportError if the response is truncated. */
+  /** The response body, which can be iterated once. Throws TransportError if the response is truncated. */
   readonly body: AsyncIterable<Uint8Array>
   /**
    * Lines of a trailer, by its name in lower case. Available once `body` has been read to its end. Always empty with

@@ -3,13 +3,16 @@ import { callOf } from './failure.ts'
 import { isRead } from './interface.ts'
 import type { Transport, TransportRequest, TransportResponse } from './interface.ts'
 
-/** Milliseconds of silence after which a request fails. */
+/** Idle time after which a request fails, in milliseconds. */
 const STALL_TIMEOUT = 60_000
 
-/** Milliseconds of silence before the first probe, and between probes. A multiple of {@link TICK}. */
+/** Idle time before the first probe and between probes, in milliseconds. A multiple of {@link TICK}. */
 const PROBE_INTERVAL = 15_000
 
-/** Silence is counted in ticks of this many milliseconds. A clock would also count the time that the client is suspended. */
+/**
+ * Idle time is counted in ticks of this many milliseconds. A clock would also count the time that the client is
+ * suspended.
+ */
 const TICK = 5000
 
 /** This route needs no credentials, also on Go peers, so a probe is never a failed login. */
@@ -30,7 +33,7 @@ export function withStallTimeout(transport: Transport, prober: Transport = trans
   }
 }
 
-/** Counts the silence of the requests that wait for one peer. They share its timer and its probes. */
+/** Tracks the idle time of the requests that wait for one peer. The requests share its timer and its probes. */
 class PeerMonitor {
   readonly #prober: Transport
   readonly #waiting = new Set<WatchedRequest>()
@@ -41,7 +44,10 @@ class PeerMonitor {
     this.#prober = prober
   }
 
-  /** Counts the time until a promise settles as silence. Other time, such as that of a slow consumer, does not count. */
+  /**
+   * Counts the time until a promise settles as idle time. Other time, such as time spent in a slow consumer, does not
+   * count.
+   */
   async wait<T>(request: WatchedRequest, promise: Promise<T>): Promise<T> {
     request.idleTime = 0
     this.#waiting.add(request)
@@ -70,20 +76,23 @@ class PeerMonitor {
     for (const request of this.#waiting) {
       if (request.awaitsSource) continue
       request.idleTime += TICK
-      // The first tick can come at once, so the limit takes one more.
+      // The first tick can fire immediately, so the request fails only one tick after the limit.
       if (request.idleTime > STALL_TIMEOUT) request.fail()
       else needsProbe ||= request.idleTime % PROBE_INTERVAL === 0
     }
     if (needsProbe) void this.#probe()
   }
 
-  /** Earlier probes continue, because an overloaded peer may respond only after the next one has started. */
+  /**
+   * Sends a liveness probe. Earlier probes continue, because an overloaded peer may respond only after the next one has
+   * started.
+   */
   async #probe(): Promise<void> {
     const { signal } = (this.#probes ??= new AbortController())
     try {
       await this.#prober.request({ ...PROBE, signal })
     } catch {
-      // A failed probe is no sign of life.
+      // A failed probe does not reset the idle time.
       return
     }
     for (const request of this.#waiting) request.idleTime = 0
@@ -140,7 +149,9 @@ class WatchedRequest {
     this.#stop.abort(new StallError(message, { answered: this.#isAnswered, isOutcomeUnknown }))
   }
 
-  /** A transport takes the next chunk when the connection has accepted the last one, which is progress. */
+  /**
+   * Tracks upload progress. A transport reads the next chunk only after the connection has accepted the previous one.
+   */
   async *#upload<T>(source: AsyncIterable<T>): AsyncGenerator<T, void, void> {
     try {
       this.awaitsSource = true

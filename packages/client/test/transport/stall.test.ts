@@ -113,10 +113,13 @@ describe.each(Object.entries(TRANSPORTS))('a silent request over %s', (name, con
     const probes: unknown[] = []
     let finish: (() => void) | undefined
     const { transport } = await start(({ url, headers, socket }, response) => {
-      if (!url?.endsWith('/health')) return (finish = () => response.end())
+      if (!url?.endsWith('/health')) {
+        finish = () => response.end()
+        return
+      }
       // The client closes the connection when it has seen the head.
       socket.on('close', () => probes.push(headers.authorization))
-      return response.writeHead(503).write('busy')
+      response.writeHead(503).write('busy')
     })
     const response = transport.request(GET)
     await until(() => finish !== undefined)

@@ -4,7 +4,7 @@ import type { Section } from './option.ts'
 
 /** Documentation of an option. */
 export interface OptionDoc {
-  /** Keys from the section on, separated by dots. */
+  /** The path of keys, starting with the section and separated by dots. */
   key: string
   /** Name of the environment variable. */
   env: string

@@ -90,7 +90,8 @@ export function isList(value: JsonValue): value is readonly JsonValue[] {
 export function jsonKind(value: JsonValue): string {
   if (typeof value === 'boolean') return 'bool'
   if (typeof value === 'number' || typeof value === 'bigint') return 'number'
-  if (value === null || typeof value === 'string') return value === null ? 'null' : 'string'
+  if (value === null) return 'null'
+  if (typeof value === 'string') return 'string'
   return isList(value) ? 'array' : 'object'
 }
 

@@ -4,7 +4,7 @@ export interface JsonKey {
   readonly path: readonly string[]
   /** Line number, from 1. */
   readonly line: number
-  /** True if the same object contains the key before. The last one counts. */
+  /** True if the key already occurred in the same object. The last occurrence wins. */
   readonly isRepeated: boolean
 }
 
@@ -65,12 +65,10 @@ class LineCounter {
   }
 
   goTo(position: number): void {
-    for (
-      let i = this.#text.indexOf('\n', this.#position);
-      i !== -1 && i < position;
-      i = this.#text.indexOf('\n', i + 1)
-    ) {
+    let newline = this.#text.indexOf('\n', this.#position)
+    while (newline !== -1 && newline < position) {
       this.line++
+      newline = this.#text.indexOf('\n', newline + 1)
     }
     this.#position = position
   }

@@ -3,7 +3,10 @@ import type { Kind } from './kinds.ts'
 /** Property of a group that contains its unknown keys. */
 export const UNKNOWN: unique symbol = Symbol('unknown keys')
 
-/** When an option is written to the file: always, if it differs from the default, if it is not empty, or never. */
+/**
+ * The condition for writing an option to the file: always, if it differs from the default, if it is not empty, or
+ * never.
+ */
 export type Written = 'always' | 'changed' | 'filled' | 'never'
 
 /** Declaration of an option, apart from its kind. */
@@ -19,7 +22,7 @@ export interface OptionInit<T> {
   absent?: 'default' | 'zero'
   /** @default 'always' */
   written?: Written
-  /** The value is secret: never shown in logs and errors. */
+  /** True for a secret, which is never shown in logs and errors. */
   hidden?: boolean
   /** Displayed for a secret that is empty, so that it does not appear to be set. @default the mask of all secrets */
   shownIfEmpty?: string
@@ -56,14 +59,14 @@ export interface Options {
 export interface Section<O extends Options = Options> {
   /** Key of the section, also for error messages. */
   readonly key: string
-  /** Prefix of its environment variables. */
+  /** Prefix of the environment variables of the section. */
   readonly env: string
   /** Name of the Go struct in error messages about types. */
   readonly goStruct: string
   readonly options: O
   /** Checks over several options. The first failure is reported. */
   readonly checks?: readonly Check<O>[]
-  /** Not written by `init`: users add the section by hand. */
+  /** True if `init` does not write the section, so that users add it by hand. */
   readonly byHand?: boolean
   readonly doc: string
 }

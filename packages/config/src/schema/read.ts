@@ -6,7 +6,7 @@ import { camel, defaultOf, isGroup, UNKNOWN } from './option.ts'
 import type { Group, Option, Options, Section, Values } from './option.ts'
 import { redactValue } from '../redact.ts'
 
-/** Most characters of a value in an error message. */
+/** Maximum number of characters of a value in an error message. */
 const MAX_SHOWN = 80
 
 /** A section with all options at their defaults. */

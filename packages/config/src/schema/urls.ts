@@ -21,7 +21,7 @@ export function baseUrls(apiPath: RegExp): Kind<string[]> {
   }
 }
 
-/** Errors do not quote the URL, which can contain a secret. */
+/** Parses and normalizes a base URL. Errors do not quote the URL, which can contain a secret. */
 function parseBaseUrl(given: string, apiPath: RegExp | undefined): string {
   if (!/^https?:\/\/[^/]/i.test(given)) throw new Error('the URL must start with http:// or https:// and a host')
   // A comma separates the URLs of a list in an environment variable.

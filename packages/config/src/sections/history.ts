@@ -3,7 +3,7 @@ import type { Kind } from '../schema/kinds.ts'
 import { option } from '../schema/option.ts'
 import type { Option } from '../schema/option.ts'
 
-/** Milliseconds. */
+/** Shortest allowed history, in milliseconds. */
 const MIN_HISTORY = 1000
 
 const durationOrAll: Kind<number> = {

@@ -10,7 +10,9 @@ export type IpfsNodeConfig = ConfigOf<typeof ipfsNodeSection>
 /** Values of `ipfs_node.profile`. */
 export const IPFS_NODE_PROFILES = ['online', 'private', 'loopback', 'offline'] as const
 
-/** Bytes per second. At a lower rate, ten concurrent pins with blocks of 1 MiB would approach the default `pin_timeout`. */
+/**
+ * Bytes per second. At a lower rate, ten concurrent pins with blocks of 1 MiB would approach the default `pin_timeout`.
+ */
 export const MIN_NODE_RATE = 100_000
 
 function checkRate(name: string): (value: number) => string | undefined {

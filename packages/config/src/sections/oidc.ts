@@ -17,7 +17,7 @@ const MAX_LIFETIME = 12 * 3_600_000
 /** Claims that any customer of a shared issuer can obtain. */
 const COMMON_CLAIMS = ['iss', 'aud', 'azp', 'email_verified']
 
-/** These URLs serve metadata, but no token has them as its issuer. */
+/** Microsoft Entra ID URLs that serve metadata, but are never the issuer of a token. */
 const ENTRA_ALIAS = /^https:\/\/login\.microsoftonline\.com\/(common|organizations|consumers)\b/
 
 const rules = objectList({

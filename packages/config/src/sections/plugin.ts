@@ -28,7 +28,7 @@ export const informerPluginSection = pluginSection(
   'Configures a plugin that publishes an additional metric.'
 )
 
-/** Section of a user's module. Error messages include the group, since both groups have a component `plugin`. */
+/** Section of a user's module. Error messages include the group, since both groups contain a component `plugin`. */
 function pluginSection(part: 'allocator' | 'informer', doc: string): Section<typeof options> {
   return section({
     key: `${part}.plugin`,

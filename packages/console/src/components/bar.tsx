@@ -1,9 +1,9 @@
 import type { JSX } from 'preact'
 
-/** Share above which a disk counts as nearly full. */
+/** The used fraction above which a disk counts as nearly full. */
 const NEARLY_FULL = 0.9
 
-/** How much of a space is used. The text beside it has the same in numbers. */
+/** A bar that shows usage or progress. Screen readers skip it, because the text beside it gives the numbers. */
 export function Bar({
   used,
   total,

@@ -7,7 +7,7 @@ import 'uplot/dist/uPlot.min.css'
 
 const HEIGHT = 160
 
-/** Seconds that the time axis covers at least, so that a new peer does not show fractions of a second. */
+/** The minimum span of the time axis in seconds, so that a new peer does not show fractions of a second. */
 const MIN_SPAN = 120
 
 /** Steps of the value axis. All figures are integers. */
@@ -20,7 +20,7 @@ interface ChartProps {
   /** Null for an unknown value, which leaves a gap. */
   readonly values: readonly (number | null)[]
   readonly format: (value: number) => string
-  /** Applies while the latest value is not zero. */
+  /** The color of the chart while the latest value is not zero. */
   readonly tone: Tone
 }
 

@@ -2,12 +2,12 @@ import type { JSX } from 'preact'
 import { ageOf } from '../state/ages.ts'
 import { silentSince } from '../state/contact.ts'
 
-/** Says on every screen that the peer does not respond any more, and how old the data is. */
+/** A banner on every screen that reports that the peer has stopped responding, and the age of the data. */
 export function Contact(): JSX.Element {
   return (
     <div role="alert" class="failure contact">
       {silentSince.value !== undefined &&
-        `${'Cannot connect to this peer. Restart it, or open the console of another peer.'} ${`Last update: ${ageOf(silentSince.value)}.`}`}
+        `Cannot connect to this peer. Restart it, or open the console of another peer. Last update: ${ageOf(silentSince.value)}.`}
     </div>
   )
 }

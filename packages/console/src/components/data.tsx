@@ -10,16 +10,16 @@ interface DataProps<T> {
   readonly children: (value: T) => ComponentChildren
 }
 
-/** Shows data once it is there. If it cannot be renewed, says why, and how old it is. */
+/** Shows data once it has loaded. If a reload fails, shows the error and the age of the data. */
 export function Data<T>({ of: { value, error, at }, children }: DataProps<T>): JSX.Element {
-  // `Contact` tells of a peer that does not respond, once for the whole page.
+  // `Contact` reports an unreachable peer once for the whole page.
   const hasFailed = error !== undefined && !(error instanceof ClusterError && error.code === 'ERR_UNREACHABLE')
   return (
     <>
       {hasFailed && (
         <p class="failure" role="alert">
           <Untrusted text={messageOf(error)} max={1000} />
-          {at !== undefined && ` ${`Last update: ${ageOf(at)}.`}`}
+          {at !== undefined && ` Last update: ${ageOf(at)}.`}
         </p>
       )}
       {value === undefined ? !hasFailed && <p class="loading">Loading…</p> : children(value)}

@@ -10,7 +10,7 @@ export interface DialogProps {
   readonly action: string
   /** True if the action removes something or moves data. */
   readonly isDangerous?: boolean
-  /** Called with the form. The dialog stays open if it rejects, and shows the error. */
+  /** Called with the form data. If the promise rejects, the dialog stays open and shows the error. */
   readonly onSubmit: (form: FormData) => Promise<unknown>
   /** Message for a success. Undefined for an intermediate step, after which the dialog stays open. */
   readonly done: string | undefined
@@ -20,7 +20,7 @@ export interface DialogProps {
   readonly children: ComponentChildren
 }
 
-/** A question with a form. The browser keeps the focus in it, and closes it with Escape. */
+/** A modal dialog with a form. The browser keeps the focus inside, and closes the dialog on Escape. */
 export function Dialog({
   title,
   action,
@@ -72,7 +72,11 @@ interface DialogButtonProps extends Omit<DialogProps, 'action' | 'onClose'> {
   readonly label: string
   /** Name of the item, which distinguishes the buttons of different rows for screen readers. */
   readonly subject?: string
-  /** @default the label */
+  /**
+   * The label of the submit button.
+   *
+   * @default the value of `label`
+   */
   readonly action?: string
   readonly isMain?: boolean
 }

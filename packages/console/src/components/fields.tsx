@@ -17,7 +17,7 @@ interface FieldProps {
   readonly hint?: string | undefined
   readonly placeholder?: string
   readonly type?: 'text' | 'number' | 'url' | 'password' | 'datetime-local' | 'lines'
-  /** Prevents the submission of a text that does not have this format. */
+  /** The required format. A text in another format blocks the submission. */
   readonly format?: keyof typeof PARSERS
   readonly isRequired?: boolean
   /** Smallest value of a number. */
@@ -89,11 +89,11 @@ interface SelectProps {
   readonly name?: string
   readonly value: string
   readonly choices: Choices
-  /** If set, the caller keeps the value. Otherwise, `value` is only the initial one. */
+  /** If this is set, the caller controls the value. If not, `value` is only the initial value. */
   readonly onChange?: (value: string) => void
 }
 
-/** A labeled selection. It always offers its value, so that saving a form never changes a value that is not listed. */
+/** A labeled dropdown. The choices always include `value`, so that saving a form never changes an unlisted value. */
 export function Select({ label, name, value, choices, onChange }: SelectProps): JSX.Element {
   const [own, setOwn] = useState(value)
   const id = useId()
@@ -117,7 +117,7 @@ export function Select({ label, name, value, choices, onChange }: SelectProps): 
   )
 }
 
-/** Choices that are their own labels, after an empty choice if that has a label. */
+/** Returns choices whose labels equal their values. With `emptyLabel`, an empty choice comes first. */
 export function choicesOf(values: readonly string[], emptyLabel?: string): Choices {
   const choices = values.map((value) => [value, value] as const)
   return emptyLabel === undefined ? choices : [['', emptyLabel], ...choices]

@@ -8,7 +8,7 @@ interface HeadingProps {
   readonly lead?: ComponentChildren
   /** True for a further section of a screen. */
   readonly isSection?: boolean
-  /** Actions. */
+  /** The action buttons. */
   readonly children?: ComponentChildren
 }
 

@@ -22,7 +22,7 @@ export function Login(): JSX.Element {
   )
 }
 
-/** Asks again when a login has expired, over the screen and its dialogs: what was typed there is kept. */
+/** Asks for credentials after a session has expired. The dialog covers the screen, so that unsaved input is kept. */
 export function LoginAgain(): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null)
   useLayoutEffect(() => dialog.current?.showModal(), [])

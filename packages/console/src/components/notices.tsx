@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { dismiss, notices } from '../state/notices.ts'
 import { Untrusted } from './untrusted.tsx'
 
-/** Messages about what the user has done. */
+/** Shows the results of the user's actions. */
 export function Notices(): JSX.Element {
   return (
     <div class="notices" role="status">

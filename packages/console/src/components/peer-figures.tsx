@@ -24,7 +24,7 @@ function Space({ peer }: { peer: PeerOverview }): JSX.Element {
   const used = peer.repoSize
   const limit = storageLimitOf(peer)
   if (used === undefined) return <>–</>
-  // The limit of its IPFS node is not the budget of a volunteer.
+  // The storage limit of a volunteer's IPFS node is not its budget, so the limit is not shown.
   if (peer.share !== undefined) return <>{formatBytes(used)}</>
   if (limit === undefined) return <>{formatBytes(used)}, no limit</>
   return (
@@ -35,7 +35,7 @@ function Space({ peer }: { peer: PeerOverview }): JSX.Element {
   )
 }
 
-/** Whether a peer is up and trusted, its scheduling state, and why it or its IPFS node does not work. */
+/** Shows whether a peer is up and trusted, its scheduling state, and the errors of the peer and its IPFS node. */
 export function PeerState({ peer, peers }: { peer: PeerOverview; peers: readonly PeerOverview[] }): JSX.Element {
   const { state, lastSeen, trust, share } = peer
   const words = [
@@ -61,7 +61,10 @@ export function PeerState({ peer, peers }: { peer: PeerOverview; peers: readonly
   )
 }
 
-/** States that the operator has chosen are no warnings, and neither is the absence of a follower without pins. */
+/**
+ * Returns the color of a peer's state. States that the operator has chosen are not failures, and neither is the absence
+ * of a follower without pins.
+ */
 export function peerTone(peer: PeerOverview): Tone {
   const { state, ipfsError, schedulingState, trust, allocated } = peer
   const isFailing = state !== 'up' || ipfsError !== '' || Object.hasOwn(peer.problems, 'pinning')

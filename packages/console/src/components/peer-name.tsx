@@ -7,12 +7,12 @@ import { linkTo } from '../state/route.ts'
 /** Characters at the end of an ID that distinguish peers. */
 const SHORT_ID = 8
 
-/** Name of a peer, or the end of its ID if it has none. */
+/** Returns the name of a peer, or the end of its ID if the name is empty. */
 export function peerLabel(id: PeerId, name = ''): string {
   return name === '' ? `…${id.slice(-SHORT_ID)}` : plainText(name, 40)
 }
 
-/** The label of a peer, as a link to its screen if the caller may open that. */
+/** The label of a peer, which links to the peer's screen if the caller may open it. */
 export function PeerName({ id, name }: { id: PeerId; name: string }): JSX.Element {
   const label = <bdi>{peerLabel(id, name)}</bdi>
   return can('cluster:read') ? (

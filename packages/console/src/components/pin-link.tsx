@@ -9,7 +9,7 @@ import { Untrusted } from './untrusted.tsx'
 
 interface PinLinkProps {
   readonly pin: { readonly cid: CID; readonly name: string }
-  /** The versions that have this content. The first one labels it. */
+  /** The alias versions that point to this content. The first version provides the label. */
   readonly versions: readonly NamedVersion[]
 }
 

@@ -6,10 +6,10 @@ import { State } from './state.tsx'
 
 const TONES = { healthy: 'good', degraded: 'warn', unreadable: 'bad' } as const
 
-/** A pin for every peer can have a hundred replicas. */
+/** The maximum number of boxes. A pin that is allocated to every peer can have a hundred replicas. */
 const MAX_BOXES = 8
 
-/** Replicas of a pin as a row of boxes, and as a number. An erasure-coded pin has a state instead. */
+/** Shows the replicas of a pin as a row of boxes and as a number. For an erasure-coded pin, shows its state instead. */
 export function Replicas({ info, isCoded = false }: { info: GlobalPinInfo; isCoded?: boolean }): JSX.Element {
   const replicas = replicasOf(info)
   const there = replicas.filter(({ state }) => state === 'there').length

@@ -15,7 +15,7 @@ const SCREEN_KEYS: Readonly<Partial<Record<ScreenName, string>>> = {
   settings: 's'
 }
 
-/** Keys for people who use the console often. Everything also works by the usual keys of a browser. */
+/** Installs the keyboard shortcuts. Every function is also available through the standard keys of a browser. */
 export function Shortcuts({ screens }: { screens: readonly ScreenName[] }): JSX.Element {
   const help = useRef<HTMLDialogElement>(null)
   useEffect(() => {
@@ -76,7 +76,7 @@ function focusSearch(): void {
   const field = document.querySelector<HTMLInputElement>('input[type=search]')
   if (field !== null) return field.focus()
   goTo('pins')
-  // The screen is loaded first.
+  // The search field exists only after the screen has loaded.
   const observer = new MutationObserver(() => {
     const search = document.querySelector<HTMLInputElement>('input[type=search]')
     if (search === null) return

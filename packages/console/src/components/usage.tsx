@@ -3,7 +3,7 @@ import { formatBytes, formatCount } from '../logic/format.ts'
 import { caller } from '../state/api.ts'
 import { Bar } from './bar.tsx'
 
-/** Usage and quotas of the caller. Only the role `user` has them. */
+/** Shows the usage and quotas of the caller. Quotas apply only to the role `user`. */
 export function Usage(): JSX.Element | null {
   const user = caller.value?.user
   if (user?.role !== 'user') return null
@@ -25,7 +25,11 @@ export function Usage(): JSX.Element | null {
   )
 }
 
-/** @param max - 0 for no limit */
+/**
+ * Shows usage against a quota.
+ *
+ * @param max - the quota, or 0 for no limit
+ */
 export function Quota({
   used,
   max,

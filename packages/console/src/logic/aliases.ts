@@ -1,31 +1,33 @@
 import type { Alias, AliasVersion, Time, WhoAmI } from '@ipfs-cluster/api'
 
-/** What a caller can do with an alias, if their token permits it. */
+/** The caller's level of access to an alias. The caller's token can restrict it further. */
 type AliasAccess = 'own' | 'write' | 'read'
 
-/** Only the role `user` is limited to its own aliases, and to those that are shared with it. */
+/** Returns the caller's access to an alias. Only the role `user` is limited to its own and shared aliases. */
 export function accessTo({ name, writers }: Alias, caller: WhoAmI | undefined): AliasAccess {
   if (caller?.role !== 'user' || name.startsWith(`${caller.name}:`)) return 'own'
   return writers.includes(caller.name) ? 'write' : 'read'
 }
 
-/** The version that an edit changes. It may still be pending. */
+/** Returns the version that an edit changes, which may still be pending. */
 export function newestVersion({ versions }: Alias): AliasVersion | undefined {
   return versions.find(({ state }) => state !== 'failed')
 }
 
-/** Retention counts days in UTC, so a local time would contradict it. */
+/** Formats a time in UTC. Retention counts days in UTC, so a local time would contradict it. */
 export function utcTime(time: Time): string {
   return `${new Date(time.toMilliseconds()).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 }
 
-/** A version, with the alias that has it. */
+/** A version together with its alias. */
 export interface NamedVersion {
   readonly alias: Alias
   readonly version: AliasVersion
 }
 
-/** The title of a pin, and a note. The name of an edit describes a change rather than the content, so it comes second. */
+/**
+ * The title of a pin, and a note. The name of an edit describes a change rather than the content, so it comes second.
+ */
 export function pinLabels(name: string, [first]: readonly NamedVersion[]): [title: string, note: string] {
   if (first === undefined) return [name, '']
   const label = `${first.alias.name}, ${utcTime(first.version.created)}`

@@ -1,6 +1,9 @@
 import type { AddEntry } from '@ipfs-cluster/client'
 
-/** Name of a file that was changed or removed since it was chosen, which browsers then refuse to read. */
+/**
+ * Returns the name of the first file that was changed or removed after it was chosen. Browsers refuse to read such a
+ * file.
+ */
 export async function changedFile(entries: readonly AddEntry[]): Promise<string | undefined> {
   for (const entry of entries) {
     if (entry.type !== 'file' || !(entry.content instanceof Blob)) continue

@@ -9,7 +9,7 @@ export interface UploadSource {
   readonly entries: readonly AddEntry[]
 }
 
-/** Files that were chosen: one source for each file, or for each directory of a directory selection. */
+/** Returns one source for each chosen file, or for each directory of a directory selection. */
 export function sourcesOfFiles(files: readonly File[]): readonly UploadSource[] {
   const entries = [...fileEntries(files)].map((entry, index) => ({ entry, size: files[index]?.size ?? 0 }))
   const roots = Map.groupBy(entries, ({ entry }) => entry.name.split('/', 1)[0] ?? '')
@@ -26,7 +26,7 @@ export function sourcesOfFiles(files: readonly File[]): readonly UploadSource[] 
 
 /** Files and directories that were dropped on the page. Only their names are read now, not their content. */
 export async function sourcesOfDrop(data: DataTransfer): Promise<readonly UploadSource[]> {
-  // All at once: the list is emptied when the event is over.
+  // The items must be read synchronously, because the browser empties the list after the event.
   const roots = [...data.items].flatMap((item) => item.webkitGetAsEntry() ?? [])
   return Promise.all(
     roots.map(async (root) => {
@@ -42,7 +42,7 @@ export async function sourcesOfDrop(data: DataTransfer): Promise<readonly Upload
   )
 }
 
-/** Files below an entry with their paths; for an empty directory, its path alone. */
+/** Yields the files below an entry with their paths. For an empty directory, yields only the path. */
 async function* filesBelow(entry: FileSystemEntry): AsyncGenerator<{ path: string; file?: File }, void, void> {
   const path = entry.fullPath.replace(/^\//, '')
   if (entry instanceof FileSystemFileEntry) {

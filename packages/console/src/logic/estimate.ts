@@ -1,4 +1,4 @@
-/** Milliseconds of observations that an estimate uses, and that it needs at least. */
+/** The longest and the shortest span of the observations for an estimate, in milliseconds. */
 const WINDOW = 60_000
 const MIN_SPAN = 3_000
 
@@ -8,7 +8,7 @@ export interface Observation {
   readonly left: number
 }
 
-/** Adds an observation. Drops those that are too old, and all earlier ones if the work has grown. */
+/** Adds an observation and drops the expired ones. If the remaining work has grown, drops all earlier observations. */
 export function withObservation(observations: readonly Observation[], latest: Observation): Observation[] {
   const hasGrown = latest.left > (observations.at(-1)?.left ?? 0)
   return [...(hasGrown ? [] : observations.filter(({ at }) => latest.at - at <= WINDOW)), latest]

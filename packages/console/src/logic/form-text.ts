@@ -1,4 +1,4 @@
-/** Text of a field; empty if the form has none with this name. */
+/** Returns the text of a form field, or an empty string if the field does not exist. */
 export function formText(form: FormData, name: string): string {
   const value = form.get(name)
   return typeof value === 'string' ? value : ''

@@ -10,26 +10,30 @@ const UNITS = [
   ['second', 1_000]
 ] as const
 
-// Made once: a table needs hundreds of results, and making a format takes longer than using it.
+// The formats are created once, because a table needs hundreds of results and creating a format is slower than using
+// it.
 const counts = new Intl.NumberFormat(LOCALE)
 const shares = new Intl.NumberFormat(LOCALE, { style: 'percent', maximumFractionDigits: 0 })
 const distances = new Intl.RelativeTimeFormat(LOCALE, { style: 'short', numeric: 'auto' })
 
-/** `12,400` */
+/** Formats a number, such as `12,400`. */
 export function formatCount(count: number): string {
   return counts.format(count)
 }
 
-/** `1 pin`, `12,400 pins` */
+/** Formats a number with a noun, such as `1 pin` or `12,400 pins`. */
 export function counted(count: number, one: string, many: string = `${one}s`): string {
   return `${formatCount(count)} ${count === 1 ? one : many}`
 }
 
-/** `1.3 GB`, in units of 1,000. */
+/** Formats a size in units of 1,000, such as `1.3 GB`. */
 export function formatBytes(bytes: number | bigint): string {
   let value = Number(bytes)
   let unit = -1
-  for (; value >= 1000 && unit < SIZES.length - 1; unit++) value /= 1000
+  while (value >= 1000 && unit < SIZES.length - 1) {
+    value /= 1000
+    unit++
+  }
   if (unit < 0) return `${value}\u00a0B`
   const format = new Intl.NumberFormat(LOCALE, {
     style: 'unit',
@@ -41,24 +45,24 @@ export function formatBytes(bytes: number | bigint): string {
   return format.format(value).replace(' ', '\u00a0')
 }
 
-/** `62%` */
+/** Formats a fraction as a percentage, such as `62%`. */
 export function formatShare(part: number, whole: number): string {
   return shares.format(whole === 0 ? 0 : part / whole)
 }
 
-/** `5 min. ago`. Times after `now` are shown as now. */
+/** Formats an age, such as `5 min. ago`. Times after `now` are shown as now. */
 export function formatAge(time: number, now: number): string {
   return formatDistance(-Math.max(0, now - time))
 }
 
-/** `in 5 min.`, or `5 min. ago` for a negative number of milliseconds. */
+/** Formats a relative time: `in 5 min.`, or `5 min. ago` for a negative number of milliseconds. */
 export function formatDistance(distance: number): string {
   const length = Math.abs(distance)
   const [unit, size] = UNITS.find(([, milliseconds]) => length >= milliseconds) ?? (['second', 1_000] as const)
   return distances.format(Math.trunc(distance / size), unit)
 }
 
-/** `60 min.`: a length of time. */
+/** Formats a duration in whole minutes, such as `60 minutes`. */
 export function formatDuration(milliseconds: number): string {
   return new Intl.NumberFormat(LOCALE, { style: 'unit', unit: 'minute', unitDisplay: 'long' }).format(
     Math.round(milliseconds / 60_000)
@@ -70,7 +74,7 @@ export function formatTime(time: number): string {
   return new Intl.DateTimeFormat(LOCALE, { dateStyle: 'medium', timeStyle: 'medium' }).format(time)
 }
 
-/** `12,400`, but `1.2M` for a number that is too wide for the axis of a chart. */
+/** Formats a number for the axis of a chart: `12,400`, but `1.2M` for a number that would be too wide. */
 export function formatCompact(count: number): string {
   if (count < 100_000) return formatCount(count)
   return new Intl.NumberFormat(LOCALE, { notation: 'compact', maximumSignificantDigits: 4 }).format(count)

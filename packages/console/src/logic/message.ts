@@ -1,6 +1,6 @@
 import { ClusterError, plainReason } from '@ipfs-cluster/api'
 
-/** Message of an error for people, with what to do next. */
+/** Returns a readable message for an error, with the next step to take. */
 export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   if (!(error instanceof ClusterError)) return error.message

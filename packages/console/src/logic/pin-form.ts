@@ -19,14 +19,14 @@ export function formOfPin({ name, replicationFactorMin, replicationFactorMax, ex
   }
 }
 
-/** Time in the time zone of the user, to the minute, as fields of a browser have it. */
+/** Formats a time for a `datetime-local` input: in the time zone of the user, to the minute. */
 function localTime(time: number): string {
   const offset = new Date(time).getTimezoneOffset() * 60_000
   return new Date(time - offset).toISOString().slice(0, 'yyyy-mm-ddThh:mm'.length)
 }
 
 /**
- * First field that the user has edited, and that another user has changed to another value meanwhile.
+ * Returns the first field that the user has edited and that another user has meanwhile changed to a different value.
  *
  * @param before - the form when the user began
  * @param current - the form of the pin as it is now
@@ -37,7 +37,7 @@ export function clashOf(before: PinForm, edited: PinForm, current: PinForm): Pin
   )
 }
 
-/** Only what was edited, so that changes of others are kept. */
+/** Returns only the edited fields, so that concurrent changes to other fields are kept. */
 export function changesOf(before: PinForm, edited: PinForm): PinChanges {
   const has = (field: PinField): boolean => edited[field] !== before[field]
   const { name, min, max, expiry, metadata } = edited
@@ -50,7 +50,10 @@ export function changesOf(before: PinForm, edited: PinForm): PinChanges {
   }
 }
 
-/** Changes for several pins. An empty field changes nothing, and metadata is added to that of each pin. */
+/**
+ * Returns the changes for several pins. An empty field changes nothing, and metadata is merged into each pin's
+ * metadata.
+ */
 export function bulkChangesOf(read: (field: string) => string): PinChanges {
   const before = { name: '', min: '', max: '', expiry: '', metadata: '' }
   const metadata = [read('metadata'), read('policy') && `${POLICY_KEY}=${read('policy')}`]
@@ -60,7 +63,7 @@ export function bulkChangesOf(read: (field: string) => string): PinChanges {
   return changesOf(before, { ...before, min: read('min'), max: read('max'), expiry: read('expiry'), metadata })
 }
 
-/** Entries that differ; null for those that were removed. */
+/** Returns the metadata entries that differ. A removed entry gets the value null. */
 function metadataChanges(
   before: ReadonlyMap<string, string>,
   after: ReadonlyMap<string, string>
@@ -82,7 +85,7 @@ function unquoted(text: string): string {
   }
 }
 
-/** @throws Error for a line that is no entry */
+/** @throws Error for a line that is not of the form `key=value` */
 function readEntries(text: string): ReadonlyMap<string, string> {
   const lines = text.split('\n').filter((line) => line.trim() !== '')
   return new Map(

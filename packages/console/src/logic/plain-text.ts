@@ -4,10 +4,10 @@ import { escapeControls } from '@ipfs-cluster/api'
 const REORDERING = /[\u200e\u200f\u061c\u202a-\u202e\u2066-\u2069]/g
 
 /**
- * Text from anyone, such as the name of a pin, as it can be shown in a line: hidden characters are visible, and a long
- * text is cut.
+ * Sanitizes untrusted text, such as the name of a pin, for display on one line. Escapes hidden characters, and
+ * truncates long text.
  *
- * @param max - largest number of characters
+ * @param max - the maximum number of characters
  */
 export function plainText(text: string, max: number): string {
   const start = text.length > max ? `${text.slice(0, max).replace(/[\ud800-\udbff]$/, '')}…` : text

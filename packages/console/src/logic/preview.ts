@@ -13,7 +13,7 @@ export function imageTypeOf(start: Uint8Array): string | undefined {
   return IMAGE_TYPES.find(([, offset, bytes]) => text.startsWith(bytes, offset))?.[0]
 }
 
-/** Text in the first bytes of a file; undefined if it is none. A character may be cut at their end. */
+/** Decodes the first bytes of a file, which may end within a character. Returns undefined if they are not text. */
 export function textOf(start: Uint8Array): string | undefined {
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(start, { stream: true })

@@ -26,7 +26,9 @@ export interface Replica {
   readonly state: ReplicationCondition
 }
 
-/** State of an erasure-coded pin that is not healthy, with which the error of its status begins on every peer. */
+/**
+ * Returns the state of an unhealthy erasure-coded pin. On every peer, the error of its status begins with that state.
+ */
 export function codedStateOf({ peerMap }: GlobalPinInfo): 'degraded' | 'unreadable' | undefined {
   const [first] = Object.values(peerMap)
   return (['degraded', 'unreadable'] as const).find((state) => first?.error.startsWith(`${state}: `))
@@ -37,27 +39,27 @@ export function replicasOf({ allocations, peerMap }: GlobalPinInfo): readonly Re
   const allocated = new Set(allocations)
   const replicas = Object.entries(peerMap).flatMap(([peer, { peername, status }]): Replica[] => {
     const state = CONDITIONS[status]
-    // A peer that does not respond may also be one without a replica.
+    // An unreachable peer does not count as a missing replica unless the pin is allocated to it.
     if (state === undefined || (allocated.size > 0 && !allocated.has(peer) && state !== 'there')) return []
     return [{ peer, peername, state }]
   })
-  // Lists have no entry for peers that are down.
+  // Status listings omit the peers that are down.
   const down = [...allocated].filter((peer) => !(peer in peerMap))
   return [...replicas, ...down.map((peer): Replica => ({ peer, peername: '', state: 'missing' }))]
 }
 
-/** True if a replica is lost or has failed, not if it is on its way. */
+/** True if a replica is lost or has failed. A replica that is queued or being pinned does not count. */
 export function lacksReplicas(info: GlobalPinInfo): boolean {
   return replicasOf(info).some(({ state }) => state === 'missing' || state === 'failed')
 }
 
-/** Peers that should have a replica and do not respond. Lists have no entry for those that are down. */
+/** Returns the allocated peers that do not respond. Status listings omit the peers that are down. */
 export function silentPeersOf({ allocations, peerMap }: GlobalPinInfo): readonly PeerId[] {
   const entries = new Map(Object.entries(peerMap))
   return (allocations ?? []).filter((peer) => (entries.get(peer)?.status ?? 'cluster_error') === 'cluster_error')
 }
 
-/** The first error of a peer that responds; empty without one. */
+/** Returns the first error that a reachable peer reports, or an empty string. */
 export function errorOf({ peerMap }: GlobalPinInfo): string {
   const failed = Object.values(peerMap).find(({ status, error }) => status !== 'cluster_error' && error !== '')
   return plainReason(failed?.error ?? '')

@@ -1,6 +1,6 @@
 import pMap, { pMapSkip } from 'p-map'
 
-/** Requests at a time. Browsers open only six connections, and the event stream needs one. */
+/** The number of concurrent requests. Browsers open only six connections, and the event stream needs one. */
 const CONCURRENCY = 4
 
 /** An item whose action has failed. */

@@ -1,6 +1,6 @@
 import type { HealthCheck, Overview } from '@ipfs-cluster/api'
 
-/** Answer to "is my data safe?", the worst that holds. */
+/** The answer to "is my data safe?": the worst health of any pin. */
 export type Verdict =
   | { readonly kind: 'empty' }
   | { readonly kind: 'safe' | 'uncertain' | 'reduced' | 'atRisk' | 'unavailable'; readonly pins: number }
@@ -11,10 +11,12 @@ export type Health = Exclude<Verdict['kind'], 'empty'>
 /** State of a health check, or of the whole cluster. */
 export type Severity = (typeof SEVERITIES)[number]
 
-/** The worst first. */
+/** The severities, the worst first. */
 const SEVERITIES = ['critical', 'warning', 'unknown', 'ok'] as const
 
-/** As in the `replicas` check, a pin is fine while it has its minimum number of replicas. */
+/**
+ * The severity of each verdict. As in the `replicas` check, a pin is fine while it has its minimum number of replicas.
+ */
 const SEVERITY_OF: Readonly<Record<Verdict['kind'], Severity>> = {
   empty: 'ok',
   safe: 'ok',
@@ -26,7 +28,7 @@ const SEVERITY_OF: Readonly<Record<Verdict['kind'], Severity>> = {
 
 const WORST_FIRST = ['unavailable', 'atRisk', 'uncertain', 'reduced', 'safe'] as const
 
-/** Number of stored pins by health, the best first. What is not known never counts as safe. */
+/** Counts the stored pins by health, the best first. A pin of unknown health never counts as safe. */
 export function pinsByHealth({ pins, erasure }: Pick<Overview, 'pins' | 'erasure'>): Record<Health, number> {
   const coded = erasure ?? { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
   const others = {

@@ -2,7 +2,7 @@ import { formatAge, formatDistance } from '../logic/format.ts'
 import { clockOffset } from './clock.ts'
 import { refreshes } from './live.ts'
 
-/** `5 min. ago`, for a time of this computer. A component that shows it is rendered again at each refresh. */
+/** Formats the age of a local time, such as `5 min. ago`. A component that calls this renders again at each refresh. */
 export function ageOf(time: number): string {
   void refreshes.value
   return formatAge(time, Date.now())
@@ -14,7 +14,7 @@ export function ageInCluster(time: number): string {
   return formatAge(time, Date.now() + clockOffset.value)
 }
 
-/** `in 5 min.`, for a time of the cluster. */
+/** Formats the wait until a time on the cluster's clock, such as `in 5 min.`. */
 export function timeUntil(time: number): string {
   void refreshes.value
   return formatDistance(Math.max(0, time - Date.now() - clockOffset.value))

@@ -11,7 +11,7 @@ import { onNoResponse, onResponse, silentSince } from './contact.ts'
 /** Milliseconds until a login expires. */
 const LOGIN_TIME = 12 * 3_600_000
 
-/** Milliseconds for a request, so that a peer that hangs is noticed. A search may scan millions of pins. */
+/** The request timeout in milliseconds, which detects a peer that hangs. A search may scan millions of pins. */
 const TIMEOUT = 60_000
 
 /** Milliseconds between two attempts to reach a peer that is down. */
@@ -39,7 +39,7 @@ export const caller: ReadonlySignal<WhoAmI | undefined> = identity
 /** Name of the caller. Unlike {@link caller}, it does not change with each refresh. */
 export const callerName: ReadonlySignal<string | undefined> = computed(() => identity.value?.name)
 
-/** As text, so that components render again only if the permissions differ. */
+/** The caller's permissions, joined into a string so that components render again only if the permissions change. */
 const permissions = computed(() => identity.value?.permissions.join() ?? '')
 
 /** True if the caller has a permission. The console hides everything that the peer would refuse. */
@@ -56,7 +56,11 @@ export const isLoggedIn: ReadonlySignal<boolean> = computed(() => token.value !=
 /** Client of the peer that serves this page. */
 export const client: ReadonlySignal<ClusterClient> = computed(() => openClient(pageFetch, TIMEOUT))
 
-/** Opens another client with the credentials of the user. @param timeout - milliseconds; 0: none */
+/**
+ * Opens another client with the credentials of the user.
+ *
+ * @param timeout - the timeout in milliseconds, or 0 for none
+ */
 export function openClient(fetch: typeof globalThis.fetch, timeout: number): ClusterClient {
   const auth = token.value === '' ? {} : { auth: { token: token.value } }
   return browserClient({ host: API, fetch, timeout, ...auth })
@@ -69,20 +73,24 @@ export async function loadCaller(signal: AbortSignal): Promise<void> {
   if (used === client.value) identity.value = loaded
 }
 
-/** Trades a password or the token of a user for a session token, so that the browser stores neither. */
+/** Exchanges a password or the token of a user for a session token, so that the browser stores neither. */
 export async function logIn(username: string, password: string): Promise<void> {
   await startSession(await clientFor(username, password).token({ for: LOGIN_TIME }))
 }
 
-/** A client with the credentials themselves instead of a session. @param username - empty if the password is a token */
+/**
+ * A client with the credentials themselves instead of a session.
+ *
+ * @param username - empty if the password is a token
+ */
 export function clientFor(username: string, password: string): ClusterClient {
   const isToken = username === '' && password.trim().startsWith(TOKEN_PREFIX)
   return browserClient({ ...PAGE_CLIENT, auth: isToken ? { token: password.trim() } : { username, password } })
 }
 
 /**
- * Keeps a token until the tab is closed. It is sent in a header: no other page can make the browser send it, as it could
- * with a cookie.
+ * Stores a token until the tab is closed. The token is sent in a header, because another page could make the browser
+ * send a cookie.
  */
 export async function startSession(issued: string): Promise<void> {
   const loaded = await browserClient({ ...PAGE_CLIENT, auth: { token: issued } }).access.whoami()
@@ -107,12 +115,16 @@ function setSession(issued: string, loaded: WhoAmI | undefined): void {
   })
 }
 
-/** True if a request failed since it had no valid login. */
+/** True if a request failed because it lacked a valid login. */
 export function isRefusal(error: unknown): boolean {
   return hasCode(error, 'ERR_UNAUTHORIZED', 'ERR_LOGIN_FAILED')
 }
 
-/** Asks for a login if a request failed for the lack of one. @returns true if it did */
+/**
+ * Asks for a login if a request failed because it lacked one.
+ *
+ * @returns true if a login is required
+ */
 export function requireLoginFor(error: unknown): boolean {
   if (isRefusal(error)) isRefused.value = true
   return isRefusal(error)
@@ -132,8 +144,8 @@ export async function untilAccepted(signal: AbortSignal): Promise<void> {
 }
 
 /**
- * Marks requests as those of a page with its own login, so that the browser opens no password box. Nothing is cached: it
- * could be read after the user has logged out.
+ * Marks each request as coming from a page with its own login, so that the browser opens no password prompt. Disables
+ * caching, because cached responses could be read after the user has logged out.
  */
 const pageFetch: typeof fetch = async (input, init) => {
   const headers = new Headers(init?.headers)

@@ -1,12 +1,14 @@
 import { signal } from '@preact/signals'
 import type { ReadonlySignal } from '@preact/signals'
 
-/** Milliseconds by which clocks may differ without a notice. Responses have the time in seconds. */
+/**
+ * The clock skew in milliseconds that is tolerated without a notice. The `Date` header is precise only to the second.
+ */
 const TOLERANCE = 60_000
 
 const offset = signal(0)
 
-/** Milliseconds by which the clock of the peer is ahead of the one of this computer; 0 if they agree. */
+/** Milliseconds by which the peer's clock is ahead of this computer's clock; 0 if they agree. */
 export const clockOffset: ReadonlySignal<number> = offset
 
 /** Compares the clocks by the time of a response. */

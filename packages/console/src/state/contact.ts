@@ -4,7 +4,7 @@ import type { ReadonlySignal } from '@preact/signals'
 const lastResponse = signal(Date.now())
 const isLost = signal(false)
 
-/** Time of the last response of a peer that does not respond any more; undefined while it does. */
+/** The time of the peer's last response if it has stopped responding; undefined while it responds. */
 export const silentSince: ReadonlySignal<number | undefined> = computed(() =>
   isLost.value ? lastResponse.value : undefined
 )

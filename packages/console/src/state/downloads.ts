@@ -2,15 +2,16 @@ import { API, sessionToken } from './api.ts'
 import { notify } from './notices.ts'
 
 /**
- * Has the browser save a file, or a directory as a tar archive. The browser streams it to the disk, and shows the progress.
- * Such a request has no headers of ours, and a URL would be logged, so the token travels in a form. An error opens in a new tab.
+ * Makes the browser save a file, or a directory as a tar archive. The browser streams it to the disk, and shows the
+ * progress. Such a request cannot carry custom headers, and a URL would be logged, so the token travels in a form. An
+ * error opens in a new tab.
  *
  * @param path - a CID, with a path below it
  * @param filename - name of the saved file, without `.tar`
  */
 export function download(path: string, filename: string, isDirectory: boolean): void {
   const names = path.toWellFormed().split('/')
-  // The browser would resolve it to another route.
+  // The browser would resolve `..` to another route.
   if (names.includes('..')) return notify('Cannot download this path, because it contains "..".', true)
   const query = new URLSearchParams(
     isDirectory ? { format: 'tar', filename: `${filename}.tar` } : { download: 'true', filename }

@@ -5,10 +5,10 @@ import { client } from './api.ts'
 
 const FAILED = TrackerStatusBits.pin_error | TrackerStatusBits.unpin_error | TrackerStatusBits.unexpectedly_unpinned
 
-/** Failed pins that are read. There may be millions, for few reasons. */
+/** The maximum number of failed pins that are read. Millions of pins may fail, but for only a few reasons. */
 export const MAX_FAILURES = 500
 
-/** Pins that have failed on some peer, with only those peers. */
+/** Loads the pins that have failed on some peer. Each status lists only the peers that failed. */
 export function loadFailures(signal: AbortSignal, count: number = MAX_FAILURES): Promise<readonly GlobalPinInfo[]> {
   return take(client.value.statusAll(FAILED, { signal }), count)
 }

@@ -4,8 +4,8 @@ import { readPreference } from './preferences.ts'
 import { useLoaded } from './use-loaded.ts'
 
 /**
- * URL of the gateway for links, without a trailing slash. Undefined if the user has chosen none, and this browser cannot
- * reach that of the peer. Only administrators can read its address.
+ * Returns the gateway URL for links, without a trailing slash. Returns undefined if the user has chosen no gateway and
+ * this browser cannot reach the peer's gateway. Only administrators can read the address of the peer's gateway.
  */
 export function useGatewayUrl(): string | undefined {
   const chosen = readPreference('gateway')

@@ -3,10 +3,10 @@ import type { ReadonlySignal } from '@preact/signals'
 import { client, needsLogin } from './api.ts'
 import { silentSince } from './contact.ts'
 
-/** Milliseconds between two reloads of what is shown while events arrive. */
+/** Milliseconds between two reloads of the displayed data while events arrive. */
 const PACE = 2_000
 
-/** Milliseconds between two reloads without events: free space and progress have none. */
+/** Milliseconds between two reloads without events. Changes of free space and progress cause no events. */
 const POLL_INTERVAL = 10_000
 
 /** Milliseconds until a broken event stream is opened again. */
@@ -14,15 +14,20 @@ const RETRY_DELAY = 5_000
 
 const counter = signal(0)
 
-/** Changes when data may have changed: after events, after actions of the user, and every few seconds. */
+/**
+ * A counter that increases when data may have changed: after events, after actions of the user, and every few seconds.
+ */
 export const refreshes: ReadonlySignal<number> = counter
 
-/** Reloads what is shown. */
+/** Reloads the displayed data. */
 export function refresh(): void {
   counter.value++
 }
 
-/** Omits `pin:complete` and `pin:failed`, which would make the peer poll every new pin. */
+/**
+ * The events that cause a reload. The list omits `pin:complete` and `pin:failed`, which would make the peer poll every
+ * new pin.
+ */
 const EVENTS = [
   'pin:put',
   'pin:delete',
@@ -55,7 +60,7 @@ export function followChanges(): void {
           refreshSoon()
         }
       } catch {
-        // Requests of the screens show what is wrong.
+        // The reload makes the screens show the error.
         if (!signal.aborted) refresh()
       }
       await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY))

@@ -4,7 +4,7 @@ import type { Loss } from '../logic/loss.ts'
 import { client } from './api.ts'
 import { useLoaded } from './use-loaded.ts'
 
-/** The effect of losing each of these peers that is up, by its ID; empty until it is known. */
+/** Returns the effect of losing each running peer, by peer ID. The map is empty until it has loaded. */
 export function useLosses(peers: readonly PeerOverview[]): ReadonlyMap<PeerId, Loss> {
   const ids = peers.filter(({ state }) => state === 'up').map(({ id }) => id)
   return useLoaded((signal) => loadLosses(ids, signal), [client.value, ids.join()]).value ?? new Map()

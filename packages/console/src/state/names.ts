@@ -24,7 +24,7 @@ export function useUserNames(): readonly string[] {
   return value.map(({ name }) => name)
 }
 
-/** Names of all peers by their ID, also of those that are down. Empty for the role `user`. */
+/** Returns the names of all peers by ID, including peers that are down. Empty for the role `user`. */
 export function usePeerNames(): ReadonlyMap<PeerId, string> {
   const { value = [] } = useLoaded(
     async (signal) => (can('cluster:read') ? client.value.knownPeers({ signal }) : []),

@@ -3,7 +3,7 @@ import { messageOf } from '../logic/message.ts'
 import { requireLoginFor } from './api.ts'
 import { refresh } from './live.ts'
 
-/** A message about something that the user has done. */
+/** A message about the result of a user's action. */
 export interface Notice {
   readonly text: string
   readonly isError: boolean
@@ -21,7 +21,7 @@ export function notify(text: string, isError = false): void {
   if (!isError) setTimeout(() => dismiss(notice), SHOWN_TIME)
 }
 
-/** Shows how a result differs from its request, until the user closes that. */
+/** Shows the warning of a result that differs from its request, until the user dismisses it. */
 export function notifyOfWarning({ warning }: { warning?: string | undefined }): void {
   if (warning !== undefined) notify(`Warning: ${warning}.`, true)
 }
@@ -31,10 +31,10 @@ export function dismiss(notice: Notice): void {
 }
 
 /**
- * Performs an action of the user, and reloads what is shown.
+ * Performs an action of the user, and reloads the displayed data.
  *
- * @param done - message for a success, if it has one
- * @returns why it failed; undefined if it succeeded
+ * @param done - the success message, if any
+ * @returns the error message, or undefined if the action succeeded
  */
 export async function attempt(action: () => Promise<unknown>, done: string | undefined): Promise<string | undefined> {
   try {
@@ -48,7 +48,11 @@ export async function attempt(action: () => Promise<unknown>, done: string | und
   }
 }
 
-/** Like {@link attempt}, and shows why it failed. @returns true if it succeeded */
+/**
+ * Like {@link attempt}, but also shows the error.
+ *
+ * @returns true if the action succeeded
+ */
 export async function perform(action: () => Promise<unknown>, done: string): Promise<boolean> {
   const failure = await attempt(action, done)
   if (failure !== undefined) notify(failure, true)

@@ -5,18 +5,22 @@ import { imageTypeOf, textOf } from '../logic/preview.ts'
 import { take } from '../logic/take.ts'
 import { client } from './api.ts'
 
-/** Bytes that are read of a text and of an image. */
+/** The maximum number of bytes that are read from a text file and from an image. */
 export const MAX_TEXT = 64_000
 const MAX_IMAGE = 16_000_000
 
-/** What can be shown of a file or directory. */
+/** The preview of a file or directory. */
 export type Preview =
   | { readonly kind: 'directory'; readonly entries: readonly FileInfo[]; readonly isCut: boolean }
   | { readonly kind: 'text'; readonly text: string; readonly isCut: boolean }
   | { readonly kind: 'image'; readonly image: Blob }
   | { readonly kind: 'encrypted' | 'other' }
 
-/** Reads the start of a file, or the first entries of a directory. @param path - a CID, with a path below it */
+/**
+ * Reads the start of a file, or the first entries of a directory.
+ *
+ * @param path - a CID, with a path below it
+ */
 export async function loadPreview(path: string, maxEntries: number, signal: AbortSignal): Promise<Preview> {
   const start = await readFile(path, MAX_TEXT, signal)
   // Below a plain root, encrypted content is a file like any other.
@@ -39,7 +43,11 @@ export async function loadPreview(path: string, maxEntries: number, signal: Abor
   return { kind: 'image', image: new Blob([image], { type }) }
 }
 
-/** True for a directory with only encrypted pages and their index. @param isCut - true if the index may be among further entries */
+/**
+ * True for a directory with only encrypted pages and their index.
+ *
+ * @param isCut - true if the index may be among further entries
+ */
 async function isEncrypted(
   path: string,
   entries: readonly FileInfo[],
@@ -51,7 +59,11 @@ async function isEncrypted(
   return client.value.contentStat(`${path}/${INDEX_NAME}`, { signal }).then(Boolean, () => false)
 }
 
-/** Reads at most `length` bytes. @returns undefined for a directory or a symbolic link */
+/**
+ * Reads at most `length` bytes.
+ *
+ * @returns undefined for a directory or a symbolic link
+ */
 async function readFile(
   path: string,
   length: number,
@@ -59,14 +71,16 @@ async function readFile(
 ): Promise<Uint8Array<ArrayBuffer> | undefined> {
   const chunks: Uint8Array<ArrayBuffer>[] = []
   let isFile = true
-  const onOpen = ({ isDirectory }: { readonly isDirectory: boolean }): void => void (isFile = !isDirectory)
+  const onOpen = ({ isDirectory }: { readonly isDirectory: boolean }): void => {
+    isFile = !isDirectory
+  }
   try {
     for await (const chunk of client.value.content(path, { length, signal, onOpen })) {
       if (!isFile) break
       chunks.push(new Uint8Array(chunk))
     }
   } catch (error) {
-    // An empty file has no range.
+    // A range request for an empty file fails.
     if (!hasCode(error, 'ERR_BAD_RANGE')) throw error
   }
   return isFile ? new Uint8Array(await new Blob(chunks).arrayBuffer()) : undefined

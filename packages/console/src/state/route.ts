@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals'
 import type { ReadonlySignal } from '@preact/signals'
 
-/** Place in the console: the part of the URL after `#`, so that it works below any path. */
+/** A location in the console. It is the part of the URL after `#`, so that the console works below any path. */
 export interface Route {
   /** First word of the path; empty for the overview. */
   readonly screen: string
@@ -16,10 +16,15 @@ export const route: ReadonlySignal<Route> = current
 
 addEventListener('hashchange', () => (current.value = parse(location.hash)))
 
-/** Link to a place. @param query - empty values are left out */
+/**
+ * Returns the link to a route.
+ *
+ * @param query - the query parameters. Empty values are omitted.
+ */
 export function linkTo(screen: string, item = '', query: Readonly<Record<string, string>> = {}): string {
   const given = new URLSearchParams(Object.entries(query).filter(([, value]) => value !== ''))
-  return `#/${screen}${item === '' ? '' : `/${encodeURIComponent(item)}`}${given.size === 0 ? '' : `?${given.toString()}`}`
+  const path = item === '' ? screen : `${screen}/${encodeURIComponent(item)}`
+  return given.size === 0 ? `#/${path}` : `#/${path}?${given.toString()}`
 }
 
 export function goTo(...place: Parameters<typeof linkTo>): void {
@@ -32,7 +37,7 @@ function parse(hash: string): Route {
   return { screen, item: decode(item), query: new URLSearchParams(query) }
 }
 
-/** Links that someone else wrote may be malformed. */
+/** Decodes a path segment, and tolerates malformed links from other sources. */
 function decode(text: string): string {
   try {
     return decodeURIComponent(text)

@@ -19,7 +19,10 @@ const SCREENS = {
 
 export type ScreenName = keyof typeof SCREENS
 
-/** The screens that the caller may open. The first one is their start: the overview, or else their aliases. */
+/**
+ * The screens that the caller may open. The first is the start screen: the overview if it is permitted, or else the
+ * aliases.
+ */
 export const permittedScreens: ReadonlySignal<readonly ScreenName[]> = computed(() => {
   const first = can('cluster:read') ? 'overview' : 'aliases'
   return [...new Set([first, ...Object.keys(SCREENS)] as ScreenName[])].filter((name) => can(SCREENS[name][1]))

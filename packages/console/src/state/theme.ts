@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals'
 import { readPreference, writePreference } from './preferences.ts'
 
-/** `light`, `dark`, or empty for that of the system. */
+/** The theme: `light`, `dark`, or empty for the system's theme. */
 export const theme = signal('')
 
 export function loadTheme(): void {

@@ -1,6 +1,6 @@
 /**
- * Creates a `fetch` that reports how much of the request was sent, which that of browsers does not. The response is read
- * as a whole.
+ * Creates a `fetch` that reports the upload progress, which the browser's `fetch` does not. The response is buffered
+ * completely.
  *
  * @param onSent - called with the number of bytes sent
  */

@@ -12,7 +12,7 @@ import { notify, notifyOfWarning } from './notices.ts'
 /** Content to add, with the options that were chosen for it. */
 interface Job extends UploadSource {
   readonly params: Partial<AddParams>
-  /** Makes the upload an edit of this alias. Its name is then the path. */
+  /** Makes the upload an edit of this alias. `name` is then the path within the alias. */
   readonly alias?: string
 }
 
@@ -21,13 +21,13 @@ export interface Upload extends Job {
   readonly state: 'waiting' | 'sending' | 'added' | 'failed'
   /** Bytes sent so far. At `size`, the peer is still building the DAG. */
   readonly sent: number
-  /** Root of the added content. An edit has none. */
+  /** The root of the added content. Absent for an edit. */
   readonly cid?: CID | undefined
-  /** Why it failed, or what is wrong although it was added; empty if nothing is. */
+  /** The reason for a failure, or a warning about added content. Empty if there is no problem. */
   readonly error: string
 }
 
-/** Uploads of this tab. They go on while other screens are open. */
+/** The uploads of this tab, which continue while other screens are open. */
 export const uploads = signal<readonly Upload[]>([])
 
 const aborts = new Map<number, AbortController>()
@@ -47,12 +47,12 @@ export function uploadToPath(alias: string, path: string, source: UploadSource):
   start({ ...source, name: path, params: {}, alias })
 }
 
-/** False for an upload with a file that was changed or deleted: it has to be chosen again. */
+/** True if a failed upload can be retried. A file that was changed or deleted must be chosen again. */
 export function canRetry({ state, entries }: Upload): boolean {
   return state === 'failed' && entries.length > 0
 }
 
-/** Sends a failed upload again. Blocks that the peer has already are not stored twice. */
+/** Sends a failed upload again. Blocks that the peer already stores are not stored twice. */
 export function retryUpload(failed: Upload): void {
   change(failed.id, { state: 'waiting', sent: 0, error: '' })
   enqueue(failed.id, failed)
@@ -107,7 +107,9 @@ async function send(id: number, source: Job, signal: AbortSignal): Promise<void>
   refresh()
 }
 
-/** Waits for the user if a login has expired. Only then are the files sent: a refusal might come after gigabytes. */
+/**
+ * Sends the files only after the peer has accepted the login, because a refusal might otherwise come after gigabytes.
+ */
 async function addOnceAccepted(id: number, source: Job, signal: AbortSignal): Promise<CID | undefined> {
   for (;;) {
     await untilAccepted(signal)
@@ -115,7 +117,7 @@ async function addOnceAccepted(id: number, source: Job, signal: AbortSignal): Pr
     try {
       return await add(id, source, signal)
     } catch (error) {
-      // The user may have logged in since it was sent.
+      // The next attempt checks the login, because the user may have logged in since the request was sent.
       if (!isRefusal(error)) throw error
       change(id, { state: 'waiting' })
     }

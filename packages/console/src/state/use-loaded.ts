@@ -2,27 +2,32 @@ import { useLayoutEffect, useState } from 'preact/hooks'
 import { requireLoginFor } from './api.ts'
 import { refreshes } from './live.ts'
 
-/** Data of a peer, and how current it is. */
+/** Data from a peer, with its age and the last error. */
 export interface Loaded<T> {
   /** The last data that arrived; undefined until then. */
   readonly value?: T
-  /** Why the last request failed; `value` is older then. */
+  /** The error of the last request. If it is set, `value` comes from an earlier request. */
   readonly error?: unknown
   /** Time of `value` in milliseconds. */
   readonly at?: number
-  /** True if `value` is that of earlier keys. */
+  /** True if `value` was loaded for earlier keys. */
   readonly isOutdated?: boolean
 }
 
 interface LoadOptions {
-  /** False for data that never changes, or is too expensive to be loaded whenever it may have changed. @default true */
+  /**
+   * False for data that never changes, or is too expensive to be loaded whenever it may have changed.
+   *
+   * @default true
+   */
   readonly isRenewed?: boolean
 }
 
 /**
- * Loads data, again whenever it may have changed. One request at a time: a slow peer is not asked more often.
+ * Loads data, and reloads it whenever it may have changed. Only one request runs at a time, so that requests do not
+ * pile up on a slow peer.
  *
- * @param keys - values that `load` depends on; when one changes, the data is outdated, and loaded again
+ * @param keys - the values that `load` depends on. When one changes, the data is marked as outdated and reloaded.
  */
 export function useLoaded<T>(
   load: (signal: AbortSignal) => Promise<T>,
@@ -30,7 +35,7 @@ export function useLoaded<T>(
   { isRenewed = true }: LoadOptions = {}
 ): Loaded<T> {
   const [loaded, setLoaded] = useState<Loaded<T>>({})
-  // Before the browser draws: the request leaves earlier.
+  // A layout effect runs before the browser paints, so the request starts earlier.
   useLayoutEffect(() => {
     const abort = new AbortController()
     const { signal } = abort

@@ -4,7 +4,10 @@ import type { NamedVersion } from '../logic/aliases.ts'
 import { can, client } from './api.ts'
 import { useLoaded } from './use-loaded.ts'
 
-/** Finds the aliases that have some pins as versions. Returns the newest such version of each alias; none until they are loaded. */
+/**
+ * Returns a function that finds the aliases that include a pin as a version, each with its newest such version. The
+ * function finds nothing until the aliases have loaded.
+ */
 export function useVersions(pins: readonly { readonly cid: CID }[]): (cid: CID) => NamedVersion[] {
   const { value: aliases = [] } = useLoaded(
     async (signal) => (pins.length > 0 && can('aliases:read') ? client.value.aliases.list({ signal }) : []),

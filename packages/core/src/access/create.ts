@@ -11,7 +11,7 @@ import { Tokens } from './tokens.ts'
 import { UserRates } from './user-rates.ts'
 import { Users } from './users.ts'
 
-/** Decides who can do what, and with which content. */
+/** The components that decide who can do what, and with which content. */
 export interface AccessParts {
   readonly users: Users
   readonly tokens: Tokens

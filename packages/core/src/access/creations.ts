@@ -19,7 +19,7 @@ import { NO_USER } from './tokens.ts'
 import type { Tokens } from './tokens.ts'
 import type { Users } from './users.ts'
 
-/** The creator of the objects that a caller makes. */
+/** Returns the creator to record in the objects that a caller creates. */
 export function creatorFor({ user, token }: Caller): Creator {
   const via = creatorsOf(token ?? {}).filter((name) => name !== user)
   return { createdBy: user, createdVia: via.length > 0 ? via : undefined }
@@ -30,7 +30,7 @@ export interface PeerList {
   isListed(peer: PeerId): boolean
 }
 
-/** Finds and revokes what a user has left behind. Does not check permissions. */
+/** Finds and revokes the objects that a user has created. Does not check permissions. */
 export class Creations {
   readonly #records: Records
   readonly #users: Users
@@ -44,7 +44,7 @@ export class Creations {
     this.#tokens = tokens
   }
 
-  /** The objects in effect that name a user as a creator. */
+  /** Lists the active objects that name a user as a creator. */
   async list(creator: string): Promise<Creation[]> {
     const found: Creation[] = []
     const add = (kind: string, id: string, description: string, { createdBy, createdVia }: Creator = {}): void => {
@@ -77,15 +77,15 @@ export class Creations {
   }
 
   /**
-   * Revokes all tokens of a user, and the invitations that they could have created with the tokens of others.
-   * The name can also be that of an administrator in service.json.
+   * Revokes all tokens of a user, and the invitations that they could have created with the tokens of others. The name
+   * can also belong to an administrator in service.json.
    *
    * @returns the trusted peers that name the user as a creator
    * @throws ClusterError `ERR_UNKNOWN_USER`, `ERR_RECORDS_INCOMPLETE`
    */
   async revokeTokens(user: string): Promise<Creation[]> {
     await this.#tokens.checkRecords()
-    // Such an administrator has no tokens, and can be configured on another peer.
+    // An administrator from service.json has no tokens, and can be configured on another peer.
     const isConfigured =
       !(await this.#records.has(USERS, user)) && (this.#users.isReserved(user) || (await this.list(user)).length > 0)
     if (!isConfigured) await this.#tokens.revokeAll(user)
@@ -105,17 +105,17 @@ export class Creations {
 
   /**
    * Revokes tokens, and deletes webhooks and keys. Users keep their accounts, and the tokens that others have issued.
-   * Peers stay trusted, because they can have the only replicas.
+   * Peers stay trusted, because they can store the only replicas.
    *
-   * @returns the objects of {@link list}
-   * @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer may have missed some
+   * @returns the objects that {@link list} found
+   * @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer may have missed some objects
    */
   async revoke(creator: string): Promise<Creation[]> {
     await this.#tokens.checkRecords()
     const found = await this.list(creator)
     const ids = (kind: string): string[] => found.filter((each) => each.kind === kind).map(({ id }) => id)
     await this.#records.change([
-      // Also covers the tokens that are being created on other peers.
+      // This record also revokes the tokens that are being created on other peers.
       REVOKED_CREATORS.put(creator, { at: Time.now() }),
       ...ids('webhook').map((id) => WEBHOOKS.delete(id)),
       ...ids('keys').map((name) => PUBLIC_KEYS.delete(name))

@@ -10,7 +10,7 @@ import { MAX_NAME_LENGTH } from './tokens.ts'
 import type { Tokens } from './tokens.ts'
 import type { Users } from './users.ts'
 
-/** Characters of the label that starts the name of a personal account. */
+/** The maximum length of the label that starts the name of a personal account. */
 const LABEL_LENGTH = 48
 
 type Changes = Pick<ClusterAccess, 'addUser' | 'changeUser' | 'createToken'>
@@ -62,7 +62,8 @@ export class Identities {
       .toLowerCase()
       .replaceAll(/[^a-z0-9._@-]+/g, '-')
       .replace(/^[._@-]+/, '')
-    // People can edit the label, and a partitioned peer cannot check that a name is free. The suffix keeps them apart.
+    // People can edit the label, and a partitioned peer cannot check that a name is free. The suffix keeps the names
+    // unique.
     const user = `${prefix.slice(0, LABEL_LENGTH) || 'user'}+${id.slice(0, IDENTITY_SUFFIX_LENGTH)}`
     if (await this.#records.has(USERS, user)) throw refusal(user, 'does not belong to this identity')
     await this.#records.change([IDENTITIES.put(id, { issuer, subject, user })])

@@ -4,23 +4,23 @@ import type { Logger, Startable } from '@ipfs-cluster/runtime'
 import { Ledger, LedgerMap } from '../state/index.ts'
 import type { LedgerStore } from '../state/index.ts'
 
-/** Milliseconds for which a use counts. It covers a weekly job. */
+/** Milliseconds for which a token counts as recently used. Long enough for a weekly job. */
 const RECENT = 8 * 86_400_000
 
 const MAX_TOKENS = 10_000
 
-/** Start of the names of tokens that an identity provider has granted. */
+/** The name prefix of the tokens that an identity provider has granted. */
 export const OIDC_TOKEN_PREFIX = 'oidc '
 
 export interface UsedToken {
   readonly token: TokenInfo
-  /** Unix milliseconds. */
+  /** The time of the last use in Unix milliseconds. */
   readonly usedAt: number
 }
 
-/** Remembers which tokens clients present to this peer, so that the `deadlines` check can ignore abandoned ones. */
+/** Records which tokens clients present to this peer, so that the `deadlines` check can ignore abandoned ones. */
 export class TokenUse implements Startable {
-  /** By token ID. */
+  /** The time of the last use in Unix milliseconds, by token ID. */
   readonly #times: LedgerMap
 
   constructor(datastore: LedgerStore, log: Logger) {

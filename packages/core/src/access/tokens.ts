@@ -21,18 +21,18 @@ import type { Users } from './users.ts'
 
 const TOKEN = new RegExp(`^${TOKEN_PREFIX}([0-9a-f]{16})_[0-9a-f]{48}$`)
 
-/** Valid tokens of one user. */
+/** The maximum number of valid tokens per user. */
 const MAX_TOKENS = 1000
 
 /** Milliseconds for which expired tokens stay, so that a peer whose clock is ahead does not delete valid tokens. */
 const EXPIRED_RETENTION = 86_400_000
 
-/** The user of an invitation by an administrator who is not a user. */
+/** The user name under which an invitation is stored if its creator is an administrator without a user record. */
 export const NO_USER = ''
 
 export const MAX_NAME_LENGTH = 255
 
-/** Seconds. Times have four digits for the year. */
+/** The maximum lifetime of a token in seconds. Timestamps allow only four digits for the year. */
 const MAX_LIFETIME = 100 * 365 * 86_400
 
 /** Milliseconds for which a request waits after the start, until the peer has merged the changes of the other peers. */
@@ -45,7 +45,7 @@ export type Login =
 
 /** Limits that a new token inherits from the credentials that create it. */
 export interface TokenOrigin extends Creator {
-  /** Unix milliseconds. @default no limit */
+  /** The latest allowed expiry in Unix milliseconds. @default no limit */
   readonly notAfter?: number | undefined
   /** See `TokenInfo.parent`. @default none */
   readonly parent?: string
@@ -156,10 +156,11 @@ export class Tokens {
   }
 
   /**
-   * Lists an invitation among the tokens of its creator. It has no secret here, and does not count toward their limit.
+   * Adds an invitation to the tokens of its creator. The record contains no secret, and does not count toward the
+   * creator's token limit.
    *
    * @param expires - Unix milliseconds
-   * @returns its ID
+   * @returns the ID of the invitation
    */
   async addInvitation(name: string, expires: number, { creator, createdBy, createdVia }: TokenOrigin): Promise<string> {
     const token: StoredToken = {
@@ -222,14 +223,17 @@ export class Tokens {
   async revokeAll(user: string): Promise<void> {
     await this.checkRecords()
     await this.#users.get(user)
-    // A creation deletes invalid tokens, which could hide a family from the listing.
+    // Creating a token deletes invalid tokens, which could hide a family from the listing.
     await this.#creations.run(user, async () => {
       const families = new Set((await this.list(user)).map(familyOf))
       await this.#records.change([...families].map((family) => REVOKED_FAMILIES.put(family, { at: Time.now() })))
     })
   }
 
-  /** Also deletes the invalid tokens of the user. Their revocations stay, so that a backup cannot restore them. */
+  /**
+   * Stores a token, and deletes the invalid tokens of its user. Their revocations stay, so that a backup cannot restore
+   * them.
+   */
   async #store(token: StoredToken): Promise<void> {
     const existing = await this.list(token.user)
     const invalid = existing.filter((each) => each.revoked || hasExpired(each))
@@ -274,7 +278,10 @@ export class Tokens {
     return { ...token, revoked: revocations.includes(true) }
   }
 
-  /** @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer has lost records, or has not merged those of others */
+  /**
+   * @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer has lost records, or has not merged the records of other
+   *   peers
+   */
   async checkRecords({ signal }: AbortOptions = {}): Promise<void> {
     if (!this.#hasCaughtUp) {
       await withDeadline(CATCH_UP_TIMEOUT, signal, (end) => this.#records.caughtUp({ signal: end })).then(

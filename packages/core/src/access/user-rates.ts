@@ -4,7 +4,10 @@ import { RateLimiter } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { AdmissionCheck, Change } from './admission/index.ts'
 
-/** `maxDelay` is in milliseconds. For requests, it covers the concurrency of a batch, which slows down instead of failing. */
+/**
+ * The rate limits per user. `maxDelay` is in milliseconds. For `requests`, it is long enough that a concurrent batch
+ * slows down instead of failing.
+ */
 const RATES = {
   account: { name: 'new tokens, sessions and keys', burst: 200, perSecond: 1, maxDelay: 0 },
   requests: { name: 'changes to pins', burst: 10_000, perSecond: 50, maxDelay: 30_000 },
@@ -34,7 +37,10 @@ const BYTES_PER_CHANGE = 1024
 export class UserRates {
   readonly #limiters: Partial<Record<Activity, RateLimiter<string>>> = {}
 
-  /** Revocations always pass. An upload calls {@link consume} itself, because it can have many roots. */
+  /**
+   * Applies the rate limits to a change. Revocations always pass. An upload calls {@link consume} itself, because it
+   * can have many roots.
+   */
   readonly check: AdmissionCheck = (change, { role, user = '', token }, options) => {
     if (role === 'user' && REQUEST_CHANGES.has(change.kind))
       return this.consume('requests', user, change.kind === 'pin' ? changesFor(change.options) : 1, options)
@@ -57,7 +63,10 @@ export class UserRates {
   }
 }
 
-/** The units of `requests` for writing a pin request. Oversized labels cost no more, because they are refused. */
+/**
+ * Returns the units of `requests` that writing a pin request costs. The cost is capped, because oversized labels are
+ * refused.
+ */
 export function changesFor(labels: Parameters<typeof labelsSize>[0]): number {
   return Math.min(1 + Math.floor(labelsSize(labels) / BYTES_PER_CHANGE), 16)
 }

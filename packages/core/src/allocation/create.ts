@@ -26,7 +26,7 @@ export interface AllocationDependencies {
   }
 }
 
-/** What this directory needs to know about the members, and about their content. */
+/** The information about the members and their content that allocation depends on. */
 export interface AllocationPeers {
   peers: {
     nameOf: (peer: PeerId) => string
@@ -45,7 +45,7 @@ export interface AllocationPeers {
   }
 }
 
-/** Chooses the peers of a pin. */
+/** The components that choose the peers of a pin. */
 export interface AllocationParts {
   readonly policies: Policies
   readonly space: SpaceGuard

@@ -7,8 +7,8 @@ export interface TagSource {
 }
 
 /**
- * Current failure domains of peers, by their tags. Each value of a tag is one, such as `tag:region=eu`; peers without
- * the tag form one as well.
+ * Returns a function that lists the current failure domains of a peer. Each value of a tag is a domain, such as
+ * `tag:region=eu`. The peers without the tag form a domain too.
  */
 export function failureDomainsOf(metrics: TagSource): (peer: PeerId) => readonly string[] {
   const tags = metrics

@@ -6,7 +6,7 @@ import { pinKey } from '../state/codec/index.ts'
 import { SIZES } from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
 
-/** Pins whose sizes are read at once. */
+/** The number of pins whose sizes are read at once. */
 const BATCH_SIZE = 1000
 
 /** Bytes to assume for a pin while no size is recorded. */

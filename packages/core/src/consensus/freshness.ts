@@ -10,14 +10,15 @@ export interface FreshnessComponents {
   records: Pick<Records, 'caughtUp' | 'isComplete' | 'pollFault'>
 }
 
-/** True if a peer has heard of changes of the pinset that it has not merged. */
+/** True if a peer has received announcements of pinset changes that it has not merged. */
 export function lacksChanges({ progress }: Pick<Consensus, 'progress'>): boolean {
   return progress !== undefined && progress.missing > 0
 }
 
 /**
- * The one definition of "up to date": a store has merged what the other peers had when this one started, and no change is
- * known to be missing or lost. That says nothing about the changes of peers that are unreachable.
+ * The one definition of "up to date": a store has merged the changes that the other peers stored when this peer
+ * started, and no change is known to be missing or lost. The definition does not cover the changes of unreachable
+ * peers.
  */
 export class Freshness implements Startable {
   readonly #components: FreshnessComponents
@@ -34,7 +35,7 @@ export class Freshness implements Startable {
       await replica.caughtUp?.(this.#stopping)
       this.#caughtUp.add(store)
     }
-    // They reject only at the stop.
+    // These promises reject only at the stop.
     void Promise.allSettled([wait('pinset', consensus), wait('records', records)])
   }
 
@@ -42,7 +43,7 @@ export class Freshness implements Startable {
     this.#stopping.abort()
   }
 
-  /** @returns undefined if all these stores are up to date */
+  /** Returns the reason why one of the stores is stale, or undefined if all of them are up to date. */
   whyStale(...stores: readonly Store[]): string | undefined {
     const stale = stores.find((store) => !this.#caughtUp.has(store) || !this.#isComplete(store))
     return stale && `this peer may lack changes to the ${stale}`

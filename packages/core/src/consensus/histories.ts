@@ -9,7 +9,11 @@ interface ReplicatedSets {
   records: Pick<Records, 'historyStatus'>
 }
 
-/** @returns undefined if a store cannot be read, so that reports about other problems still work */
+/**
+ * Reads the state of history compaction of the pinset and the records.
+ *
+ * @returns undefined if a store cannot be read, so that reports about other problems still work
+ */
 export async function readHistories(sets: ReplicatedSets): Promise<Histories | undefined> {
   try {
     const [pinset, records] = await Promise.all([sets.consensus.historyStatus?.(), sets.records.historyStatus()])

@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * Agreement of the peers of a cluster on the pinset. `interface.ts` is what every consensus offers; `consensus/crdt`
- * needs no leader and works while peers are offline, `consensus/raft` orders all changes through an elected leader.
+ * Agreement of the peers of a cluster on the pinset. `interface.ts` defines the common interface. `consensus/crdt`
+ * needs no leader and works while peers are offline. `consensus/raft` orders all changes through an elected leader.
  */
 export type * from './interface.ts'
 export { trustAdvice } from './trust-advice.ts'

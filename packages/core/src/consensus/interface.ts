@@ -14,15 +14,15 @@ export type { ChangeOptions, SyncProgress } from '@ipfs-cluster/merkle-crdt'
  * calls its {@link ConsensusHooks}.
  */
 export interface Consensus extends Startable {
-  /** The pinset as this peer knows it. Usable once started. */
+  /** This peer's copy of the pinset. Usable once started. */
   readonly state: PinState
 
   /** Resolves when the state can be relied upon: for CRDT at once, for Raft once the log is applied. */
   ready(options?: AbortOptions): Promise<void>
 
   /**
-   * Resolves when the changes that other peers announced first are merged, as far as they are available; soon if there
-   * is no other peer. Absent where {@link ready} waits for that.
+   * Resolves when the changes that other peers announced first are merged, as far as they are available. Resolves soon
+   * if there is no other peer. Absent where {@link ready} already waits for those changes.
    */
   caughtUp?(options?: AbortOptions): Promise<void>
 
@@ -43,33 +43,37 @@ export interface Consensus extends Startable {
   swapPin(before: Pin | undefined, pin: Pin, options?: SwapOptions): Promise<boolean>
 
   /**
-   * Removes a pin. Same guarantee as {@link logPin}. Removing an absent pin is no error.
+   * Removes a pin. Same guarantee as {@link logPin}. Removing an absent pin is not an error.
    *
    * @returns false if `ifUnchanged` is set, and the pin has changed or is absent
    */
   logUnpin(pin: Pin, options?: UnpinOptions): Promise<boolean>
 
   /**
-   * The versions of a pin that no unpin has revoked, latest first, including those that lost to a concurrent change.
-   * Absent where all changes are ordered.
+   * Returns the versions of a pin that no unpin has revoked, latest first, including those that lost to a concurrent
+   * change. Absent where all changes are ordered.
    */
   versions?(cid: CID): Promise<PinVersion[]>
 
   /**
-   * Merges the concurrent changes that have arrived. Until then, a pin can lack one of them for some seconds. Absent where
-   * all changes are ordered.
+   * Merges the concurrent changes that have arrived. Until then, a pin can lack one of them for some seconds. Absent
+   * where all changes are ordered.
    *
-   * @returns false if some have to wait for missing changes
+   * @returns false if some conflicts have to wait for missing changes
    */
   resolveConflicts?(): Promise<boolean>
 
   /** Members of the cluster, this peer included, in a stable order. */
   peers(options?: AbortOptions): Promise<PeerId[]>
 
-  /** True if that peer may change our pinset and call our trusted RPC methods. May change at any time: do not cache it. */
+  /**
+   * True if that peer may change our pinset and call our trusted RPC methods. May change at any time: do not cache it.
+   */
   isTrusted(peer: PeerId): boolean
 
-  /** True if an operator has revoked that peer, so that distrusting it is no mistake. Absent: none is. */
+  /**
+   * True if an operator has revoked that peer, so that distrusting it is not a mistake. If absent, no peer is revoked.
+   */
   isRevoked?(peer: PeerId): boolean
 
   /** Replaces the trusted and revoked peers, at any time. Absent where trust cannot be changed. */
@@ -80,12 +84,15 @@ export interface Consensus extends Startable {
   /** True while the changes of other peers cannot be stored, for example on a full disk. Absent with Raft. */
   readonly cannotMerge?: boolean
 
-  /** True while damage that was found at the start has cost changes. Absent where the log of a majority has them all. */
+  /**
+   * True while changes are missing because of damage that was found at the start. Absent where the log of a majority
+   * contains all changes.
+   */
   hasLoss?(): Promise<boolean>
 
   /**
-   * Height of the last heads that each trusted peer announced since the start; absent where peers announce none. A
-   * lower bound: a peer that has merged the changes of others since need not have announced that.
+   * Height of the last heads that each trusted peer announced since the start; absent where peers announce none. Each
+   * height is a lower bound: a peer may since have merged the changes of others without announcing them.
    */
   announcedHeights?(options?: AbortOptions): Promise<ReadonlyMap<PeerId, number>>
 
@@ -103,7 +110,7 @@ export interface Consensus extends Startable {
   /** State of history compaction; absent where the pinset is not a CRDT. */
   historyStatus?(): Promise<HistoryStatus>
 
-  /** The peer that orders the log and runs tasks that one peer does for all; absent where there is none. */
+  /** The peer that orders the log and runs the cluster-wide tasks; absent where there is no leader. */
   readonly leader?: PeerId | undefined
 
   /**
@@ -112,7 +119,7 @@ export interface Consensus extends Startable {
    */
   readonly outage?: Outage | undefined
 
-  /** Why this peer must not serve requests, with the next step: it has halted, or has the log of another cluster. */
+  /** Why this peer must not serve requests, with the next step: it has halted, or stores the log of another cluster. */
   readonly fault?: string | undefined
 
   /** Members that do not replicate the log, and so add nothing to the quorum. Only a leader reports other peers. */
@@ -122,8 +129,8 @@ export interface Consensus extends Startable {
   readonly quorum?: number
 
   /**
-   * Stops retrying changes that no peer has, {@link SyncProgress.unavailable}. One that a peer announces later is still
-   * merged. Absent where a peer is never behind.
+   * Stops retrying the changes that no peer stores, {@link SyncProgress.unavailable}. A change that a peer announces
+   * later is still merged. Absent where a peer is never behind.
    */
   giveUpUnavailable?(): Promise<void>
 
@@ -155,7 +162,7 @@ export interface Trust {
 
 export interface PutOptions extends ChangeOptions {
   /**
-   * Set if the CID is pinned already. If the pin keeps its placement, a concurrent change of that is kept.
+   * Set if the CID is pinned already. If the pin keeps its placement, a concurrent change of the placement is kept.
    *
    * @default false
    */
@@ -198,7 +205,7 @@ export interface ConsensusHooks {
   onDelete(cid: CID): void
   /** The consensus cannot continue before the peer is restarted. */
   onHalt?(reason: string): void
-  /** Names a peer in errors. @default its ID */
+  /** Returns the name of a peer for errors. @default the peer ID */
   readonly label?: (peer: PeerId) => string
   /**
    * Transactional outbox: writes that reach the disk in the same batch as the changes, so that the work they cause on

@@ -7,7 +7,10 @@ import { checkStorable, whyUnstorable } from '../state/codec/storable.ts'
 import { restamped, withUnknownControl } from '../state/index.ts'
 import type { Cause, Consensus, PutOptions, UnpinOptions } from './interface.ts'
 
-/** Each conflict means that another change has succeeded, so only a fault or a very busy pin reaches this. */
+/**
+ * Maximum attempts of one update. Each conflict means that another change has succeeded, so only a fault or a very busy
+ * pin reaches this limit.
+ */
 const MAX_ATTEMPTS = 1000
 
 /** Result of {@link PinWriter.update}. */
@@ -20,8 +23,8 @@ export interface Outcome<P extends Pin | undefined> {
 
 /**
  * The only code that changes the pinset; lint forbids other callers of the consensus. `put` and `remove` are
- * unconditional and can be batched, as in the Go release. Everything else is a compare-and-swap that reports its result.
- * A pin that could not be read back is refused with `ERR_BAD_REQUEST`.
+ * unconditional and can be batched, as in the Go release. Everything else is a compare-and-swap that reports its
+ * result. A pin that could not be read back is refused with `ERR_BAD_REQUEST`.
  */
 export class PinWriter {
   readonly #consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
@@ -36,7 +39,7 @@ export class PinWriter {
     this.#consensus = consensus
   }
 
-  /** Adds a pin for a client, in place of any other for its CID. */
+  /** Adds a pin for a client, and replaces any existing pin of its CID. */
   async put(pin: Pin, options?: PutOptions): Promise<void> {
     this.#checkWritable()
     checkStorable(pin)
@@ -54,8 +57,8 @@ export class PinWriter {
   }
 
   /**
-   * Reads a pin, edits it and writes it, again until no other change has come in between. An unchanged pin is written only
-   * for the cause `keep`.
+   * Reads a pin, edits it and writes it, and retries if another change came in between. An unchanged pin is written
+   * only for the cause `keep`.
    *
    * @param cause - a function if the cause depends on the edit
    * @param edit - receives undefined for an absent or unreadable pin, and returns undefined to write nothing
@@ -75,10 +78,11 @@ export class PinWriter {
       const wanted = typeof cause === 'string' ? cause : cause(before, pin)
       if (wanted !== 'keep' && isSamePin(before, pin)) return { pin, isWritten: false }
       this.#checkWritable(before)
-      // A Go peer can have written such a pin, which must still be repaired and moved.
+      // The check is skipped if the stored pin already fails it. A Go peer can have written such a pin, which must
+      // still be repaired and moved.
       if (before === undefined || whyUnstorable(before) === undefined) checkStorable(pin)
-      if (await this.#consensus.swapPin(before, restamped(pin, before), { ...options, cause: wanted }))
-        return { pin, isWritten: true }
+      const isSwapped = await this.#consensus.swapPin(before, restamped(pin, before), { ...options, cause: wanted })
+      if (isSwapped) return { pin, isWritten: true }
     }
     throw new ClusterError('ERR_BUSY', `cannot change ${cidToText(cid)}: other changes keep overwriting it. Try again`)
   }

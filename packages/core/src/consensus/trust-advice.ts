@@ -6,7 +6,7 @@ const MAX_NAMED = 10
 /**
  * Instructions for making a peer trust others, worded as the end of a sentence.
  *
- * @param peer - name of the peer that has to trust them
+ * @param peer - name of the peer that has to trust the others
  * @param isRaft - true under Raft, which trusts its members instead of `trusted_peers`.
  */
 export function trustAdvice(peer: string, others: readonly PeerId[], isRaft: boolean): string {

@@ -12,17 +12,17 @@ import type {
   ShardsComponents
 } from './shards/index.ts'
 
-/** Reads content from the peers that have it. */
+/** Reads content from the peers that store it. */
 export interface ClusterContent {
   /**
    * Opens the DAG below a CID for one reader.
    *
-   * @param options - the signal ends the read-ahead, and `memory` is charged for it
+   * @param options - the signal ends the read-ahead, and `memory` is charged for its buffers
    */
   open(root: CID, options?: OpenOptions): ContentSource
   /**
-   * Like {@link open}, for erasure-coded pins with lost shards, which IPFS nodes would search forever. Undefined for
-   * all other content, which IPFS nodes can fetch themselves.
+   * Opens an erasure-coded pin with lost shards, for which IPFS nodes would search forever. Works like {@link open}.
+   * Returns undefined for all other content, which IPFS nodes can fetch themselves.
    */
   openIncomplete(root: CID, options?: AbortOptions): Promise<ContentSource | undefined>
   /**

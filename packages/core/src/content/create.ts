@@ -22,7 +22,7 @@ import { DamageReports, LocalReplicas, ReplicaProofs, verifyPins } from './verif
 import type { AcceptedLosses, DamageRecord, VerifyComponents } from './verify/index.ts'
 import { Sampler } from './verify/sampler.ts'
 
-/** What this directory needs from the members of the cluster. */
+/** The information about cluster members, and the calls to them, that this directory needs. */
 export type ContentPeers = Pick<
   HoldingsWatchComponents,
   'peerId' | 'volunteers' | 'supplementary' | 'isTrusted' | 'isTrustedToStore' | 'member' | 'nodeOf'
@@ -47,7 +47,7 @@ export interface ContentParts {
   readonly accepted: AcceptedPins
   readonly lostPins: LostPins
   readonly holdings: HoldingsWatch
-  /** Number of failed pins of this peer that are the problem of their requester. */
+  /** Counts the failed pins of this peer whose content was never stored. Only their requester can fix them. */
   readonly neverStoredFailures: () => Promise<number>
   /** @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if the IPFS node would wait for blocks whose loss is accepted */
   readonly checkPinnable: (pin: Pin, options: AbortOptions) => Promise<void>

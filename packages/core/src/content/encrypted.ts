@@ -1,7 +1,7 @@
 /**
- * Tells encrypted content from plaintext, without a key. That guards against mistakes: a client can put anything behind the
- * first line of an age file. Uploads are checked before their blocks are stored, because an IPFS node serves every block
- * that it has.
+ * Distinguishes encrypted content from plaintext, without a key. The check only guards against mistakes: a client can
+ * put anything behind the first line of an age file. Uploads are checked before their blocks are stored, because an
+ * IPFS node serves every block that it stores.
  */
 import { AGE_VERSION_LINE, INDEX_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
 import type { AddEntry, Block } from '@ipfs-cluster/dag'
@@ -12,7 +12,7 @@ import type { CID } from 'multiformats/cid'
 
 const SIGNATURE = Buffer.from(AGE_VERSION_LINE)
 
-/** Entries of a directory whose names are checked. */
+/** Maximum number of directory entries whose names are checked. */
 const MAX_LISTED = 1000
 
 /** True for an age file, and for an encrypted directory. @throws if a block cannot be read */
@@ -28,13 +28,15 @@ export async function isEncryptedDag(blocks: BlockReader, root: CID, options: Ab
     }
     return await isAgeFile(blocks, await unixfsNode(blocks, index.cid, options), options)
   } catch (err) {
-    // It is not UnixFS, or has no index.
+    // The DAG is not UnixFS, or the directory lacks an index.
     if (err instanceof KuboError) return false
     throw err
   }
 }
 
-/** Passes on the entries of an upload. Throws `refusal` at the first one that is neither a directory nor an age file. */
+/**
+ * Passes on the entries of an upload. Throws `refusal` at the first one that is neither a directory nor an age file.
+ */
 export async function* onlyAgeFiles(entries: AsyncIterable<AddEntry>, refusal: Error): AsyncGenerator<AddEntry> {
   for await (const entry of entries) {
     if (entry.kind === 'directory') yield entry
@@ -46,7 +48,7 @@ export async function* onlyAgeFiles(entries: AsyncIterable<AddEntry>, refusal: E
 /**
  * Returns a check for the blocks of a CAR file. Only its first block with file data is known to begin a file.
  *
- * @param refusal - is thrown for plaintext
+ * @param refusal - the error to throw for plaintext
  */
 export function firstFileCheck(refusal: Error): (block: Block) => void {
   let isChecked = false

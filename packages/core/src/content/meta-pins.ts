@@ -9,7 +9,7 @@ import type { IpfsConnector } from '../ipfs/interface.ts'
 import { getVerified } from '../ipfs/ipfs-content.ts'
 import type { PinState } from '../state/interface.ts'
 
-/** Milliseconds for reading a cluster DAG. Short, since it is pinned on every peer. */
+/** Milliseconds for reading a cluster DAG. The timeout is short, because a cluster DAG is pinned on every peer. */
 export const CLUSTER_DAG_TIMEOUT = 10_000
 
 /** Sources for finding the child pins of a sharded pin. */
@@ -19,7 +19,7 @@ export interface MetaPinSources {
 }
 
 /**
- * Yields the shards of a sharded pin, then its cluster DAG. A cluster DAG with more shards than one block can link has
+ * Yields the shards of a sharded pin, then its cluster DAG. A cluster DAG with more shards than one block can link uses
  * a second level of blocks, which are not pinned themselves.
  *
  * @throws ClusterError `ERR_BAD_PIN` if the child pins cannot be found
@@ -47,14 +47,14 @@ export async function* childPinsOfClusterDag(
   options: AbortOptions
 ): AsyncIterable<CID> {
   const { state } = sources
-  // It is pinned on every peer, so it need not be searched in the network.
+  // The cluster DAG is pinned on every peer, so reading it needs no network search.
   const limited = { signal: withTimeout(CLUSTER_DAG_TIMEOUT, options.signal) }
   for (const link of await linksOf(sources, clusterDag, limited)) {
     if (await state.has(link, options)) {
       yield link
       continue
     }
-    // This may also be a shard that an interrupted unpin has removed, whose block is missing.
+    // The link may also point to a shard that an interrupted unpin has removed, whose block is missing.
     const shards = await linksOf(sources, link, limited).catch(() => [])
     options.signal?.throwIfAborted()
     for (const shard of shards) if (await state.has(shard, options)) yield shard
@@ -75,7 +75,7 @@ export async function* shardsOfClusterDag(
   const read = (cid: CID): Promise<CID[]> =>
     linksOf(sources, cid, { signal: withTimeout(CLUSTER_DAG_TIMEOUT, options.signal) })
   for (const link of await read(clusterDag)) {
-    // A block of the second level has no pin. Neither has a removed shard, whose links then name no pinned shards.
+    // A link without a pin is a second-level block or a removed shard. A removed shard links no pinned shards.
     const below = (await sources.state.has(link, options)) ? [] : await read(link)
     yield* below.length === 0 ? [link] : below
   }

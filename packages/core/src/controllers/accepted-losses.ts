@@ -1,8 +1,8 @@
 /**
  * Applies the accepted losses to this peer, and ends the acceptance of a block that has returned.
  *
- * States: the records have the accepted blocks. The `apply` key passes them to the IPFS node and to the record of damage. The
- * `returned` key searches the node for them.
+ * States: the records list the accepted blocks. The `apply` key passes them to the IPFS node and to the record of
+ * damage. The `returned` key searches the node for them.
  *
  * Invariant: an acceptance ends only after a peer has read the right bytes.
  *
@@ -24,7 +24,7 @@ import type { Controller } from './runtime/index.ts'
 const APPLY = 'apply'
 const RETURNED = 'returned'
 
-/** Milliseconds from a change until its key runs, because one acceptance or upload causes many. */
+/** Milliseconds from a change until its key runs, because one acceptance or upload causes many changes. */
 const DELAY = { apply: 100, returned: 2000 }
 
 export interface AcceptedLossComponents {
@@ -39,7 +39,7 @@ export interface AcceptedLossComponents {
 
 export function acceptedLossController(components: AcceptedLossComponents): Controller {
   const { log, events, records, losses, damaged, ipfs, tracker } = components
-  /** The number of blocks that the node has received last; undefined before the first time. */
+  /** The number of blocks that were last passed to the IPFS node; undefined before the first call. */
   let applied: number | undefined
 
   async function apply(options: AbortOptions): Promise<void> {
@@ -81,7 +81,7 @@ export function acceptedLossController(components: AcceptedLossComponents): Cont
       const search = (): void => void (losses.size > 0 && queue.add(RETURNED, DELAY.returned + losses.size))
       const subscriptions = [
         losses.events.on('change', () => queue.add(APPLY, DELAY.apply)),
-        // This peer can have been away when the loss was accepted.
+        // This peer may have been offline when the loss was accepted.
         losses.events.on('change', search),
         damaged.events.on('returned', search),
         events.on('pin:put', search)

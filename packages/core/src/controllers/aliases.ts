@@ -1,9 +1,10 @@
 /**
  * Activates and prunes the versions of aliases, and follows names.
  *
- * States: a version is *pending* until its content is replicated, then *ready*, and *obsolete* once no retention rule keeps
- * it. The newest ready one is *current*. A version that its owner has removed can be restored for a while. An alias that follows a name gets a new version when two lookups in a row agree on another CID. The peer that
- * created the newest version acts first: it has the version first, and its IPFS node can resolve the name.
+ * States: a version is *pending* until its content is replicated, then *ready*, and *obsolete* once no retention rule
+ * keeps it. The newest ready version is *current*. A version that its owner has removed can be restored for a while. An
+ * alias that follows a name gets a new version when two lookups in a row agree on another CID. The peer that created
+ * the newest version acts first: it receives the version first, and its IPFS node can resolve the name.
  *
  * Invariant: the current version is never pruned, and only replicated content that a gateway can serve becomes current.
  *
@@ -25,16 +26,16 @@ import type { Pinning } from '../operations/pin/pinning.ts'
 import type { PinRequests } from '../operations/requests/index.ts'
 import type { Controller } from './runtime/index.ts'
 
-/** Milliseconds until the first lookup after a start, and until the lookup that confirms a change, at most. */
+/** Maximum milliseconds until the first lookup after a start, and until the lookup that confirms a change. */
 const MAX_LOOKUP_DELAY = 30_000
 const LOOKUP_TIMEOUT = 60_000
 
 const MAX_ERROR_LENGTH = 500
 
-/** Followed aliases stay in the queue, so it must have space for those of the cluster and of many users. */
+/** Capacity of the queue. Followed aliases stay in it, so it must fit the aliases of the cluster and of many users. */
 const MAX_FOLLOWED = 100_000
 
-/** Milliseconds that the peer which removes a version has to finish that. */
+/** Milliseconds that the peer that removes a version gets to finish the removal. */
 const REMOVAL_DELAY = 3000
 
 export interface AliasComponents {
@@ -59,20 +60,20 @@ export function aliasController({ table, aliases }: Pick<AliasComponents, 'table
     backoff,
     watch: (queue) => table.changes.on('change', (name) => void (hasWork(name) && queue.add(name, backoff.initial))),
     keys: () => table.names().filter(hasWork),
-    async reconcile(name, { signal, age, owns }) {
+    async reconcile(name, { signal, age, coordinates }) {
       const { newest } = table.history(name)
       if (newest === undefined) return
-      // A new version is checked often again.
+      // A new version resets the backoff.
       age(`${newest.id} ${newest.alias.order.started}`)
-      if (owns(newest.cid, [newest.alias.peer])) await aliases.reconcile(name, { signal })
+      if (coordinates(newest.cid, [newest.alias.peer])) await aliases.reconcile(name, { signal })
       return hasWork(name) ? 'wait' : undefined
     }
   }
 }
 
 /**
- * Completes the removals of versions. A peer can stop during one, and a concurrent change of a version, such as its
- * activation, wins over it. Deletes the record of a removal when its content has long left the trash.
+ * Completes the removals of versions. A peer can stop during a removal, and a concurrent change of a version, such as
+ * its activation, wins over the removal. Deletes the record of a removal when its content has long left the trash.
  */
 export function removedVersionController({
   records,
@@ -96,19 +97,19 @@ export function removedVersionController({
       for await (const batch of records.list(REMOVED_VERSIONS, { signal }))
         yield* batch.filter(([, each]) => deadlineOf(each) <= Date.now() || isBack(each)).map(([id]) => id)
     },
-    async reconcile(id, { signal, owns }) {
+    async reconcile(id, { signal, coordinates }) {
       const removed = await records.get(REMOVED_VERSIONS, id)
       if (removed === undefined || !isVersion(removed.version)) return
       const { version } = removed
       if (isBack(removed)) {
-        if (!owns(version.cid) || !(await removalGate.allows({ signal }))) return 'wait'
+        if (!coordinates(version.cid) || !(await removalGate.allows({ signal }))) return 'wait'
         if (!(await records.has(REMOVED_VERSIONS, id))) return
         return requests.update(version, (stored) =>
           isVersion(stored) && isSameRun(stored, version) ? undefined : stored
         )
       }
       const deadline = deadlineOf(removed)
-      if (deadline <= Date.now() && owns(version.cid) && (await removalGate.allows({ deadline, signal })))
+      if (deadline <= Date.now() && coordinates(version.cid) && (await removalGate.allows({ deadline, signal })))
         await records.change([REMOVED_VERSIONS.delete(id)])
     }
   }
@@ -123,9 +124,12 @@ function nameOf({ owner, alias }: Version): string {
   return fullName({ owner, name: alias.name })
 }
 
-/** Has its own queue, so that slow lookups cannot delay a deployment. */
+/** Looks up the followed names. This controller has its own queue, so that slow lookups cannot delay a deployment. */
 export function aliasLookupController({ records, table, aliases, pinning }: AliasComponents): Controller {
-  /** A lookup returns no sequence number, so a stale record looks like a change. */
+  /**
+   * Changed CIDs that await a second lookup. A lookup returns no sequence number, so a stale record looks like a
+   * change.
+   */
   const candidates = new WeakMap<Version, CID>()
 
   async function lookUp(name: string, newest: Version, follow: FollowedName, signal: AbortSignal): Promise<void> {
@@ -150,11 +154,11 @@ export function aliasLookupController({ records, table, aliases, pinning }: Alia
       return table.changes.on('change', schedule)
     },
     keys: () => table.names().filter((name) => table.history(name).newest?.alias.follow !== undefined),
-    async reconcile(name, { signal, owns }) {
+    async reconcile(name, { signal, coordinates }) {
       const { newest } = table.history(name)
       if (newest?.alias.follow === undefined) return
       const interval = newest.alias.follow.interval * 1000
-      if (!owns(newest.cid, [newest.alias.peer])) return { after: interval }
+      if (!coordinates(newest.cid, [newest.alias.peer])) return { after: interval }
       const hadCandidate = candidates.has(newest)
       const error = await lookUp(name, newest, newest.alias.follow, signal).catch((err: unknown) =>
         messageOf(err).slice(0, MAX_ERROR_LENGTH)

@@ -56,7 +56,7 @@ export interface ControllersParts {
   readonly tasks: readonly Startable[]
 }
 
-/** Registers all controllers. A new one needs its file, and one `runtime.add` here. */
+/** Registers all controllers. A new controller needs its own file, and one `runtime.add` here. */
 export function createControllers(
   dependencies: ControllersDependencies,
   { peers, allocation, content, members, operations }: Omit<LowerParts, 'access'> & { operations: OperationsParts },
@@ -74,7 +74,7 @@ export function createControllers(
   } = dependencies
   const { policies, space, allocator } = allocation
   const { holdings, finder, replicas, proofs } = content
-  const { ownership, statuses, trust, removalGate } = members
+  const { coordination, statuses, trust, removalGate } = members
   const { removals, placements, publishing } = operations
   const { confirmations, childPins, pinning, replacements, adder, requests, aliases, aliasTable: table } = operations
   const { followerMode: isFollower = false, stateSyncInterval: interval = DEFAULT_STATE_SYNC_INTERVAL } = init
@@ -83,13 +83,16 @@ export function createControllers(
   const { state } = consensus
   const log = logger.forComponent('cluster')
 
-  const runtime = new ControllerRuntime({ log, state, events, freshness, facts, ownership }, { interval, isFollower })
+  const runtime = new ControllerRuntime(
+    { log, state, events, freshness, facts, coordination },
+    { interval, isFollower }
+  )
   const sizes = new Sizes(
-    { log, peerId, events, consensus, records, requests, ipfs, statuses, freshness, ownership },
+    { log, peerId, events, consensus, records, requests, ipfs, statuses, freshness, coordination },
     init
   )
   const transitions = new Transitions(
-    { log, state, records, policies, pinning, placements, adder, sizes, confirmations, ownership },
+    { log, state, records, policies, pinning, placements, adder, sizes, confirmations, coordination },
     interval
   )
   const scrub = new Scrub(
@@ -104,7 +107,7 @@ export function createControllers(
   runtime.add(pinRequestController({ ...operations, state, records, writer, events, removalGate }))
   runtime.add(releaseController({ ...operations, state, records, writer, events, removalGate }))
   runtime.add(unusedShardsController({ state, childPins, confirmations, removalGate }, releaseAfter))
-  runtime.add(orphanedShardsController({ peerId, state, ownership, peerTable, childPins, removalGate }))
+  runtime.add(orphanedShardsController({ peerId, state, coordination, peerTable, childPins, removalGate }))
   runtime.add(recentShardsController(pinning.recentShards))
   runtime.add(provisionalPins)
   runtime.add(trashController({ ...dependencies, log }))
@@ -122,7 +125,7 @@ export function createControllers(
   )
   runtime.add(drainVerification)
 
-  // Registers `repair`, `moves`, `supplements`, `shard-placement` and `drains`, which pass keys to each other.
+  // This registers `repair`, `moves`, `supplements`, `shard-placement` and `drains`, which pass keys to each other.
   const repair = new Repair(
     {
       ...memberCalls({ peers, consensus, metrics, trust, finder }),
@@ -133,7 +136,7 @@ export function createControllers(
       consensus,
       writer,
       withFactors: (pin) => pinning.withFactors(pin),
-      ownership,
+      coordination,
       allocator,
       policies,
       space,
@@ -145,7 +148,7 @@ export function createControllers(
   )
   const senders: Senders = {
     connected: () => peerTable.connectedWith('webhooks').map(({ id }) => id),
-    live: () => ownership.writers(),
+    live: () => coordination.writers(),
     remote: (peer) => remoteWebhookPeer(extensionRpc, peer)
   }
   const webhooks = new Webhooks({

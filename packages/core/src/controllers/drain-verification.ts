@@ -1,12 +1,12 @@
 /**
- * Verifies the pins for every peer while another peer is drained. They do not move, so no release checks them, and yet the
- * drained peer can have their only intact replica.
+ * Verifies the pins that are allocated to every peer while another peer is drained. These pins do not move, so no
+ * release checks them, and yet the drained peer can store their only intact replica.
  *
- * States: for each drain, this peer reads those pins once, in order, and each one that it completes later. While nothing
- * is left, it names the drained peer in its holdings.
+ * States: for each drain, this peer reads those pins once, in order, and each pin that it completes later. While
+ * nothing is left, it names the drained peer in its holdings.
  *
- * Invariant: a drain is complete only when every remaining peer has done so. Damage is repaired from the drained peer, or the
- * pin is reported as missing.
+ * Invariant: a drain is complete only when every remaining peer has done so. Damage is repaired from the drained peer,
+ * or the pin is reported as missing.
  *
  * Restart: the position and the later pins are in a ledger.
  */
@@ -40,7 +40,10 @@ export class DrainVerification implements Controller {
   readonly concurrency = 1
   readonly needs = ['pinset'] as const
   readonly #components: DrainVerificationComponents
-  /** By peer ID: the start of its drain, a space, and the key of the last verified pin. By pin key: a later pin. */
+  /**
+   * For a peer ID, stores the start of its drain, a space, and the key of the last verified pin. A pin key marks a pin
+   * that was completed later.
+   */
   readonly #ledger: Ledger
 
   constructor(components: DrainVerificationComponents) {
@@ -56,7 +59,7 @@ export class DrainVerification implements Controller {
       const add = (): void => queue.add(key)
       this.#ledger.put(key).then(add, add)
     }
-    // Only during a drain, because a listener makes every pin more expensive.
+    // The listener exists only during a drain, because it makes every pin more expensive.
     let unsubscribe: (() => void) | undefined
     const onFacts = (): void => {
       const peers = this.#drainedPeers()
@@ -118,13 +121,13 @@ export class DrainVerification implements Controller {
       .flatMap(({ peer }) => (this.#startOf(peer) === undefined ? [] : peer))
   }
 
-  /** @returns undefined unless another peer is being drained */
+  /** Returns the start of a peer's drain, or undefined if the peer is not being drained or is this peer. */
   #startOf(peer: PeerId): string | undefined {
     const state = this.#components.schedulingStates.get(peer)
     return state?.kind === 'drain' && peer !== this.#components.peerId ? String(state.at) : undefined
   }
 
-  /** @returns an empty text at the start of a drain */
+  /** Returns the key of the last verified pin, or an empty string at the start of a drain. */
   async #position(peer: PeerId): Promise<string> {
     const [startedAt, after = ''] = (await this.#ledger.get(peer))?.split(' ') ?? []
     return startedAt === this.#startOf(peer) ? after : ''

@@ -1,8 +1,8 @@
 /**
  * Keeps the IPNS names of aliases alive.
  *
- * States: a record is *signed* after a change of the current version, and again long before it expires. The gateways serve
- * it from then on. It is *published* once an IPFS node has sent it to its network.
+ * States: a record is *signed* after a change of the current version, and again long before it expires. The gateways
+ * serve it from then on. It is *published* once an IPFS node has sent it to its network.
  *
  * Invariant: only a change raises the sequence number, so a stale peer or a restored backup cannot roll a name back.
  *
@@ -16,10 +16,13 @@ import type { AliasTable, Publishing } from '../operations/aliases/index.ts'
 import { RELEASE_RETENTION } from '../operations/pin/defaults.ts'
 import type { Controller, Queue } from './runtime/index.ts'
 
-/** Names stay in the queue between their renewals, so it must have space for those of the cluster and of many users. */
+/**
+ * Capacity of the queues. Names stay queued between their renewals, so it must fit the names of the cluster and of many
+ * users.
+ */
 const MAX_NAMES = 100_000
 
-/** Milliseconds between two checks whether the later record of the network has expired. */
+/** Milliseconds between two checks of whether a newer record in the network has expired. */
 const RECHECK_INTERVAL = 10 * 60_000
 
 export interface IpnsComponents {
@@ -30,7 +33,7 @@ export interface IpnsComponents {
   removalGate: Pick<RemovalGate, 'allows'>
 }
 
-/** Signs records. Deletes the key of a removed alias when that has long left the trash. */
+/** Signs records. Deletes the key of a removed alias when the alias has long left the trash. */
 export function ipnsSigningController({ records, table, publishing, removalGate }: IpnsComponents): Controller {
   const deletionTime = (name: string): number | undefined => {
     const key = table.ipns.key(name)
@@ -45,7 +48,7 @@ export function ipnsSigningController({ records, table, publishing, removalGate 
     backoff: { initial: 1000, max: 60_000 },
     watch: (queue) => watchNames(table, queue),
     keys: () => table.ipns.names(),
-    async reconcile(name, { signal, age, owns }) {
+    async reconcile(name, { signal, age, coordinates }) {
       const deadline = deletionTime(name)
       const dueAt = deadline ?? publishing.signingTime(name)
       if (dueAt === undefined) return
@@ -54,7 +57,7 @@ export function ipnsSigningController({ records, table, publishing, removalGate 
       age(after > 0 ? 'idle' : 'due')
       if (after > 0) return { after }
       const publishers = publishing.publishers()
-      if (!owns(CID.parse(name), publishers === 'none' ? [] : publishers)) return 'wait'
+      if (!coordinates(CID.parse(name), publishers === 'none' ? [] : publishers)) return 'wait'
       if (deadline === undefined) await publishing.sign(name)
       else if ((await removalGate.allows({ deadline, signal })) && deletionTime(name) === deadline)
         await records.change(table.ipns.delete(name))
@@ -63,7 +66,7 @@ export function ipnsSigningController({ records, table, publishing, removalGate 
   }
 }
 
-/** Has its own queue, so that a slow network cannot delay the gateways. */
+/** Publishes signed records. This controller has its own queue, so that a slow network cannot delay the gateways. */
 export function ipnsPublishingController({ peerId, table, publishing }: IpnsComponents): Controller {
   return {
     name: 'ipns-publishing',
@@ -72,12 +75,12 @@ export function ipnsPublishingController({ peerId, table, publishing }: IpnsComp
     takeoverAfter: 60_000,
     watch: (queue) => watchNames(table, queue),
     keys: () => table.ipns.names().filter((name) => publishing.unannounced(name) !== undefined),
-    async reconcile(name, { signal, owns }) {
+    async reconcile(name, { signal, coordinates }) {
       const signed = publishing.unannounced(name)
       if (signed === undefined) return
       const publishers = publishing.publishers()
       if (publishers !== 'none' && !publishers.includes(peerId)) return 'wait'
-      if (!owns(CID.parse(name), publishers === 'none' ? [] : publishers)) return 'wait'
+      if (!coordinates(CID.parse(name), publishers === 'none' ? [] : publishers)) return 'wait'
       await publishing.announce(signed, { signal })
       return publishing.unannounced(name) && { after: RECHECK_INTERVAL }
     }

@@ -2,8 +2,8 @@
  * Verifies the pins of this peer slowly in the background, and repairs damage that this or any other check has found.
  *
  * States: the `scrub` task reads one pin after the other, in rounds. A *damaged* pin is verified again by the
- * `block-repair` controller, with backoff, until its blocks are restored. If damage remains, that controller also searches
- * the other pins for links to it.
+ * `block-repair` controller, with backoff, until its blocks are restored. If damage remains, that controller also
+ * searches the other pins for links to it.
  *
  * Invariant: only the first repair of a pin reads at full speed.
  *
@@ -49,7 +49,9 @@ const REPAIR_DELAY = 30_000
 /** Milliseconds between two writes of the progress. */
 const SAVE_INTERVAL = 10_000
 
-/** The key of the search for further pins that link damaged blocks. No key of the pinset has lowercase letters. */
+/**
+ * The queue key of the search for further pins that link damaged blocks. No key of the pinset has lowercase letters.
+ */
 const LINKS = 'links'
 
 const STORED_TYPES = PinTypeBits.pin | PinTypeBits['shard-pin'] | PinTypeBits['clusterdag-pin']
@@ -90,7 +92,7 @@ export interface ScrubComponents {
 
 export interface ScrubInit {
   /**
-   * Milliseconds from the start of a round to the start of the next; 0 disables them.
+   * Milliseconds from the start of a round to the start of the next; 0 disables the rounds.
    *
    * @default 30 days
    */
@@ -147,7 +149,7 @@ export class Scrub implements Controller, Startable {
     return this.#interval > 0 || (await this.#components.ipfs.scrubsItself?.(options)) === true
   }
 
-  /** True if the current round has outlasted its interval, or if the last one has skipped pins. */
+  /** True if the current round has outlasted its interval, or if the last round has skipped pins. */
   get isOverdue(): boolean {
     if (this.#progress === undefined || this.#isLeftToNode) return false
     const { startedAt, after, hasSkipped = false } = this.#progress
@@ -214,7 +216,11 @@ export class Scrub implements Controller, Startable {
     this.#searched = revision
   }
 
-  /** @throws the error if the IPFS node is down, since all remaining pins would be skipped */
+  /**
+   * Logs that a pin could not be verified.
+   *
+   * @throws the error if the IPFS node is down, since all remaining pins would be skipped
+   */
   #skip(cid: CID, err: unknown, { signal }: AbortOptions): void {
     signal?.throwIfAborted()
     if (isNodeUnreachable(err)) throw err
@@ -224,14 +230,18 @@ export class Scrub implements Controller, Startable {
   /** Continues the current round, or begins one if it is due. */
   async run(options: AbortOptions = {}): Promise<void> {
     if (this.#interval === 0) return
-    let progress = (this.#progress ??= await this.#load())
+    this.#progress ??= await this.#load()
+    let progress = this.#progress
     const age = Date.now() - progress.startedAt
     // The age is negative if the clock was set back.
     const interval = progress.hasSkipped === true ? Math.min(this.#interval, DAY) : this.#interval
     if (progress.after === undefined && age >= 0 && age < interval) return
     this.#isLeftToNode = (await this.#components.ipfs.scrubsItself?.(options)) === true
     if (this.#isLeftToNode) return
-    if (progress.after === undefined) progress = this.#progress = { startedAt: Date.now(), isFirst: false, after: '' }
+    if (progress.after === undefined) {
+      progress = { startedAt: Date.now(), isFirst: false, after: '' }
+      this.#progress = progress
+    }
     try {
       while (progress.after !== undefined) await this.#verifyPage(progress, options)
     } finally {
@@ -257,9 +267,9 @@ export class Scrub implements Controller, Startable {
   }
 
   /**
-   * Logs a failure, so that the scrub continues with the next pin.
+   * Verifies a pin. A failure is only logged, so that the scrub continues with the next pin.
    *
-   * @returns `unpinned` if the IPFS node has not pinned it, which the pin tracker reports and corrects
+   * @returns `unpinned` if the IPFS node has not pinned the CID, which the pin tracker reports and corrects
    * @throws ClusterError if the IPFS node is down, since the round would skip all remaining pins
    */
   async #verify(cid: CID, options: ReadOptions & VerifyOptions): Promise<'verified' | 'unpinned' | 'failed'> {
@@ -287,7 +297,7 @@ export class Scrub implements Controller, Startable {
         }
       }
     } catch {
-      // There is none, or it is damaged: start again.
+      // The progress is absent or damaged, so the scrub starts again.
     }
     return { startedAt: Date.now(), isFirst: true, after: '' }
   }

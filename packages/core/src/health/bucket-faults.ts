@@ -34,7 +34,7 @@ export function bucketAdvice(peers: readonly PeerOverview[]): string {
     .join('; ')
 }
 
-/** @returns undefined if no peer has a bucket */
+/** Describes the bytes that are not yet uploaded. Returns undefined if no peer uses a bucket. */
 export function describeBacklog(peers: readonly PeerOverview[]): string | undefined {
   const backlogs = peers.flatMap(({ bucketBacklog }) => bucketBacklog ?? [])
   return backlogs.length === 0 ? undefined : `${backlogs.reduce((sum, bytes) => sum + bytes)} bytes not yet uploaded`

@@ -4,7 +4,7 @@ import { clusterChecks, comparisons } from './cluster-checks.ts'
 import type { Check, ClusterState, Problem } from './interface.ts'
 import { namesOf } from './names.ts'
 
-/** From the most urgent to the least. */
+/** The states of a check, from the most urgent to the least. */
 const URGENCY: readonly string[] = ['critical', 'warning', 'unknown', 'ok']
 
 const NO_PROBLEM = { state: 'ok', advice: '', peers: [] } as const
@@ -28,7 +28,10 @@ export function healthChecks(state: ClusterState): HealthCheck[] {
   }))
 }
 
-/** Recommends what to do about the problems of a cluster, the most urgent first. Each step has its first reason. */
+/**
+ * Recommends what to do about the problems of a cluster, the most urgent first. A step that fixes several problems
+ * names only the first.
+ */
 export function nextSteps(state: ClusterState): NextStep[] {
   const steps = new Map<string, NextStep>()
   for (const { name, text, advice } of evaluate(state)) {
@@ -51,7 +54,7 @@ function evaluate(state: ClusterState): Result[] {
       const text = skipped.length === 0 ? ok : `${ok}; not checked on ${namesOf(skipped)}`
       return { name, ...NO_PROBLEM, text, detail, ...(check.isDisabled?.(state) && { disabled: true }) }
     }
-    // A peer that does not know yet which others are online takes them for lost.
+    // A peer that has just started cannot yet determine which peers are online, and would report them as lost.
     const isCertain = problem !== 'unknown' && problem.isCertain === true
     const isPremature = !state.isSettled && !isCertain && clusterChecks.some((each) => each === check)
     if (isPremature || problem === 'unknown') return unknownResult(check, state, isPremature)
@@ -67,7 +70,7 @@ function unknownResult({ name, ok, awaited }: Check, state: ClusterState, isPrem
     isPremature ? state.peers.filter((peer) => peer.state !== 'up') : [],
     awaited?.(state) ?? all.filter(({ id }) => state.inconclusive.includes(id)),
     state.peers.filter((peer) => peer.state !== 'up'),
-    // Otherwise, this peer has not finished its own count.
+    // If no other peer is the cause, this peer has not finished its own count.
     all.filter(({ id }) => id === state.peer)
   ]
   const causes = candidates.find(({ length }) => length > 0) ?? []
@@ -82,7 +85,7 @@ function unknownResult({ name, ok, awaited }: Check, state: ClusterState, isPrem
   }
 }
 
-/** Start of a problem as the peers that have it report; undefined if none does. */
+/** Returns the earliest start of a problem that the peers report; undefined if no peer reports one. */
 function failingSince(name: string, peers: readonly Pick<PeerOverview, 'problems'>[]): Time | undefined {
   const times = peers.flatMap(({ problems }) => problems[name] ?? []).filter(({ isZero }) => !isZero)
   return times.toSorted((a, b) => a.toMilliseconds() - b.toMilliseconds())[0]

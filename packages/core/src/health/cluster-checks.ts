@@ -13,7 +13,7 @@ import { admissionCheck, factsProblem, privacyCheck, settingsCheck } from './con
 /** Maximum number of sentences in the text of a check. */
 const MAX_SENTENCES = 3
 
-/** Heights by which a peer may be behind: changes take a moment to reach all. */
+/** Maximum difference in height by which a peer may be behind, because changes take a moment to reach all peers. */
 const MAX_LAG = 100
 
 /** Maximum number of different numbers of replicas in a text. */
@@ -71,7 +71,7 @@ const replicas: ClusterCheck = {
       `list the pins with "ipfs-cluster-ctl pin ls --replicas ${state}", then run "ipfs-cluster-ctl status --why CID"`
     if (unavailable > 0) {
       const text = `${counted(unavailable, 'pin')} ${has(unavailable)} no replica`
-      // The peers that are down may never have had the content.
+      // The peers that are down may never have stored the content.
       const first = lost.length === 0 ? '' : `restart ${namesOf(lost)}. If that does not help, `
       return { state: 'critical', text, advice: first + inspect('unavailable'), ...common }
     }
@@ -168,7 +168,7 @@ const members: ClusterCheck = {
         peers: idsOf(unreachable)
       }
     }
-    // Peers under maintenance are expected back, and drained ones are not, unless they may have last replicas.
+    // Peers under maintenance are expected back, and drained peers are not, unless they may store last replicas.
     const down = peers.filter(
       ({ state, schedulingState, retained = 0 }) =>
         state === 'down' && schedulingState !== 'maintenance' && (schedulingState !== 'drain' || retained > 0)
@@ -198,7 +198,7 @@ const repair: ClusterCheck = {
   ok: 'no repair is blocked',
   find({ repair: { failed, reasons }, peers, isComplete }) {
     if (failed === 0) return undefined
-    // Each peer counts the pins that it owns.
+    // Each peer counts the pins that it coordinates.
     const isExact = isComplete && peers.every(({ state }) => state !== 'unreachable')
     const count = `${isExact ? '' : 'at least '}${counted(failed, 'pin')}`
     const text = `cannot repair ${count}, because no peer is available for a new replica`
@@ -212,7 +212,7 @@ const repair: ClusterCheck = {
   }
 }
 
-/** A peer that misses announcements does not know that it lacks changes. */
+/** Compares the heights of the peers, because a peer that misses announcements cannot detect that it lacks changes. */
 const height: ClusterCheck = {
   name: 'height',
   severity: 'warning',
@@ -242,7 +242,10 @@ const clock: ClusterCheck = {
   }
 }
 
-/** The Go release and this one may run side by side; different releases of either may not know all of each other. */
+/**
+ * The Go release and this implementation may run side by side. Different releases of the same implementation may not
+ * support all of each other's features.
+ */
 const versions: ClusterCheck = {
   name: 'versions',
   severity: 'warning',
@@ -294,7 +297,7 @@ function has(count: number): string {
   return count === 1 ? 'has' : 'have'
 }
 
-/** A revoked peer cannot take replicas again. */
+/** Advises a restart, or a replacement for revoked peers, which cannot take replicas again. */
 function restart(peers: readonly PeerOverview[]): string {
   return `${areRevoked(peers) ? 'add a peer to replace' : 'restart'} ${namesOf(peers)}`
 }
@@ -303,7 +306,10 @@ function areRevoked(peers: readonly PeerOverview[]): boolean {
   return peers.every(({ trust }) => trust === 'revoked')
 }
 
-/** A command gets the ID of a peer, because its name can be ambiguous, or unknown after its removal. */
+/**
+ * Advises a restart or a drain. The command uses the ID of a peer, because its name can be ambiguous, or unknown after
+ * its removal.
+ */
 function restartOrDrain(peers: readonly PeerOverview[]): string {
   const [id = ''] = idsOf(peers)
   return `${restart(peers)}, or move the pins with "ipfs-cluster-ctl peers drain ${id}"`
@@ -315,7 +321,7 @@ function restartOrReplace(peers: readonly PeerOverview[]): string {
   return `${restart(peers)}. If the machine is lost, run "ipfs-cluster-ctl peers rm --revoke ${id}", and invite a new peer`
 }
 
-/** Number of pins by replicas, the fewest first. */
+/** Describes how many pins have each number of replicas, the fewest replicas first. */
 function replicasLeft({ byReplicas }: PinsOverview): string {
   const fewest = Object.entries(byReplicas).slice(0, MAX_COUNTS)
   const counts = fewest.map(

@@ -55,7 +55,7 @@ export const admissionCheck: ClusterCheck = {
   find({ peers, followers, quorum, facts, isComplete }) {
     const [uninvited] = followers.filter(({ trust }) => trust === 'untrusted')
     if (uninvited !== undefined) {
-      // By its ID, because it can claim any name.
+      // The peer is named by its ID, because it can claim any name.
       const advice = `if you operate it, run "ipfs-cluster-ctl peers set --trust ${uninvited.id}". Otherwise, rotate the secret`
       return warning([uninvited], `${uninvited.id} has the cluster secret, but was not invited`, advice)
     }

@@ -17,7 +17,7 @@ import { deadlinesCheck } from './deadlines.ts'
 import * as checks from './peer-checks.ts'
 import { HealthRegistry } from './registry.ts'
 
-/** Milliseconds for which a pin can be queued. */
+/** Milliseconds after which a queued pin counts as stuck. */
 const MAX_WAIT = 6 * 3_600_000
 
 /** Free bytes below which a datastore cannot be written reliably. */
@@ -35,7 +35,9 @@ export interface HealthDependencies {
   swarm: Pick<IpfsSwarm, 'hasUnconnectedMembers'>
 }
 
-/** Registers the checks that a peer makes of itself. Those of the whole cluster are listed in `cluster-checks.ts`. */
+/**
+ * Registers the checks that a peer makes of itself. The checks of the whole cluster are listed in `cluster-checks.ts`.
+ */
 export function createHealth(
   { peerId, disk, network, consensus, records, facts, tracker, swarm, nodeWatch }: HealthDependencies,
   parts: { access: AccessParts; content: ContentParts; members: MembersParts; controllers: ControllersParts }

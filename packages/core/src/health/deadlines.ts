@@ -1,4 +1,7 @@
-/** The times by which someone has to act: the expiry of certificates and of tokens in use, and the next run of a job. */
+/**
+ * The times by which an operator has to act: the expiry of certificates and of tokens in use, and the next run of a
+ * job.
+ */
 import { quote, Time } from '@ipfs-cluster/api'
 import type { Alias, Deadline, PeerOverview } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
@@ -11,7 +14,7 @@ const DAY = 86_400_000
 /** Maximum milliseconds between the warning and the expiry. */
 const MAX_NOTICE = 14 * DAY
 
-/** Deadlines in the report of a peer. */
+/** Maximum number of deadlines in the report of a peer. */
 export const MAX_DEADLINES = 10
 
 /** The TLS certificate that an API serves. Times are in Unix milliseconds. */
@@ -19,7 +22,7 @@ export interface ServedCertificate {
   /** Validity of the certificate of the chain that expires first. */
   readonly notBefore: number
   readonly notAfter: number
-  /** Why its files cannot be loaded again. @default they can */
+  /** Why the files of the certificate cannot be reloaded. @default no error */
   readonly error?: string | undefined
 }
 
@@ -37,7 +40,7 @@ export class Deadlines {
     this.#components = components
   }
 
-  /** @param api - its section in `service.json` */
+  /** @param api - the section of the API in `service.json` */
   setCertificate(api: string, certificate: ServedCertificate): void {
     this.#certificates.set(api, certificate)
   }
@@ -77,25 +80,33 @@ export const deadlinesCheck: PeerCheck = {
   }
 }
 
-/** ACME clients renew a certificate when a third of its lifetime is left, so a quarter means that a renewal is late. */
+/**
+ * Returns how long before an expiry the warning starts. ACME clients renew a certificate when a third of its lifetime
+ * is left, so a quarter means that a renewal is late.
+ */
 function noticeFor(lifetime: number): number {
   return Math.min(lifetime / 4, MAX_NOTICE)
 }
 
-/** Milliseconds after its last use for which a token counts as in use. One that lasts days may serve a nightly job. */
+/**
+ * Milliseconds after its last use for which a token counts as in use. A token that lasts days may serve a nightly job.
+ */
 function idleLimitFor(lifetime: number): number {
   return lifetime < DAY ? noticeFor(lifetime) : MAX_NOTICE
 }
 
 function certificateDeadline(api: string, { notBefore, notAfter, error }: ServedCertificate, now: number): Deadline {
-  // Clients reject a certificate that is not valid yet like an expired one.
+  // Clients reject a certificate that is not valid yet like an expired certificate.
   if (now < notBefore)
     return deadline('certificate', api, now, now, `it is not valid before ${timeOf(notBefore).toString()}`)
   const warnAt = notAfter - noticeFor(notAfter - notBefore)
   return deadline('certificate', api, notAfter, error === undefined ? warnAt : Math.min(warnAt, now), error)
 }
 
-/** Skips a token that was replaced: it has not been used since its user created another one that is in use. */
+/**
+ * Returns the deadlines of the tokens in use. Skips a replaced token: a token that has not been used since its user
+ * created another token that is in use.
+ */
 function tokenDeadlines(used: readonly UsedToken[], now: number): Deadline[] {
   const newest = new Map<string, number>()
   for (const { token } of used)
@@ -123,7 +134,10 @@ function timeOf(milliseconds: number): Time {
   return Time.fromDate(new Date(milliseconds)).truncate()
 }
 
-/** A token concerns one client, and any user could present an expired one. */
+/**
+ * True if a deadline has locked out all clients. A token concerns only one client, and any user could present an
+ * expired token.
+ */
 function locksOut({ kind, at }: Deadline, now: number): boolean {
   return kind === 'certificate' && at.toMilliseconds() <= now
 }
@@ -137,7 +151,10 @@ interface ReportedDeadline {
   readonly peer: PeerOverview
 }
 
-/** The most urgent first. Several peers can report the same token or alias. */
+/**
+ * Returns the deadlines of the peers, the most urgent first. Several peers can report the same token or alias, which is
+ * listed once.
+ */
 function dueOn(peers: readonly PeerOverview[]): ReportedDeadline[] {
   const all = peers.flatMap((peer) => (peer.deadlines ?? []).map((each) => ({ deadline: each, peer })))
   const keyOf = ({ deadline: { kind, name }, peer }: ReportedDeadline): string =>

@@ -1,2 +1,2 @@
-/** Free bytes on the disk of the datastore below which it counts as nearly full. */
+/** Free bytes on the disk of the datastore below which the disk counts as nearly full. */
 export const MIN_FREE_DISK: number = 1024 ** 3

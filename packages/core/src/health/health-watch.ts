@@ -8,7 +8,7 @@ import type { ClusterState } from './interface.ts'
 
 export interface HealthWatchComponents {
   log: Logger
-  /** The state as far as this peer knows it without asking others. */
+  /** Reads the state of the cluster from local data, without querying other peers. */
   localState(options: AbortOptions): Promise<ClusterState>
   /** Called with the state of each round, before its checks. */
   onState?: ((state: ClusterState) => void) | undefined
@@ -20,9 +20,9 @@ export interface HealthWatchComponents {
 
 /** Times in milliseconds. */
 export interface HealthWatchInit {
-  /** Between two rounds of checks. */
+  /** Time between two rounds of checks. */
   interval: number
-  /** From the start of this peer until all peers that are online have sent it their metrics. */
+  /** Time from the start of this peer until all peers that are online have sent it their metrics. */
   settleTime: number
 }
 
@@ -39,7 +39,10 @@ export function isSharedCheck(name: string): boolean {
   return SHARED.has(name)
 }
 
-/** Repeats the checks of the cluster and of this peer, logs when one changes its state, and remembers since when. */
+/**
+ * Repeats the checks of the cluster and of this peer, logs when a check changes its state, and records the time of that
+ * change.
+ */
 export class HealthWatch implements Startable {
   readonly #components: HealthWatchComponents
   readonly #settleTime: number
@@ -59,7 +62,7 @@ export class HealthWatch implements Startable {
     })
   }
 
-  /** True if this peer has been running for long enough to know which others are online. */
+  /** True if this peer has been running for long enough to determine which other peers are online. */
   get isSettled(): boolean {
     return performance.now() - this.#startedAt >= this.#settleTime
   }

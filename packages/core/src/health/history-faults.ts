@@ -20,7 +20,7 @@ const COMPACTION: HistoryFault = {
   advice: (names) => `check the disk and the log of ${names}`
 }
 
-/** The most urgent first. */
+/** The faults, the most urgent first. */
 const FAULTS: readonly HistoryFault[] = [
   {
     name: 'stranded',
@@ -67,9 +67,9 @@ const FAULTS: readonly HistoryFault[] = [
 export const HISTORY_FAULTS: readonly string[] = FAULTS.map(({ name }) => name)
 
 /**
- * The faults of either set.
+ * Returns the faults of the pinset and of the records.
  *
- * @param histories - undefined if they cannot be read, which also prevents compaction
+ * @param histories - undefined if the histories cannot be read, which also prevents compaction
  */
 export function findHistoryFaults(histories: Histories | undefined): string[] {
   if (histories === undefined) return [COMPACTION.name]

@@ -2,8 +2,8 @@
  * @packageDocumentation
  *
  * Named checks of a cluster. Each problem has one text and one advice, which the REST API, overviews, the log and the
- * doctor show. A peer checks itself and reports its problems on request; the others follow from its metrics, from
- * the pinset and from the versions and the trust of the peers.
+ * doctor show. A peer checks itself and reports its problems on request; the other problems follow from its metrics,
+ * from the pinset and from the versions and the trust of the peers.
  *
  * @example
  * for (const { name, state, text } of healthChecks(clusterState)) console.log(state, name, text)

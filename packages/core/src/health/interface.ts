@@ -8,7 +8,7 @@ import type { NodeNetwork } from '../members/metrics.ts'
 export interface WriteFailure {
   /** True for pins without options. */
   readonly isDefault: boolean
-  /** True if only this peer refuses them. @default false */
+  /** True if only this peer refuses these pins. @default false */
   readonly isLocal?: boolean
   readonly reason: string
 }
@@ -42,15 +42,15 @@ export interface ClusterState extends Omit<Overview, 'next'> {
   /** The checks whose results the peers report in `problems`. */
   readonly peerChecks: readonly Check[]
   readonly repair: Pick<RepairProgress, 'failed' | 'reasons'>
-  /** Peers whose clocks are wrong, each with a sentence about it. */
+  /** Peers with clock skew, each with a sentence that describes it. */
   readonly clocks: ReadonlyMap<PeerId, string>
   /** False if only this peer was queried, so that nothing is known about the versions and the trust of the others. */
   readonly isComplete: boolean
-  /** False until all peers that are online have sent their metrics to this one, which has just started. */
+  /** False until all peers that are online have sent their metrics to this peer, which has just started. */
   readonly isSettled: boolean
 }
 
-/** Facts that a peer reads once for its report and for all its checks. Those that are not known are absent. */
+/** Facts that a peer reads once for its report and for all its checks. Unknown facts are absent. */
 export interface PeerFacts {
   /** Why the IPFS node does not respond; empty if it does. */
   readonly ipfsError?: string
@@ -78,19 +78,23 @@ export interface PeerFacts {
 }
 
 /**
- * A problem that a check has found. It is `critical` if stored content is unavailable, if clients cannot read or write, or
- * if pinset data is lost. It is a `warning` if that will happen unless someone acts.
+ * A problem that a check has found. It is `critical` if stored content is unavailable, if clients cannot read or write,
+ * or if pinset data is lost. It is a `warning` if that will happen unless an operator acts.
  */
 export interface Problem {
   /** `unknown` if the check can explain why it has no result yet. */
   readonly state: 'unknown' | 'warning' | 'critical'
   readonly text: string
-  /** Figures about it. */
+  /** Figures about the problem. */
   readonly detail?: string
-  /** What to do, as an imperative; empty if the cluster solves the problem itself. */
+  /** The fix, as an imperative; empty if the cluster solves the problem itself. */
   readonly advice: string
   readonly peers?: readonly PeerId[]
-  /** True if it does not depend on which peers are online, so that it counts right after a start. @default false */
+  /**
+   * True if the problem does not depend on which peers are online, so that it counts right after a start.
+   *
+   * @default false
+   */
   readonly isCertain?: boolean
 }
 
@@ -103,11 +107,11 @@ export interface Check {
   readonly detail?: ((state: ClusterState) => string | undefined) | undefined
   /** The peers that a passing result does not cover. @default none */
   readonly skipped?: ((state: ClusterState) => readonly PeerOverview[]) | undefined
-  /** The peers whose missing reports make a result unknown. @default those whose replicas cannot be counted */
+  /** The peers whose missing reports make a result unknown. @default the peers whose replicas cannot be counted */
   readonly awaited?: ((state: ClusterState) => readonly PeerOverview[]) | undefined
   /** True if the cluster does not use the feature that the check covers. @default false */
   readonly isDisabled?: ((state: ClusterState) => boolean) | undefined
-  /** @returns undefined if there is no problem; `unknown` if the state does not tell */
+  /** Looks for the problem. Returns undefined if there is none, and `unknown` if the state is inconclusive. */
   find(state: ClusterState): Problem | 'unknown' | undefined
 }
 
@@ -124,12 +128,12 @@ export interface PeerCheck extends Omit<Check, 'find'> {
   readonly after?: number
   /** True if the facts come from the IPFS node, and are unknown while it is down. @default false */
   readonly needsNode?: boolean
-  /** An error counts as a failure. */
+  /** Tests for the problem. An error counts as a failure. */
   readonly isFailing: (facts: PeerFacts) => boolean | Promise<boolean>
   /** @param names - peers that have the problem */
   readonly text: (names: string, peers: readonly PeerOverview[]) => string
   readonly advice: (names: string, peers: readonly PeerOverview[], state: ClusterState) => string
 }
 
-/** A check whose condition needs a component, and is added when it is registered. */
+/** A check whose condition needs a component, and is added when the check is registered. */
 export type CheckTexts = Omit<PeerCheck, 'isFailing'>

@@ -30,7 +30,7 @@ export function emptyReport(peer: Pick<ReportedPeer, 'id' | 'peername' | 'state'
 /** Reply of a member to the queries of an overview. */
 export interface MemberReply {
   readonly peer: ReportedPeer
-  /** Peers that the member does not trust. Absent if it does not report them, as Go peers. */
+  /** Peers that the member does not trust. Absent if the member does not report them, like a Go peer. */
   readonly distrusts?: readonly PeerId[] | undefined
   /** See {@link PeerReport.stalled}. */
   readonly stalled?: readonly PeerId[] | undefined
@@ -42,7 +42,7 @@ export interface MemberReply {
   readonly isRefusing: boolean
   /** True if the member is up, but its report has failed. @default false */
   readonly isUnreported?: boolean
-  /** See {@link PeerReport.isScrubbed}. Absent if it was not asked. */
+  /** See {@link PeerReport.isScrubbed}. Absent if the member was not queried. */
   readonly isScrubbed?: boolean
 }
 
@@ -77,7 +77,7 @@ export async function queryMember(
   }
 }
 
-/** What this peer knows of a member without asking it. */
+/** Builds the reply of a member from local data, without querying it. */
 export function presumedReply(peer: PeerId, isOnline: boolean): MemberReply {
   return { peer: emptyReport({ id: peer, peername: '', state: isOnline ? 'up' : 'unreachable' }), isRefusing: false }
 }
@@ -139,7 +139,9 @@ export function withTrustedHeights(
   )
 }
 
-/** Adds the problem `consensus` to running members that the leader reports as stalled. Go peers report none themselves. */
+/**
+ * Adds the problem `consensus` to running members that the leader reports as stalled. Go peers report none themselves.
+ */
 export function withStalled(replies: readonly MemberReply[]): MemberReply[] {
   const stalled = new Set(replies.flatMap((reply) => reply.stalled ?? []))
   return replies.map((reply) => {
@@ -157,8 +159,8 @@ export function flagGoApis(peer: PeerOverview): PeerOverview {
 /**
  * Adds to each peer the members that it should trust but does not.
  *
- * Nobody has to trust a follower, but Go followers look like other members. So a peer counts as a writer if another member
- * trusts it, or if it is known not to be a follower.
+ * No peer has to trust a follower, but Go followers look like other members. So a peer counts as a writer if another
+ * member trusts it, or if it is known not to be a follower.
  */
 export function withDistrust(
   replies: readonly MemberReply[],

@@ -3,7 +3,7 @@ import type { PeerOverview } from '@ipfs-cluster/api'
 /** Maximum number of peer names in a sentence. The others are counted. */
 const MAX_NAMES = 3
 
-/** Length of a shortened peer ID. All IDs begin with the same characters, so it must be longer than those. */
+/** Length of a shortened peer ID. All IDs begin with the same characters, so it must be longer than that prefix. */
 const SHORT_ID = 16
 
 type NamedPeer = Pick<PeerOverview, 'id' | 'peername'>

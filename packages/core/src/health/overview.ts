@@ -60,9 +60,9 @@ export interface OverviewComponents {
   erasure: SafetyComponents['erasure'] & Pick<ClusterErasure, 'shardsPerPeer'>
   holdings: Pick<ClusterHoldings, 'latest' | 'lastReport'>
   repair: Pick<ClusterRepair, 'progress'>
-  /** Peers whose clocks are wrong, each with a sentence about it. */
+  /** Peers with clock skew, each with a sentence that describes it. */
   clocks: () => ReadonlyMap<PeerId, string>
-  /** False until this peer knows which others are online. */
+  /** False until this peer can determine which other peers are online. */
   isSettled: () => boolean
 }
 
@@ -75,7 +75,7 @@ export interface OverviewInit {
 
 export interface StateOptions extends AbortOptions {
   /**
-   * Use only what this peer knows of the others.
+   * Uses only local data, and queries no other peer.
    *
    * @default false
    */
@@ -105,7 +105,7 @@ export async function readState(
   const trustOf = (peer: PeerId): string => peerTable.get(peer).trust
   const isKnownWriter = (peer: PeerId): boolean => (peer === peerId ? !isFollower : trustOf(peer) === 'untrusted')
   const online = withDistrust(withStalled(withTrustedHeights(replies, isTrusted)), { peerId, isKnownWriter })
-  // A share is one of the pins for every peer.
+  // Shares apply only to the pins that are allocated to every peer.
   const shares = pins.total > 0 && pins.allocatedEverywhere === 0 ? new Map<PeerId, number>() : reportedShares(metrics)
   const facts = components.facts.current
   const needsCredentials = components.records.hasUsers || facts.requiresCredentials
@@ -146,7 +146,7 @@ export async function readState(
   const writers = all.flatMap(({ id, trust }) => (trust === 'trusted' ? id : []))
   const otherTrusted = [...new Set(listed).difference(new Set(writers))]
   const followers = all.filter((peer) => isOptional(peer) && peer.state !== 'down')
-  // Each peer repairs only the pins that it owns.
+  // Each peer repairs only the pins that it coordinates.
   const repair = components.repair.progress()
   const others = replies.filter(({ peer }) => peer.id !== peerId && isTrusted(peer.id))
   return {
@@ -205,7 +205,10 @@ export function overviewOf(state: ClusterState): Overview {
   return { ...overview, peers: [...overview.peers, ...followers].sort(byName), next: nextSteps(state) }
 }
 
-/** Content that no peer can find is the problem of the user who has deployed it. */
+/**
+ * Hides the versions of an alias whose pending content no peer can find. That is a problem of the user who has deployed
+ * it, not of the cluster.
+ */
 async function withoutNeverStored({ consensus, holdings }: OverviewComponents, aliases: Alias[]): Promise<Alias[]> {
   const pendingKey = ({ versions: [newest] }: Alias): string => (newest?.state === 'pending' ? pinKey(newest.cid) : '')
   const keys = aliases.map(pendingKey).filter(Boolean)
@@ -237,7 +240,7 @@ export function groupsOf(
   })).sort((a, b) => Number(a.value === '') - Number(b.value === '') || compareText(a.value, b.value))
 }
 
-/** For each draining peer without allocations that may have last replicas, their number. Later peers can be omitted. */
+/** Counts the possible last replicas on each draining peer without allocations. Peers beyond a limit are omitted. */
 async function countLastReplicas(
   { consensus, holdings, schedulingStates }: OverviewComponents,
   unallocated: readonly PeerId[],

@@ -393,7 +393,7 @@ function freeShareOf({ repoSize = 0n, storageMax = 0n }: PeerFacts): number {
   return storageMax > 0n ? 1 - Number(repoSize) / Number(storageMax) : 1
 }
 
-/** The sentence that tells how to remove the first peer that is down; empty if all are up. */
+/** Returns a sentence about how to remove the first peer that is down; empty if all peers are up. */
 function lostPeerAdvice({ peers }: ClusterState): string {
   const down = peers.find(({ state }) => state === 'down')
   return down === undefined ? '' : `. If ${nameOf(down)} is lost, run "ipfs-cluster-ctl peers rm ${down.id}"`
@@ -410,12 +410,17 @@ function missingChangesAdvice(names: string): string {
   )
 }
 
-/** The other peers take over the work of an IPFS node that has failed. */
+/**
+ * Returns `critical` only if all running peers fail, because the other peers take over the work of a failed IPFS node.
+ */
 function ifAllPeersFail(failing: readonly PeerOverview[], { peers }: ClusterState): Problem['state'] {
   return peers.every((peer) => peer.state !== 'up' || failing.includes(peer)) ? 'critical' : 'warning'
 }
 
-/** The replicas on a node that does not respond count as unknown, so the `replicas` check does not report them. */
+/**
+ * Like {@link ifAllPeersFail}, but also `critical` if pins may be unavailable. The replicas on a node that does not
+ * respond count as unknown, so the `replicas` check does not report them.
+ */
 function ifNoPeerServes(failing: readonly PeerOverview[], state: ClusterState): Problem['state'] {
   return state.possiblyUnavailable > 0 ? 'critical' : ifAllPeersFail(failing, state)
 }

@@ -3,7 +3,7 @@ import type { PeerOverview } from '@ipfs-cluster/api'
 import type { Check, ClusterState, PeerCheck, PeerFacts } from './interface.ts'
 import { namesOf } from './names.ts'
 
-/** The checks that this peer makes of itself. Other peers receive only the names of those that fail. */
+/** The checks that this peer makes of itself. Other peers receive only the names of the checks that fail. */
 export class HealthRegistry {
   readonly #checks = new Map<string, PeerCheck>()
   /** Unix milliseconds since which each check has been failing. */
@@ -20,12 +20,14 @@ export class HealthRegistry {
     return Array.from(this.#checks.values(), acrossPeers)
   }
 
-  /** The problems that another peer reports, without those of checks that only other releases have. */
+  /** Filters the problems that another peer reports, and drops the checks that only other releases define. */
   known(problems: Readonly<Record<string, Time>>): Record<string, Time> {
     return Object.fromEntries(Object.entries(problems).filter(([name]) => this.#checks.has(name)))
   }
 
   /**
+   * Runs all checks.
+   *
    * @param now - Unix milliseconds
    * @returns the start of each problem that has lasted long enough to count, by check
    */

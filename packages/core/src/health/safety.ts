@@ -18,7 +18,7 @@ export interface SafetyComponents {
 
 export interface SafetyOptions extends AbortOptions {
   /**
-   * Peers to count as offline, to learn what their loss would mean.
+   * Peers to count as offline, to assess the effect of their loss.
    *
    * @default none
    */
@@ -31,7 +31,10 @@ export interface SafetyOptions extends AbortOptions {
   isCached?: boolean
 }
 
-/** Counts the pins and erasure-coded pins by what the IPFS nodes hold. Every health report is based on this. */
+/**
+ * Counts the pins and erasure-coded pins by the replicas that the IPFS nodes hold. Every health report is based on
+ * this.
+ */
 export async function assessSafety(
   components: SafetyComponents,
   options?: SafetyOptions & Pick<Safety, 'outdated'>
@@ -51,7 +54,7 @@ export async function assessReplicas(
     countReplicas(state, holders, { ...options, without, isBehind }),
     erasure.counts(holders, without)
   ])
-  // A live owner was promised the content, whether or not the pinset has its pin.
+  // A live owner was promised the content, whether or not the pinset contains its pin.
   const unpinned = (await owners?.countUnpinned()) ?? 0
   const pins = { ...replicas.pins, unavailable: replicas.pins.unavailable + unpinned }
   const safety = {

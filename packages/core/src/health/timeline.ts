@@ -8,18 +8,20 @@ const MAX_PEERS = 10
 
 type Member = Pick<PeerOverview, 'id' | 'peername' | 'state' | 'schedulingState'>
 
-/** Keeps the latest changes that matter to an operator in memory. Omits pins, which would displace all other entries. */
+/**
+ * Keeps the latest changes that matter to an operator in memory. Omits pins, which would displace all other entries.
+ */
 export class Timeline {
   readonly #entries: TimelineEntry[] = []
   #members: ReadonlyMap<PeerId, Member> | undefined
 
-  /** Newest first. */
+  /** Returns the entries, newest first. */
   list(): TimelineEntry[] {
     return this.#entries.toReversed()
   }
 
   onCheck({ name, state, text, peers }: HealthCheck): void {
-    // Each of these peers gets an entry of its own.
+    // The `peers` check is skipped, because each of its peers gets an entry of its own.
     if (name !== 'peers') this.#add('check', state, text, peers)
   }
 
@@ -62,7 +64,7 @@ export class Timeline {
   }
 
   #add(kind: string, severity: string, text: string, peers: readonly PeerId[] = []): void {
-    // Copied, because a substring keeps the whole text in memory.
+    // The text is copied, because a substring keeps the whole text in memory.
     const clipped = Buffer.from(text.slice(0, MAX_TEXT_LENGTH)).toString()
     this.#entries.push({ time: Time.now().truncate(), kind, severity, text: clipped, peers: peers.slice(0, MAX_PEERS) })
     if (this.#entries.length > MAX_TIMELINE_ENTRIES) this.#entries.shift()

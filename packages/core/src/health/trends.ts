@@ -24,7 +24,7 @@ const RESOLUTIONS = {
   day: { length: 86_400_000, step: 600_000 }
 } as const satisfies Record<TrendRange, Resolution>
 
-/** Peers that have samples of their own. Each takes 21 kB. */
+/** Maximum number of peers with samples of their own. Each peer takes 21 kB. */
 export const MAX_TREND_PEERS = 200
 
 interface Resolution {
@@ -41,8 +41,10 @@ export class TrendRecorder {
   #written = 0
 
   /**
-   * @param state - with the trusted peers only
-   * @param loads - of the trusted peers that have reported one
+   * Records one sample.
+   *
+   * @param state - the state of the cluster, with the trusted peers only
+   * @param loads - the loads of the trusted peers that have reported one
    * @param now - Unix milliseconds
    */
   record(
@@ -72,7 +74,10 @@ export class TrendRecorder {
     }
   }
 
-  /** Counts per peer, so that neither a peer that joins or returns nor a garbage collection looks like a write. */
+  /**
+   * Counts the growth per peer, so that neither a peer that joins or returns nor a garbage collection looks like a
+   * write.
+   */
   #addGrowth(peer: PeerId, bytes: number): void {
     const before = this.#growth.get(peer) ?? { bytes, written: 0 }
     const plus = (sum: number): number => Math.min(Number.MAX_SAFE_INTEGER, sum + Math.max(0, bytes - before.bytes))
@@ -113,7 +118,8 @@ class Ring {
     const row = this.#row(interval)
     if (this.#intervalOf(row[0]) !== interval) row.fill(Number.NaN)
     const values = FIGURES.map((name, i) => {
-      const [before = Number.NaN, value = Number.NaN] = [row[i + 1], figures[name]]
+      const before = row[i + 1] ?? Number.NaN
+      const value = figures[name] ?? Number.NaN
       if (!PEAKS.has(name) || Number.isNaN(before)) return value
       // An unknown value must not hide a peak, nor may zero hide that the figure became unknown.
       return value > before || (Number.isNaN(value) && before === 0) ? value : before

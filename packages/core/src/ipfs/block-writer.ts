@@ -19,11 +19,11 @@ import type { KuboRpc, Upload } from './rpc/kubo-rpc.ts'
 
 /**
  * `pin-roots` delays garbage collection until the import has ended, even if there are no roots. Nodes ignore options
- * that they do not know.
+ * that they do not support.
  */
 const IMPORT = 'dag/import?pin-roots=true&stats=true&allow-big-block=true&fast-provide-root=false'
 
-/** Statuses of a node that does not have a command, or does not allow it. */
+/** The HTTP statuses with which a node reports that it lacks or forbids a command. */
 const UNSUPPORTED: readonly number[] = [403, 404, 405, 501]
 
 interface ImportObject {
@@ -31,12 +31,13 @@ interface ImportObject {
   Stats?: { BlockCount?: number; BlockBytesCount?: number } | null
 }
 
-/** Content in pieces, of which some are sent together. */
+/** The content of a file, in batches of pieces that are sent together. */
 type FileContent = PartToEncode<readonly Uint8Array[]>['body']
 
 /**
- * Stores blocks in a node. Uses `dag/import` with a CAR, which the node writes in batches, and on nodes without it a few
- * concurrent `block/put` calls. Memory holds only what the node has not read yet: the socket's buffer, or a few blocks.
+ * Stores blocks in a node. Uses `dag/import` with a CAR, which the node writes in batches. On nodes without that
+ * command, uses a few concurrent `block/put` calls. Memory holds only the data that the node has not read yet: the
+ * socket's buffer, or a few blocks.
  */
 export class BlockWriter {
   readonly #rpc: KuboRpc
@@ -90,7 +91,10 @@ export class BlockWriter {
     }
   }
 
-  /** Sends an import without a body, which a node that has the command refuses with another status. */
+  /**
+   * Tests for `dag/import` by sending it without a body. A node that supports the command refuses that with a status
+   * outside {@link UNSUPPORTED}.
+   */
   async #probeImport(options: AbortOptions): Promise<boolean> {
     return !UNSUPPORTED.includes(await this.#rpc.status(IMPORT, options))
   }
@@ -126,8 +130,9 @@ export class BlockWriter {
   }
 
   /**
-   * Resolves when the node has had the time to pin some roots. It walks their DAGs for that, and reports no progress. If
-   * that takes long, this method times a second walk of the same blocks, which reports progress and has a time limit.
+   * Resolves when the node has had enough time to pin the roots. To pin them, the node walks their DAGs and reports no
+   * progress. If that takes long, this method waits for a second walk of the same blocks, which reports progress and
+   * has a time limit.
    */
   async #outlastWalk(roots: readonly CID[], signal: AbortSignal): Promise<void> {
     const delay = this.#rpc.timeouts.ipfs_request_timeout
@@ -192,7 +197,10 @@ export function uploadOf(files: AsyncIterable<FileContent> | Iterable<FileConten
   }
 }
 
-/** Joins the small items of a body, since each costs a system call on both sides. The first one starts the request at once. */
+/**
+ * Joins the small items of a body, since each item costs a system call on both sides. The first item is sent at once,
+ * to start the request.
+ */
 async function* coalesce(body: Upload['body']): AsyncGenerator<readonly Uint8Array[], void, undefined> {
   const pending: Uint8Array[] = []
   let isFirst = true
@@ -230,8 +238,8 @@ function putPath(cid: CID): CallPath {
 }
 
 /**
- * Passes on a request body, and pauses the timeout while the next item is being created. If that fails, the call ends
- * with its error rather than that of the broken connection.
+ * Passes on a request body, and pauses the timeout while the next item is being created. If the body fails, the call
+ * ends with the body's error instead of a connection error.
  */
 async function* pauseWhileReading<T>(
   body: AsyncIterable<T>,

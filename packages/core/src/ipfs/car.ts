@@ -18,10 +18,10 @@ export interface CarStats {
 }
 
 /**
- * Encodes blocks as a CARv1 while they are created. Its header has no roots, since they are not known at that time.
+ * Encodes blocks as a CARv1 while they are created. The header lists no roots, since they are not known at that time.
  *
  * @param stats - updated with each block
- * @returns the pieces of a large block, or of several small ones, at a time
+ * @returns batches of pieces, each for one large block or for several small ones
  */
 export async function* encodeCar(
   blocks: AsyncIterable<Block> | Iterable<Block>,

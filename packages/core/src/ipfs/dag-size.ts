@@ -26,13 +26,13 @@ export async function dagSize(rpc: KuboRpc, root: CID, options: AbortOptions): P
   return (await dagStat(rpc, [root], options)).total
 }
 
-/** Bytes of the distinct blocks of some DAGs together, and of each one if the node reports that. */
+/** Returns the bytes of the distinct blocks of the DAGs in total, and per DAG if the node reports that. */
 export async function dagStat(
   rpc: KuboRpc,
   roots: readonly CID[],
   options: AbortOptions
 ): Promise<{ total: number; sizes: number[] }> {
-  // Progress keeps a large DAG from timing out.
+  // Progress reports keep the call for a large DAG from timing out.
   const path = `dag/stat?${roots.map((root) => `arg=${cidToText(root)}`).join('&')}&offline=true&progress=true` as const
   let last: DagStatObject | undefined
   for await (last of rpc.objects<DagStatObject>(path, options));

@@ -11,13 +11,13 @@ export const IPFS_HTTP_DEFAULTS = {
   unpinDisable: false
 } as const
 
-/** Origins of a pin that the node connects to before pinning. */
+/** The maximum number of origins that the node connects to before it pins. */
 export const MAX_ORIGINS = 10
 
-/** Addresses of the node that are kept. A node in many networks has some dozens. */
+/** The maximum number of node addresses that are kept. A node in many networks reports a few dozen. */
 export const MAX_ADDRESSES = 1000
 
-/** Characters of the agent version that are kept. */
+/** The maximum length of the stored agent version. */
 export const MAX_AGENT_VERSION = 100
 
 /** Milliseconds for which callers share a pending request for the node's identity. */
@@ -26,15 +26,16 @@ export const ID_SHARING = 1000
 /** Delays between attempts to reach the node. */
 export const READY_BACKOFF = { initial: 100, max: 1000, jitter: 0 } as const
 
-/** Concurrent `swarm/connect` or `block/put` calls. */
+/** The maximum number of concurrent `swarm/connect` or `block/put` calls. */
 export const PARALLEL_CALLS = 8
 
 /** Milliseconds for which a reader can pause a response during which Kubo blocks pins. */
 export const READER_TIMEOUT = 30_000
 
 /**
- * Milliseconds between two probes of the node, between two after a failure, and for which a probe or a read has to fail
- * before the node gets no new pins. With the poll of the holdings, all peers learn of a fault within about a minute.
+ * Probe times in milliseconds: `interval` between two probes of the node, `retry` between probes after a failure, and
+ * `timeout` for which a probe or a read must keep failing before the node gets no new pins. Including the poll of the
+ * holdings, all peers learn of a fault within about a minute.
  */
 export const PROBE_TIMES = { interval: 15_000, retry: 2000, timeout: 30_000 } as const
 
@@ -44,5 +45,5 @@ export const LONG_COLLECTION = { log: 60_000, check: 10 * 60_000 } as const
 /** Default of `GetContentOptions.timeout`. */
 export const DEFAULT_CONTENT_TIMEOUT = 30_000
 
-/** CIDs in one call. With them the URL has 6 KiB, which proxies allow. */
+/** The number of CIDs in one call. The URL is then 6 KiB long, which proxies allow. */
 export const CIDS_PER_CALL = 100

@@ -3,7 +3,7 @@ import { invalidResponse, KuboError } from './kubo-error.ts'
 import type { CallOptions, KuboRpc } from './rpc/kubo-rpc.ts'
 
 /**
- * Returns those of some CIDs that the node has pinned.
+ * Returns the subset of `cids` that the node has pinned.
  *
  * @param filter - query parameters of `pin/ls`, such as `type=direct`
  */
@@ -17,7 +17,8 @@ export async function findPins(
   let next = 0
   const worker = async (): Promise<void> => {
     while (next < cids.length) {
-      const batch = cids.slice(next, (next += CIDS_PER_CALL))
+      const batch = cids.slice(next, next + CIDS_PER_CALL)
+      next += CIDS_PER_CALL
       for (const cid of await findInBatch(rpc, filter, batch, options)) pinned.add(cid)
     }
   }
@@ -26,8 +27,8 @@ export async function findPins(
 }
 
 /**
- * `pin/ls` with several CIDs is ten times faster than a call for each, but fails at the first one that is not pinned. So
- * the more of them there are, the fewer CIDs are in a call.
+ * `pin/ls` with several CIDs is ten times faster than a call for each, but fails at the first one that is not pinned.
+ * The batch size therefore halves after an unpinned CID, and doubles after a complete response.
  */
 async function findInBatch(
   rpc: KuboRpc,
@@ -37,7 +38,8 @@ async function findInBatch(
 ): Promise<string[]> {
   const pinned: string[] = []
   let size = cids.length
-  for (let start = 0; start < cids.length;) {
+  let start = 0
+  while (start < cids.length) {
     const some = cids.slice(start, start + size)
     const { count, isEnd } = await countPins(rpc, filter, some, options)
     pinned.push(...some.slice(0, count))

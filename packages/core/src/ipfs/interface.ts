@@ -9,7 +9,7 @@ export type IpfsPinStatus = 'bug' | 'error' | 'direct' | 'recursive' | 'indirect
 
 /** Entry in the pinset of an IPFS node. */
 export interface IpfsPin {
-  /** The CID as `cidToText` writes it. Decoding a million of them would take seconds. */
+  /** The CID as `cidToText` writes it. It stays a string, because decoding a million CIDs would take seconds. */
   cid: string
   status: IpfsPinStatus
 }
@@ -30,9 +30,13 @@ export interface GetContentOptions extends AbortOptions {
 export interface IpfsPinOptions extends AbortOptions {
   /** Name of the pin in the IPFS node. @default none */
   name?: string
-  /** Gives `name` to an existing pin too. Kubo can lose that pin if the call fails. @default false */
+  /** Also applies `name` to an existing pin. Kubo can lose that pin if the call fails. @default false */
   renames?: boolean
-  /** A recursive pin of the node, whose subtrees it need not visit again. It hides the bytes. Only for the embedded node. @default none */
+  /**
+   * A recursive pin of the node, whose subtrees the node does not need to visit again. With a base, the node does not
+   * report bytes. Only the embedded node supports it.
+   * @default none
+   */
   base?: CID
   /** Receives the number of blocks so far. */
   onProgress?(blocks: number): void
@@ -41,7 +45,7 @@ export interface IpfsPinOptions extends AbortOptions {
    * called for an existing pin, for an update, or with Kubo before 0.40.
    */
   onBytes?: (bytes: number) => void
-  /** Receives the reason while no block arrives, if the node knows it. */
+  /** Receives the reason while no block arrives, if the node reports one. */
   onStall?(reason: string): void
   /** Called if the node declares that it has fetched and verified every block during this call. */
   onFetchedAll?(): void
@@ -50,13 +54,16 @@ export interface IpfsPinOptions extends AbortOptions {
 }
 
 export interface ExportOptions extends AbortOptions {
-  /** Fetches the blocks that the node lacks, instead of failing at the first one. Only the embedded node can. @default false */
+  /**
+   * Fetches the blocks that the node lacks, instead of failing at the first one. Only the embedded node supports it.
+   * @default false
+   */
   fetches?: boolean
 }
 
 /** Lost blocks of a pin. */
 export interface LostList {
-  /** The first ones. */
+  /** The first lost blocks. `count` includes the others. */
   readonly blocks: readonly CID[]
   readonly count: number
 }
@@ -69,31 +76,31 @@ export interface IpfsBucketStat {
   bucketFault: string | undefined
   /** True if the node may be unable to read the blocks of its pins. */
   isUnreadable: boolean
-  /** Blocks that it has found corrupt or missing. They do not count for `isUnreadable`. @default none */
+  /** Blocks that the node has found corrupt or missing. They do not affect `isUnreadable`. @default none */
   damaged?: readonly CID[]
 }
 
-/** Network problems that an IPFS node has diagnosed, each with a sentence about it. */
+/** Network problems that an IPFS node has diagnosed, each with a description. */
 export interface IpfsNetworkProblems {
-  /** It should be connected to the public network, but is not. */
+  /** The node should be connected to the public network, but is not. */
   isolated?: string
-  /** The public network cannot dial it. */
+  /** The public network cannot dial the node. */
   unreachable?: string
-  /** It announces addresses of another host. */
+  /** The node announces addresses of another host. */
   address?: string
-  /** Its provider records expire before they are renewed. */
+  /** The node's provider records expire before they are renewed. */
   announcing?: string
-  /** It cannot use its `swarm.key`. */
+  /** The node cannot use its `swarm.key`. */
   swarmKey?: string
-  /** The public can make its gateway fetch any CID. */
+  /** Anyone can make the node's gateway fetch any CID. */
   openGateway?: string
-  /** A host of its gateway has no content. */
+  /** A host name of the node's gateway serves no content. */
   missingSite?: string
-  /** It verifies its blocks less often than once a month. */
+  /** The node verifies its blocks less often than once a month. */
   scrub?: string
-  /** It collects no garbage until its pins are back. */
+  /** The node suspends garbage collection until its pins are restored. */
   gcSuspended?: string
-  /** Its garbage collections fail. The value is the CID of a pin that has lost a block with links. */
+  /** The node's garbage collections fail. The value is the CID of a pin that has lost a block with links. */
   gcBlockedBy?: string
 }
 
@@ -101,7 +108,7 @@ export interface IpfsNetworkProblems {
 export interface Transfer {
   /** The IPFS node at the other end. */
   node: PeerId
-  /** Chosen by the peer of the sender. Unique among its transfers. */
+  /** The ID that the sending peer has chosen, unique among that peer's transfers. */
   id: string
 }
 
@@ -113,14 +120,14 @@ export interface TransferState {
   stored: number | undefined
 }
 
-/** Moves blocks between embedded IPFS nodes, so that they need not pass the connection between their peers. */
+/** Moves blocks between embedded IPFS nodes, so that they bypass the connection between the peers. */
 export interface BlockTransfers {
   /**
    * Opens a transfer from a connected node. Yields once it is open, and once its blocks are stored. They are then safe from
    * garbage collection until the caller ends the iteration.
    */
   receive(transfer: Transfer, options: AbortOptions): AsyncIterable<TransferState>
-  /** Sends blocks to the node that has opened a transfer, without storing them. @returns their number */
+  /** Sends blocks to the node that has opened a transfer, without storing them. @returns the number of blocks */
   send(transfer: Transfer, blocks: AsyncIterable<Block>, options: AbortOptions): Promise<number>
 }
 
@@ -130,28 +137,29 @@ export interface Versions {
   base?: CID | undefined
 }
 
-/** The size of a DAG beside that of an earlier version, in bytes of distinct blocks. */
+/** The size of a DAG and its overlap with an earlier version, in bytes of distinct blocks. */
 export interface DagSizes {
   bytes: number
-  /** The part that the earlier version has too; 0 if the node lacks that version. */
+  /** The bytes that the earlier version also contains; 0 if the node lacks that version. */
   sharedBytes: number
 }
 
 /** How a DAG differs from an earlier version. */
 export interface Comparison extends DagDifference {
-  /** True if the node has a pin of that version without known damage, and so has all blocks of the DAG. */
+  /** True if the node pins the earlier version without known damage, and so stores all blocks of the DAG. */
   isComplete: boolean
 }
 
 /** The blocks that an IPFS node stores, for uploads that omit them. No method fetches a block. */
 export interface StoredBlocks {
-  /** True for each block that the node has. Garbage collection can remove it at any time. */
+  /** Returns true for each block that the node stores. Garbage collection can remove the block at any time. */
   has(cids: readonly CID[], options: AbortOptions): Promise<boolean[]>
-  /** True for each root whose blocks the node has all. */
+  /** Returns true for each root whose complete DAG the node stores. */
   hasDags(roots: readonly CID[], options: AbortOptions): Promise<boolean[]>
   /**
-   * Compares a DAG with an earlier version, at a cost that depends on their difference. The next pin of the DAG then skips what
-   * both share. Fails if the node lacks an added block, and with Kubo, which cannot tell whether a pin has lost blocks.
+   * Compares a DAG with an earlier version, at a cost that depends on their difference. The next pin of the DAG then
+   * skips the shared blocks. Fails if the node lacks an added block, and with Kubo, which cannot report whether a pin
+   * has lost blocks.
    */
   compare(dag: Versions, options: AbortOptions): Promise<Comparison>
   /** Measures a DAG. Fails if the node lacks a block of it. */
@@ -160,9 +168,9 @@ export interface StoredBlocks {
   refs(root: CID, options: AbortOptions): AsyncIterable<CID>
 }
 
-/** Exchanges signed IPNS records with the network of an IPFS node. A name has no `/ipns/` before it. */
+/** Exchanges signed IPNS records with the network of an IPFS node. Names are given without the prefix `/ipns/`. */
 export interface IpnsRouting {
-  /** The best record that the network has, not verified; undefined if none was found. */
+  /** Returns the best record in the network, without verifying it; undefined if none was found. */
   get(name: string, options: AbortOptions): Promise<Uint8Array | undefined>
   put(name: string, record: Uint8Array, options: AbortOptions): Promise<void>
 }
@@ -191,7 +199,7 @@ export interface ContentSource {
    */
   getBlock(cid: CID, options?: GetContentOptions): Promise<Uint8Array>
   /**
-   * Announces that all blocks below a CID will be requested, in depth-first order. It replaces an earlier announcement.
+   * Announces that all blocks below a CID will be requested, in depth-first order. Replaces an earlier announcement.
    *
    * @param signal - abort it after the last block
    */
@@ -207,24 +215,33 @@ export interface ContentSource {
  * message if it returns an error.
  */
 export interface IpfsConnector extends Startable {
-  /** Requires the embedded node. Absent: blocks reach other nodes through their peers. */
+  /** Direct transfers, which require the embedded node. If absent, blocks reach other nodes through their peers. */
   readonly transfers?: BlockTransfers | undefined
   /** Identity and addresses of the node. */
   id(options?: AbortOptions): Promise<IpfsId>
   /** Program and version of the node, e.g. `kubo/0.44.0`; empty if unknown. */
   agentVersion?(options?: AbortOptions): Promise<string>
 
-  /** True if the node declares that it verifies all its blocks periodically. Absent: it does not, so the peer does. */
+  /**
+   * True if the node declares that it verifies all its blocks periodically. If the method is absent, the peer verifies
+   * them.
+   */
   scrubsItself?(options?: AbortOptions): Promise<boolean>
-  /** True for the embedded node. Absent: the node behaves like Kubo. */
+  /** True for the embedded node. If the method is absent, the node is treated as Kubo. */
   isEmbedded?(options?: AbortOptions): Promise<boolean>
-  /** Replaces the blocks without which pins and garbage collection continue. Does nothing unless the node is embedded. */
+  /**
+   * Replaces the list of lost blocks that pins and garbage collection tolerate. Does nothing unless the node is
+   * embedded.
+   */
   setAcceptedLosses?(blocks: readonly CID[], options?: AbortOptions): Promise<void>
   /** Resolves when the node responds. */
   ready(options?: AbortOptions): Promise<void>
   /** Pins, and fetches missing blocks. Fails after `pinTimeout` without a new block, however many came before. */
   pin(pin: Pin, options?: IpfsPinOptions): Promise<void>
-  /** Resolves if the node can add and remove pins. Absent: it can whenever it can list them. */
+  /**
+   * Resolves if the node can add and remove pins. If the method is absent, a node that can list pins is assumed to
+   * work.
+   */
   checkPinning?(options: CheckPinningOptions): Promise<void>
   /** Removes a pin. Does nothing if there is none. */
   unpin(cid: CID, options?: AbortOptions): Promise<void>
@@ -233,8 +250,8 @@ export interface IpfsConnector extends Startable {
   /** Status of the CID as the root of a pin of this depth. `DamageGuard` adds the support for `incomplete`. */
   pinStatus(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: FindPinsOptions): Promise<IpfsPinStatus>
   /**
-   * Those of some CIDs that are roots of pins of this type: for some thousand CIDs faster than {@link pinStatus} for
-   * each, and than {@link pins} if the node has many more.
+   * Returns the subset of `cids` that are roots of pins of this type. For a few thousand CIDs, this is faster than
+   * calling {@link pinStatus} for each. It is also faster than {@link pins} if the node stores many more pins.
    */
   findPins(
     type: 'recursive' | 'direct',
@@ -245,8 +262,8 @@ export interface IpfsConnector extends Startable {
   pins(types: readonly ('recursive' | 'direct')[], options?: AbortOptions): AsyncIterable<readonly IpfsPin[]>
   /**
    * Stores blocks, reading them no faster than the node does. If the node supports `dag/import`, the blocks are safe
-   * from its garbage collection until this call ends, and those with `pin` are pinned before it ends: all blocks below
-   * them must be in the node by then.
+   * from its garbage collection until this call ends, and blocks with `pin` set are pinned before it ends. All blocks
+   * below them must be in the node by then.
    */
   putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void>
   /** @param options - `isLocal` prevents the node from fetching the block from others, and `isUncached` bypasses its caches */
@@ -255,34 +272,40 @@ export interface IpfsConnector extends Startable {
   isCluster?(options?: AbortOptions): Promise<boolean>
   /** Streams a DAG as a CAR in depth-first order, not verified. */
   exportDag?(root: CID, options?: ExportOptions): AsyncIterable<Uint8Array>
-  /** Bytes of the distinct blocks of a DAG. Fails if the node lacks a block. Absent: the peer reads each block. */
+  /**
+   * Bytes of the distinct blocks of a DAG. Fails if the node lacks a block. If the method is absent, the peer reads
+   * each block.
+   */
   dagSize?(root: CID, options?: AbortOptions): Promise<number>
-  /** Absent: uploads to this node include the blocks that it has. */
+  /** Queries for stored blocks. If absent, uploads to this node include the blocks that it already stores. */
   readonly stored?: StoredBlocks | undefined
-  /** Deletes blocks. Ignores missing ones, and fails for those of a pin. */
+  /** Deletes blocks. Ignores missing blocks, and fails for pinned ones. */
   removeBlocks(cids: readonly CID[], options?: AbortOptions): Promise<void>
   /**
-   * Stores verified blocks in place of corrupt or missing ones, even if they are pinned. Changes no pin. Absent:
-   * {@link putBlocks} is expected to overwrite blocks.
+   * Stores verified blocks in place of corrupt or missing ones, even if they are pinned. Changes no pin. If the method
+   * is absent, {@link putBlocks} is expected to overwrite blocks.
    */
   replaceBlocks?(blocks: readonly Block[], options?: AbortOptions): Promise<void>
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
   repoGc(options?: AbortOptions): AsyncIterable<IpfsRepoGc>
   /** Resolves a path such as `/ipfs/bafy.../a/b` or `/ipns/name` to a CID. */
   resolve(path: string, options?: AbortOptions): Promise<CID>
-  /** Absent: only the gateways of the cluster resolve the IPNS names of aliases, and a health check reports that. */
+  /**
+   * IPNS routing. If absent, only the gateways of the cluster resolve the IPNS names of aliases, and a health check
+   * reports that.
+   */
   readonly ipns?: IpnsRouting | undefined
   /** @param options - `isDirect` leaves out nodes that are connected only through a relay, which carries no blocks */
   swarmPeers(options?: AbortOptions & { isDirect?: boolean }): Promise<PeerId[]>
   /**
-   * Names IPFS nodes of the cluster, which the node may then admit and prefer for a while.
+   * Registers IPFS nodes of the cluster with the node, which may then admit and prefer them for a while.
    *
-   * @param options - `isTrusted` marks them as nodes of trusted peers, which have priority over those of followers
+   * @param options - `isTrusted` marks them as nodes of trusted peers, which have priority over the nodes of followers
    */
   addMembers?(nodes: readonly PeerId[], options?: AbortOptions & { isTrusted?: boolean }): Promise<void>
-  /** Empty for a node that does not diagnose its network. */
+  /** Returns the problems that the node has diagnosed. Empty for a node that does not diagnose its network. */
   networkProblems?(options?: AbortOptions): Promise<IpfsNetworkProblems>
-  /** State of the node's S3 bucket at the last `repoStat`; undefined if it has none. */
+  /** State of the node's S3 bucket at the last `repoStat`; undefined if the node uses no bucket. */
   bucketStat?(): IpfsBucketStat | undefined
   /** Connects the node to other nodes. Fails only if no address can be reached. */
   swarmConnect(addresses: readonly Multiaddr[], options?: AbortOptions): Promise<void>
@@ -349,20 +372,23 @@ export interface PinQuery {
   readonly mode: 'recursive' | 'direct'
 }
 
-/** Calls to an embedded node that cost less than its RPC API. After an error, the connector repeats them there. */
+/**
+ * Calls to an embedded node that cost less than its RPC API. After an error, the connector repeats the call over the
+ * RPC API.
+ */
 export interface NodeChannel {
   /** @returns true for each pin that is complete */
   arePinned(pins: readonly PinQuery[]): Promise<boolean[]>
-  /** Resolves when the blocks, and the pins of those with `pin`, are on disk. */
+  /** Resolves when the blocks are on disk, along with the pins of the blocks that have `pin` set. */
   putBlocks(blocks: readonly Block[]): Promise<void>
 }
 
 export interface IpfsHttpComponents {
-  /** Absent: all calls use HTTP. */
+  /** The channel to the embedded node. If absent, all calls use HTTP. */
   nodeChannel?: NodeChannel | undefined
   logger?: ComponentLogger
   metrics?: Metrics | undefined
-  /** Absent: calls are not traced. */
+  /** If absent, calls are not traced. */
   tracer?: Tracer | undefined
   /** Called after every `informerTriggerInterval` changes. */
   triggerInformers?(): void

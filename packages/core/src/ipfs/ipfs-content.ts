@@ -33,7 +33,7 @@ export class IpfsContent implements ContentSource {
 /**
  * Gets a block from an IPFS node, and checks its hash.
  *
- * @throws ClusterError `ERR_BAD_CAR` if it does not match
+ * @throws ClusterError `ERR_BAD_CAR` if the hash does not match
  */
 export async function getVerified(
   ipfs: Pick<IpfsConnector, 'getBlock'>,

@@ -123,7 +123,10 @@ export class IpfsHttp implements IpfsConnector {
   readonly #channel: ChannelCalls | undefined
   readonly #metrics: IpfsMetrics | undefined
   readonly #stopped = new AbortController()
-  /** A replacement reads its blocks back, which would undo the cache eviction of a concurrent one. */
+  /**
+   * Serializes replacements. A replacement reads its blocks back, which would undo the cache eviction of a concurrent
+   * one.
+   */
   readonly #replacing = pLimit(1)
   #bucketStat: IpfsBucketStat | undefined
   #identity: { requestedAt: number; response: Promise<NodeIdentity> } | undefined
@@ -257,7 +260,7 @@ export class IpfsHttp implements IpfsConnector {
     const path = `pin/ls?stream=true&arg=${cid}&type=${mode}` as const
     const { status, body } = await this.#rpc.response(path, options)
     if (status === 200) return firstPinStatus(path, body)
-    // The usual response for a new pin, so no error is created for it.
+    // This is the usual response for a new pin, so no error object is created for it.
     if (isNotPinnedResponse(body)) return 'unpinned'
     throw responseError(path, status, body)
   }
@@ -303,12 +306,15 @@ export class IpfsHttp implements IpfsConnector {
     cid: CID,
     { isLocal = false, isUncached = false, ...options }: AbortOptions & { isLocal?: boolean; isUncached?: boolean } = {}
   ): Promise<Uint8Array> {
-    // Kubo caches no blocks, and ignores the second option.
+    // Kubo caches no blocks, and ignores `uncached`.
     const flags = `${isLocal ? '&offline=true' : ''}${isUncached ? '&uncached=true' : ''}`
     return this.#rpc.bytes(`block/get?arg=${cidToText(cid)}${flags}`, options)
   }
 
-  /** The proxies of both implementations relay `id`, but have their own error for a CID that is not pinned. */
+  /**
+   * Detects the IPFS proxy of a cluster. The proxies of both implementations relay `id`, but return their own error for
+   * a CID that is not pinned.
+   */
   async isCluster(options: AbortOptions = {}): Promise<boolean> {
     const { body } = await this.#rpc.response(
       `pin/ls?arg=${cidToText(rawBlock(randomBytes(16)).cid)}&type=recursive`,
@@ -349,7 +355,7 @@ export class IpfsHttp implements IpfsConnector {
     }
     const stat = { repoSize: value('RepoSize'), storageMax: value('StorageMax') }
     this.#metrics?.updateRepoStat(stat)
-    // Only the embedded node has these fields.
+    // Only the embedded node reports these fields.
     if (text.includes('"CacheHits"')) {
       this.#metrics?.updateCacheStat({
         hits: value('CacheHits'),
@@ -423,7 +429,10 @@ export class IpfsHttp implements IpfsConnector {
     return Object.fromEntries(Object.entries(Problems ?? {}).filter(([, text]) => typeof text === 'string'))
   }
 
-  /** Kubo's `name/put` would refuse a renewed record, because it has the same sequence number. */
+  /**
+   * Returns the path of an IPNS routing call. Kubo's `name/put` is unsuitable: it refuses a renewed record, whose
+   * sequence number is unchanged.
+   */
   async #routing(command: 'get' | 'put', name: string, options: AbortOptions): Promise<CallPath> {
     const prefix = (await this.isEmbedded(options)) ? 'cluster/ipns-' : 'routing/'
     return `${prefix}${command}?arg=/ipns/${name}`
@@ -488,7 +497,7 @@ export class IpfsHttp implements IpfsConnector {
   /**
    * Connects to likely providers in the background. Errors do not affect the pin.
    *
-   * @returns a function that stops it
+   * @returns a function that stops connecting
    */
   #connectOrigins(origins: readonly Multiaddr[]): () => void {
     if (origins.length === 0) return () => {}
@@ -499,11 +508,14 @@ export class IpfsHttp implements IpfsConnector {
     return () => connecting.abort()
   }
 
-  /** Never cached, since callers report it as the current state of the node. */
+  /**
+   * Requests the identity of the node. The result is never cached, since callers report it as the current state of the
+   * node.
+   */
   async #currentIdentity(options: AbortOptions): Promise<NodeIdentity> {
     options.signal?.throwIfAborted()
     if (this.#identity === undefined || performance.now() - this.#identity.requestedAt > ID_SHARING) {
-      // Shared by concurrent callers, so it must not end with the signal of one.
+      // Concurrent callers share this request, so the signal of one caller must not abort it.
       const response = this.#fetchIdentity({}).finally(() => (this.#identity = undefined))
       this.#identity = { requestedAt: performance.now(), response }
     }
@@ -525,7 +537,9 @@ export class IpfsHttp implements IpfsConnector {
   /** Triggers the informers after every `informerTriggerInterval` changes to pins and blocks. */
   #countChange(): void {
     const { informerTriggerInterval } = this.#settings
-    if (informerTriggerInterval <= 0 || ++this.#changes < informerTriggerInterval) return
+    if (informerTriggerInterval <= 0) return
+    this.#changes++
+    if (this.#changes < informerTriggerInterval) return
     this.#changes = 0
     this.#components.triggerInformers?.()
   }

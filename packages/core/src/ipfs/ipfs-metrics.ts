@@ -9,9 +9,9 @@ import { isNodeUnreachable } from './kubo-error.ts'
 /** Counters of the embedded node, in blocks since its start. */
 type CacheStat = Record<'hits' | 'misses' | 'evictions', bigint>
 
-/** Counts the calls to an IPFS node. Names and meanings are those of the Go release. */
+/** Counts the calls to an IPFS node. The metric names and meanings match the Go release. */
 export class IpfsMetrics {
-  /** Pins of the node: counted by each list, and followed in between. */
+  /** The number of pins in the node. Each listing resets it, and each pin and unpin adjusts it. */
   readonly pins: Metric
   readonly putErrors: Counter
   readonly bucketBacklog: Metric

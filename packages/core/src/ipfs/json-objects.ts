@@ -4,7 +4,10 @@ const OPEN = 0x7b
 const CLOSE = 0x7d
 const SPACE = 0x20
 
-/** Objects are lines of a response. A larger one means that the response is something else. */
+/**
+ * The maximum size of one object. Each object is a line of the response, so a larger one means that the response has
+ * another format.
+ */
 const MAX_OBJECT_BYTES = 1 << 20
 
 /** Beginning of a pin list of older nodes, which is one large map. */
@@ -25,7 +28,7 @@ const KEYS_MAP_DEPTH = 2
  * objects.end()
  */
 export class JsonObjects {
-  /** Bytes of the incomplete object, and those not scanned yet. */
+  /** Bytes of the incomplete object, and the bytes not scanned yet. */
   #buffer: Buffer = Buffer.alloc(0)
   /** Number of bytes in `#buffer` that have been scanned. */
   #scanned = 0
@@ -54,7 +57,7 @@ export class JsonObjects {
   /** @returns the next complete object; undefined once all bytes have been scanned */
   #next(): string | undefined {
     const buffer = this.#buffer
-    // Nearly all bytes are within strings. The speed of this loop determines that of a pin list.
+    // Nearly all bytes are within strings. The speed of this loop determines the speed of a pin listing.
     let inString = this.#inString
     let escaped = this.#escaped
     let at = this.#scanned

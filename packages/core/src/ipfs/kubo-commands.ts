@@ -1,7 +1,7 @@
 /**
- * The connector's infrequent calls. `kubo-rpc-client` sends them wherever its transport, the global `fetch`, can reach the
- * node, and `KuboRpc` elsewhere (docs/dev/decisions/0026-kubo-rpc-client.md). Import this file when it is needed:
- * starting a peer and pinning do not need the library.
+ * The connector's infrequent calls. `kubo-rpc-client` sends them wherever its transport, the global `fetch`, can reach
+ * the node, and `KuboRpc` elsewhere (docs/dev/decisions/0026-kubo-rpc-client.md). Import this file lazily: starting a
+ * peer and pinning do not need the library.
  */
 import { ClusterError, cidToText, encodeQuery } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
@@ -94,7 +94,7 @@ async function run<T>(rpc: KuboRpc, options: CallOptions, command: Command<T>): 
   if (canFetch(rpc.endpoint, rpc.timeouts.ipfs_request_timeout)) {
     try {
       return await rpc.delegate(path, options, (headers, timeout) => {
-        // A client for each call, because the library copies the `headers` option of a call into the query.
+        // Each call gets its own client, because the library copies the `headers` option of a call into the query.
         const client = create({ url: rpc.endpoint.apiUrl, headers: { ...headers, 'accept-encoding': 'identity' } })
         const limits = { ...RESPONSE_LIMITS, success: maxBytes }
         return guardFetch(path, { timeout, limits }, () => command.withClient(client, { signal: timeout.signal }))

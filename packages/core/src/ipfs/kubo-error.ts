@@ -19,7 +19,7 @@ export class KuboError extends ClusterError {
     this.kuboMessage = kuboMessage
   }
 
-  /** True if there is no such pin, in the words of a Kubo or of the IPFS proxy of a cluster. */
+  /** True if Kubo, or the IPFS proxy of a cluster, reports that there is no such pin. */
   get isNotPinned(): boolean {
     return isNotPinned(this.kuboMessage)
   }
@@ -34,14 +34,14 @@ function isNotPinned(message: string): boolean {
   return message.endsWith('not pinned') || NOT_PINNED.includes(message)
 }
 
-/** True if the IPFS node was unreachable or shutting down, so that the error says nothing about the pin or block. */
+/** True if the IPFS node was unreachable or shutting down, so the error is no evidence about the pin or block. */
 export function isNodeUnreachable(error: unknown): boolean {
   // While it shuts down, Kubo cancels the calls in progress.
   if (error instanceof KuboError) return error.kuboMessage.endsWith('context canceled')
   return error instanceof ClusterError && error.code === 'ERR_IPFS_UNAVAILABLE'
 }
 
-/** True for the error of a node that neither has a block nor searches for it. */
+/** True for the error of a node that neither stores a block nor searches for it. */
 export function isMissingBlock(error: unknown): boolean {
   return /block was not found locally|could not find/.test(messageOf(error))
 }
@@ -64,7 +64,7 @@ export function responseError(path: string, status: number, body: Uint8Array): C
   return new ClusterError('ERR_IPFS', `IPFS request failed (is it running?) (${path}). Code ${status}: ${excerpt}`)
 }
 
-/** The error for a response that is incomplete or has another form than expected. */
+/** The error for a response that is incomplete or malformed. */
 export function invalidResponse(path: string, reason: string): ClusterError {
   return new ClusterError('ERR_IPFS', `invalid response from IPFS (${path}): ${reason.slice(0, MAX_EXCERPT)}`)
 }
@@ -96,17 +96,17 @@ const CONNECT_REASONS: Readonly<Record<string, string>> = {
   UND_ERR_CONNECT_TIMEOUT: 'i/o timeout'
 }
 
-/** Errors of Node and undici. Not a class, since those of another realm fail `instanceof`. */
+/** The shape of errors from Node and undici. It is not a class, since errors from another realm fail `instanceof`. */
 interface SystemError {
   code?: string
   message?: string
-  /** The name that could not be resolved, which can be that of a proxy. */
+  /** The host name that could not be resolved. It can be the name of a proxy. */
   hostname?: string
   /** One error for each address, if there were several. */
   errors?: SystemError[]
 }
 
-/** The reason why a node could not be reached or disconnected, in Go's words. */
+/** The reason why a node could not be reached or disconnected, worded as in Go. */
 export function connectReason(cause: unknown, endpoint: Endpoint): string {
   const outer = (cause ?? {}) as SystemError
   const { code = '', message = String(cause) } = outer.errors?.[0] ?? outer
@@ -132,5 +132,5 @@ function kuboMessageIn(text: string): string | undefined {
   }
 }
 
-/** The error of the Go release for an unpin with `unpin_disable`. Statuses have only the text. */
+/** The error of the Go release for an unpin with `unpin_disable`. Statuses include only the text, not an error code. */
 export const UNPIN_DISABLED = 'ipfs unpinning is disallowed by configuration on this peer'

@@ -4,7 +4,7 @@ import type { CID } from 'multiformats/cid'
 import type { IpfsConnector, IpfsPinOptions } from './interface.ts'
 import { readContent } from './ipfs-content.ts'
 
-/** Blocks that are read at the same time. */
+/** The number of blocks that are read concurrently. */
 const CONCURRENCY = 8
 
 /** @param options - without `isLocal`, the IPFS node fetches missing blocks */

@@ -2,9 +2,9 @@
  * Makes the calls that each small add and each new pin need over the channel to an embedded node. That costs less CPU
  * time than HTTP requests (docs/dev/decisions/0001-runtime.md#the-embedded-node).
  *
- * The channel has no back-pressure, so the bytes in it are limited. A call that exceeds the limit, or fails, is left to HTTP,
- * which has back-pressure and the errors of Kubo. Both calls can be repeated safely. Neither can be canceled, so a pin of
- * blocks outside of the message, which takes any time, is left to HTTP too.
+ * The channel has no back-pressure, so the bytes in it are limited. A call that exceeds the limit, or fails, is left to
+ * HTTP, which has back-pressure and the errors of Kubo. Both calls can be repeated safely. Neither can be canceled, so
+ * a pin of blocks outside the message, which can take arbitrarily long, is left to HTTP too.
  */
 import { DAG_PB, partsOf, RAW, sizeOf } from '@ipfs-cluster/dag'
 import { linksOf } from '@ipfs-cluster/dag/read'
@@ -18,10 +18,10 @@ import type { KuboRpc } from './rpc/kubo-rpc.ts'
 /** Limits of one call. Larger uploads are streamed. */
 const MAX_PUT = { bytes: 256 << 10, blocks: 64 }
 
-/** Bytes of the calls that the node has not answered, including those that have timed out. */
+/** The maximum bytes in calls that the node has not answered, including calls that have timed out. */
 const MAX_PENDING_BYTES = 8 << 20
 
-/** Pins in one query. */
+/** The maximum number of pins in one query. */
 const MAX_QUERY = 1024
 
 type Blocks = AsyncIterable<Block> | Iterable<Block>
@@ -33,7 +33,7 @@ interface Lookup extends PinQuery {
 export class ChannelCalls {
   readonly #channel: NodeChannel
   readonly #rpc: Pick<KuboRpc, 'startTimeout'>
-  /** One query at a time, so the pins of a burst share a message. */
+  /** Sends one query at a time, so that the pins of a burst share a message. */
   readonly #lookups = new GroupCommit<Lookup>({
     commit: async (lookups) => {
       const results = await this.#channel.arePinned(lookups)
@@ -61,7 +61,7 @@ export class ChannelCalls {
   }
 
   /**
-   * @returns undefined if the blocks are stored. Otherwise all of them, for another way
+   * @returns undefined if the blocks are stored. Otherwise all blocks, which the caller must send over HTTP
    * @throws ClusterError `ERR_IPFS_TIMEOUT`, and the errors of `blocks`
    */
   async put(blocks: Blocks, options: AbortOptions): Promise<Blocks | undefined> {
@@ -72,7 +72,7 @@ export class ChannelCalls {
       const block = next.value
       bytes += sizeOf(block)
       if (bytes > MAX_PUT.bytes || head.length === MAX_PUT.blocks) return resumed([...head, block], source)
-      // A copy, because the source can reuse its buffers for the next block.
+      // The data is copied, because the source can reuse its buffers for the next block.
       head.push({ cid: block.cid, data: Buffer.concat(partsOf(block)), pin: block.pin === true })
     }
     if (this.#pendingBytes + bytes > MAX_PENDING_BYTES || pinsOtherBlocks(head)) return head
@@ -103,7 +103,7 @@ export class ChannelCalls {
   }
 }
 
-/** True if a pin may need other blocks than these. */
+/** True if a pin among these blocks may need a block that is not among them. */
 function pinsOtherBlocks(blocks: readonly Block[]): boolean {
   const isIncluded = (link: CID): boolean => blocks.some(({ cid }) => cid.equals(link))
   const isClosed = ({ cid, data }: Block): boolean =>
@@ -116,7 +116,10 @@ function pinsOtherBlocks(blocks: readonly Block[]): boolean {
   }
 }
 
-/** Yields the blocks that were read from a source, and then its others. Ends the source if the consumer ends early. */
+/**
+ * Yields the blocks that were read from a source, and then its remaining blocks. Ends the source if the consumer ends
+ * early.
+ */
 function resumed(head: Block[], source: AsyncIterator<Block> | Iterator<Block>): AsyncIterable<Block> {
   const iterator: AsyncIterator<Block> = {
     async next() {

@@ -4,7 +4,10 @@ import { invalidResponse, parseResponseCid } from './kubo-error.ts'
 import { endObjects, parseObjects } from './rpc/kubo-rpc.ts'
 import type { IpfsPin, IpfsPinStatus } from './interface.ts'
 
-/** CIDs with a SHA2-256 digest and a short codec, in their canonical form. Decoding them would at least double the time of a listing. */
+/**
+ * CIDs with a SHA2-256 digest and a short codec, in their canonical form. Decoding these CIDs would at least double the
+ * time of a listing.
+ */
 const CANONICAL_CID = /^(?:Qm[1-9A-HJ-NP-Za-km-z]{44}|ba[ef][a-z2-7][br]ei[a-h][a-z2-7]{50}[aeimquy4])$/
 
 /** An object in the response of `pin/ls`: a pin, or a member of the map returned by older nodes. */

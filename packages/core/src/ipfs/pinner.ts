@@ -11,11 +11,14 @@ interface PinAddObject {
   Pins?: string[] | null
   Progress?: number
   Bytes?: unknown
-  /** Why no block arrives. Only the embedded node sends it. */
+  /** The reason why no block arrives. Only the embedded node sends it. */
   Waiting?: unknown
   /** True if no block was stored before. Only the embedded node sends it. */
   FetchedAll?: unknown
-  /** Number of omitted blocks whose loss is accepted, and the first of them. Only the embedded node sends them. */
+  /**
+   * The number of omitted blocks whose loss is accepted, and the first few of these blocks. Only the embedded node
+   * sends them.
+   */
   Lost?: number
   LostBlocks?: string[]
 }
@@ -69,7 +72,7 @@ export class Pinner {
     if (!isPinned) throw invalidResponse(path, 'the response does not confirm the pin')
   }
 
-  /** Pins a CID, and fetches only blocks that an existing pin does not have. The existing pin stays. */
+  /** Pins a CID, and fetches only blocks that an existing pin does not include. The existing pin stays. */
   async update(from: CID, to: CID, { signal }: AbortOptions): Promise<void> {
     await this.#rpc.bytes(`pin/update?arg=${cidToText(from)}&arg=${cidToText(to)}&unpin=false`, { signal })
   }

@@ -33,7 +33,7 @@ export function isProbeCid({ multihash }: CID): boolean {
   return multihash.code === identity.code && Buffer.from(multihash.digest).toString('latin1').startsWith(PROBE_TEXT)
 }
 
-/** No block has this digest of zeros. */
+/** A CID whose digest is all zeros, so that no block matches it. */
 const MISSING_CID = 'bafybeiaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa'
 
 export interface ProbeComponents {

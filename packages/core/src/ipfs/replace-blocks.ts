@@ -15,23 +15,25 @@ import type { Block, IpfsConnector } from './interface.ts'
 import { isNodeUnreachable, KuboError } from './kubo-error.ts'
 import type { KuboRpc } from './rpc/kubo-rpc.ts'
 
-/** Their product exceeds the default of `Datastore.BlockKeyCacheSize`, 65,536. */
+/** The product of these two constants exceeds the default of `Datastore.BlockKeyCacheSize`, 65,536. */
 const FILLER_DIRECTORIES = 34
 const LINKS_PER_DIRECTORY = 2048
 
-/** Any read of the block between the eviction and the write caches its key again. */
+/**
+ * The number of attempts to evict a key. Any read of the block between the eviction and the write caches its key again.
+ */
 const EVICTIONS = 3
 
 /**
- * Milliseconds for a deletion. Kubo suspends adds and pins while it walks all pins for it, and waits forever if a corrupt
- * link names a block that does not exist.
+ * The timeout of a deletion in milliseconds. During a deletion, Kubo suspends adds and pins while it walks all pins. It
+ * waits forever if a corrupt link names a block that does not exist.
  */
 const REMOVE_TIMEOUT = 20_000
 
 /** `Data` of a UnixFS directory. */
 const DIRECTORY = Uint8Array.of(0x08, 0x01)
 
-/** A multicodec of the private use range, so that no pin refers to a block by it. */
+/** A multicodec of the private use range, so that no pin refers to a block by this codec. */
 const PRIVATE_CODEC = 0x300000
 
 type Node = Pick<IpfsConnector, 'getBlock' | 'putBlocks' | 'removeBlocks'>
@@ -75,8 +77,9 @@ async function store(node: Node, blocks: readonly Block[], options: AbortOptions
 }
 
 /**
- * Kubo skips the write of a block whose key is in its cache, and overwrites any other block atomically. This fills the
- * cache with the keys of blocks that do not exist, by asking how much of a directory of them is stored locally.
+ * Kubo skips the write of a block whose key is in its cache, and overwrites any other block atomically. This function
+ * fills the cache with the keys of nonexistent blocks, by asking how much of a directory that links them is stored
+ * locally.
  */
 async function evictKeyCache(node: Node, rpc: KuboRpc, options: AbortOptions): Promise<void> {
   const directories: Block[] = []

@@ -34,8 +34,8 @@ async function askEmbedded(rpc: KuboRpc, cids: readonly CID[], options: AbortOpt
 }
 
 /**
- * `block/stat` takes one CID. `refs` takes many, lists no links at depth 0, and reports each missing root in an error
- * that ends with its CID. After any other error, all blocks count as missing.
+ * Uses `refs`, because `block/stat` takes only one CID. `refs` takes many, lists no links at depth 0, and reports each
+ * missing root in an error that ends with its CID. After any other error, all blocks count as missing.
  */
 async function askKubo(rpc: KuboRpc, cids: readonly CID[], options: AbortOptions): Promise<boolean[]> {
   const path = `refs?offline=true&recursive=true&max-depth=0&${argumentsOf(cids)}` as const
@@ -65,7 +65,7 @@ async function areComplete(rpc: KuboRpc, roots: readonly CID[], options: AbortOp
   }
 }
 
-/** See `StoredBlocks.compare`. Only the embedded node has the command. */
+/** See `StoredBlocks.compare`. Only the embedded node supports the command. */
 export async function compare(
   rpc: KuboRpc,
   { root, base = root }: Versions,

@@ -19,7 +19,10 @@ export class AdvertisedApis {
   readonly #components: AdvertisedApisComponents
   #urls: ReadonlyMap<PeerId, string | undefined> = new Map()
   #query: Promise<void> = Promise.resolve()
-  /** On the clock `performance.now()`. Infinite while a query runs, so that callers share it. */
+  /**
+   * Expiry of the cached URLs, on the clock `performance.now()`. Infinite while a query runs, so that callers share the
+   * query.
+   */
   #expiresAt = -Infinity
 
   constructor(components: AdvertisedApisComponents) {

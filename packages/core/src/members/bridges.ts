@@ -14,7 +14,7 @@ import { EXTENSIONS } from './rpc/extensions.ts'
 /** Milliseconds for which the list of bridges is reused. */
 const BRIDGES_TTL = 10_000
 
-/** Blocks that are requested at once. Each can take 2 MiB on both peers. */
+/** Maximum number of blocks that are requested at once. Each block can take 2 MiB on both peers. */
 const MAX_REQUESTS = 32
 
 export interface BridgesComponents {
@@ -26,12 +26,16 @@ export interface BridgesComponents {
 }
 
 /**
- * Reads blocks through a *bridge*: a trusted peer whose IPFS node is connected to that of this peer, and to one that this
- * peer's node cannot reach. IPFS nodes do not forward requests. A cluster in which all nodes are connected has no bridge.
+ * Reads blocks through a *bridge*: a trusted peer whose IPFS node is connected to this peer's node, and to a node that
+ * this peer's node cannot reach. IPFS nodes do not forward requests. A cluster in which all nodes are connected has no
+ * bridge.
  */
 export class Bridges {
   readonly #components: BridgesComponents
-  /** By CID. A request that returns to this peer through another bridge joins the running one, which ends the cycle. */
+  /**
+   * The running requests, keyed by CID. A request that returns to this peer through another bridge joins the running
+   * request, which ends the cycle.
+   */
   readonly #requests = new Map<string, Promise<Uint8Array | undefined>>()
   #last: { readonly bridges: Promise<PeerId[]>; readonly until: number } | undefined
 
@@ -39,7 +43,11 @@ export class Bridges {
     this.#components = components
   }
 
-  /** @returns verified bytes; undefined if there is no bridge, or none has sent the block */
+  /**
+   * Fetches a block through the bridges.
+   *
+   * @returns verified bytes; undefined if there is no bridge, or no bridge has sent the block
+   */
   async fetch(cid: CID, options: AbortOptions = {}): Promise<Uint8Array | undefined> {
     if (this.#last === undefined || performance.now() > this.#last.until)
       this.#last = { bridges: this.#find().catch(() => []), until: performance.now() + BRIDGES_TTL }

@@ -10,7 +10,8 @@ export interface ConnectGraphComponents {
 }
 
 /**
- * Collects the connections between the peers, and between their IPFS nodes. Members that cannot be reached have none.
+ * Collects the connections between the peers, and between their IPFS nodes. Members that cannot be reached get no
+ * connections.
  */
 export async function collectConnectGraph(
   components: ConnectGraphComponents,
@@ -28,7 +29,8 @@ export async function collectConnectGraph(
     graph.clusterTrustLinks[peer] = components.isTrusted(peer)
     graph.clusterLinks[peer] = []
   }
-  // An untrusted member can name the IPFS node of another, so the trusted ones overwrite its links.
+  // An untrusted member can claim the IPFS node of another member, so trusted members come last and overwrite its
+  // links.
   const members = components.members.toSorted(
     (a, b) => Number(components.isTrusted(a)) - Number(components.isTrusted(b))
   )
@@ -37,7 +39,7 @@ export async function collectConnectGraph(
   return graph
 }
 
-/** @returns the links of its IPFS node */
+/** Adds a member to the graph, and returns the links of its IPFS node. */
 async function addMember(
   graph: ConnectGraph,
   peer: PeerId,
@@ -57,7 +59,11 @@ async function addMember(
   return links
 }
 
-/** @returns the ID of the member; undefined if it did not respond */
+/**
+ * Adds the connections of a member to the graph.
+ *
+ * @returns the ID of the member; undefined if it did not respond
+ */
 async function addClusterLinks(
   graph: ConnectGraph,
   peer: PeerId,

@@ -63,7 +63,8 @@ function isPinned({ status }: PinInfo): boolean {
 }
 
 /**
- * Reads a block from the IPFS node of a peer. Go peers do not support that, so the IPFS node of this peer fetches it.
+ * Reads a block from the IPFS node of a peer. Go peers do not support that, so the IPFS node of this peer fetches the
+ * block instead.
  */
 async function readBlock(
   member: Member,

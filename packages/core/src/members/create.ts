@@ -8,7 +8,7 @@ import { DEFAULT_PEER_WATCH_INTERVAL } from './defaults.ts'
 import type { PeerDirectory } from './directory.ts'
 import type { ClusterEvents } from './events.ts'
 import type { ClusterMetrics } from './metrics.ts'
-import { Ownership } from './ownership.ts'
+import { Coordination } from './coordination.ts'
 import type { RemovalGateComponents } from './removal-gate.ts'
 import { RemovalGate } from './removal-gate.ts'
 import { RemovalWatch } from './removal-watch.ts'
@@ -33,7 +33,7 @@ export interface MembersParts {
   readonly exclusion: Exclusion
   readonly removal: RemovalWatch
   readonly removalGate: RemovalGate
-  readonly ownership: Ownership
+  readonly coordination: Coordination
   readonly statuses: Statuses
 }
 
@@ -55,7 +55,7 @@ export function createMembers(
     exclusion: new Exclusion({ facts, peers, trust }),
     removal: new RemovalWatch({ log, peerId, consensus, events }, interval),
     removalGate: new RemovalGate({ ...dependencies, log, peers }, { interval, isFollower: followerMode }),
-    ownership: new Ownership({ peerId, consensus, peerTable, holdings }, pingTtl(init.monitorPingInterval)),
+    coordination: new Coordination({ peerId, consensus, peerTable, holdings }, pingTtl(init.monitorPingInterval)),
     statuses: new Statuses(
       { log, peerId, state: consensus.state, metrics, consensus, erasure, member, onCutOff },
       { followerMode, limits }

@@ -12,9 +12,9 @@ export interface UntrustedLimits {
   readonly timeout: number
   /** Timeout of a call that reads or writes content; in an upload, of each block. */
   readonly taskTimeout: number
-  /** Further time of a listing for each pin in the pinset. Go peers list several times as fast. */
+  /** Additional time that a listing gets for each pin in the pinset. Go peers list several times as fast. */
   readonly timePerPin: number
-  /** Replies of a listing beyond those that the pinset explains. */
+  /** Number of replies that a listing may send beyond the number that the pinset explains. */
   readonly extraItems: number
 }
 
@@ -25,22 +25,29 @@ export const UNTRUSTED_LIMITS: UntrustedLimits = {
   extraItems: 1000
 }
 
-/** If the operator relies on untrusted peers, their listings are worth waiting for even on slow disks. */
+/**
+ * The limits if the operator relies on untrusted peers, whose listings are then worth waiting for even on slow disks.
+ */
 export const RELIED_ON_LIMITS: UntrustedLimits = { ...UNTRUSTED_LIMITS, timePerPin: 2 }
 
 /** Pause of the listings of an untrusted member that is cut off repeatedly. */
 export const UNTRUSTED_BACKOFF = { initial: 10_000, max: 5 * 60_000 } as const
 
-/** Members whose pauses are remembered; more than the metric store admits. */
+/** Maximum number of members whose pauses are tracked; more than the metric store admits. */
 export const MAX_BACKOFFS = 10_000
 
-/** Largest reply of an untrusted member in bytes: to a method of the Go release, and to one that batches its replies. */
+/**
+ * Largest reply of an untrusted member in bytes: to a method of the Go release, and to a method that batches its
+ * replies.
+ */
 export const MAX_UNTRUSTED_REPLY = { single: 256 * 1024, batch: 1024 * 1024 } as const
 
-/** Bytes of all replies in a stream of an untrusted member. Go peers repeat the addresses of their node in each status. */
+/**
+ * Bytes of all replies in a stream of an untrusted member. Go peers repeat the addresses of their node in each status.
+ */
 export const MAX_UNTRUSTED_STREAM = { base: 256 * 1024, perPin: 8 * 1024 } as const
 
-/** Statuses of untrusted members that one recovery of all pins reports. */
+/** Maximum number of statuses of untrusted members that one recovery of all pins reports. */
 export const MAX_UNTRUSTED_RECOVERED = 10_000
 
 /** Timeout for the data that a member contributes to an overview. Short, since a user is waiting. */
@@ -50,33 +57,35 @@ export const OVERVIEW_TIMEOUT = 2000
 export const ADVERTISED_APIS_TTL = 2000
 
 /**
- * Maximum number of unknown peers in an overview. The pinset may name any number of them; those with the most pins are
- * included.
+ * Maximum number of unknown peers in an overview. The pinset may name any number of them; the peers with the most pins
+ * are included.
  */
 export const MAX_DOWN_PEERS = 100
 
-/** Backoff between attempts to connect the IPFS node to that of a member. */
+/** Backoff between attempts to connect the IPFS node to the node of a member. */
 export const SWARM_BACKOFF = { initial: 15_000, max: 10 * 60 * 1000 } as const
 
 /** Time until the connection of two IPFS nodes is checked again. */
 export const SWARM_RECHECK_INTERVAL = 60_000
 
-/** Failed dials in a row after which the IPFS node of a member counts as unconnected. The first may be too early. */
+/**
+ * Failed dials in a row after which the IPFS node of a member counts as unconnected. The first dial may be too early.
+ */
 export const SWARM_FAILURES = 2
 
-/** IPFS nodes that are dialed in parallel, to limit the burst in a cluster of hundreds. */
+/** Number of IPFS nodes that are dialed in parallel, to limit the burst in a cluster of hundreds. */
 export const MAX_PARALLEL_SWARM_DIALS = 8
 
-/** Addresses that are tried per IPFS node. A node with many network interfaces has about twenty. */
+/** Number of addresses that are tried per IPFS node. A node with many network interfaces has about twenty. */
 export const MAX_SWARM_ADDRESSES = 32
 
 /** Times until a member is checked again for whether it trusts this peer. That rarely changes. */
 export const TRUST_RECHECK_INTERVALS = { refused: 60_000, trusted: 10 * 60_000 } as const
 
-/** Members whose trust is checked in parallel. */
+/** Number of members whose trust is checked in parallel. */
 export const MAX_PARALLEL_TRUST_CHECKS = 16
 
-/** Maximum number of peers that the log reports as not trusting this one, and as not trusted by it. */
+/** Maximum number of peers that the log reports as not trusting this peer, and as not trusted by it. */
 export const MAX_TRUST_REPORTS = 20
 
 /** The RPC protocol in the ID of a peer. */

@@ -15,21 +15,21 @@ import type { PeerTable } from './peer-table.ts'
 import { limitUntrusted } from './untrusted-member.ts'
 import type { Facts } from './trust/facts.ts'
 
-/** The peers of the cluster as this one sees them. The functions are bound, so they can be passed on separately. */
+/** The peers of the cluster as this peer sees them. The functions are bound, so they can be passed on separately. */
 export interface PeerDirectory {
   readonly peerId: PeerId
   /** This peer or another member. Calls to untrusted members have {@link limits}. */
   readonly member: (peer: PeerId) => Member
-  /** Peers that are online, this one first. */
+  /** Peers that are online, this peer first. */
   readonly livePeers: () => PeerId[]
   readonly volunteers: () => PeerId[]
   readonly isTrusted: (peer: PeerId) => boolean
   readonly isTrustedToStore: StorageTrust
   /** True for an invited follower of a production cluster. Its replicas never count toward the minimum of a pin. */
   readonly isSupplementary: StorageTrust
-  /** All such followers, whether they are online or not. */
+  /** All invited followers that are supplementary, whether they are online or not. */
   readonly supplementary: () => PeerId[]
-  /** How this peer regards another one, or itself. */
+  /** The trust of this peer in another peer, or in itself. */
   readonly trustOf: (peer: PeerId) => PeerTrust
   /** True if a peer must not get content, because the cluster is private and its IPFS node is public. */
   readonly isExposed: (peer: PeerId) => boolean

@@ -1,13 +1,13 @@
 import { statfs } from 'node:fs/promises'
 import type { Datastore } from '@ipfs-cluster/datastore'
 
-/** Sizes in bytes. */
+/** Disk usage of the datastore, in bytes. */
 export interface DiskUsage {
   /** Approximate size of the datastore, possibly without recent writes. */
   readonly datastore: number
   /** Disk space that is available to this user. */
   readonly free: number
-  /** Size of its disk. */
+  /** Size of the disk. */
   readonly total: number
 }
 

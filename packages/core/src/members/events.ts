@@ -17,9 +17,12 @@ export interface ClusterEvents extends PinTrackerEvents, ErasureEvents {
   'pin:delete': { cid: CID }
   /** The IPFS nodes store the minimum number of replicas of a new pin. Listening makes the peer poll new pins. */
   'pin:complete': PinResultEvent
-  /** Errors keep a new pin below its minimum number of replicas. It can still complete. */
+  /** Errors keep a new pin below its minimum number of replicas. The pin can still complete. */
   'pin:failed': PinResultEvent
-  /** Like those two, for the pin request of a user, and with its name and metadata. */
+  /**
+   * Like `pin:complete` and `pin:failed`, for the pin request of a user, and with the name and metadata of that
+   * request.
+   */
   'request:result': { owner: string; type: 'pin:complete' | 'pin:failed'; event: PinResultEvent }
   /** A health check of the cluster or of this peer has changed its state. */
   'check:changed': CheckEvent

@@ -18,10 +18,11 @@ import { parsePing } from './metrics.ts'
 /** Times in milliseconds. */
 export interface IpfsSwarmInit {
   /**
-   * From the start to the first connections; 0 disables them. Later, members are connected as soon as they are online.
+   * Time from the start to the first connections; 0 disables connecting. Later, members are connected as soon as they
+   * are online.
    */
   delay: number
-  /** Between two checks for new members. */
+  /** Time between two checks for new members. */
   interval: number
   /** True if a relay is configured, so that peers of other groups may be unreachable by design. @default false */
   hasRelay?: boolean
@@ -45,7 +46,7 @@ export interface IpfsSwarmComponents {
 /** Connection to the IPFS node of a member. */
 interface Link {
   peer: PeerId
-  /** Empty until the member has published it. */
+  /** The ID of the member's IPFS node. Empty until the member has published it. */
   ipfsId: PeerId
   /** Time of the next check. */
   dueAt: number
@@ -56,7 +57,7 @@ interface Link {
 }
 
 /**
- * Keeps the IPFS node of this peer connected to those of the other members, so that they find each other's blocks
+ * Keeps the IPFS node of this peer connected to the nodes of the other members, so that they find each other's blocks
  * without a DHT. Nodes that are offline, or keep closing the connection, are dialed with backoff.
  */
 export class IpfsSwarm implements Startable {
@@ -65,7 +66,7 @@ export class IpfsSwarm implements Startable {
   readonly #task: RepeatingTask | undefined
   readonly #hasRelay: boolean
   #hasBegun = false
-  /** By peer, for the members that are online. */
+  /** The link to each member that is online. */
   #links = new Map<PeerId, Link>()
 
   constructor(components: IpfsSwarmComponents, { delay, interval, hasRelay = false }: IpfsSwarmInit) {
@@ -96,15 +97,15 @@ export class IpfsSwarm implements Startable {
   }
 
   /**
-   * Connects to the IPFS nodes of some members that are due. The others follow with the next call.
+   * Connects to the IPFS nodes of some members that are due. The other members follow with the next call.
    *
-   * @throws ClusterError `ERR_IPFS_UNAVAILABLE` if the own IPFS node does not respond
+   * @throws ClusterError `ERR_IPFS_UNAVAILABLE` if the local IPFS node does not respond
    */
   async connect(options: AbortOptions = {}): Promise<void> {
     this.#hasBegun = true
     this.#links = this.#updateLinks()
     const { ipfs, isTrusted } = this.#components
-    // Trusted peers first, as any number of followers can be due.
+    // Trusted peers come first, because any number of followers can be due.
     const due = [...this.#links.values()]
       .filter(({ dueAt }) => dueAt <= this.#now())
       .sort((a, b) => Number(isTrusted(b.peer)) - Number(isTrusted(a.peer)))
@@ -121,7 +122,10 @@ export class IpfsSwarm implements Startable {
     await Promise.all(due.filter(({ ipfsId }) => !connected.has(ipfsId)).map((link) => this.#dial(link, options)))
   }
 
-  /** True if the IPFS node cannot connect to that of a trusted peer. Followers are often behind NAT, so they do not count. */
+  /**
+   * True if the IPFS node cannot connect to the node of a trusted peer. Followers are often behind NAT, so they do not
+   * count.
+   */
   get hasUnconnectedMembers(): boolean {
     return this.#failing().length > 0
   }
@@ -139,7 +143,7 @@ export class IpfsSwarm implements Startable {
     return groups.get(peer) === groups.get(peerId)
   }
 
-  /** A member with a new IPFS node counts as a new member. */
+  /** Returns the links for the current pings. A member with a new IPFS node counts as a new member. */
   #updateLinks(): Map<PeerId, Link> {
     const links = new Map<PeerId, Link>()
     for (const { peer, value } of this.#components.metrics.latest('ping')) {
@@ -154,14 +158,19 @@ export class IpfsSwarm implements Startable {
   }
 
   #onConnected(link: Link): void {
-    link.attempts = link.failures = 0
+    link.attempts = 0
+    link.failures = 0
     link.dueAt = this.#now() + SWARM_RECHECK_INTERVAL
   }
 
-  /** Uses the addresses from the ID of the member: its ping contains only those that all hosts can reach. */
+  /**
+   * Dials the IPFS node of a member. Uses the addresses from the member's ID, because its ping contains only the
+   * addresses that all hosts can reach.
+   */
   async #dial(link: Link, { signal }: AbortOptions): Promise<void> {
     const { log, ipfs, member, isTrusted, connectedAddresses } = this.#components
-    link.dueAt = this.#now() + backoff(++link.attempts, SWARM_BACKOFF, Math.random())
+    link.attempts++
+    link.dueAt = this.#now() + backoff(link.attempts, SWARM_BACKOFF, Math.random())
     let addresses: Multiaddr[] | undefined
     try {
       const { ipfs: node } = await member(link.peer).id({ signal: withTimeout(MEMBER_TIMEOUT, signal) })
@@ -177,14 +186,19 @@ export class IpfsSwarm implements Startable {
     } catch (err) {
       signal?.throwIfAborted()
       const message = `the local IPFS node could not connect to the IPFS node of ${link.peer}: ${plainReason(messageOf(err))}`
-      const isNew = addresses !== undefined && ++link.failures === SWARM_FAILURES && this.#mustReach(link.peer)
+      const wasDialed = addresses !== undefined
+      if (wasDialed) link.failures++
+      const isNew = wasDialed && link.failures === SWARM_FAILURES && this.#mustReach(link.peer)
       if (isNew)
         log.warn(`${message}. Tried: ${addresses?.map((each) => each.replace(/\/p2p\/[^/]+$/, '')).join(', ')}`)
       else log.debug(message)
     }
   }
 
-  /** A dial also succeeds through a relay. If hole punching succeeds later, the next check finds the direct connection. */
+  /**
+   * True if a node is connected only through a relay, over which a dial also succeeds. If hole punching succeeds later,
+   * the next check finds the direct connection.
+   */
   async #isRelayedOnly(node: PeerId, options: AbortOptions): Promise<boolean> {
     const { ipfs } = this.#components
     if ((await ipfs.swarmPeers({ ...options, isDirect: true })).includes(node)) return false
@@ -193,8 +207,8 @@ export class IpfsSwarm implements Startable {
 }
 
 /**
- * Addresses to dial for the IPFS node of a member. Its TCP ports on the host of its cluster peer come first: a node in a
- * container or behind forwarded ports does not know that host.
+ * Returns the addresses to dial for the IPFS node of a member. The node's TCP ports on the host of its cluster peer
+ * come first: a node in a container or behind forwarded ports cannot report that host.
  *
  * @param listed - addresses that the node reports, each ending in `/p2p/<id>`
  * @param connected - addresses at which its cluster peer is connected

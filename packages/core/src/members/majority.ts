@@ -2,25 +2,25 @@
 
 /** A member that can write, as one round has found it. */
 export interface Vote {
-  /** Its name for messages. */
+  /** The name of the member, for messages. */
   readonly name: string
   readonly isGoPeer: boolean
-  /** Its clock in Unix milliseconds. Undefined unless this peer has merged its heads. */
+  /** The member's clock in Unix milliseconds. Undefined unless this peer has merged the member's heads. */
   readonly time?: number | undefined
-  /** True if it has also merged the heads of this peer. */
+  /** True if the member has also merged the heads of this peer. */
   readonly hasMerged?: boolean
 }
 
 /** The result of one exchange of heads and clocks. */
 export interface Round {
-  /** Includes this peer. */
+  /** The votes of all members, including this peer. */
   readonly votes: readonly Vote[]
   readonly usesRecords: boolean
   /** Why this peer cannot rely on its own stores, or on its list of members. */
   readonly fault: string | undefined
 }
 
-/** What a removal needs besides a majority. */
+/** The conditions of a removal besides a majority. */
 export interface Requirement {
   /** Unix milliseconds that must have passed. @default none */
   readonly deadline?: number | undefined
@@ -35,7 +35,7 @@ export function majorityTime(votes: readonly Vote[]): number | undefined {
   return votes.flatMap(({ time }) => time ?? []).sort((a, b) => b - a)[Math.floor(votes.length / 2)]
 }
 
-/** @returns why a removal has to wait; undefined if it can proceed */
+/** Returns the reason why a removal has to wait, or undefined if it can proceed. */
 export function findObstacle(
   round: Round,
   { deadline = -Infinity, needsAll = false }: Requirement

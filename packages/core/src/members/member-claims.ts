@@ -5,12 +5,12 @@ import type { PeerReport } from './peer-report.ts'
 // An untrusted member may only describe itself. These functions remove everything else from its replies, and bound the
 // rest, because results keep the replies of all members.
 
-/** Characters of a name, a version or an address. */
+/** Maximum characters of a name, a version or an address. */
 const MAX_NAME = 256
 const MAX_ERROR = 1024
-/** Characters of all addresses of a peer or node. */
+/** Maximum characters of all addresses of a peer or node. */
 const MAX_ADDRESSES = 4096
-/** Peers in a list. */
+/** Maximum number of peers in a list. */
 export const MAX_LISTED_PEERS = 2000
 
 /** Shortens a text. Copies it, because V8 keeps the whole of a sliced string in memory. */
@@ -25,7 +25,10 @@ export function clipError(text: string): string {
 /** The first addresses, up to a total number of characters. */
 export function clipAddresses(addresses: readonly string[], characters: number = MAX_ADDRESSES): string[] {
   let left = characters
-  return addresses.filter(({ length }) => (left -= length + 1) >= 0)
+  return addresses.filter(({ length }) => {
+    left -= length + 1
+    return left >= 0
+  })
 }
 
 /** The status of a pin without the fields of the pin, which the caller takes from its own pinset. */
@@ -64,7 +67,11 @@ export function claimedId(id: Id): Id {
   }
 }
 
-/** @param maxPins - upper bound of its counts, which are added to those of other members */
+/**
+ * Removes and bounds the fields in the report of an untrusted member.
+ *
+ * @param maxPins - upper bound of the member's counts, which are added to the counts of other members
+ */
 export function claimedReport(
   {
     stalled: _others,

@@ -31,8 +31,8 @@ export interface MemberListOptions extends ListPinsOptions {
 }
 
 /**
- * The check of a replica before a member reports it as `pinned`: `none`, a `sample` of its blocks, or the `verification` of all
- * of them. Go peers make no check.
+ * The check of a replica before a member reports it as `pinned`: `none`, a `sample` of its blocks, or the
+ * `verification` of all of them. Go peers make no check.
  */
 export type Proof = 'none' | 'sample' | 'verification'
 
@@ -51,8 +51,8 @@ export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource,
   id(options?: AbortOptions): Promise<Id>
   status(cid: CID, options?: MemberStatusOptions): Promise<PinInfo>
   /**
-   * The ID of each member that this one knows, in the order of the replies. `error` is set for members that could not
-   * be reached.
+   * Yields the ID of each peer that this member lists, in the order of the replies. `error` is set for members that
+   * could not be reached.
    */
   peers(options?: AbortOptions): AsyncIterable<Id>
   statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo>
@@ -60,7 +60,7 @@ export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource,
   list(filter: StatusFilter, options?: MemberListOptions): AsyncIterable<readonly MemberEntry[]>
   /** Retries the failed operation of a CID, and returns the new status. */
   recover(cid: CID, options?: AbortOptions): Promise<PinInfo>
-  /** Retries all failed operations, and yields those that were queued. */
+  /** Retries all failed operations, and yields the operations that were queued. */
   recoverAll(options?: AbortOptions): AsyncIterable<PinInfo>
   /**
    * See `PinTracker.release`.
@@ -68,7 +68,7 @@ export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource,
    * @throws ClusterError `ERR_RPC_SERVER` if the member is a Go peer, which retains nothing
    */
   release(cid: CID | undefined, options?: AbortOptions): Promise<number>
-  /** Collects garbage, and yields the result in at least one part. Only the last one has `trash`. */
+  /** Collects garbage, and yields the result in at least one part. Only the last part includes `trash`. */
   repoGc(options?: AbortOptions): AsyncIterable<RepoGc>
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
   /** The data of an overview that is not part of the ID. */
@@ -91,7 +91,7 @@ export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource,
   /** Stores blocks in the IPFS node of the member. */
   putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: PutBlocksOptions): Promise<void>
   /**
-   * Makes the IPFS node of another trusted member open a transfer from that of this peer. See `BlockTransfers.receive`.
+   * Makes the IPFS node of another trusted member open a transfer from this peer's node. See `BlockTransfers.receive`.
    * Yields nothing if the member does not run the embedded node.
    */
   receiveBlocks?(transfer: Transfer, options: AbortOptions): AsyncIterable<TransferState>
@@ -117,9 +117,9 @@ export interface PutBlocksOptions extends AbortOptions {
 /** Access to the other peers. */
 export interface ClusterNetwork {
   /**
-   * Another member. Does not check whether it can be reached.
+   * Returns another member. Does not check whether it can be reached.
    *
-   * @param isTrusted - false: its replies must be small. Absent: true
+   * @param isTrusted - if false, the member's replies must be small. True by default
    */
   member(peer: PeerId, isTrusted?: boolean): Member
   /** Addresses of this peer, each ending in `/p2p/<id>`. */

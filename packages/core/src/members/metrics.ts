@@ -6,7 +6,7 @@ import type { SchedulingStates } from './scheduling-states.ts'
 
 /** Metrics of all members, this peer included. */
 export interface ClusterMetrics {
-  /** The latest metric of each peer, sorted by peer ID, without expired and invalid ones. */
+  /** The latest metric of each peer, sorted by peer ID, without expired and invalid metrics. */
   latest(name: string): Metric[]
   names(): string[]
   /** Metrics that expired without a successor, latest first. */
@@ -15,7 +15,10 @@ export interface ClusterMetrics {
 
 const NODE_NETWORKS = ['public', 'private', 'swarm-key'] as const
 
-/** Who can fetch the content of an embedded IPFS node: anyone, the nodes of the cluster, or those with its `swarm.key`. */
+/**
+ * Who can fetch the content of an embedded IPFS node: anyone, the nodes of the cluster, or the nodes with its
+ * `swarm.key`.
+ */
 export type NodeNetwork = (typeof NODE_NETWORKS)[number]
 
 /** `go` is a peer that declares no role. Nothing reveals whether a Go peer is a follower. */
@@ -29,10 +32,10 @@ const ROLES = ['writer', 'follower', 'go', 'unknown'] as const
 export const FEATURES = ['public-ipns', 'rebuild-shards', 'safe-release', 'trash', 'webhooks'] as const
 export type Feature = (typeof FEATURES)[number]
 
-/** What a peer declares of itself. */
+/** The role and the features that a peer declares. */
 export interface Declaration {
   readonly role: PeerRole
-  /** Also has those of `UPGRADE_FEATURES` that it supports. */
+  /** The features of the peer, including the entries of `UPGRADE_FEATURES` that it supports. */
   readonly features: readonly string[]
 }
 
@@ -49,13 +52,13 @@ export interface PingValue {
   peername: string
   ipfsId: PeerId
   ipfsAddresses: Multiaddr[]
-  /** Only peers with an embedded IPFS node report it. Go peers ignore it. */
+  /** The network of the IPFS node. Only peers with an embedded IPFS node report it, and Go peers ignore it. */
   ipfsNetwork?: NodeNetwork | undefined
   /** Undefined if the value is malformed. */
   declaration?: Declaration | undefined
 }
 
-/** Several times as many as a node with many interfaces and relays has. */
+/** Maximum number of addresses in a ping: several times as many as a node with many interfaces and relays uses. */
 const MAX_PING_ADDRESSES = 128
 
 const UNKNOWN: PingValue = { peername: '', ipfsId: '', ipfsAddresses: [] }
@@ -100,7 +103,7 @@ function isMultiaddr(value: unknown): value is Multiaddr {
   }
 }
 
-/** Decoded pings: every status of a pin needs those of all members. */
+/** Caches decoded pings, because every status of a pin needs the pings of all members. */
 const decoded = new WeakMap<Metric, PingValue>()
 
 /** The latest ping of a peer; its fields are empty if there is none. */

@@ -10,7 +10,7 @@ export interface PeerReport extends Partial<OperationTotals> {
   repoStat?: IpfsRepoStat | undefined
   /** See `PeerOverview.stored`. */
   stored?: number | undefined
-  /** Height of the highest change that it has merged. */
+  /** Height of the highest change that the peer has merged. */
   height?: number | undefined
   /** Raft members that do not replicate the log, as far as this peer can detect it. */
   stalled?: PeerId[] | undefined

@@ -1,6 +1,7 @@
 /**
  * The one rule for the role, trust, scheduling state and liveness of a peer, without I/O
- * (docs/dev/decisions/0078-peer-table.md). A peer declares its role and its features, but a declaration never grants trust.
+ * (docs/dev/decisions/0078-peer-table.md). A peer declares its role and its features, but a declaration never grants
+ * trust.
  */
 import type { Multiaddr, PeerId, SchedulingKind, Time } from '@ipfs-cluster/api'
 import type { Declaration, PeerRole } from './metrics.ts'
@@ -9,21 +10,22 @@ import type { Declaration, PeerRole } from './metrics.ts'
 export type PeerTrust = 'trusted' | 'follower' | 'untrusted' | 'revoked'
 
 /**
- * - `up`: it has a valid ping, or was just reached;
- * - `skewed`: it sends pings, but clock skew invalidates them;
+ * The liveness of a peer:
+ * - `up`: the peer has a valid ping, or was just reached;
+ * - `skewed`: the peer sends pings, but clock skew invalidates them;
  * - `unknown`: this peer has just started, so the ping may be in transit;
- * - `down`: it is expected to return;
- * - `gone`: it was removed or forgotten, or was never a member.
+ * - `down`: the peer is expected to return;
+ * - `gone`: the peer was removed or forgotten, or was never a member.
  */
 export type Liveness = 'up' | 'skewed' | 'unknown' | 'down' | 'gone'
 
-/** What this peer has observed of a peer. */
+/** This peer's observations of a peer. */
 export interface Evidence {
-  /** The declaration in its valid ping; `reached` if it counts as up without one. */
+  /** The declaration in the peer's valid ping; `reached` if the peer counts as up without a ping. */
   readonly ping: Declaration | 'reached' | undefined
-  /** The declaration in its last valid ping. */
+  /** The declaration in the peer's last valid ping. */
   readonly stored: Declaration | undefined
-  /** `ended`: it was removed after its last ping, or has been down for too long. */
+  /** `ended` means that the peer was removed after its last ping, or has been down for too long. */
   readonly membership: 'none' | 'remembered' | 'ended'
   /** Undefined with CRDT consensus. */
   readonly isRaftMember: boolean | undefined
@@ -38,15 +40,15 @@ export interface Evidence {
 /** The state of a peer. */
 export interface PeerStatus {
   readonly role: PeerRole
-  /** Empty unless it is trusted. */
+  /** Empty unless the peer is trusted. */
   readonly features: readonly string[]
   readonly trust: PeerTrust
   /** `drain` for a revoked peer, whose pins have to move. */
   readonly scheduling: SchedulingKind
   readonly liveness: Liveness
   /**
-   * Its part in the majority of the removal gate: `none`, a vote by an `exchange` of heads, or a `presumed` vote. A Go peer
-   * has no such exchange, but its valid ping shows that its clock is not behind.
+   * The peer's part in the majority of the removal gate: `none`, a vote by an `exchange` of heads, or a `presumed`
+   * vote. A Go peer does not support that exchange, but its valid ping shows that its clock is not behind.
    */
   readonly vote: 'none' | 'exchange' | 'presumed'
 }
@@ -56,9 +58,9 @@ export interface PeerRow extends PeerStatus {
   readonly id: PeerId
   /** The last known name; empty if there is none. */
   readonly peername: string
-  /** Time of its last ping; zero if there was none. */
+  /** Time of the peer's last ping; zero if there was none. */
   readonly lastSeen: Time
-  /** Addresses of its IPFS node; empty unless it is up. */
+  /** Addresses of the peer's IPFS node; empty unless the peer is up. */
   readonly ipfsAddresses: readonly Multiaddr[]
 }
 

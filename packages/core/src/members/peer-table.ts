@@ -20,7 +20,7 @@ interface KnownMember {
   readonly id: PeerId
   /** Empty if unknown. */
   readonly peername: string
-  /** Unix milliseconds of its last ping. */
+  /** Time of the member's last ping, in Unix milliseconds. */
   readonly lastSeen: number
   readonly declaration?: Declaration | undefined
   /** See {@link PeerTable.countAbsence}. */
@@ -39,7 +39,7 @@ export interface PeerTableComponents {
   /** Members of a Raft cluster. Absent with CRDT consensus, which has no explicit membership. */
   peerset?: (() => readonly PeerId[]) | undefined
   datastore: LedgerStore
-  /** Unix milliseconds. */
+  /** Returns the current time in Unix milliseconds. */
   now?(): number
 }
 
@@ -47,19 +47,21 @@ export interface PeerTableComponents {
 export interface PeerTableInit {
   /** Maximum time between two updates. */
   interval: number
-  /** Lifetime of a ping. By that long after the start of this peer, all online members have sent one. */
+  /** Lifetime of a ping. By that long after the start of this peer, all online members have sent a ping. */
   pingTtl: number
-  /** What this peer declares in its ping. */
+  /** The role and the features that this peer declares in its ping. */
   declaration: Declaration
 }
 
-/** Maximum number of members. Untrusted ones are dropped first, then those that have been offline for longest. */
+/**
+ * Maximum number of members. Untrusted members are dropped first, then the members that have been offline for longest.
+ */
 const MAX_MEMBERS = 1000
 const FORGET_AFTER = 30 * 24 * 60 * 60 * 1000
 
 /**
- * Interval for storing the times of online members, which change constantly. They may be outdated by this much after a
- * crash.
+ * Interval for storing the times of online members, which change constantly. The stored times may be outdated by this
+ * much after a crash.
  */
 const WRITE_INTERVAL = 60 * 60 * 1000
 
@@ -72,8 +74,8 @@ const MAX_TAGS_LENGTH = 2048
 /**
  * The state of every peer: collects the evidence for {@link derivePeer}, and remembers the members across restarts.
  *
- * Members are forgotten after 30 days, or once they have been removed. For those that can write, the wall clock does not
- * measure these days, because a peer that forgets the others becomes its own majority.
+ * Members are forgotten after 30 days, or once they have been removed. For members that can write, the wall clock does
+ * not measure these days, because a peer that forgets the others becomes its own majority.
  */
 export class PeerTable implements Startable {
   readonly #components: PeerTableComponents
@@ -103,7 +105,7 @@ export class PeerTable implements Startable {
     })
   }
 
-  /** Precedes the RPC servers, whose calls could otherwise overwrite the stored members. */
+  /** Loads the stored members. Must precede the RPC servers, whose calls could otherwise overwrite them. */
   start(): Promise<void> {
     return this.#load()
   }
@@ -118,18 +120,18 @@ export class PeerTable implements Startable {
     if (this.#known.size > 0) await this.#write()
   }
 
-  /** The row of any peer, even of one that was never a member. */
+  /** The row of any peer, even of a peer that was never a member. */
   get(id: PeerId): PeerRow {
     return this.#reader()(id)
   }
 
-  /** The rows of the peers that are not `gone`, this one first. */
+  /** The rows of the peers that are not `gone`, this peer first. */
   members(): PeerRow[] {
     const ids = new Set([...this.up(), ...this.#known.keys(), ...(this.#components.peerset?.() ?? [])])
     return Array.from(ids, this.#reader()).filter(({ liveness }) => liveness !== 'gone')
   }
 
-  /** The peers that are `up`, this one first. */
+  /** The peers that are `up`, this peer first. */
   up(): PeerId[] {
     const { peerId, metrics } = this.#components
     return [peerId, ...metrics.latest('ping').flatMap(({ peer }) => (peer === peerId ? [] : peer))]
@@ -172,7 +174,7 @@ export class PeerTable implements Startable {
     return [...this.#known.values()].filter(({ id }) => !['up', 'gone'].includes(rowOf(id).liveness))
   }
 
-  /** Reads the evidence that all rows share once. */
+  /** Returns a function that derives rows. The evidence that all rows share is read only once. */
   #reader(): (id: PeerId) => PeerRow {
     const { peerId, metrics, schedulingStates, peerset } = this.#components
     const pings = new Map(metrics.latest('ping').map((ping) => [ping.peer, ping]))
@@ -186,10 +188,11 @@ export class PeerTable implements Startable {
     return (id) => {
       const member = this.#known.get(id)
       const hasEnded = member === undefined ? schedulingStates.hasLeft(id, 0) : this.#hasEnded(member)
+      const membership = member === undefined ? 'none' : 'remembered'
       const status = derivePeer({
         ping: pingOf(id),
         stored: member?.declaration,
-        membership: hasEnded ? 'ended' : member === undefined ? 'none' : 'remembered',
+        membership: hasEnded ? 'ended' : membership,
         isRaftMember: raftMembers?.includes(id),
         grant: this.#grantOf(id),
         scheduling: schedulingStates.kindOf(id),
@@ -214,7 +217,9 @@ export class PeerTable implements Startable {
     return this.#now() >= this.#startedAt + this.#settleTime
   }
 
-  /** The last known tags of each member. Unlike its metrics, they outlast a downtime of the member or of this peer. */
+  /**
+   * The last known tags of each member. Unlike its metrics, the tags outlast a downtime of the member or of this peer.
+   */
   tags(): ReadonlyMap<PeerId, Tags> {
     const { facts } = this.#components
     const all = this.#publishedTags()
@@ -245,7 +250,7 @@ export class PeerTable implements Startable {
   }
 
   /**
-   * True if a peer is offline, has not been seen since that time, and is no longer a member. A peer that this one has
+   * True if a peer is offline, has not been seen since that time, and is no longer a member. A peer that this peer has
    * never seen may be known to others, and is forgotten after the same 30 days.
    */
   isForgotten(peer: PeerId, since: Time): boolean {
@@ -273,7 +278,8 @@ export class PeerTable implements Startable {
     const online = new Set(pings.map(({ peer }) => peer))
     let hasChanged = online.symmetricDifference(this.#online).size > 0
     this.#online = online
-    // After the clock was set back, no removal of these members would be recent enough.
+    // Times in the future are clamped: after the clock was set back, no removal of these members would be recent
+    // enough.
     for (const member of this.#offline())
       if (member.lastSeen > this.#now()) this.#known.set(member.id, { ...member, lastSeen: this.#now() })
     // Clock skew invalidates the pings of these members, but they count toward the majority.
@@ -299,7 +305,11 @@ export class PeerTable implements Startable {
     await this.#written
   }
 
-  /** @returns true if a member was dropped */
+  /**
+   * Drops the members that have ended or exceed the limit.
+   *
+   * @returns true if a member was dropped
+   */
   #forget(): boolean {
     const before = this.#known.size
     // Messages name a revoked peer until its pins have moved.

@@ -1,10 +1,11 @@
 /**
- * The one condition for every automatic removal: this peer is in sync with a majority of the members that can write, and
- * a deadline has passed on their clocks (docs/concepts/data-safety.md#automatic-removals).
+ * The one condition for every automatic removal: this peer is in sync with a majority of the members that can write,
+ * and a deadline has passed on their clocks (docs/concepts/data-safety.md#automatic-removals).
  *
  * In a *round*, this peer sends its heads to each such member, which merges them and replies with its own heads and its
- * time. Any two majorities overlap, so a round finds every change that a majority had merged before it began. Concurrent
- * callers share a round. Read the subject of a removal again after the gate, because the round may have changed it.
+ * time. Any two majorities overlap, so a round finds every change that a majority had merged before it began.
+ * Concurrent callers share a round. Read the subject of a removal again after the gate, because the round may have
+ * changed it.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError } from '@ipfs-cluster/api'
@@ -32,7 +33,7 @@ import type { SchedulingStates } from './scheduling-states.ts'
 const EXCHANGE_TIMEOUT = 3000
 const MERGE_TIMEOUT = 1000
 
-/** Milliseconds for which a round answers further callers, so that a bulk expiry needs few. */
+/** Milliseconds for which a round answers further callers, so that a bulk expiry needs few rounds. */
 const REUSE_TIME = 500
 
 /** Milliseconds after which a refused removal no longer counts as waiting. Controllers retry sooner. */
@@ -56,7 +57,7 @@ export interface RemovalGateComponents {
   datastore: LedgerStore
   /** The peers that the configuration or the peerstore names. */
   configuredPeers(): Promise<PeerId[]>
-  /** The peers whose clocks differ from that of this one. */
+  /** The peers whose clocks differ from the clock of this peer. */
   clocks(): ReadonlyMap<PeerId, unknown>
 }
 
@@ -73,12 +74,15 @@ export class RemovalGate implements Startable {
   readonly #task: RepeatingTask
   readonly #stopping = new AbortController()
   readonly #rounds = new GroupCommit<undefined>({
-    commit: async () => void (this.#last = { ...(await this.#runRound()), at: performance.now() }),
+    commit: async () => {
+      const round = await this.#runRound()
+      this.#last = { ...round, at: performance.now() }
+    },
     sizeOf: () => 1,
     maxSize: Infinity,
     maxWaiting: Infinity
   })
-  /** Both with a time on the clock of `performance.now`. */
+  /** The last round, and below it the last refused requirement, each with a time on the clock of `performance.now`. */
   #last: Round & { at: number } = { votes: [], usesRecords: false, fault: undefined, at: -Infinity }
   #refused: Requirement & { at: number } = { at: -Infinity }
   /** True once this datastore has been in sync with the peers of the configuration. */
@@ -107,12 +111,12 @@ export class RemovalGate implements Startable {
     await Promise.all([this.#task.stop(), this.#rounds.idle()])
   }
 
-  /** Why removals are waiting; undefined if none is. */
+  /** Why removals are waiting; undefined if no removal is waiting. */
   get obstacle(): string | undefined {
     return performance.now() - this.#refused.at < WAITING_TIME ? findObstacle(this.#last, this.#refused) : undefined
   }
 
-  /** Unix milliseconds on the clocks of the majority, or on this one if no round was needed lately. */
+  /** Unix milliseconds on the clocks of the majority, or on the local clock if no round was needed lately. */
   now(): number {
     const time = majorityTime(this.#last.votes)
     const age = performance.now() - this.#last.at
@@ -136,7 +140,7 @@ export class RemovalGate implements Startable {
     return this.#rounds.add(undefined, options)
   }
 
-  /** Resolves to the reason why this peer may lack everything that the cluster has; to undefined after its first sync. */
+  /** Resolves to the reason why this peer may lack all data of the cluster, or to undefined after its first sync. */
   async whyNeverSynced(options?: AbortOptions): Promise<string | undefined> {
     if (this.#init.isFollower || (await this.#checkJoin(this.#last.votes)) === undefined) return undefined
     await this.sync(options)
@@ -144,7 +148,7 @@ export class RemovalGate implements Startable {
   }
 
   /**
-   * Resolves to the reason why the pinset may lack changes, unless they are from a recent partition. It extends
+   * Resolves to the reason why the pinset may lack changes, unless they are from a recent partition. This extends
    * {@link Freshness} by the contact with other members, for answers that depend on the whole pinset.
    */
   async whyOutdated(options?: AbortOptions): Promise<string | undefined> {
@@ -171,7 +175,10 @@ export class RemovalGate implements Startable {
     )
   }
 
-  /** Refuses an expiry that only the clock of this peer has not reached, because the others would remove the pin at once. */
+  /**
+   * Refuses an expiry that only the clock of this peer has not reached, because the others would remove the pin at
+   * once.
+   */
   readonly checkExpiry: AdmissionCheck = (change) => {
     const { expireAt } = {
       ...('options' in change && change.options),
@@ -182,8 +189,10 @@ export class RemovalGate implements Startable {
   }
 
   /**
+   * Checks a deadline against the clocks of the majority.
+   *
    * @param time - Unix milliseconds
-   * @throws ClusterError `ERR_EXPIRED` if only the clock of this peer has not reached it
+   * @throws ClusterError `ERR_EXPIRED` if only the clock of this peer has not reached that time
    */
   checkDeadline(time: number): void {
     if (time <= Date.now() || time > this.now()) return
@@ -240,7 +249,11 @@ export class RemovalGate implements Startable {
     return { votes, usesRecords, fault: (await this.#checkJoin(votes)) ?? (await this.#whyStale(usesRecords)) }
   }
 
-  /** @returns undefined unless the heads of the member are merged */
+  /**
+   * Exchanges heads with a member.
+   *
+   * @returns the member's reply; undefined unless its heads are merged
+   */
   async #ask({ id, vote, liveness }: PeerRow, own: SyncMessage): Promise<SyncMessage | undefined> {
     const { log, network, peers, extensionRpc } = this.#components
     if (!peers.isTrusted(id) || (liveness !== 'up' && !network.isConnected(id))) return undefined
@@ -277,7 +290,10 @@ export class RemovalGate implements Startable {
     return !results.includes(false)
   }
 
-  /** Waits briefly, because a busy cluster has a change in transit most of the time. */
+  /**
+   * Returns the reason why the stores are stale. Waits briefly first, because a busy cluster has a change in transit
+   * most of the time.
+   */
   async #whyStale(usesRecords: boolean): Promise<string | undefined> {
     const { disk, freshness } = this.#components
     if (disk.isDamaged() || disk.hasUnverifiedTables()) return 'the datastore is not verified'
@@ -289,7 +305,10 @@ export class RemovalGate implements Startable {
     }
   }
 
-  /** An empty datastore remembers no members, which must not make this peer its own majority. */
+  /**
+   * Returns the reason why the first sync is pending, or undefined once this peer has joined. An empty datastore lists
+   * no members, which must not make this peer its own majority.
+   */
   async #checkJoin(votes: readonly Vote[]): Promise<string | undefined> {
     const { consensus, network, peers } = this.#components
     this.#hasJoined ||= (await this.#ledger.get(JOINED)) !== undefined

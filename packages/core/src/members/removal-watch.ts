@@ -20,7 +20,7 @@ export class RemovalWatch implements Startable {
   readonly #task: RepeatingTask
   #hasEmitted = false
 
-  /** @param interval - milliseconds */
+  /** @param interval - milliseconds between two checks */
   constructor(components: RemovalWatchComponents, interval: number) {
     this.#components = components
     this.#task = new RepeatingTask({

@@ -43,7 +43,7 @@ export class SchedulingStates {
   }
 
   /**
-   * Resolves when the state is on disk, and the peers that can be reached have it.
+   * Resolves when the state is on disk, and the peers that can be reached have received it.
    *
    * @throws ClusterError `ERR_SCHEDULING_LIMIT`
    */
@@ -61,7 +61,10 @@ export class SchedulingStates {
   }
 }
 
-/** The version is a hybrid logical clock, because the previous state can be from a peer whose clock is ahead. */
+/**
+ * Returns a fact that supersedes the previous one. The version is a hybrid logical clock, because the previous state
+ * can be from a peer whose clock is ahead.
+ */
 export function replacementOf(
   previous: SchedulingFact | undefined,
   state: Omit<SchedulingFact, 'at' | 'version'>

@@ -26,7 +26,7 @@ export interface UntrustedMemberComponents {
   backoff: StreamBackoff
 }
 
-/** Pauses the streams of a member that is cut off repeatedly, since each costs the full time or byte budget. */
+/** Pauses the streams of a member that is cut off repeatedly, since each stream costs the full time or byte budget. */
 export class StreamBackoff {
   #failures = 0
   #until = 0
@@ -37,7 +37,8 @@ export class StreamBackoff {
 
   /** The first failure causes no pause: the member may have restarted, or this peer may have been busy. */
   onFailure(): void {
-    if (this.#failures++ > 0) this.#until = performance.now() + backoff(this.#failures - 1, UNTRUSTED_BACKOFF, 0)
+    this.#failures++
+    if (this.#failures > 1) this.#until = performance.now() + backoff(this.#failures - 1, UNTRUSTED_BACKOFF, 0)
   }
 
   onSuccess(): void {
@@ -46,8 +47,8 @@ export class StreamBackoff {
 }
 
 /**
- * A member that this peer does not trust, such as a follower of a public cluster. Every call has a deadline and a limit of
- * replies, and the member can only describe itself (docs/concepts/security.md#requests-to-other-peers).
+ * A member that this peer does not trust, such as a follower of a public cluster. Every call has a deadline and a limit
+ * of replies, and the member can only describe itself (docs/concepts/security.md#requests-to-other-peers).
  */
 export class UntrustedMember implements Member {
   readonly #components: UntrustedMemberComponents
@@ -65,13 +66,13 @@ export class UntrustedMember implements Member {
   }
 
   async *peers(options?: AbortOptions): AsyncIterable<Id> {
-    // The member waits for those of its own that are down.
+    // The timeout is long, because the member itself waits for its peers that are down.
     const allowance = { items: MAX_LISTED_PEERS, time: Math.min(2 * MEMBER_TIMEOUT, this.#limits.taskTimeout) }
     for await (const id of this.#stream((each) => this.#member.peers(each), allowance, options)) yield claimedId(id)
   }
 
   async status(cid: CID, options?: MemberStatusOptions): Promise<PinInfo> {
-    // Its verification would prove nothing, and can exceed the deadline.
+    // A verification by an untrusted member would prove nothing, and can exceed the deadline.
     const proof = options?.proof === 'verification' ? 'sample' : options?.proof
     return claimedStatus(await this.#call((each) => this.#member.status(cid, { ...each, proof }), options))
   }
@@ -96,7 +97,7 @@ export class UntrustedMember implements Member {
     for await (const info of infos) yield claimedStatus(info)
   }
 
-  /** Polled in the background, and may wait for the IPFS node of the member. */
+  /** Uses the long timeout: holdings are polled in the background, and may wait for the IPFS node of the member. */
   holdings(options?: HoldingsOptions): Promise<PeerHoldings | undefined> {
     return this.#task((each) => this.#member.holdings({ ...options, ...each }), options)
   }
@@ -129,7 +130,9 @@ export class UntrustedMember implements Member {
     )
   }
 
-  /** The log of an untrusted peer is arbitrary text that an operator could take for the truth. */
+  /**
+   * Always throws, because the log of an untrusted peer is arbitrary text that an operator could mistake for the truth.
+   */
   async logs(): Promise<LogLine[]> {
     throw new ClusterError('ERR_BAD_REQUEST', 'cannot read the log of an untrusted peer. Send the request to that peer')
   }
@@ -194,7 +197,10 @@ export class UntrustedMember implements Member {
     return { items: 2 * pins + extraItems, time: timeout + pins * timePerPin }
   }
 
-  /** The time counts only while the caller waits, and for the whole stream: sending slowly does not extend it. */
+  /**
+   * Calls a streaming method. The time limit applies to the whole stream, so sending slowly does not extend it, and
+   * counts only while the caller waits.
+   */
   async *#stream<T extends object>(
     open: (options: AbortOptions) => AsyncIterable<T>,
     allowance: Allowance,
@@ -259,7 +265,7 @@ class Deadline implements Disposable {
     this.#timer = setTimeout(() => this.#end.abort(timeoutError()), milliseconds).unref()
   }
 
-  /** @returns milliseconds since it was resumed */
+  /** Stops the timer, and returns the milliseconds since it was resumed. */
   pause(): number {
     clearTimeout(this.#timer)
     return performance.now() - this.#resumedAt
@@ -280,7 +286,7 @@ export interface LimitUntrustedComponents {
   onCutOff: (peer: PeerId, reason: string) => void
 }
 
-/** Returns the members that this peer calls, with limits for those that it does not trust at the time. */
+/** Returns the members that this peer calls, with limits for the members that it does not trust at the time. */
 export function limitUntrusted(
   { network, consensus, onCutOff }: LimitUntrustedComponents,
   limits: UntrustedLimits

@@ -10,15 +10,21 @@ import type { KnownPeer } from './addresses/peerstore-file.ts'
 export interface BootstrapperInit {
   book: AddressBook
   log: Logger
-  /** Sufficient number of connections. */
+  /** The number of connections at which dialling stops. */
   lowWater: number
   /** True if configured peers are dialled periodically even with enough connections. */
   hasPriorityPeers: boolean
-  /** Peers that this one joins the cluster through. The join logs its failures, so they are not logged here as well. */
+  /**
+   * The peers that this peer joins the cluster through. The join logs its failures, so they are not logged here as
+   * well.
+   */
   joinsThrough?: ReadonlySet<PeerId>
-  /** True for peers that are dialled even with enough connections, which may all be hostile. Absent: no peer. */
+  /**
+   * True for peers that are dialled even with enough connections, which may all be hostile. By default, no peer is
+   * required.
+   */
   isRequired?(peer: PeerId): boolean
-  /** Absent: every peer is trusted. */
+  /** By default, every peer is trusted. */
   isTrusted?(peer: PeerId): boolean
   connectionCount(): number
   isConnected(peer: PeerId): boolean
@@ -49,7 +55,8 @@ export class Bootstrapper implements Startable {
     const { book, lowWater } = init
     let rounds = 0
     const usual = async (signal: AbortSignal): Promise<void> => {
-      const peers = rounds++ === 0 ? book.byPriority() : book.shuffled()
+      rounds++
+      const peers = rounds === 1 ? book.byPriority() : book.shuffled()
       const required = peers.filter(({ peer }) => init.isRequired?.(peer) === true)
       const others = peers.filter(({ peer }) => init.isRequired?.(peer) !== true)
       await Promise.all([
@@ -98,7 +105,8 @@ export class Bootstrapper implements Startable {
         signal.throwIfAborted()
         const { value: known } = waiting.next()
         if (known === undefined) return
-        if (this.#init.isConnected(known.peer) ? force : await this.#dial(known, signal)) connections++
+        const countsTowardGoal = this.#init.isConnected(known.peer) ? force : await this.#dial(known, signal)
+        if (countsTowardGoal) connections++
       }
     }
     await Promise.all(Array.from({ length: Math.min(PARALLEL_DIALS, count - connections) }, callNext))

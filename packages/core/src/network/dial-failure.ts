@@ -8,13 +8,13 @@ export interface FailedDial {
   target: string
   /** Addresses that were tried. */
   addresses: readonly Multiaddr[]
-  /** True if the other side responded, but its bytes made no sense. */
+  /** True if the other side responded, but its first message was invalid. */
   hasWrongSecret: boolean
   /** ID of the peer that has dialled. */
   self?: string
 }
 
-/** Error patterns and their meaning: first those that rule out a wrong secret. */
+/** Patterns of the errors that rule out a wrong secret, each with its meaning. */
 const CONNECTION_CAUSES: readonly Cause[] = [
   [/ECONNREFUSED/, 'connection refused'],
   [/EHOSTUNREACH|ENETUNREACH/, 'the network is unreachable'],
@@ -24,7 +24,7 @@ const CONNECTION_CAUSES: readonly Cause[] = [
   [/ETIMEDOUT|timed? ?out|TimeoutError|aborted due to timeout/i, 'connection timed out']
 ]
 
-/** Causes that do not rule it out. */
+/** Patterns of the errors that do not rule out a wrong secret. */
 const OTHER_CAUSES: readonly Cause[] = [
   [/operation was aborted/, 'connection timed out'],
   [/does not match expected remote|Payload identity key|UnexpectedPeer/i, 'the address belongs to a different peer']
@@ -39,7 +39,7 @@ export function dialFailure(cause: unknown, { target, addresses, hasWrongSecret,
     return new ClusterError('ERR_WRONG_SECRET', `${target} is reachable, but has a different cluster secret`, { cause })
   }
   const at = addresses.length === 0 ? '' : ` (${addresses.join(', ')})`
-  // libp2p also dials the addresses in its own store, where the loopback address of a remote peer leads to this one.
+  // libp2p also dials the addresses in its own store, where the loopback address of a remote peer leads to this peer.
   const isSelf = (text: string): boolean => /dial self/i.test(text) || (self !== undefined && text.includes(self))
   const remote = errors.filter((error) => !isSelf(messageOf(error)))
   const reasons = new Set(

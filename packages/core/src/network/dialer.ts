@@ -31,8 +31,8 @@ export class Dialer {
   }
 
   /**
-   * An existing connection to a peer, or a new one to an address that is known or found through the DHT. If that fails,
-   * a connection through the configured relay.
+   * Returns an existing connection to a peer, or dials an address that is known or found through the DHT. If that
+   * fails, connects through the configured relay.
    *
    * @throws ClusterError `ERR_PEER_UNREACHABLE`, `ERR_WRONG_SECRET`
    */
@@ -72,8 +72,8 @@ export class Dialer {
   }
 
   /**
-   * Dials a peer at the given addresses, without those of this peer: peers on other machines may list the same port of
-   * 127.0.0.1.
+   * Dials a peer at the given addresses, except the addresses of this peer: peers on other machines may list the same
+   * port of 127.0.0.1.
    */
   async dial({ peer, addresses }: KnownPeer, options: AbortOptions = {}): Promise<Connection> {
     const own = this.#init.listening()
@@ -104,7 +104,7 @@ export class Dialer {
     }
   }
 
-  /** Finds the addresses of a peer through the DHT. Any peer may have made them up, so they are not remembered. */
+  /** Finds the addresses of a peer through the DHT. Any peer can forge them, so they are not stored. */
   async #findAddresses(peer: PeerId, { signal }: AbortOptions): Promise<Multiaddr[]> {
     const { libp2p } = this.#init
     if (libp2p.getPeers().length === 0) {

@@ -9,12 +9,13 @@ import { DUPLICATE_CHECK_INTERVAL, DUPLICATE_REPORTS, DUPLICATE_TIMEOUT, MAX_WAR
 import type { HostServices } from './services.ts'
 
 /**
- * Each process of ours supports a protocol of its own, named by a random number. Identify reports it over every
- * connection, which distinguishes two processes with the same identity; opening it reaches that process.
+ * Each process of this implementation supports its own instance protocol, named by a random number. Identify reports
+ * the protocol over every connection, which distinguishes two processes with the same identity. A stream for the
+ * protocol reaches that process.
  */
 const INSTANCE_PREFIX = '/ipfscluster-ts/instance/1.0.0/'
 
-/** Addresses in a report, and its maximum size in bytes. */
+/** The maximum number of addresses in a report, and its maximum size in bytes. */
 const MAX_ADDRESSES = 4
 const MAX_MESSAGE = 512
 const MAX_DUPLICATES = 4096
@@ -39,7 +40,7 @@ export interface DuplicateIdentityCheckInit {
 
 /** The process at the other end of a connection, according to identify. */
 interface RemoteProcess {
-  /** Its instance protocol; undefined for a Go peer. */
+  /** The instance protocol of the process; undefined for a Go peer. */
   instance: string | undefined
   agent: string
 }
@@ -55,7 +56,7 @@ export class DuplicateIdentityCheck implements Startable {
   readonly #instance = `${INSTANCE_PREFIX}${randomBytes(8).toString('hex')}`
   readonly #processes = new WeakMap<Connection, RemoteProcess>()
   readonly #reports: RateLimiter<PeerId>
-  /** Duplicates that this peer has seen itself. Any peer can send a notification. */
+  /** The duplicates that this peer has seen itself. Notifications are not recorded, because any peer can send one. */
   readonly #found = new LRUCache<PeerId, number>({ max: MAX_DUPLICATES })
   readonly #checking: RepeatingTask
 
@@ -182,8 +183,8 @@ export class DuplicateIdentityCheck implements Startable {
 }
 
 /**
- * Go peers have no instance protocol, and ours have none yet right after the start: then the agent versions must
- * differ.
+ * True if two processes differ. Go peers have no instance protocol, and our peers have none right after the start. In
+ * these cases, the agent versions must differ.
  */
 function areDistinct(a: RemoteProcess, b: RemoteProcess): boolean {
   if (a.instance !== undefined && b.instance !== undefined) return a.instance !== b.instance

@@ -47,7 +47,7 @@ import { webSocketTransport } from './web-socket.ts'
 /** Components of a host. */
 export interface HostComponents {
   privateKey: PrivateKey
-  /** Absent: any peer may connect. */
+  /** If undefined, any peer may connect. */
   protector: ConnectionProtector | undefined
   log: Logger
   bandwidth: BandwidthCounter
@@ -67,7 +67,7 @@ const MIB = 1024 * 1024
  * Creates a libp2p host that is compatible with Go peers of v1.1.6
  * (docs/dev/spec/wire.md#13-transports-security-muxer). It does not listen yet.
  *
- * @param listen - addresses on which it will listen by means of its service `listening`
+ * @param listen - addresses on which the host will listen later, through its `listening` service
  */
 export async function createHost(
   init: NetworkInit,
@@ -104,17 +104,17 @@ export async function createHost(
 
 function addressOptions(init: NetworkInit): Libp2pOptions['addresses'] {
   const { announceMultiaddress = [], noAnnounceMultiaddress = [] } = init
-  const mayTell = announceFilter(noAnnounceMultiaddress)
+  const mayAnnounce = announceFilter(noAnnounceMultiaddress)
   return {
     announce: announceMultiaddress.map(announceable),
     announceFilter: (addresses) =>
       (announceMultiaddress.length > 0 ? addresses : withoutUnusableRelays(addresses)).filter((address) =>
-        mayTell(address.toString().replace(/\/p2p\/[^/]+$/, ''))
+        mayAnnounce(address.toString().replace(/\/p2p\/[^/]+$/, ''))
       )
   }
 }
 
-/** libp2p parses these addresses in a timer, where an error would end the process. */
+/** Validates an address to announce. libp2p parses these addresses in a timer, where an error would end the process. */
 function announceable(address: Multiaddr): Multiaddr {
   try {
     return multiaddr(address).toString()
@@ -131,7 +131,8 @@ function connectionOptions({ resourceManager = {}, ...init }: NetworkInit): Libp
     maxConnections: Math.max(connectionLimit(resourceManager), 2 * highWater),
     inboundConnectionThreshold: INBOUND_PER_SECOND_AND_HOST,
     maxIncomingPendingConnections: MAX_PENDING_INBOUND,
-    // Go dials all addresses of a peer concurrently, js-libp2p one after another: each gets that time.
+    // Go dials all addresses of a peer concurrently, but js-libp2p dials one after another, so each address gets the
+    // full timeout.
     addressDialTimeout: dialPeerTimeout,
     dialTimeout: 4 * dialPeerTimeout
   }

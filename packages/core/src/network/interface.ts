@@ -10,9 +10,9 @@ export interface NetworkEvents {
   'peer:connect': { peer: PeerId }
   /** The last connection to a peer was closed. */
   'peer:disconnect': { peer: PeerId }
-  /** This peer has dialled a known peer successfully, which counts as a member even before its first metric. */
+  /** This peer has dialled a known peer successfully. That peer counts as a member even before its first metric. */
   'peer:reached': { peer: PeerId }
-  /** Two processes use the identity of a peer, possibly of this one. Repeated while that lasts. */
+  /** Two processes use the identity of a peer, possibly of this peer. The event repeats while both run. */
   'identity:duplicate': { peer: PeerId; addresses: string }
 }
 
@@ -21,7 +21,7 @@ export interface Network extends Startable, ProtocolNetwork, EventSource<Network
   readonly peerId: PeerId
   readonly pubsub: Pubsub
 
-  /** Own addresses, each ending in `/p2p/<id>`. */
+  /** The addresses of this peer, each ending in `/p2p/<id>`. */
   addresses(): Multiaddr[]
   /** Known addresses of other peers, each ending in `/p2p/<id>`; this peer is skipped. */
   addressesOf(peers: readonly PeerId[]): Multiaddr[]
@@ -29,7 +29,7 @@ export interface Network extends Startable, ProtocolNetwork, EventSource<Network
   connectedPeers(): PeerId[]
   /** True if peer discovery through `peer_addresses` is failing, and no peer is connected. */
   isIsolated?(): boolean
-  /** Peer IDs that two processes use at the moment, possibly that of this peer. */
+  /** Peer IDs that two processes use at the moment, possibly including the ID of this peer. */
   duplicates?(): PeerId[]
   /** Remote addresses of the direct connections to a peer. */
   connectedAddresses(peer: PeerId): Multiaddr[]
@@ -42,7 +42,7 @@ export interface Network extends Startable, ProtocolNetwork, EventSource<Network
   bandwidthByProtocol(): Record<string, Bandwidth>
 
   /**
-   * Dials an address and remembers it as long as this peer runs.
+   * Dials an address and stores it as long as this peer runs.
    *
    * @returns the peer at that address
    * @throws ClusterError `ERR_WRONG_SECRET`, `ERR_BAD_MULTIADDR`, or `ERR_PEER_UNREACHABLE` with the cause
@@ -97,8 +97,8 @@ export interface NetworkComponents {
   privateKey: PrivateKey
   logger: ComponentLogger
   /**
-   * True for peers that are exempt from the limits for untrusted ones, and are dialled first. Consulted at each use.
-   * Absent: all peers are.
+   * True for peers that are exempt from the limits for untrusted ones, and are dialled first. Called at each use. By
+   * default, all peers are trusted.
    */
   isTrusted?: (peer: PeerId) => boolean
   /** Receives the metrics of libp2p. */
@@ -143,7 +143,7 @@ export interface PubsubInit {
 export interface NetworkInit {
   /** Addresses of peers to join after the start. */
   bootstrap?: readonly Multiaddr[]
-  /** Secret of the cluster, 32 bytes. Absent: any peer may connect. */
+  /** Secret of the cluster, 32 bytes. If absent, any peer may connect. */
   secret?: Uint8Array | undefined
   /**
    * Addresses to listen on. Only TCP and WebSocket are served; others are ignored, as by Go peers without that
@@ -161,15 +161,15 @@ export interface NetworkInit {
    */
   enableRelayHop?: boolean
   /**
-   * Peer on which this one keeps a relay reservation, and through which it dials peers that it cannot reach directly.
-   * Setting it turns off the search for a relay, and UPnP.
+   * The peer on which this peer keeps a relay reservation, and through which it dials peers that it cannot reach
+   * directly. Setting it turns off the search for a relay, and UPnP.
    *
    * @default none
    */
   relayPeer?: PeerId | undefined
   /**
-   * Asks the router for a port mapping by UPnP, once another peer has found this one unreachable behind NAT. A peer that
-   * listens only on loopback, or has only peers with private addresses, never does.
+   * Asks the router for a port mapping by UPnP, once another peer has found this one unreachable behind NAT. A peer
+   * never asks if it listens only on loopback, or is connected only to peers with private addresses.
    *
    * @default true
    */
@@ -177,11 +177,11 @@ export interface NetworkInit {
   connectionManager?: { highWater?: number; lowWater?: number; gracePeriod?: number }
   /** Limits for the number of connections. */
   resourceManager?: { enabled?: boolean; memoryLimitBytes?: number; fileDescriptorsLimit?: number }
-  /** Refuses connections, for example to simulate a partition. Absent: every peer that knows the secret may connect. */
+  /** Refuses connections, for example to simulate a partition. By default, every peer with the secret may connect. */
   connectionGater?: ConnectionGater
   pubsub?: PubsubInit
   /**
-   * Milliseconds to dial one address.
+   * The timeout in milliseconds for dialling one address.
    *
    * @default 3000
    */
@@ -193,11 +193,11 @@ export interface NetworkInit {
    */
   mdnsInterval?: number
   /**
-   * Addresses that are dialled first. One without `/p2p/<id>` stands for any peer there; a DNS name in it stands for
-   * the peers at all addresses behind the name, which is resolved periodically.
+   * Addresses that are dialled first. An address without `/p2p/<id>` stands for any peer there; a DNS name in it stands
+   * for the peers at all addresses behind the name, which is resolved periodically.
    */
   peerAddresses?: readonly Multiaddr[]
-  /** File that stores the addresses of known peers. Absent: they are not stored. */
+  /** File that stores the addresses of known peers. If absent, they are not stored. */
   peerstorePath?: string
   /**
    * Disables peer exchange over pubsub.

@@ -2,8 +2,8 @@ import type { ComponentLogger, Logger } from '@libp2p/interface'
 import { enabled, logger } from '@libp2p/logger'
 
 /**
- * The logger of libp2p, which writes what `DEBUG=libp2p:*` selects. libp2p makes several loggers for each stream; those of
- * a component that is not selected are all the same one here, which saves a twentieth of the CPU time of a call.
+ * The logger of libp2p, which writes the components that `DEBUG=libp2p:*` selects. libp2p creates several loggers for
+ * each stream. All unselected components share one disabled logger, which saves 5% of the CPU time of a call.
  */
 export const libp2pLogger: ComponentLogger = {
   forComponent: (name) => (enabled(name) || enabled(`${name}:error`) ? logger(name) : DISABLED)

@@ -47,7 +47,7 @@ const FOREIGN_PEER_RATE = { perSecond: 1 / 60, burst: 2 }
 
 const now = (): number => performance.now()
 
-/** {@link Network} on libp2p. */
+/** Implements {@link Network} with libp2p. */
 export class Libp2pNetwork implements HostNetwork {
   readonly peerId: PeerId
   readonly pubsub: GossipPubsub
@@ -270,15 +270,16 @@ export class Libp2pNetwork implements HostNetwork {
     libp2p.addEventListener('peer:update', ({ detail: { peer } }) => {
       const addresses = peer.addresses.map(({ multiaddr }) => multiaddr.toString())
       const id = peer.id.toString()
-      // What other peers report about a disconnected one must not replace the addresses at which it was reached.
-      const isHearsay = libp2p.getConnections(peer.id).length === 0 && this.#book.addressesOf(id).length > 0
-      if (id !== this.peerId && !isHearsay) this.#book.setDiscovered(id, addresses)
+      // The addresses that other peers report for a disconnected peer must not replace the addresses at which it was
+      // reached.
+      const isSecondhand = libp2p.getConnections(peer.id).length === 0 && this.#book.addressesOf(id).length > 0
+      if (id !== this.peerId && !isSecondhand) this.#book.setDiscovered(id, addresses)
     })
   }
 
   #tasks(libp2p: Libp2p<HostServices>, dialer: Dialer): Startable[] {
     const marks = { ...DEFAULT_WATERMARKS, ...this.#init.connectionManager }
-    // Where every peer is trusted, even one that cannot exist, trust singles out none.
+    // If even the empty peer ID is trusted, all peers are, and trust is no reason to prefer a peer.
     const isRequired = (peer: PeerId): boolean => this.#isTrusted(peer) && !this.#isTrusted('')
     const isProtected = (peer: PeerId): boolean =>
       isRequired(peer) || (this.#protected.has(peer) && this.#isTrusted(peer))
@@ -384,13 +385,16 @@ export class Libp2pNetwork implements HostNetwork {
   }
 }
 
-/** Without relay addresses: other peers have the same ones. */
+/** Returns the addresses on which this peer listens. Omits relay addresses, which other peers share. */
 function listeningAddresses(libp2p: Libp2p<HostServices>): Multiaddr[] {
   const addresses = libp2p.services.ownAddresses.listening().map(String)
   return addresses.filter((address) => !isRelayed(address))
 }
 
-/** Relayed connections are opened on demand only: a relay has few slots, and they carry no pubsub. */
+/**
+ * Drops the relay addresses of a peer that has direct ones. Relayed connections are opened only on demand, because a
+ * relay has few slots and they carry no pubsub.
+ */
 function preferDirect({ peer, addresses }: KnownPeer): KnownPeer {
   const direct = addresses.filter((address) => !isRelayed(address))
   return { peer, addresses: direct.length > 0 ? direct : addresses }

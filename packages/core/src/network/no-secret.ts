@@ -5,8 +5,9 @@ import { byteStream } from '@libp2p/utils'
 const GREETING = Buffer.from('\x13/multistream/1.0.0\n')
 
 /**
- * For a host without a cluster secret: greets a dialer that has one before it closes the connection, as a Go peer does.
- * js-libp2p would close it in silence, which the dialer cannot distinguish from a cut link.
+ * The protector of a host without a cluster secret. If a dialer uses a secret, the host sends its greeting before it
+ * closes the connection, as a Go peer does. js-libp2p would close the connection silently, which the dialer cannot
+ * distinguish from a broken link.
  */
 export const noSecret: ConnectionProtector = {
   async protect(connection: MultiaddrConnection, options?: AbortOptions): Promise<MessageStream> {

@@ -78,7 +78,7 @@ export class Libp2pProtocolHost implements ProtocolHost {
   }
 }
 
-/** @param listen - addresses on which it will listen by means of its service `listening` */
+/** @param listen - addresses on which the host will listen later, through its `listening` service */
 async function createHost(listen: readonly Multiaddr[], privateKey: PrivateKey): Promise<Libp2p<ProtocolServices>> {
   limitMultiaddrValues()
   return createLibp2p<ProtocolServices>({

@@ -4,7 +4,7 @@ import type { AbortOptions, ConnectionProtector, MessageStream, MultiaddrConnect
 import { DEFAULT_DIAL_TIMEOUT, HANDSHAKE_TIMEOUT } from './defaults.ts'
 import { HalfOpenConnections } from './limits/half-open-connections.ts'
 
-/** Maximum number of remembered addresses. */
+/** Maximum number of stored addresses with a wrong secret. */
 const MAX_WRONG_SECRET_ADDRESSES = 256
 
 /** Size of the first message of a connection, the header of multistream-select. */
@@ -13,7 +13,7 @@ const GREETING_BYTES = 20
 /** Handles the first message of a connection, which is valid only if the other side has the same secret. */
 type OnGreeting = (isValid: boolean) => void
 
-/** Encrypts connections with the secret of the cluster, and remembers which peers have another one. */
+/** Encrypts connections with the secret of the cluster, and records which peers use another secret. */
 export class SecretCheck implements ConnectionProtector {
   readonly #secret: Uint8Array
   readonly #onWrongSecret: (address: string) => void
@@ -61,7 +61,7 @@ export class SecretCheck implements ConnectionProtector {
     connection.addEventListener('close', onDecided)
     const refuse = (): void => {
       this.#onWrongSecret(address)
-      // js-libp2p would not greet at all, and the dialer could not distinguish the refusal from a cut link.
+      // js-libp2p would send no greeting, and the dialer could not distinguish the refusal from a broken link.
       if (connection.status === 'open') connection.send(randomBytes(GREETING_BYTES))
     }
     return (isValid) => (isValid ? onDecided() : refuse())

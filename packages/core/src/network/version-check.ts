@@ -3,7 +3,7 @@ import { limitedLogger } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { MAX_WARNINGS_PER_MINUTE, VERSION_CHECK_DELAY } from './defaults.ts'
 
-/** Prefix of the protocols that only IPFS Cluster has. */
+/** Prefix of the protocols that only IPFS Cluster uses. */
 const FAMILY = '/ipfscluster/'
 
 /** A peer according to identify. */
@@ -21,8 +21,8 @@ export interface VersionCheckInit {
 }
 
 /**
- * Logs peers that know the secret but cannot be members of the cluster, because they lack a protocol that all members
- * of this version support. Otherwise only failing calls would show it.
+ * Logs peers that use the secret but cannot be members of the cluster, because they lack a protocol that all members of
+ * this version support. Otherwise only failing calls would show it.
  */
 export class VersionCheck {
   readonly #init: VersionCheckInit
@@ -36,12 +36,15 @@ export class VersionCheck {
     this.#log = limitedLogger(init.log, MAX_WARNINGS_PER_MINUTE, init.now)
   }
 
-  /** Every peer has to support this protocol. */
+  /** Adds a protocol that every peer must support. Protocols that are not specific to IPFS Cluster are ignored. */
   require(protocol: string): void {
     if (protocol.startsWith(FAMILY)) this.#required.add(protocol)
   }
 
-  /** Schedules the check of a peer: one that has just started does not support all protocols yet. */
+  /**
+   * Schedules the check of a peer. The check is delayed, because a peer that has just started does not support all
+   * protocols yet.
+   */
   schedule(described: IdentifiedPeer): void {
     if (this.#seen.has(described.peer) || this.#seen.size >= MAX_SEEN) return
     this.#seen.add(described.peer)
@@ -55,7 +58,7 @@ export class VersionCheck {
       this.#seen.delete(peer)
       return
     }
-    // Not logged again at each reconnect.
+    // The peer stays in `#seen`, so that it is not logged again at each reconnect.
     setTimeout(() => this.#seen.delete(peer), WARNING_INTERVAL).unref()
     const others = offered.filter((protocol) => protocol.startsWith(FAMILY))
     const name = `peer ${peer} (${agent.slice(0, MAX_AGENT)})`
@@ -70,7 +73,7 @@ export class VersionCheck {
   }
 }
 
-/** Maximum number of remembered peers; others are not checked. */
+/** Maximum number of tracked peers; further peers are not checked. */
 const MAX_SEEN = 1024
 
 /** Milliseconds until the same peer is logged again. */

@@ -1,4 +1,4 @@
-/** Accepts the loss of blocks that no peer has (docs/dev/decisions/0068-verify.md). */
+/** Accepts the loss of blocks that no peer stores (docs/dev/decisions/0068-verify.md). */
 import { ACCEPTED_LOSS_FEATURE, cidToText, ClusterError, MAX_LISTED_BLOCKS, Time } from '@ipfs-cluster/api'
 import type { LostBlocks, PeerId, Pin } from '@ipfs-cluster/api'
 import { DAG_CBOR, IDENTITY } from '@ipfs-cluster/dag'
@@ -22,10 +22,10 @@ import { isCodedShard, notPinned } from '../state/index.ts'
 import type { PinState } from '../state/index.ts'
 import type { ChildPins } from './pin/sharded/child-pins.ts'
 
-/** Blocks whose loss a cluster can accept. Each peer keeps them in memory. */
+/** The maximum number of blocks whose loss a cluster can accept. Each peer keeps them in memory. */
 const MAX_ACCEPTED_LOSSES = 100_000
 
-/** Blocks that one peer is asked for at the same time. */
+/** The number of concurrent block reads from one peer. */
 const READS_AT_ONCE = 8
 
 export interface AcceptLossComponents {
@@ -41,15 +41,16 @@ export interface AcceptLossComponents {
 }
 
 export interface AcceptLossOptions extends AbortOptions {
-  /** Only checks that no peer has the blocks. @default false */
+  /** Only checks that no peer stores the blocks. @default false */
   dryRun?: boolean | undefined
 }
 
 /**
  * @param cid - a pin that links the blocks
- * @param blocks - the damaged blocks that a verification of the pin has left
+ * @param blocks - the damaged blocks that a verification of the pin could not repair
  * @returns the distinct blocks
- * @throws ClusterError `ERR_NOT_PINNED`, `ERR_BAD_REQUEST`, and `ERR_LOSS_UNPROVEN` if a peer has or may have a block
+ * @throws ClusterError `ERR_NOT_PINNED`, `ERR_BAD_REQUEST`, and `ERR_LOSS_UNPROVEN` if a peer stores or may store a
+ *   block
  */
 export async function acceptLoss(
   components: AcceptLossComponents,
@@ -95,7 +96,10 @@ function checkBlocks(blocks: readonly CID[], losses: AcceptLossComponents['losse
   throw new ClusterError('ERR_BAD_REQUEST', `${problem}. ${advice}`)
 }
 
-/** The blocks that list shards keep the content pinned, so garbage collection would delete intact files without them. */
+/**
+ * Refuses the blocks that list shards. They keep the content pinned, so garbage collection would delete intact files
+ * without them.
+ */
 async function checkIsContent(
   state: Pick<PinState, 'get'>,
   pin: Pin,
@@ -103,8 +107,8 @@ async function checkIsContent(
   options: AbortOptions
 ): Promise<void> {
   for (const block of blocks.filter(({ code }) => code === DAG_CBOR)) {
-    const owner = pin.type === 'pin' ? await state.get(block, options) : pin
-    if (owner === undefined || owner.type === 'pin') continue
+    const listingPin = pin.type === 'pin' ? await state.get(block, options) : pin
+    if (listingPin === undefined || listingPin.type === 'pin') continue
     const problem = `cannot accept the loss of block ${cidToText(block)}: it lists the blocks of sharded content, which may be intact`
     const advice = 'Add the source again with the same options, which restores that block'
     throw new ClusterError('ERR_BAD_REQUEST', `${problem}. ${advice}`)
@@ -112,10 +116,10 @@ async function checkIsContent(
 }
 
 /**
- * Any trusted peer can have a block, for another pin or as garbage. A follower has to respond only where it is allocated, and
- * other damaged pins may link the same blocks.
+ * Lists the peers to query. Any trusted peer can store a block, for another pin or as garbage. A follower must respond
+ * only if it is allocated to this pin or to another damaged pin, which may link the same blocks.
  *
- * @returns the members, each with true if it has to respond
+ * @returns the members, each mapped to true if it must respond
  */
 async function possibleHolders(
   { consensus, childPins, holdings, peerTable }: AcceptLossComponents,
@@ -131,14 +135,15 @@ async function possibleHolders(
     for (const peer of child.allocations ?? []) allocated.add(peer)
   }
   const reports = [...holdings.latest().reliable().values()]
-  for (const key of new Set(reports.flatMap((report) => (report.node === 'up' ? [...(report.damaged ?? [])] : []))))
+  const damagedKeys = new Set(reports.flatMap((report) => (report.node === 'up' ? [...(report.damaged ?? [])] : [])))
+  for (const key of damagedKeys)
     for (const peer of (await consensus.state.get(pinKeyToCid(key), options))?.allocations ?? []) allocated.add(peer)
   const rows = [...peerTable.members(), ...Array.from(allocated, (peer) => peerTable.get(peer))]
   const members = rows.filter(({ liveness }) => liveness !== 'gone')
   return new Map(members.map(({ id, trust }) => [id, trust === 'trusted' || allocated.has(id)]))
 }
 
-/** @throws ClusterError `ERR_LOSS_UNPROVEN` if the peer has a block, or has to respond and does not */
+/** @throws ClusterError `ERR_LOSS_UNPROVEN` if the peer stores a block, or must respond and does not */
 async function checkLacks(
   { peers, peerTable }: AcceptLossComponents,
   { peer, isRequired }: { peer: PeerId; isRequired: boolean },
@@ -164,12 +169,14 @@ async function checkLacks(
   }
   await pMap(blocks, check, { concurrency: READS_AT_ONCE }).catch((err: unknown) => {
     options.signal?.throwIfAborted()
-    const isSilent = err instanceof ClusterError && err.cause !== undefined
-    if (isRequired || !isSilent) throw err
+    const hasNoResponse = err instanceof ClusterError && err.cause !== undefined
+    if (isRequired || !hasNoResponse) throw err
   })
 }
 
-/** True if the IPFS node has responded that a block is missing or corrupt. A time-out or an outage is no such response. */
+/**
+ * True if the IPFS node has responded that a block is missing or corrupt. A time-out or an outage is no such response.
+ */
 function isLacking(err: unknown): boolean {
   if (!(err instanceof ClusterError) || !['ERR_IPFS', 'ERR_RPC_REMOTE'].includes(err.code)) return false
   return DAMAGE.test(err.message) && !/ in s3:|permission denied/.test(err.message)

@@ -52,7 +52,7 @@ export interface OperationsDependencies extends Pick<ClusterAdderComponents, 'ad
   extensionRpc: RpcClient | undefined
 }
 
-/** The directories that operations and controllers build on. */
+/** The components of the lower directories, which operations and controllers build on. */
 export interface LowerParts {
   peers: PeerDirectory
   allocation: AllocationParts
@@ -103,7 +103,7 @@ export function createOperations(
     allocation: { policies, space, allocator },
     access: { users, denials, tokens, creations },
     content: { accepted, finder, content, holdings },
-    members: { statuses, removalGate, ownership },
+    members: { statuses, removalGate, coordination },
     recordSize
   } = parts
   const { peerId, isTrustedToStore } = peers
@@ -187,7 +187,7 @@ export function createOperations(
   const publishers = (): PeerId[] | 'none' => {
     const all = peerTable.members().flatMap(({ id, features }) => (features.includes('public-ipns') ? id : []))
     if (dependencies.facts.current.isPrivate || all.length === 0) return 'none'
-    return ownership.writers().filter((peer) => all.includes(peer))
+    return coordination.writers().filter((peer) => all.includes(peer))
   }
   const owners = new Owners({ state, records, requests })
   const stores = { log, state, records, writer, removalGate, pinning, childPins, requests }
@@ -217,7 +217,7 @@ export function createOperations(
     aliases,
     edits: new AliasEdits({
       peers,
-      ownership,
+      coordination,
       removalGate,
       content,
       state,

@@ -1,6 +1,6 @@
 /**
- * Invitations for new peers. The inviting peer alone stores the hash of a code and redeems it, so it is used once without any
- * agreement between peers. A used or expired invitation is kept for a while, to explain its refusal.
+ * Invitations for new peers. The inviting peer alone stores the hash of a code and redeems it, so it is used once
+ * without any agreement between peers. A used or expired invitation is kept for a while, to explain its refusal.
  *
  * Until it is used, an invitation is also a token with the scope `join`, so that any peer can list and revoke it.
  */
@@ -35,7 +35,7 @@ const RETENTION = 24 * 3_600_000
 
 const MAX_INVITATIONS = 10_000
 
-/** Addresses of one peer in a token or a reply. */
+/** The maximum number of addresses of one peer in a token or a reply. */
 const MAX_ADDRESSES = 32
 
 export interface InvitationsComponents {
@@ -52,7 +52,7 @@ export interface InvitationsComponents {
   peers: Pick<PeerDirectory, 'peerId' | 'isTrusted' | 'nameOf'>
 }
 
-/** What this peer passes on to an invited one. */
+/** The settings that this peer passes on to an invited peer. */
 export interface InvitationsInit {
   secret?: Uint8Array | undefined
   /** Returns a service.json with the shared settings. */
@@ -63,10 +63,10 @@ export interface InvitationsInit {
 }
 
 interface StoredInvitation extends Pick<InvitationSettings, 'tags' | 'follower'> {
-  /** ID of its token. */
+  /** The ID of the invitation's token. */
   readonly id: string
   readonly epoch: number
-  /** Unix milliseconds. */
+  /** The expiry time, in Unix milliseconds. */
   readonly expires: number
   readonly usedBy?: PeerId
 }
@@ -84,7 +84,7 @@ export class Invitations {
     this.#ledger = new Ledger(components.datastore, 'invitations')
   }
 
-  /** @throws ClusterError `ERR_NOT_SUPPORTED` if this cluster cannot have such a peer, `ERR_BAD_REQUEST` */
+  /** @throws ClusterError `ERR_NOT_SUPPORTED` if this cluster cannot support such a peer, `ERR_BAD_REQUEST` */
   async create(settings: InvitationSettings, origin: TokenOrigin): Promise<Invitation> {
     const { consensus, facts, network, peers, tokens } = this.#components
     const { tags, follower, expiresIn = LIFETIME.default } = settings
@@ -120,7 +120,10 @@ export class Invitations {
     }
   }
 
-  /** Trusts the caller, unless it was invited as a follower. The same caller can repeat that. */
+  /**
+   * Redeems an invitation, and trusts the caller unless it was invited as a follower. The same caller can repeat the
+   * call.
+   */
   redeem(code: Uint8Array, caller: PeerId): Promise<JoinReply> {
     const { facts, audit } = this.#components
     const key = keyOf(code)
@@ -155,7 +158,7 @@ export class Invitations {
     if (usedBy !== caller) return 'another peer has already used the invitation'
     if (Date.now() > expires) return `the invitation expired at ${new Date(expires).toISOString()}`
     if (epoch !== facts.current.epoch) return 'the invitation is from an earlier epoch of the cluster'
-    // Fetches a revocation that another peer has just accepted.
+    // The sync fetches a revocation that another peer has just accepted.
     await removalGate.sync()
     const token = await tokens.checkInvitation(id).catch(messageOf)
     if (typeof token === 'string') return token
@@ -180,16 +183,19 @@ export class Invitations {
     const needsList = !isFollower && consensus.quorum === undefined && !consensus.isTrusted(EVERYBODY)
     const goPeers = peerTable.members().filter(({ role, trust }) => role === 'go' && trust === 'trusted')
     const names = needsList ? goPeers.map(({ id }) => peers.nameOf(id)) : []
-    const go = `On ${names.join(', ')} (Go release), add the ID of the new peer to trusted_peers, and restart.`
-    const key = 'Copy swarm.key to the IPFS repository of the new peer before you start it.'
-    return [...(names.length > 0 ? [go] : []), ...(this.#init?.hasSwarmKey === true ? [key] : [])]
+    const notes: string[] = []
+    if (names.length > 0)
+      notes.push(`On ${names.join(', ')} (Go release), add the ID of the new peer to trusted_peers, and restart.`)
+    if (this.#init?.hasSwarmKey === true)
+      notes.push('Copy swarm.key to the IPFS repository of the new peer before you start it.')
+    return notes
   }
 
   #put(key: string, invitation: StoredInvitation): Promise<void> {
     return this.#ledger.put(key, JSON.stringify(invitation))
   }
 
-  /** Deletes old invitations. @returns the number of the others */
+  /** Deletes old invitations. @returns the number of remaining invitations */
   async #prune(): Promise<number> {
     let count = 0
     for await (const [key, text] of this.#ledger.entries()) {

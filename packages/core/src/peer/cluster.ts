@@ -31,8 +31,9 @@ import { webhooksView } from './views/webhooks-view.ts'
 import { missingBlocks } from './views/blocks-view.ts'
 
 /**
- * The use cases of a peer as one caller sees them. APIs have no other access to them, so a new method of {@link Cluster}
- * does not compile until it is listed here: either as a read, or with the change that it needs admitted.
+ * The use cases of a peer as one caller sees them. APIs have no other access to them, so a new method of
+ * {@link Cluster} does not compile until it is listed here: either as a read, or with the change that must be admitted
+ * for it.
  */
 export function clusterFor(useCases: UseCases, admission: Admission, caller: Caller): Cluster {
   const { peerId, peername, events, consensus, metrics, holdings, readiness } = useCases
@@ -135,28 +136,24 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
     const source =
       pinUpdate === null || pinUpdate.equals(cid) ? undefined : await consensus.state.get(pinUpdate, options)
     const replaced = supersedes?.equals(cid) === false ? supersedes : undefined
-    return call(
-      { kind: 'pin', cid, options: source ? updatedPin(source, cid, pinOptions) : pinOptions },
-      options,
-      async () => {
-        // The peer removes it later, on behalf of this caller.
-        const old =
-          replaced && (await call({ kind: 'unpin', cid: replaced }, options, () => pinning.get(replaced, options)))
-        if (old !== undefined) replacements.checkLimit()
-        const isNewContent = isAdded && !(await consensus.state.has(cid, options))
-        const hasPreference = (pinOptions.userAllocations ?? []).length > 0
-        const mayIgnore = hasPreference && (await consensus.state.has(cid, options))
-        const pinned = await (isNewContent
-          ? adder.pinStored(cid, pinOptions, options)
-          : pinning.pin(cid, pinOptions, { ...options, isByCid: !isAdded }))
-        if (old !== undefined) await replacements.start(old.cid, cid)
-        return withWarning(
-          pinned,
-          await warningFor(pinned),
-          mayIgnore ? preferenceWarning(pinned, pinOptions) : undefined
-        )
-      }
-    )
+    const pinAdmitted = async (): Promise<PinResult> => {
+      // The unpin is admitted now, because the peer removes the old pin later, on behalf of this caller.
+      const old =
+        replaced && (await call({ kind: 'unpin', cid: replaced }, options, () => pinning.get(replaced, options)))
+      if (old !== undefined) replacements.checkLimit()
+      const isNewContent = isAdded && !(await consensus.state.has(cid, options))
+      const hasPreference = (pinOptions.userAllocations ?? []).length > 0
+      const mayIgnore = hasPreference && (await consensus.state.has(cid, options))
+      const pinned = await (isNewContent
+        ? adder.pinStored(cid, pinOptions, options)
+        : pinning.pin(cid, pinOptions, { ...options, isByCid: !isAdded }))
+      if (old !== undefined) await replacements.start(old.cid, cid)
+      const sharingWarning = await warningFor(pinned)
+      const ignored = mayIgnore ? preferenceWarning(pinned, pinOptions) : undefined
+      return withWarning(pinned, sharingWarning, ignored)
+    }
+    const effectiveOptions = source ? updatedPin(source, cid, pinOptions) : pinOptions
+    return call({ kind: 'pin', cid, options: effectiveOptions }, options, pinAdmitted)
   }
   const unpin: Cluster['unpin'] = (cid, options) => callUnpin(gate, cid, options, () => removals.unpin(cid, options))
   return {
@@ -214,7 +211,7 @@ function statusMethods(
         pinning.explain(cid, options),
         Array.fromAsync(local.peers(options))
       ])
-      // A peer that is down has no ping, which is where a status gets its name.
+      // A status gets the name of a peer from its ping, and a peer that is down sends no ping.
       for (const [peer, entry] of Object.entries(info.peerMap)) entry.peername ||= peers.nameOf(peer)
       explainStatuses(info, ids, consensus)
       const policy = await policySurvey.explain(await consensus.state.get(cid, options), options)

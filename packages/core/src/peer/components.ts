@@ -36,13 +36,13 @@ export interface PeerComponents {
   ipfs: IpfsConnector
   nodeWatch: NodeWatch
   tracker: PinTracker
-  /** Set on a volunteer. */
+  /** The storage share of this peer. Set only on a volunteer. */
   share?: { readonly allocatable: number } | undefined
   workers: WorkerRegistry
   allocator: Allocator
-  /** `allocator.balanced.reserve`. @default false */
+  /** The setting `allocator.balanced.reserve`. @default false */
   reservesSpace?: boolean | undefined
-  /** A factory, since the adder uses the peer to pin the added content. */
+  /** Creates the adder. This is a factory, because the adder uses the peer to pin the added content. */
   adder(components: AdderComponents): Adder
   metrics: ClusterMetrics
   network: ClusterNetwork
@@ -57,7 +57,7 @@ export interface PeerComponents {
   blockWriter: ProvisionalPins
   swarm: Pick<IpfsSwarm, 'hasUnconnectedMembers'>
   capacity: Pick<Capacity, 'fullReason' | 'isLimited' | 'reclaimsTrash' | 'withoutTrash'>
-  /** Peers whose clocks are wrong, each with a sentence about it. */
+  /** The peers with clock skew, each with a message that describes it. */
   clocks: () => ReadonlyMap<PeerId, string>
   datastore: Datastore
   disk: Disk

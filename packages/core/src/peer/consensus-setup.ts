@@ -23,26 +23,26 @@ export interface ConsensusComponents {
   hooks: ConsensusHooks
   /** Shared with the other components, and opened before the consensus starts. */
   datastore: Datastore
-  /** Absent: the peer has no connections. */
+  /** The connections to other peers; absent if the peer runs without a network. */
   connections?: Connections
-  /** Peers with a live metric of a name. */
+  /** Returns the peers that publish a live metric with this name. */
   members: (metric: string) => readonly PeerId[]
   /** True if a peer is online or expected to return, so that old changes are kept for it. */
   isMember: (peer: PeerId) => boolean
 }
 
-/** A consensus, and what the peer runs for it. */
+/** A consensus, with the helpers that the peer runs for it. */
 export interface ConsensusSetup {
   readonly consensus: Consensus
-  /** Opens and closes the datastore, and recovers from damage. Absent: the peer starts and stops the datastore. */
+  /** Opens and closes the datastore, and recovers from damage. If absent, the peer starts and stops the datastore. */
   readonly store?: Startable | undefined
-  /** Started after the datastore, and before the consensus. */
+  /** Components that are started after the datastore, and before the consensus. */
   readonly helpers?: readonly Startable[]
   /** Called if the default datastore detects damage while the peer runs. */
   readonly onDamage?: (reason: string) => void
   /** True while the datastore has damage that is not repaired. */
   readonly isDamaged?: () => boolean
-  /** Members whose metrics count. Absent: all peers that publish metrics. */
+  /** Returns the members whose metrics count. If absent, all peers that publish metrics count. */
   readonly peerset?: () => readonly PeerId[]
   /** RPC services for peers of this implementation. */
   readonly services?: readonly ServedService[]
@@ -50,7 +50,7 @@ export interface ConsensusSetup {
   readonly onStartFailure?: (error: unknown) => Promise<void>
 }
 
-/** The default datastore. Unlike a custom one, it has files that a consensus can rebuild. */
+/** The default datastore. Unlike a custom one, it consists of files that a consensus can rebuild. */
 export interface DatastoreFiles {
   readonly datastore: FileDatastore
   readonly location: string
@@ -62,7 +62,7 @@ export function crdtSetup(
   { peerId, logger, metrics, hooks, datastore, connections, members, isMember }: ConsensusComponents
 ): ConsensusSetup {
   const makeReplica = crdt(init.crdt)
-  // The exchange serves the delta blocks of the consensus, which fetches those of other peers through it.
+  // The exchange serves the delta blocks of the consensus, which fetches the blocks of other peers through it.
   const deltas = connections && deltaExchange()({ network: connections.network, logger, dag: () => consensus.set })
   const components: CrdtComponents = {
     peerId,
@@ -99,7 +99,7 @@ export function crdtSetup(
 /**
  * The Raft consensus.
  *
- * @param init - `bootstrap`: addresses of peers that add this one to the cluster
+ * @param init - `bootstrap` lists the addresses of the peers that add this one to the cluster
  */
 export function raftSetup(
   {

@@ -49,7 +49,7 @@ import { reads } from './views/bound-methods.ts'
 import { Facts } from '../members/trust/facts.ts'
 import { exposedNode } from '../members/trust/exclusion.ts'
 
-/** Parts that are created after one that calls them. They are usable once the peer starts. */
+/** Components that are created after a component that calls them. They are usable once the peer starts. */
 export interface LaterParts {
   tracking(): Tracking
   monitoring(): Monitoring
@@ -220,7 +220,8 @@ export function createTracking(
       if (facts.current.isPrivate && init.ipfsNetwork === 'public') throw exposedNode()
       await later.useCases().checkPinnable(pin, options)
       await localTrash.beforePin(pin, options)
-      // Another pin can be stored for a long time before a release depends on it.
+      // Only the fetch of a moving pin counts as a proof. Any other pin can be stored for a long time before a release
+      // depends on it.
       const onFetchedAll = (): void => (isMoving(pin) ? later.useCases().proofs.onFetched(pin.cid) : undefined)
       if (share !== undefined) return share.pin(pin, options)
       const { versionBases, sizes } = later.useCases()
@@ -321,7 +322,7 @@ export function createMonitoring(
   const member = (peer: PeerId): Member => later.useCases().peers.member(peer)
   const connectedAddresses = (peer: PeerId): Multiaddr[] => connections?.network.connectedAddresses(peer) ?? []
   const { connectSwarmsDelay: delay = IPFS_HTTP_DEFAULTS.connectSwarmsDelay } = init.ipfsHttp ?? {}
-  // The node of a revoked peer can have the only replica of a pin that is moving away from it.
+  // The node of a revoked peer can store the only replica of a pin that is moving away from it.
   const isNeighbor = ({ peer }: Metric): boolean =>
     peerset?.().includes(peer) !== false || facts.isRevoked(peer) || facts.current.trusted.includes(peer)
   const pings = { latest: (name: string) => metrics.latestOfAll(name).filter(isNeighbor) }
@@ -377,7 +378,7 @@ async function namedPeers({ peerId, raft, crdt, connections }: PeerInit): Promis
   return [...others, ...(await addressedPeers(connections)).map(({ peer }) => peer)]
 }
 
-/** The peers whose addresses the configuration or the peerstore has. */
+/** The peers whose addresses the configuration or the peerstore lists. */
 export async function addressedPeers(init: NetworkInit = {}): Promise<KnownPeer[]> {
   const { bootstrap = [], peerAddresses = [], peerstorePath } = init
   const peerstore = peerstorePath === undefined ? '' : await readFile(peerstorePath, 'utf8').catch(() => '')

@@ -6,9 +6,13 @@ import type { InvitationsInit } from '../operations/invitations.ts'
 
 /** Settings of a peer, as in the section `cluster` of service.json. Times are in milliseconds. */
 export interface ClusterInit extends RepairInit {
-  /** Names of the administrators in service.json, which no user can have. @default none */
+  /** Names of the administrators in service.json, which no user can take. @default none */
   reservedUserNames?: readonly string[]
-  /** Milliseconds between the removal of the last pin request for a CID and the expiry of its pin. @default 3_600_000 */
+  /**
+   * Milliseconds between the removal of the last pin request for a CID and the expiry of its pin.
+   *
+   * @default 3_600_000
+   */
   unpinAfter?: number | undefined
   /** Running time for which the content of a removed pin stays pinned. Followers ignore it. @default 0 */
   trashRetention?: number | undefined
@@ -40,7 +44,7 @@ export interface ClusterInit extends RepairInit {
    * @default none
    */
   denylists?: DenialsInit | undefined
-  /** What an invited peer inherits. Absent: this peer cannot invite others. */
+  /** The settings that an invited peer inherits. If absent, this peer cannot invite others. */
   invitations?: InvitationsInit | undefined
   /** The options that should be equal on all peers, as text by their keys in service.json. @default none */
   comparedSettings?: Readonly<Record<string, string>>

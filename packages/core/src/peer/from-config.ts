@@ -21,11 +21,11 @@ export interface PeerPlace {
   location: string
   /** Peer directory, to which paths in the configuration are relative. */
   directory: string
-  /** Environment variables, which locate the `.deny` files of the machine. Absent: the peer reads none. */
+  /** Environment variables, which locate the `.deny` files of the machine. If absent, the peer reads no such files. */
   env?: Readonly<Record<string, string | undefined>>
   /** Addresses of peers to join. */
   bootstrap?: readonly Multiaddr[]
-  /** Reason why the pinset has to be fetched from another peer; see `CrdtInit`. */
+  /** Reason why the pinset must be fetched from another peer; see `CrdtInit`. */
   awaitPinset?: string | undefined
   /** See {@link PeerInit.ipfsNetwork}. */
   ipfsNetwork?: PeerInit['ipfsNetwork']
@@ -33,7 +33,7 @@ export interface PeerPlace {
   losses?: { datastore: boolean; raft: boolean }
 }
 
-/** Milliseconds. 0 would disable the connections. */
+/** The shortest delay before the IPFS nodes connect, in milliseconds. 0 would disable the connections. */
 const NO_DELAY = 1
 
 /** Default name of the peerstore file. */
@@ -173,7 +173,7 @@ function connectionsFromConfig({ cluster, consensus, ipfsNode }: ServiceConfig, 
     peerstorePath: resolve(place.directory, cluster.peerstoreFile || PEERSTORE),
     bootstrap: place.bootstrap ?? [],
     relayPeer: cluster.relayPeer === '' ? undefined : cluster.relayPeer,
-    // UPnP talks to the router, and the other profiles promise not to contact hosts outside the cluster.
+    // UPnP contacts the router, and the other profiles promise not to contact hosts outside the cluster.
     portMapping: ipfsNode?.enabled !== true || ipfsNode.profile === 'online'
   }
 }

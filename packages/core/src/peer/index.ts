@@ -3,12 +3,9 @@
  *
  * A peer of a cluster. `createPeer` creates one from settings, and from custom components if there are any.
  *
- * @example
- * const peer = createPeer({ peerId, cluster: { peername: 'here' }, datastore: { location: '/var/lib/cluster/leveldb' } })
- * await peer.start()
- * await peer.cluster.ready()
- * await peer.cluster.pin(cid, defaultPinOptions())
- * await peer.stop()
+ * @example const peer = createPeer({ peerId, cluster: { peername: 'here' }, datastore: { location:
+ *   '/var/lib/cluster/leveldb' } }) await peer.start() await peer.cluster.ready() await peer.cluster.pin(cid,
+ *   defaultPinOptions()) await peer.stop()
  */
 export type { ClusterAccess, IdentityGrant, Login } from '../access/index.ts'
 export type { OwnedPin, OwnedRequests, RequestLabels, RequestRange, Reservation } from '../operations/requests/index.ts'

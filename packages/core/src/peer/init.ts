@@ -23,13 +23,17 @@ import type { NodeNetwork } from '../members/metrics.ts'
 export interface PeerInit {
   peerId: PeerId
   cluster: ClusterInit & { monitorPingInterval?: number }
-  /** Required, unless `overrides.datastore` replaces it. */
+  /** The settings of LevelDB. Required, unless `overrides.datastore` replaces it. */
   datastore?: LevelDatastoreInit
-  /** Set if the datastore is empty or older than at the last run. The peer then drops its pending removals. @default false */
+  /**
+   * Set if the datastore is empty or older than at the last run. The peer then drops its pending removals.
+   *
+   * @default false
+   */
   isDatastoreOutdated?: boolean | undefined
   /**
-   * Directory of the database for users, tokens and other records. Absent: they share the datastore of the pinset, and
-   * the peer does not detect lost revocations.
+   * Directory of the database for users, tokens and other records. If absent, the records share the datastore of the
+   * pinset, and the peer does not detect lost revocations.
    */
   recordsLocation?: string
   /**
@@ -38,13 +42,17 @@ export interface PeerInit {
    * @default `crdt.history`
    */
   recordsHistory?: number | undefined
-  /** The file for the cluster facts, and those that the configuration adds. @default none, stored in the datastore */
+  /**
+   * The file for the cluster facts, and the facts that the configuration adds.
+   *
+   * @default none, stored in the datastore
+   */
   facts?: Pick<FactsInit, 'path' | 'configured' | 'raiseFormat'>
-  /** Network of the embedded IPFS node. Absent: it is unknown, as for Kubo. */
+  /** Network of the embedded IPFS node. If absent, the network is unknown, as for Kubo. */
   ipfsNetwork?: NodeNetwork | undefined
-  /** The channel to the embedded IPFS node. Absent: all calls use HTTP. */
+  /** The channel to the embedded IPFS node. If absent, all calls use HTTP. */
   nodeChannel?: NodeChannel | undefined
-  /** Absent: changes and refusals are not audited. */
+  /** The audit log. If absent, changes and refusals are not audited. */
   audit?: AuditLog | undefined
   crdt?: CrdtInit
   /** If set, the consensus is Raft, and `crdt` is ignored. */
@@ -66,41 +74,45 @@ export interface PeerInit {
      */
     storage?: number
   }
-  /** Storage budget of a follower. Ignored without `cluster.followerMode`. Absent: the peer stores all of its pins. */
+  /**
+   * Storage budget of a follower. Ignored without `cluster.followerMode`. If absent, the peer stores all of its pins.
+   */
   volunteer?: VolunteerInit | undefined
   /** Metrics that the peer publishes; absent sections are disabled. */
   informers?: InformersInit
-  /** Absent: the peer has no connections. */
+  /** The settings of the libp2p host. If absent, the peer runs without a network. */
   connections?: ConnectionsInit
   monitor?: Pick<MonitorInit, 'checkInterval'>
   logger?: ComponentLogger
-  /** The recent entries of the log, which trusted peers can read. Absent: they find it empty. */
+  /** The recent entries of the log, which trusted peers can read. If absent, they read an empty log. */
   peerLog?: Pick<PeerLog, 'lines'> | undefined
   /** Lists the background work. Pass one to add the workers of other components of the process. @default a new one */
   workers?: WorkerRegistry
-  /** Registry of `@ipfs-cluster/metrics`. Absent: nothing is counted. */
+  /** Registry of `@ipfs-cluster/metrics`. If absent, nothing is counted. */
   metrics?: Metrics | undefined
-  /** Absent: requests are not traced. */
+  /** Traces requests. If absent, they are not traced. */
   tracer?: Tracer | undefined
   /** Custom components that replace the default ones. */
   overrides?: PeerOverrides
 }
 
-/** Custom components. The peer calls each factory once, and starts and stops the result. See docs/how-to/embedding.md. */
+/**
+ * Custom components. The peer calls each factory once, and starts and stops the result. See docs/how-to/embedding.md.
+ */
 export interface PeerOverrides {
   /** Replaces LevelDB. The peer neither repairs a custom datastore nor monitors its disk space. */
   datastore?: (components: { logger: ComponentLogger; metrics?: Metrics | undefined }) => Datastore
-  /** Replaces the libp2p host. Requires `connections`, which has the private key. */
+  /** Replaces the libp2p host. Requires `connections`, which contains the private key. */
   network?: (components: NetworkComponents) => Network
   consensus?: (components: ConsensusComponents) => ConsensusSetup
   tracker?: (components: PinTrackerComponents) => PinTracker
   ipfs?: (components: IpfsHttpComponents) => IpfsConnector
   allocator?: (components: AllocatorComponents) => Allocator
-  /** Added to the default ones. */
+  /** Informers that are added to the default ones. */
   informers?: readonly ((components: PluginInformerComponents) => Informer)[]
   adder?: (components: AdderComponents) => Adder
   /**
-   * Run in order before each change that a user requests.
+   * Checks that run in order before each change that a user requests.
    *
    * @default none, so every change is admitted
    */

@@ -64,15 +64,16 @@ import type { UpgradeOptions } from '../members/trust/upgrade.ts'
 
 /**
  * A peer, as HTTP APIs and programs use it. Its methods are the use cases of IPFS Cluster for content, on all peers of
- * the cluster; everything else is a part of its own. Each method that changes something passes {@link admit} first.
+ * the cluster; everything else is grouped in its properties. Each method that changes something passes {@link admit}
+ * first.
  */
 export interface Cluster {
   readonly peerId: PeerId
   readonly peername: string
   readonly events: EventSource<ClusterEvents>
-  /** The pinset as this peer knows it. */
+  /** The pinset as this peer stores it. */
   readonly state: PinState
-  /** This peer alone. */
+  /** The operations that involve only this peer. */
   readonly local: LocalPeer
   readonly members: ClusterMembers
   /** The settings that all peers share. */
@@ -80,7 +81,7 @@ export interface Cluster {
     readonly events: EventSource<{ change: ClusterFacts }>
   }
   readonly metrics: ClusterMetrics
-  /** What the IPFS nodes of the peers hold. */
+  /** The holdings of the peers: the pins that their IPFS nodes store. */
   readonly holdings: Pick<ClusterHoldings, 'refresh'>
   /** Pins that have their minimum number of replicas. */
   readonly confirmed: ConfirmedPins
@@ -88,7 +89,7 @@ export interface Cluster {
   readonly content: ClusterContent
   /** Content that the cluster refuses to pin and to serve. */
   readonly denylist: ClusterDenylist
-  /** Maintenance, draining and rebalancing of peers, and the repair of pins with too few replicas. */
+  /** Maintenance, draining and rebalancing of peers, and the repair of under-replicated pins. */
   readonly repair: ClusterRepair
   /** Status, check and repair of erasure-coded pins. */
   readonly erasure: ClusterErasure
@@ -114,7 +115,7 @@ export interface Cluster {
   /** The pin requests of the caller. Present only for the role `user`. */
   readonly requests?: OwnedRequests
 
-  /** The same peer for another caller, whose changes the admission checks then receive. */
+  /** Returns the same peer for another caller, whose changes the admission checks then receive. */
   as(caller: Caller): Cluster
   /**
    * Runs the admission checks. Call it only for a change that no method of this object makes.
@@ -126,17 +127,17 @@ export interface Cluster {
   audit(event: AuditEvent): void
 
   /**
-   * Pins a CID. Resolves when the cluster has accepted the pin, not when IPFS nodes have the content.
+   * Pins a CID. Resolves when the cluster has accepted the pin, not when IPFS nodes store the content.
    *
-   * @throws ClusterError `ERR_NOT_ENOUGH_PEERS`, `ERR_PIN_CONFLICT`, `ERR_FOLLOWER_MODE`, as every method that changes
-   * pins
+   * @throws ClusterError `ERR_NOT_ENOUGH_PEERS`, `ERR_PIN_CONFLICT`, `ERR_FOLLOWER_MODE`, like every method that
+   *   changes pins
    */
   pin(cid: CID, pinOptions: PinOptions, options?: PinCidOptions): Promise<PinResult>
   /** Pins the CID that an IPFS path currently resolves to. */
   pinPath(path: string, pinOptions: PinOptions, options?: PinCidOptions): Promise<PinResult>
   /**
-   * Protects a DAG on the IPFS node of this peer from garbage collection until the cluster has pinned it. If the cluster
-   * does not, the protection ends after 10 minutes.
+   * Protects a DAG on the IPFS node of this peer from garbage collection until the cluster has pinned it. If the
+   * cluster does not, the protection ends after 10 minutes.
    *
    * @throws ClusterError `ERR_FOLLOWER_MODE`; `ERR_IPFS` if the node lacks the root or cannot complete the DAG
    */
@@ -148,7 +149,8 @@ export interface Cluster {
    */
   changePin(cid: CID, changes: PinChanges, options?: ChangePinOptions): Promise<PinResult>
   /**
-   * Removes the claim of the caller. The CID stays pinned if it has other owners, which the result lists for an operator.
+   * Removes the claim of the caller. The CID stays pinned if it has other owners, which the result lists for an
+   * operator.
    *
    * @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_OWNED` if only others own the pin, `ERR_ALIAS_CONFLICT`
    */
@@ -158,7 +160,7 @@ export interface Cluster {
   owners(cids: readonly CID[]): Promise<PinOwner[][]>
   /** False if {@link owners} is empty for every CID, so that a search can skip the lookups. */
   mayHaveOwners(): boolean
-  /** Pins that the cluster will remove once their successors have their replicas, see {@link PinCidOptions.supersedes}. */
+  /** Pins that the cluster will remove once their successors are replicated. See {@link PinCidOptions.supersedes}. */
   replacements(): ReplacementInfo[]
   /** @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_UNREADABLE` */
   pinGet(cid: CID, options?: AbortOptions): Promise<Pin>
@@ -166,8 +168,9 @@ export interface Cluster {
   resolve(path: string, options?: ResolveOptions): Promise<CID>
 
   /**
-   * Status of a CID on all peers; `unpinned` if it is not in the pinset. An erasure-coded pin is `pinned` while it can be
-   * read, with an `error` that begins with "degraded" if it has lost redundancy, and `pin_error` if it cannot be read.
+   * Status of a CID on all peers; `unpinned` if it is not in the pinset. An erasure-coded pin is `pinned` while it can
+   * be read, with an `error` that begins with "degraded" if it has lost redundancy, and `pin_error` if it cannot be
+   * read.
    */
   status(cid: CID, options?: AbortOptions): Promise<GlobalPinInfo>
   /** The peers of a status whose replicas count toward the minimum of its pin. */
@@ -186,7 +189,7 @@ export interface Cluster {
    * @throws ClusterError `ERR_NOT_PINNED` if there is neither a pin nor a failed unpin
    */
   recoverLocal(cid: CID, options?: AbortOptions): Promise<PinInfo>
-  /** Retries all failed operations on all peers, and yields those that were queued. */
+  /** Retries all failed operations on all peers, and yields the ones that were queued. */
   recoverAll(options?: AbortOptions): AsyncIterable<GlobalPinInfo>
   /**
    * Makes the peers of a pin verify its blocks, and repair corrupt and missing ones. Yields a result for each replica,
@@ -200,7 +203,8 @@ export interface Cluster {
    * Accepts the loss of blocks. Every pin that links them then counts as healthy without them, until they return.
    *
    * @param blocks - up to 1,000 of the blocks that {@link verify} could not repair in the pin
-   * @throws ClusterError `ERR_LOSS_UNPROVEN` if a peer has or may have one of them; `ERR_UPGRADE_NEEDED`; `ERR_NOT_PINNED`
+   * @throws ClusterError `ERR_LOSS_UNPROVEN` if a peer stores or may store one of them; `ERR_UPGRADE_NEEDED`;
+   *   `ERR_NOT_PINNED`
    */
   acceptLoss(cid: CID, blocks: readonly CID[], options?: AcceptLossOptions): Promise<LostBlocks>
 
@@ -210,8 +214,8 @@ export interface Cluster {
    */
   add(entries: AsyncIterable<AddEntry>, params: AddParams, options?: AddOptions): AsyncIterable<AddedOutput>
   /**
-   * Finds the blocks that an add with the format `blocks` has to include. Without `params.holders`, it selects the holders
-   * first, and `cids` are a sample of the content.
+   * Finds the blocks that an add with the format `blocks` must include. Without `params.holders`, it selects the
+   * holders first, and `cids` are a sample of the content.
    *
    * @throws ClusterError `ERR_DENIED`, `ERR_RATE_LIMIT`, and the errors with which that add would be refused
    */
@@ -237,9 +241,9 @@ export interface Cluster {
   invite(settings: Partial<InvitationSettings>, options?: AbortOptions): Promise<Invitation>
 
   /**
-   * Requires the features and the format of this version of all peers.
+   * Makes the cluster require the features and the format of this release from all peers.
    *
-   * @throws ClusterError `ERR_UPGRADE_BLOCKED` while a trusted peer lacks one
+   * @throws ClusterError `ERR_UPGRADE_BLOCKED` while a trusted peer lacks one of them
    */
   upgrade(options?: UpgradeOptions): Promise<ClusterUpgrade>
 
@@ -281,12 +285,12 @@ export interface ClusterTrash {
   restore(cid: CID, options?: AbortOptions): Promise<PinResult>
   /** Unpins trash from the IPFS nodes now. @param cid - undefined for all entries */
   empty(cid: CID | undefined, options?: AbortOptions): Promise<EmptiedTrash[]>
-  /** Lists the pins of the IPFS nodes that the cluster will never remove. Omits Go peers and those that are down. */
+  /** Lists the pins of the IPFS nodes that the cluster will never remove. Omits Go peers and peers that are down. */
   untracked(options?: AbortOptions): AsyncIterable<UntrackedPin>
   /**
-   * Unpins trash on this peer because its IPFS node needs space: the oldest entries of the owner who has the most.
+   * Unpins trash on this peer because its IPFS node needs space: the oldest entries of the owner with the most trash.
    *
-   * @returns false if there was none
+   * @returns false if there was no trash to unpin
    */
   evict(bytes: number, options?: AbortOptions): Promise<boolean>
 }

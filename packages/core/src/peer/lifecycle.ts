@@ -11,7 +11,7 @@ const LEAVE_TIMEOUT = 20_000
 export class Lifecycle implements Startable {
   readonly #useCases: UseCases
   readonly #leavesOnShutdown: boolean
-  /** Start with the peer. */
+  /** The components that start with the peer, without waiting until it is READY. */
   readonly #early: readonly Startable[]
   readonly #whenReady: readonly Startable[]
   #hasLeft = false
@@ -22,7 +22,7 @@ export class Lifecycle implements Startable {
     this.#early = [proofs, policies, policySurvey, aliasTable, sizes, runtime, trust, removal, members]
     this.#whenReady = [useCases.freshness, useCases.removalGate, useCases.erasure, ...useCases.tasks]
     this.#leavesOnShutdown = leaveOnShutdown
-    // The other members have removed it already, so it does not ask them to when it stops.
+    // The other members have already removed this peer, so it does not request its removal when it stops.
     useCases.events.on('removed', () => (this.#hasLeft = true))
   }
 

@@ -4,15 +4,15 @@ import type { ComponentLogger } from '@ipfs-cluster/runtime'
 /** A quoted command, which must stay usable, or a peer ID that is neither part of an address nor follows its name. */
 const QUOTED_OR_PEER_ID = /"[^"]*"|(?<![\w/(=])(12D3KooW\w{44}|Qm\w{44})\b/g
 
-/** Messages of the Go release that have a peer ID. Scripts may match them. */
+/** Messages of the Go release that contain a peer ID. Scripts may match them. */
 const GO_MESSAGE = /^(?: +- |Peer (?:added|removed) )/
 
 /** The Go release's warning about a peer that is down. The name can only follow it. */
 const GO_ALERT = /^metric alert for .*: Peer: (\w+)\.$/
 
 /**
- * Replaces the ID of each known peer with `NAME (ID)`, in all but debug messages. So components and libraries that know
- * only IDs need no way to look up names.
+ * Replaces the ID of each known peer with `NAME (ID)`, in all but debug messages. Components and libraries that handle
+ * only IDs therefore need no way to look up names.
  *
  * @param nameOf - returns the ID of a peer whose name is not known
  */

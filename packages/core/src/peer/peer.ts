@@ -19,7 +19,7 @@ import { namedPeersLogger } from './named-peers-logger.ts'
 
 /** A peer with all of its components. */
 export interface Peer {
-  /** Usable once started, also while the IPFS node is unavailable. */
+  /** The API of the peer. It is usable once the peer has started, even while the IPFS node is unavailable. */
   readonly cluster: Cluster
   /** The libp2p host, if everybody who knows the cluster secret may use the REST API over libp2p. */
   readonly apiHost?: Pick<Network, 'addresses' | 'handle'>
@@ -34,8 +34,8 @@ export interface Peer {
 }
 
 /**
- * Creates a peer: first the components that a library user can replace, then the other directories on top of them. This is
- * the only composition root.
+ * Creates a peer: first the components that a library user can replace, then the other directories on top of them. This
+ * is the only composition root.
  *
  * @throws ClusterError if a setting is invalid
  */
@@ -45,7 +45,7 @@ export function createPeer(init: PeerInit): Peer {
 }
 
 function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
-  // Components can log before the one that knows the names exists.
+  // Components can log before the peer directory, which resolves names, exists.
   let nameOf: (peer: PeerId) => string = String
   const logger = namedPeersLogger(given.logger ?? nullLogger, (peer) => nameOf(peer))
   const init = { ...given, logger }
@@ -87,13 +87,13 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
   const inStartOrder: readonly Startable[] = [
     connections?.network,
     store,
-    // Deletes the pinset of a peer that has left: after all components that write have stopped, before the store closes.
+    // This step deletes the pinset of a peer that has left, after all writers have stopped and before the store closes.
     { stop: () => (lifecycle.hasLeft ? consensus.clean() : undefined) },
     { start: () => (init.isDatastoreOutdated === true ? dropOutdatedLedgers(stores.datastore) : undefined) },
-    // Before anything that accepts the changes of other peers.
+    // The facts start before anything that accepts the changes of other peers.
     stores.facts,
     ...helpers,
-    // Loads its threshold before the consensus passes pins to the tracker.
+    // The share loads its threshold before the consensus passes pins to the tracker.
     tracking.share,
     tracking.localTrash,
     tracking.damaged,
@@ -139,7 +139,7 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
   const checks = [rates.check, exclusion.check, removalGate.checkExpiry, ...(overrides.admission ?? [])]
   return {
     cluster: clusterFor(useCases, { checks, audit }, { api: 'library' }),
-    // With CRDT, followers know the secret as well, and must not use the API.
+    // With CRDT, followers hold the secret as well, and must not use the API.
     ...(init.raft !== undefined && connections && { apiHost: connections.network }),
     async start(options) {
       try {

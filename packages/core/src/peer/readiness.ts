@@ -29,7 +29,7 @@ export class Readiness {
 
   constructor(components: ReadinessComponents) {
     this.#components = components
-    // Avoids an unhandled rejection if no caller waits.
+    // This handler avoids an unhandled rejection if no caller waits.
     this.#ready.promise.catch(() => {})
   }
 

@@ -14,12 +14,15 @@ import type { Network } from '../network/index.ts'
 import { DEFAULT_GRACE_PERIOD } from '../operations/pin/defaults.ts'
 import type { PeerInit } from './init.ts'
 
-/** Bytes. Smaller than those of the pinset, because most clusters have few records. */
+/** The buffer sizes in bytes. They are smaller than for the pinset, because most clusters store few records. */
 const BUFFERS = { cacheSize: 8 * 2 ** 20, writeBufferSize: 2 * 2 ** 20 }
 
 const RECOVERY = 'Fetching the records from other peers'
 
-/** File that makes the next start discard the database. It is inside, so that it cannot affect a restored directory. */
+/**
+ * File that makes the next start discard the database. It is inside the database directory, so that it cannot affect a
+ * restored directory.
+ */
 const DAMAGE_FILE = 'DAMAGED'
 
 interface RecordsSetupComponents {
@@ -64,7 +67,7 @@ export function recordsSetup(
   return inOwnDatabase(location, interval, { logger, peers, gracePeriod, history, isMember, facts })
 }
 
-/** @param interval - milliseconds between two checks of the files; 0: never */
+/** @param interval - milliseconds between two checks of the files; 0 disables the checks */
 function inOwnDatabase(
   location: string,
   interval: number,
@@ -102,7 +105,7 @@ function inOwnDatabase(
       await datastore.open()
     }
   })
-  // LevelDB reads damaged bytes as data.
+  // The files are checked periodically, because LevelDB reads damaged bytes as data.
   const check = new RepeatingTask({
     name: 'records-check',
     interval,
@@ -114,7 +117,7 @@ function inOwnDatabase(
     onError: (err) => log.error(`could not check the files of the records: ${messageOf(err)}`)
   })
   const store: Startable = {
-    // The intact part of a damaged store is not used, because it could have a token without its revocation.
+    // The intact part of a damaged store is not used, because it could contain a token without its revocation.
     start: async (options) => {
       const reason = await readFile(damageFile, 'utf8').catch(() => undefined)
       if (reason !== undefined) await discard(reason)

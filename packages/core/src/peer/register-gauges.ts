@@ -19,8 +19,8 @@ export interface GaugesComponents {
 const DISK_METRICS = ['freespace', 'reposize']
 
 /**
- * Registers all metrics that are known without counting, and are therefore calculated only when they are read. None of
- * them asks another peer or the IPFS node. Only those of policies scan the pinset, and they share a cached scan.
+ * Registers all metrics that need no counting, and are therefore calculated only when they are read. None of them
+ * queries another peer or the IPFS node. Only the policy metrics scan the pinset, and they share a cached scan.
  */
 export function registerGauges(metrics: Metrics, components: GaugesComponents): void {
   const { useCases, tracker, isIpfsUp } = components
@@ -54,10 +54,12 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   })
   let counting: Promise<Safety> | undefined
   /** Counts once for all gauges of a scrape. */
-  const safety = (): Promise<Safety> =>
-    (counting ??= useCases.members.safety({ isCached: true }).finally(() => {
+  const safety = (): Promise<Safety> => {
+    counting ??= useCases.members.safety({ isCached: true }).finally(() => {
       counting = undefined
-    }))
+    })
+    return counting
+  }
   gauge('pins_unavailable', async () => (await safety()).unavailable)
   gauge('pins_never_stored', async () => (await safety()).pins.neverStored)
   gauge('pins_never_stored_errors', () => useCases.neverStoredFailures())
@@ -230,7 +232,8 @@ function registerAliasMetrics(metrics: Metrics, { aliasTable }: UseCases): void 
       const counts = { current: 0, updating: 0, outdated: 0 }
       for (const alias of await aliasTable.describe()) {
         if (aliasProblem(alias) !== undefined) counts.outdated++
-        else counts[alias.versions[0]?.state === 'current' ? 'current' : 'updating']++
+        else if (alias.versions[0]?.state === 'current') counts.current++
+        else counts.updating++
       }
       return counts
     }

@@ -32,9 +32,9 @@ const ONLY_ITSELF = 'an untrusted peer can add only itself. Send the request to 
 /** Milliseconds for which a holdings report waits for the changes of the caller. Well below `REFRESH_TIMEOUT`. */
 const HEADS_TIMEOUT = 500
 
-/** Results of a garbage collection in one reply. Each takes a kilobyte of memory. */
+/** The maximum number of garbage collection results in one reply. Each takes a kilobyte of memory. */
 const MAX_GC_KEYS = 50_000
-/** Filter of callers that send none. */
+/** The filter for callers that send none. */
 const ALL_STATUSES: StatusFilter = 0
 
 /**
@@ -84,7 +84,7 @@ export function extensionServices({
           ? edits.answer(edit, { signal })
           : {
               code: 'ERR_PEER_EXCLUDED',
-              message: `the owner of the alias refuses changes: ${facts.unsupported.reason}`
+              message: `the coordinator of the alias refuses changes: ${facts.unsupported.reason}`
             },
       CollectGarbage: (_, { signal }) => local.repoGc({ signal }),
       Logs: (_, { signal }) => local.logs({ signal })
@@ -140,7 +140,7 @@ function clusterService({ local, members, consensus, recoverLocal }: RpcServices
     },
     PeerAdd: async (peer, { caller, signal }) => {
       if (!consensus.isTrusted(caller)) {
-        // Open for joining only: absent members would cost Raft its quorum.
+        // An untrusted peer can only add itself, because absent members would cost Raft its quorum.
         if (peer !== caller) throw new ClusterError('ERR_NOT_TRUSTED', ONLY_ITSELF)
         await consensus.addPeer(peer, { signal })
       }
@@ -156,7 +156,9 @@ function clusterService({ local, members, consensus, recoverLocal }: RpcServices
   })
 }
 
-/** Joins the parts of a garbage collection for a Go peer. It receives the first keys, and an error if there are more. */
+/**
+ * Joins the parts of a garbage collection for a Go peer. It receives the first keys, and an error if there are more.
+ */
 async function inOneReply(parts: AsyncIterable<RepoGc>): Promise<RepoGc> {
   const keys: IpfsRepoGc[] = []
   let last: RepoGc | undefined

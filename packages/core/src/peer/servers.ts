@@ -87,6 +87,6 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
     },
     beforeStop: () => joining.abort()
   }
-  // In this order, so that no caller falls back to the protocol of the Go release.
+  // The extension server starts first, so that no caller falls back to the protocol of the Go release.
   return [extensionServer, server, join]
 }

@@ -71,7 +71,7 @@ export interface UseCases
   readonly readiness: Readiness
   readonly recoverLocal: Cluster['recoverLocal']
   readonly confirmed: ConfirmedPins
-  /** For the pin tracker of this peer. */
+  /** Checks whether the pin tracker of this peer may release retained content. */
   readonly checkRelease: ReleaseCheck
 }
 
@@ -80,7 +80,7 @@ export interface UseCases
  * components that it uses, and the second names the directories. Starts nothing.
  */
 export function createUseCases(components: PeerComponents, init: ClusterInit): UseCases {
-  // The only calls from a directory to a later one.
+  // These three functions are the only calls from a directory to a later one.
   const self = (): Member => local
   const recordSize = (root: CID, bytes: number): void => controllers.sizes.record(root, bytes)
   const reallocateLost = async (cid: CID, options: ReallocateOptions): Promise<PeerId[]> => {

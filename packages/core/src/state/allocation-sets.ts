@@ -7,12 +7,12 @@ import type { AllocationCounts, AllocationSet } from './interface.ts'
 import { isPinnedEverywhere } from './pinned-everywhere.ts'
 import { readCount, readCounts, writeCount, writeCounts } from './stored-count.ts'
 
-/** Sets of peers with a count of their own: three replicas on 50 peers make 19,600. */
+/** The maximum number of peer sets that are counted separately. Three replicas on 50 peers make 19,600 sets. */
 const MAX_SETS = 20_000
 
 /**
- * Trailing hex digits of a peer ID that identify a peer in a set. They are random in keys and hashes; whole IDs would
- * make the keys four times as long.
+ * The number of trailing hex digits of a peer ID that identify a peer in a set. They are random in keys and hashes;
+ * whole IDs would make the keys four times as long.
  */
 const SHORT_ID = 16
 
@@ -23,7 +23,8 @@ const EVERYWHERE = 'all/'
  * Counts replicated pins by the set of peers that they are allocated to and their minimum number of replicas. With the
  * holdings of the peers, this yields the number of available replicas without a scan of the pinset.
  *
- * Sets that differ in their last peer share an entry: reading 19,600 counts takes 12 ms, and 61 ms with an entry for each.
+ * Sets that differ only in their last peer share a datastore entry. Reading 19,600 counts then takes 12 ms, instead of
+ * 61 ms with one entry per set.
  *
  * Once {@link MAX_SETS} sets have a count, pins of further sets are counted together, unless they have fewer
  * allocations than their minimum, which no allocator produces. A set may then have pins in both
@@ -31,13 +32,13 @@ const EVERYWHERE = 'all/'
  */
 export class AllocationSets {
   readonly #sets: string
-  /** Number of sets that have a count. */
+  /** The key of the number of sets that are counted separately. */
   readonly #size: string
-  /** Pins of sets without a count. */
+  /** The key of the number of pins in all other sets. */
   readonly #others: string
   readonly #maxSets: number
 
-  /** @param prefix - with its trailing slash */
+  /** @param prefix - key prefix, with its trailing slash */
   constructor(prefix: string, maxSets = MAX_SETS) {
     this.#sets = `${prefix}sets/`
     this.#size = `${prefix}sets-size`
@@ -64,11 +65,12 @@ export class AllocationSets {
       for (const [set, by] of changes) {
         const lastPeer = set.slice(entry.length)
         const before = counts.get(lastPeer) ?? 0
-        // Pins without a count of their own are assumed to have their minimum of allocations.
+        // Pins whose set is not counted separately are assumed to have at least their minimum number of allocations.
         const hasCount = before > 0 || size < this.#maxSets || entry === EVERYWHERE || isBelowMinimum(set)
         const after = hasCount ? Math.max(0, before + by) : 0
         others += before + by - after
-        size += Number(after > 0) - Number(before > 0)
+        if (before > 0) size--
+        if (after > 0) size++
         counts.set(lastPeer, after)
       }
       return writeCounts(this.#sets + entry, counts)

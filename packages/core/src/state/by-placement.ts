@@ -5,18 +5,22 @@ import type { PinView } from './interface.ts'
 /** How many replicas a pin should have, and on which peers. */
 export type Placement = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations'>
 
-/** Placements whose result is remembered, since many pins share one. */
+/** The number of placements whose result is cached, since many pins share a placement. */
 const MAX_PLACEMENTS = 10_000
 
 /**
- * Evaluates the placement of pins, which is decoded once for all pins that share it: decoding each pin would take 16 µs.
+ * Returns a function that evaluates the placement of a pin. Each placement is decoded once for all pins that share it,
+ * because decoding each pin would take 16 µs.
  */
 export function byPlacement<T>(evaluate: (placement: Placement) => T): (pin: PinView) => T {
   const known = new BoundedCache<string, T>(MAX_PLACEMENTS)
   return (pin) => {
     const json = pin.placementJson()
     let result = known.get(json)
-    if (result === undefined) known.set(json, (result = evaluate(parsePlacement(json))))
+    if (result === undefined) {
+      result = evaluate(parsePlacement(json))
+      known.set(json, result)
+    }
     return result
   }
 }

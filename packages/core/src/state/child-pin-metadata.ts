@@ -12,8 +12,8 @@ export function isChildPin({ type }: Pin): boolean {
 }
 
 /**
- * True for a child pin by which others are found: a cluster DAG, an index shard, or a shard of a sharded pin without an
- * erasure code while that is being added or removed.
+ * True for a child pin through which other child pins are found: a cluster DAG, an index shard, or a shard of a sharded
+ * pin without an erasure code while that pin is being added or removed.
  */
 export function isIndexPin(pin: Pin): boolean {
   return pin.type === 'clusterdag-pin' || pin.reference === null || leaseHolderOf(pin) !== undefined
@@ -24,7 +24,7 @@ export function withAddLease(pin: Pin, peer: PeerId): Pin {
   return withControl(pin, { adding: peer, removing: undefined })
 }
 
-/** Creates a lease for one removal by a peer. Each removal has its own. */
+/** Creates a lease for one removal by a peer. Each removal gets a unique lease. */
 export function removalLease(peer: PeerId): string {
   return `${peer} ${randomUUID()}`
 }
@@ -34,7 +34,7 @@ export function withRemovalLease(pin: Pin, lease: string): Pin {
   return withControl(pin, { adding: undefined, removing: lease })
 }
 
-/** Removes the pending add or removal. */
+/** Removes the lease of a pending add or removal. */
 export function withoutLease(pin: Pin): Pin {
   return withControl(pin, { adding: undefined, removing: undefined })
 }
@@ -44,7 +44,7 @@ export function addingPeer(pin: Pin): PeerId | undefined {
   return isChildPin(pin) ? controlOf(pin).adding : undefined
 }
 
-/** The lease of {@link withRemovalLease}. */
+/** Returns the lease that {@link withRemovalLease} has set. */
 export function removalOf(pin: Pin): string | undefined {
   return isChildPin(pin) ? controlOf(pin).removing : undefined
 }
@@ -57,29 +57,29 @@ export function leaseHolderOf(pin: Pin): PeerId | undefined {
 /**
  * Marks a cluster DAG whose shards cannot be child pins of any other cluster DAG.
  *
- * @param rootPins - number of sharded pins that refer to it
+ * @param rootPins - number of sharded pins that refer to the cluster DAG
  */
 export function withOwnShards(pin: Pin, rootPins: number): Pin {
   return withControl({ ...pin, metadata: null }, { roots: rootPins })
 }
 
-/** True for a cluster DAG of {@link withOwnShards}. */
+/** True for a cluster DAG that {@link withOwnShards} has marked. */
 export function hasOwnShards(pin: Pin | undefined): boolean {
   return controlOf(pin).roots !== undefined
 }
 
-/** True for a cluster DAG of which no child pin belongs to a second sharded pin. */
+/** True for a cluster DAG whose child pins all belong to a single sharded pin. */
 export function hasOneRoot(pin: Pin | undefined): boolean {
   return controlOf(pin).roots === 1
 }
 
-/** Lists the sharded pins of a cluster DAG that are about to be converted or added again. */
+/** Records in a cluster DAG which of its sharded pins are about to be converted or added again. */
 export function withConvertedPins(pin: Pin, rootPins: readonly CID[]): Pin {
   const unique = new Map(rootPins.map((cid) => [cidToText(cid), cid]))
   return withControl(pin, { converted: [...unique.values()].slice(0, MAX_CONVERTED) })
 }
 
-/** The sharded pins of {@link withConvertedPins}; empty for any other pin. */
+/** Returns the sharded pins that {@link withConvertedPins} has recorded; empty for any other pin. */
 export function convertedPinsOf(pin: Pin): readonly CID[] {
   return (pin.type === 'clusterdag-pin' ? controlOf(pin).converted : undefined) ?? []
 }

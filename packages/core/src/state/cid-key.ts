@@ -3,8 +3,8 @@ import type { CID } from 'multiformats/cid'
 import { pinKeyToCid } from './codec/index.ts'
 
 /**
- * A CID as a map key: its bytes, one character each. Matters for a million of them: 56 bytes of memory, where the text
- * form takes 80 and a CID object some 700.
+ * A CID as a map key: its bytes, one character each. A key takes 56 bytes of memory, the text form 80, and a CID object
+ * about 700, which matters for a million CIDs.
  */
 export type CidKey = string
 

@@ -3,13 +3,18 @@ import type { Pin } from '@ipfs-cluster/api'
 
 const TOLERANCE = controlKey('tolerance')
 
-/** Extends `PinTypeBits` for listings by creation time. An erasure-coded pin has this bit beside that of `meta-pin`. */
+/**
+ * Extends `PinTypeBits` for listings by creation time. An erasure-coded pin sets this bit in addition to the `meta-pin`
+ * bit.
+ */
 const CODED_PIN_BIT = 64
 
-/** Selects what users pin and unpin like a CID: data pins and erasure-coded pins. See {@link typeBitsOf}. */
+/**
+ * The type bits of the pins that users pin and unpin by CID: data pins and erasure-coded pins. See {@link typeBitsOf}.
+ */
 export const ROOT_TYPES: number = PinTypeBits.pin | CODED_PIN_BIT
 
-/** True for an erasure-coded pin. It is recursive, unlike that of any other sharded pin. */
+/** True for an erasure-coded pin. Its meta pin is recursive, unlike the meta pin of any other sharded pin. */
 export function isCodedPin({ type, maxDepth }: Pick<Pin, 'type' | 'maxDepth'>): boolean {
   return type === 'meta-pin' && maxDepth !== 0
 }
@@ -19,7 +24,10 @@ export function typeBitsOf(pin: Pick<Pin, 'type' | 'maxDepth'>): number {
   return PinTypeBits[pin.type] | (isCodedPin(pin) ? CODED_PIN_BIT : 0)
 }
 
-/** Tests only for the key, because scans call it for every shard, and `pin update` cannot copy to a shard. */
+/**
+ * True for a shard of an erasure-coded pin. Tests only that the metadata key exists, because scans call this for every
+ * shard, and `pin update` cannot copy metadata to a shard.
+ */
 export function isCodedShard({ type, metadata }: Pick<Pin, 'type'> & Partial<Pick<Pin, 'metadata'>>): boolean {
   return type === 'shard-pin' && metadata?.[TOLERANCE] !== undefined
 }

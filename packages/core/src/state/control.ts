@@ -6,11 +6,12 @@ import {
   CONTROL_PREFIX,
   controlKey,
   controlOf,
+  pickLabels,
   quote,
   Time,
   withControl
 } from '@ipfs-cluster/api'
-import type { ControlState, PeerId, Pin, PinChanges } from '@ipfs-cluster/api'
+import type { ControlState, PeerId, Pin, PinChanges, PinLabels } from '@ipfs-cluster/api'
 import type { PinView } from './interface.ts'
 import { withPolicyName } from './policy-pins.ts'
 
@@ -25,7 +26,7 @@ export function isMoving(pin: Pin): boolean {
   return Object.values(moveOf(pin)).some((value) => value !== undefined)
 }
 
-/** False if a pin is certainly not {@link isMoving}. */
+/** A fast test that does not decode the pin. False means that the pin is certainly not {@link isMoving}. */
 export function mayBeMoving({ metadata }: PinView): boolean {
   return MOVE_KEYS.some((key) => metadata.includes(key))
 }
@@ -40,24 +41,23 @@ export function withMove(pin: Pin, { leaving, replicas, rebalance }: MoveState):
   return withControl(pin, { leaving: leaving?.filter((peer) => pin.allocations?.includes(peer)), replicas, rebalance })
 }
 
-/** Starts a move to other peers. The former peers follow them in the allocations, as leaving peers. */
+/** Starts a move to other peers. The former peers follow the new ones in the allocations, as leaving peers. */
 export function movedTo(pin: Pin, peers: readonly PeerId[], former: readonly PeerId[]): Pin {
   const leaving = former.filter((peer) => !peers.includes(peer))
   return withMove({ ...pin, allocations: [...peers, ...leaving] }, { leaving })
 }
 
-/** Gives a pin the name, metadata, expiry and origins of another version. It keeps its move and its replacement. */
+/** Gives a pin the labels of another version. The pin keeps its move and its replacement. */
 export function withLabels(pin: Pin, version: Pin): Pin {
-  const { name, metadata, expireAt, origins } = version
   const { replacedBy, unknown } = controlOf(pin)
   const other = controlOf(version)
   return withControl(
-    { ...pin, name, metadata: clientMetadata(metadata), expireAt, origins },
+    { ...pin, ...pickLabels(version), metadata: clientMetadata(version.metadata) },
     { ...other, ...moveOf(pin), replacedBy, unknown: { ...unknown, ...other.unknown } }
   )
 }
 
-/** Gives the new version of a pin the control state that a newer release has added to the old one. */
+/** Copies the control state that a newer release has added from the earlier version of a pin to the new one. */
 export function withUnknownControl(pin: Pin, earlier: Pin | undefined): Pin {
   const { unknown } = controlOf(earlier)
   return unknown === undefined ? pin : withControl(pin, { unknown })
@@ -75,16 +75,20 @@ export function isRequested(pin: Pin): boolean {
   return controlOf(pin).isRequested === true
 }
 
-/** The pin as pin requests keep it: with its placement and a policy, and without a name, other metadata or an expiry. */
+/**
+ * Returns the pin in the form that is stored for pin requests: with its placement and a policy, and without a name,
+ * other metadata or an expiry.
+ */
 export function asRequested(pin: Pin, policy?: string): Pin {
-  const bare = withPolicyName<Pin>({ ...pin, name: '', metadata: null, expireAt: Time.ZERO }, policy)
+  const labels: PinLabels = { name: '', metadata: null, origins: pin.origins, expireAt: Time.ZERO }
+  const bare = withPolicyName<Pin>({ ...pin, ...labels }, policy)
   const { raised, unknown } = controlOf(pin)
   return withControl(bare, { ...moveOf(pin), raised, unknown, isRequested: true })
 }
 
 /**
  * Removes control state from the input of a client. A client that sends back the metadata of a pin does not mean to set
- * it, so that is no error.
+ * it, so that is not an error.
  *
  * @throws ClusterError `ERR_BAD_REQUEST` for a reserved key in any other metadata
  */

@@ -1,6 +1,6 @@
 import { Time } from '@ipfs-cluster/api'
 
-/** Possible milliseconds; 0 is not used, so that every time has a fraction. */
+/** The number of possible millisecond values. 0 is not used, so that every time has a fraction. */
 const SLOTS = 999
 
 /** Added to Unix milliseconds, so that the zero time of the Go release is not negative. */
@@ -43,7 +43,7 @@ export function timeOfDigits(digits: string): number {
   return Number.parseInt(digits, 16) - OFFSET
 }
 
-/** FNV-1a. */
+/** Computes the 32-bit FNV-1a hash. */
 function hash(text: string): number {
   let sum = 0x811c9dc5
   for (let i = 0; i < text.length; i++) sum = Math.imul(sum ^ text.charCodeAt(i), 0x01000193)

@@ -41,7 +41,7 @@ export interface ImportTarget {
 }
 
 /**
- * Replaces the pinset by that of an export file. An error anywhere in the file leaves the pinset unchanged.
+ * Replaces the pinset with the pins of an export file. An error anywhere in the file leaves the pinset unchanged.
  *
  * @param text - the file, in chunks of any size
  * @returns number of pins in the file
@@ -86,7 +86,7 @@ function storedPins(
     const start = writer.length
     return { key: writeDocument(writer, document, prepare), start, end: writer.length }
   })
-  // Readers of a pin would make a Buffer of each one.
+  // Slices of a Buffer spare each reader of a pin from creating its own Buffer.
   const bytes = Buffer.from(writer.finish().buffer)
   return places.map(({ key, start, end }) => ({ key, value: bytes.subarray(start, end) }))
 }
@@ -109,7 +109,7 @@ function writeDocument(
 function pinOf(json: JsonValue): ImportedPin {
   const pin = Pin.fromJSON(modernPin(json))
   if (!isDefined(pin.cid)) throw new ClusterError('ERR_BAD_EXPORT_FILE', 'it has no cid')
-  // The file can be older than the re-pin that has canceled a replacement, and than the release of a requested pin.
+  // The file can predate a re-pin that has canceled a replacement, or the release of a requested pin.
   const isImported = isHeldForRequests(pin)
   const hasControl = isImported || controlOf(pin).replacedBy !== undefined
   const kept = hasControl ? withControl(pin, { replacedBy: undefined, isImported }) : pin

@@ -2,7 +2,7 @@ import type { PeerId, Pin, PinType } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 
-/** A lazily decoded pin, for scans of the pinset: it takes a tenth of the time of a `Pin`. See `listViews`. */
+/** A lazily decoded pin, for scans of the pinset: it decodes in a tenth of the time of a `Pin`. See `listViews`. */
 export interface PinView {
   /** Key of the pin in the pinset. */
   readonly key: string
@@ -12,18 +12,24 @@ export interface PinView {
   readonly type: PinType
   /** Depth of the pin below its CID; -1 is unlimited. */
   readonly maxDepth: number
-  /** RFC 3339, in the local time zone. */
+  /** The timestamp in RFC 3339 format, in the local time zone. */
   readonly timestamp: string
   /** The timestamp in Unix seconds. */
   readonly seconds: number
   readonly expires: boolean
   /** A JSON object or `null`, with one character per UTF-8 byte. */
   readonly metadata: string
-  /** True if the IPFS node of that peer should pin it. False for a sharded pin, whose shards are separate pins. */
+  /**
+   * True if the IPFS node of the given peer should pin the content. False for a sharded pin, whose shards are separate
+   * pins.
+   */
   isAllocatedTo(peer: PeerId): boolean
   /** Replication factors and allocations. Read them with `byPlacement`. */
   placementJson(): string
-  /** The JSON line of a `GlobalPinInfo` with these members of `peer_map`. Both have one character per UTF-8 byte. */
+  /**
+   * The JSON line of a `GlobalPinInfo` with these members of `peer_map`. The argument and the result use one character
+   * per UTF-8 byte.
+   */
   statusJson(peerMap: string): string
   /** @throws ClusterError if the pin is damaged */
   decode(): Pin
@@ -37,23 +43,25 @@ export interface StoredPin {
   readonly value: Uint8Array
 }
 
-/** Consecutive pins as lines of JSON, as `GET /allocations` and exports have them. */
+/** Consecutive pins as lines of JSON, in the format of `GET /allocations` and of exports. */
 export interface PinLines {
   /** A line for each pin with its line feed, sorted by key. */
   readonly bytes: Buffer
   /** Damaged pins of the same range, which have no line. */
   readonly unreadable: readonly UnreadablePin[]
-  /** Frees `bytes` without a garbage collection, which a list of a million pins would need a dozen of. */
+  /**
+   * Frees `bytes` without waiting for a garbage collection. A list of a million pins would need a dozen collections.
+   */
   release(): void
 }
 
 /** A pin that cannot be decoded. */
 export interface UnreadablePin {
-  /** Its key in the pinset. */
+  /** The key of the pin in the pinset. */
   readonly key: string
-  /** One of `PinTypeBits`. */
+  /** The type of the pin, as one of `PinTypeBits`. */
   readonly type: number
-  /** Why it cannot be decoded. */
+  /** The reason why the pin cannot be decoded. */
   readonly cause: unknown
 }
 
@@ -66,7 +74,7 @@ export interface ListOptions extends AbortOptions {
    */
   types?: number
   /**
-   * Keys of the pins, sorted. Those that are not in the pinset, or encode no CID, are skipped.
+   * Keys of the pins, sorted. Keys that are not in the pinset, or encode no CID, are skipped.
    *
    * @default all pins
    */
@@ -83,8 +91,8 @@ export type NamePredicate = (names: Buffer) => boolean
 /** Selection of lines. */
 export interface LineOptions extends ListOptions {
   /**
-   * Allows to leave out pins by their names and metadata, without reading their lines: a search takes a tenth of the time.
-   * It is called for many pins at once, so there may be others in the list.
+   * Skips pins by their names and metadata, without reading their lines, so a search takes a tenth of the time. The
+   * predicate is called for many pins at once, so the result can include pins that do not match.
    */
   mayMatch?: NamePredicate
 }
@@ -109,7 +117,7 @@ export interface CreationRange extends AbortOptions {
   before?: number
   after?: number
   /**
-   * Pins with equal times are sorted by key, in the same direction.
+   * The sort order. Pins with equal times are sorted by key, in the same direction.
    *
    * @default 'newest'
    */
@@ -130,16 +138,16 @@ export interface CreationListOptions extends CreationRange {
 /** Replicated pins that are allocated to the same peers, and have the same minimum of replicas. */
 export interface AllocationSet {
   readonly min: number
-  /** Each as `shortIdOfPeer` returns it; undefined for pins on every peer. */
+  /** The peers in the form that `shortIdOfPeer` returns; undefined for pins on every peer. */
   readonly peers: readonly string[] | undefined
   readonly count: number
 }
 
 /** Number of replicated pins by their allocations: see `isReplicated`. */
 export interface AllocationCounts {
-  /** By `setOfPin`. */
+  /** The sets, keyed by `setOfPin`. */
   readonly sets: ReadonlyMap<string, AllocationSet>
-  /** Pins of further sets, which are too many to be counted separately. */
+  /** The number of pins in further sets, which are too many to count separately. */
   readonly uncounted: number
 }
 
@@ -150,7 +158,10 @@ export interface PinState {
    * no pin, use {@link lookup}.
    */
   get(cid: CID, options?: AbortOptions): Promise<Pin | undefined>
-  /** Tells a damaged pin from an absent one. {@link get} and then {@link has} cannot: the pin may arrive in between. */
+  /**
+   * Distinguishes a damaged pin from an absent one. {@link get} and then {@link has} cannot: the pin may arrive in
+   * between.
+   */
   lookup(cid: CID, options?: AbortOptions): Promise<Pin | 'damaged' | undefined>
   has(cid: CID, options?: AbortOptions): Promise<boolean>
   /** Encoded pins by key, in the same order. Skips absent ones. */
@@ -166,16 +177,18 @@ export interface PinState {
   listLines(options?: LineOptions): AsyncIterable<PinLines>
   /**
    * Pins sorted by creation time, encoded, in batches of bounded size. Uses an index, so the cost depends on the result
-   * only. Skips damaged pins, and those that change meanwhile.
+   * only. Skips damaged pins, and pins that change meanwhile.
    */
   listByCreation(options?: CreationListOptions): AsyncIterable<readonly (StoredPin & CreationPlace)[]>
-  /** Positions of `ROOT_TYPES` in a listing by time. Skips keys of other, damaged and absent pins. */
+  /**
+   * Returns the positions of pins in a listing by time. Skips damaged and absent pins, and pins outside `ROOT_TYPES`.
+   */
   placesOf(keys: readonly string[], options?: AbortOptions): Promise<CreationPlace[]>
-  /** Number of `ROOT_TYPES` in a time range, from an index. */
+  /** Counts the pins of `ROOT_TYPES` in a time range. Uses an index. */
   countByCreation(range?: Pick<CreationRange, 'before' | 'after' | 'signal'>): Promise<number>
   /** Number of replicated pins allocated to each peer, without pins for all peers. */
   pinsPerPeer(options?: AbortOptions): Promise<ReadonlyMap<PeerId, number>>
-  /** From an index. */
+  /** Counts the replicated pins by their allocations. Uses an index. */
   allocationCounts(options?: AbortOptions): Promise<AllocationCounts>
   /** Number of pins that {@link listStored} yields. Kept up to date, so it needs no read. */
   count(): Promise<number>

@@ -4,11 +4,13 @@ import { messageOf } from '@ipfs-cluster/runtime'
 /** A JSON object in a text with many of them. */
 export interface JsonDocument<T> {
   readonly value: T
-  /** Line of its start, from 1. */
+  /** The line on which the object starts, from 1. */
   readonly line: number
 }
 
-/** Longest object in characters; a pin has a few hundred. Otherwise a file of `{` would fill the memory. */
+/**
+ * The longest object in characters; a pin takes a few hundred. Without a limit, a file of `{` would fill the memory.
+ */
 const MAX_DOCUMENT_SIZE = 16 * 1024 * 1024
 
 /** Longest line that is parsed as a whole. */
@@ -82,7 +84,8 @@ class DocumentReader<T> {
   end(): JsonDocument<T>[] {
     const found: JsonDocument<T>[] = []
     const rest = this.#cut
-    for (let position = 0; position < rest.length;) position = this.#scan(rest, position, found)
+    let position = 0
+    while (position < rest.length) position = this.#scan(rest, position, found)
     if (this.#depth > 0) throw badFile(this.#startLine, 'the object that starts here is incomplete')
     if (!['start', 'lines', 'end'].includes(this.#state)) throw badFile(this.#line, 'the list is incomplete')
     return found

@@ -3,11 +3,11 @@ import type { Datastore } from '@ipfs-cluster/datastore'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 
 /**
- * The registry of the data that a peer keeps for itself, beside the replicated stores. Each ledger has the keys below
+ * The registry of the data that a peer keeps for itself, beside the replicated stores. Each ledger owns the keys below
  * `/ts/NAME/`. With `sync`, an entry is on disk before its write resolves.
  */
 const LEDGERS = {
-  /** Incomplete pins that this peer has accepted by CID, with the peers that they were allocated to. */
+  /** Incomplete pins that this peer has accepted, by CID, with the peers that they were allocated to. */
   accepted: { sync: false },
   /** Added content whose pin has not arrived, by CID. */
   added: { sync: true },
@@ -15,7 +15,7 @@ const LEDGERS = {
   backup: { sync: true },
   /** The damaged blocks of the IPFS node, by the pins that link them. */
   damaged: { sync: true },
-  /** How far the pins for every peer are verified during a drain. */
+  /** The progress of verifying, during a drain, the pins that are on every peer. */
   'drain-verification': { sync: false },
   /** Invitations for new peers, by the hash of their code. */
   invitations: { sync: true },
@@ -46,7 +46,7 @@ const LEDGERS = {
  */
 const BATCHED_LEDGERS = ['status', 'trash', 'volunteer', 'watched', 'webhooks'] as const
 
-/** All of them. A released name never changes (docs/dev/spec/formats.md). */
+/** The names of all ledgers. A released name never changes (docs/dev/spec/formats.md). */
 export const LEDGER_NAMES = [...(Object.keys(LEDGERS) as (keyof typeof LEDGERS)[]), ...BATCHED_LEDGERS]
 
 /** Key in the ledger `members` that exists once the datastore has been in sync with the configured peers. */
@@ -59,8 +59,8 @@ export function ledgerPrefix(name: (typeof LEDGER_NAMES)[number]): string {
 
 /**
  * Deletes the entries that make an outdated datastore dangerous: pending removals, whose content may be pinned again by
- * now, invitations, which may be used, evidence that pins were never stored, and the record of the first sync, without which
- * the peer cannot be its own majority.
+ * now; invitations, which may have been used; evidence that pins were never stored; and the record of the first sync,
+ * without which the peer cannot be its own majority.
  */
 export async function dropOutdatedLedgers(datastore: Datastore): Promise<void> {
   for (const name of ['status', 'trash', 'added', 'invitations', 'accepted', 'unfetched'] as const)
@@ -89,7 +89,7 @@ export class Ledger {
     return value && Buffer.from(value).toString()
   }
 
-  /** Sorted by key. */
+  /** Yields the entries, sorted by key. */
   async *entries(): AsyncGenerator<[key: string, value: string]> {
     for await (const entries of this.#datastore.entries({ prefix: this.#prefix }))
       for (const { key, value } of entries) yield [key.slice(this.#prefix.length), Buffer.from(value).toString()]
@@ -99,7 +99,7 @@ export class Ledger {
     return this.#writes.run(key, () => this.#datastore.put(this.#prefix + key, Buffer.from(value), this.#options))
   }
 
-  /** Is never synced, so the entry can be back after a crash. */
+  /** Deletes an entry. The deletion is never synced, so the entry can reappear after a crash. */
   delete(key: string): Promise<void> {
     return this.#writes.run(key, () => this.#datastore.delete(this.#prefix + key))
   }
@@ -111,8 +111,9 @@ export class Ledger {
 }
 
 /**
- * A bounded map for entries that usually end within seconds. Only those that live until a {@link save} cost a write, but
- * their deletion is written at once. After a crash, recent entries are therefore absent, and deleted ones do not return.
+ * A bounded map for entries that usually end within seconds. Only entries that live until a {@link save} cost a write,
+ * but their deletion is written at once. After a crash, recent entries are therefore absent, and deleted ones do not
+ * return.
  */
 export class LedgerMap {
   readonly #ledger: Ledger | undefined
@@ -120,7 +121,10 @@ export class LedgerMap {
   readonly #onError: (err: unknown) => void
   readonly #entries = new Map<string, { value: string; saved?: string }>()
 
-  /** @param init - `ledger`: undefined to store nothing. `max`: further keys are ignored. `onError`: for failed writes */
+  /**
+   * @param init - without a `ledger`, nothing is stored. Keys beyond `max` are ignored. `onError` receives failed
+   *   writes
+   */
   constructor({ ledger, max, onError }: { ledger: Ledger | undefined; max: number; onError: (err: unknown) => void }) {
     this.#ledger = ledger
     this.#max = max
@@ -154,7 +158,7 @@ export class LedgerMap {
     this.#entries.delete(key)
   }
 
-  /** Resolves when the entries are written, by default all. Never rejects. */
+  /** Writes the changed entries that `isWanted` selects, by default all. Never rejects. */
   async save(isWanted: (key: string) => boolean = () => true): Promise<void> {
     for (const [key, entry] of this.#entries) {
       if (entry.saved === entry.value || !isWanted(key)) continue

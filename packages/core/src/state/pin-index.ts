@@ -18,7 +18,7 @@ import { addTo, readCount, writeCount } from './stored-count.ts'
 const INTERVALS = [6, 8] as const
 const MAX_INTERVAL_DIGITS = 8
 
-/** Version of the format. Increase it whenever it changes: indexes of other versions are rebuilt. */
+/** Version of the format. Increase it whenever the format changes: indexes of other versions are rebuilt. */
 export const INDEX_VERSION = 4
 
 /** Value of an entry by type, shared by all entries. */
@@ -26,7 +26,7 @@ const TYPES: Readonly<Record<number, Uint8Array>> = Object.fromEntries(
   Object.values(PinTypeBits).map((bit) => [bit, Uint8Array.of(bit)])
 )
 
-/** A pin whose encoded form changed; absent if it was, or is, not in the pinset. */
+/** A pin whose encoded form has changed. `before` is undefined for a new pin, and `after` for a removed one. */
 export interface PinChange {
   readonly key: string
   readonly before: Uint8Array | undefined
@@ -36,7 +36,7 @@ export interface PinChange {
 /** Position of a pin in the index. */
 export interface CreationEntry {
   readonly key: string
-  /** {@link timeDigits} of its creation time. */
+  /** The creation time of the pin, as {@link timeDigits}. */
   readonly digits: string
   /** See `typeBitsOf`. */
   readonly type: number
@@ -44,7 +44,8 @@ export interface CreationEntry {
 
 /**
  * Index of the pinset in the datastore: pins by creation time, and their number per peer and per set of peers. Each
- * change of the pinset updates the index in the same batch; if the pinset was changed without it, it has to be rebuilt.
+ * change of the pinset updates the index in the same batch; if the pinset was changed without such an update, the index
+ * must be rebuilt.
  */
 export class PinIndex {
   /** Prefix of all keys of the index. */
@@ -56,8 +57,8 @@ export class PinIndex {
   readonly #sets: AllocationSets
 
   /**
-   * @param prefix - with its trailing slash
-   * @param maxSets - sets of peers with a count of their own, see {@link AllocationSets}
+   * @param prefix - key prefix, with its trailing slash
+   * @param maxSets - the number of peer sets that are counted separately, see {@link AllocationSets}
    */
   constructor(prefix: string, maxSets?: number) {
     this.prefix = prefix
@@ -67,7 +68,7 @@ export class PinIndex {
     this.#sets = new AllocationSets(prefix, maxSets)
   }
 
-  /** Updates of the index for changes of different pins. */
+  /** Returns the index writes for a list of changes. Each pin may occur only once. */
   async writesFor(changes: readonly PinChange[], store: Pick<DatastoreReader, 'getMany'>): Promise<Write[]> {
     const growth = new IndexGrowth()
     return [
@@ -78,8 +79,8 @@ export class PinIndex {
   }
 
   /**
-   * Updates for a pinset that is indexed as a whole, so that it has no pages yet. The counts are missing: their changes are
-   * added to `growth` for a common call of {@link countWrites}.
+   * Returns the writes for the entries by creation time, without page or count updates. Use it to index a whole pinset,
+   * which has no pages yet. The count changes are added to `growth`, for one later call of {@link countWrites}.
    */
   entryWrites(changes: readonly PinChange[], growth: IndexGrowth): Write[] {
     const writes: Write[] = []
@@ -159,7 +160,10 @@ export class PinIndex {
     }
     const rest: KeyRange = { prefix: this.#pins, gte: this.#pins + done, lt: this.#pins + (digits ?? '') }
     for await (const chunk of store.entries(rest, options)) {
-      for (const { value } of chunk) count += Number(((value[0] ?? 0) & ROOT_TYPES) !== 0)
+      for (const { value } of chunk) {
+        const type = value[0] ?? 0
+        if ((type & ROOT_TYPES) !== 0) count++
+      }
     }
     return count
   }
@@ -203,11 +207,11 @@ export class PinIndex {
 
 /** Accumulated changes of the counts. */
 export class IndexGrowth {
-  /** By the leading digits of the time, in the length of the shortest interval. */
+  /** The changes by the leading digits of the creation time, at the resolution of the shortest interval. */
   readonly intervals = new Map<string, number>()
-  /** By hex peer ID. */
+  /** The changes by hex peer ID. */
   readonly peers = new Map<string, number>()
-  /** By {@link setOf}. */
+  /** The changes by {@link setOf}. */
   readonly sets = new Map<string, number>()
 
   /** Number of changed counts. */
@@ -259,7 +263,7 @@ function digitsOf({ after, before }: CreationRange): { from?: string; to?: strin
   }
 }
 
-/** A malformed peer ID is returned unchanged: no peer has it. */
+/** Decodes a hex peer ID. A malformed ID is returned unchanged, and matches no peer. */
 function readPeerId(hex: string): PeerId {
   try {
     return peerIdFromBytes(Buffer.from(hex, 'hex'))

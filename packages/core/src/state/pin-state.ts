@@ -26,13 +26,13 @@ import { listLines } from './pages/list-lines.ts'
 import { linesOfPins } from './pages/pin-lines.ts'
 import { isEvery, isOfType, storedPinTypeBit } from './stored-pin.ts'
 
-/** Pins that are read per batch of a listing by time: a page often needs fewer than the index yields. */
+/** The number of pins that are read per batch of a listing by time: a page often needs fewer than the index yields. */
 const READ_BATCH_SIZE = 100
 
-/** Given keys that are read at once: each read waits for another thread. */
+/** The number of requested keys that are read at once. Each read waits for another thread. */
 const KEY_BATCH_SIZE = 500
 
-/** Log lines a minute about damaged pins. */
+/** The maximum number of log lines per minute about damaged pins. */
 const MAX_WARNINGS_PER_MINUTE = 5
 
 /** Location of the pins in the datastore, and their index. */
@@ -102,7 +102,7 @@ export class DatastorePinState implements PinState {
   }
 
   async *list(options: DecodeOptions = {}): AsyncGenerator<Pin> {
-    // Only some pins have other pins than data pins. Searching the pages for them takes a tenth of the time.
+    // Few pins are of a type other than `pin`, so searching the pages for them takes a tenth of the time.
     const isSearch = options.keys === undefined && !isOfType(PinTypeBits.pin, options.types ?? 0)
     if (isSearch || options.skips !== undefined) {
       yield* this.#listFromLines(options)
@@ -129,7 +129,7 @@ export class DatastorePinState implements PinState {
   }
 
   listLines(options: LineOptions = {}): AsyncGenerator<PinLines> {
-    // For some pins, their entries take less time than the pages that they are in.
+    // Reading a few pins directly is faster than reading the pages that contain them.
     if (options.keys !== undefined) return this.#listLinesOf(options)
     const pins = { prefix: this.#prefix, suffix: this.#suffix }
     return listLines({ datastore: this.#datastore, pins, pages: this.#index.pages }, options)
@@ -177,7 +177,7 @@ export class DatastorePinState implements PinState {
     return this.#index.pinsPerPeer(this.#datastore, options)
   }
 
-  /** Kept until the next change: reading the counts of 20,000 sets of peers takes 80 ms. */
+  /** Caches the counts until the next change, because reading the counts of 20,000 sets of peers takes 80 ms. */
   async allocationCounts(options: AbortOptions = {}): Promise<AllocationCounts> {
     const revision = this.#revision()
     if (this.#lastCounts !== undefined && this.#lastCounts.revision === revision) return this.#lastCounts.counts
@@ -205,13 +205,13 @@ export class DatastorePinState implements PinState {
     }
   }
 
-  /** Keys without the suffix belong to the consensus. */
+  /** Returns the key range of the pins after a key. Keys without the suffix belong to the consensus. */
   #rangeAfter(after: string | undefined): KeyRange {
     const pins = { prefix: this.#prefix, suffix: this.#suffix }
     return after === undefined ? pins : { ...pins, gt: this.#keyOf(after) }
   }
 
-  /** Skips pins that have changed since the index was read. */
+  /** Reads the pins of index entries. Skips pins that have changed since the index was read. */
   async #readEntries(entries: readonly CreationEntry[], options: AbortOptions): Promise<(StoredPin & CreationPlace)[]> {
     const digitsOf = new Map(entries.map(({ key, digits }) => [key, digits]))
     const pins = await this.getStored([...digitsOf.keys()], options)

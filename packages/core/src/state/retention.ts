@@ -4,7 +4,7 @@
  *
  * | Owners                          | Control state  | `expireAt`               |
  * | ------------------------------- | -------------- | ------------------------ |
- * | The operator, alone or for good | None, as in Go | That of the operator     |
+ * | The operator, alone or for good | None, as in Go | The operator's expiry    |
  * | An expiring claim, and requests | `claimedUntil` | None                     |
  * | Requests                        | `isRequested`  | None                     |
  * | None: the pin is *released*     | `isRequested`  | End of the grace period  |
@@ -14,7 +14,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import { isChildPin } from './child-pin-metadata.ts'
 import { neverExpires } from './expiry.ts'
 
-/** Times are in Unix seconds, and Infinity stands for never. */
+/** How long a pin is kept. Times are in Unix seconds, and Infinity stands for never. */
 export interface Retention {
   /** End of the claim of the operator; -Infinity if there is none. */
   readonly claim: number
@@ -25,7 +25,7 @@ export interface Retention {
 
 export const PERMANENT: Retention = { claim: Infinity, end: Infinity, isDirect: false }
 
-/** Child pins count as permanent, because they end with their sharded pin. */
+/** Returns the retention of a pin. Child pins count as permanent, because they end with their sharded pin. */
 export function retentionOf(pin: Pin): Retention {
   if (isChildPin(pin)) return PERMANENT
   const end = neverExpires(pin) ? Infinity : pin.expireAt.seconds
@@ -61,7 +61,9 @@ export function isSameRetention(a: Retention, b: Retention): boolean {
   return a.claim === b.claim && a.end === b.end && a.isDirect === b.isDirect
 }
 
-/** True if only a release can end a pin. It may have pin requests even if the records of this peer have none. */
+/**
+ * True if only a release can end a pin. Pin requests for it may exist even if the records of this peer contain none.
+ */
 export function isHeldForRequests(pin: Pin): boolean {
   const { claim, end } = retentionOf(pin)
   return end === Infinity && claim < end
@@ -82,7 +84,10 @@ export function sharedPin(pin: Pin, requestedUntil: number): Pin {
   return withRetention(pin, { end: Math.max(retentionOf(pin).claim, requestedUntil), isDirect: false })
 }
 
-/** Unix milliseconds at which the claim ends, or else the pin. */
+/**
+ * Returns the time in Unix milliseconds at which the operator's claim ends. Without a claim, returns the end of the
+ * pin.
+ */
 export function deadlineOf(pin: Pin): number {
   const { claim, end } = retentionOf(pin)
   return 1000 * (claim === -Infinity ? end : claim)

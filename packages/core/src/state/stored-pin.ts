@@ -3,8 +3,8 @@ import { ProtobufReader } from '@ipfs-cluster/p2p/protobuf'
 import { PIN_TYPES, PinField } from './codec/pin-fields.ts'
 
 /**
- * Type bit of a stored pin; that of `bad-type` if there is none. Lists by type read it from every pin: it is one of the
- * first fields, and takes an eighth of the time of `readPinSpans`.
+ * Returns the type bit of a stored pin, or the bit of `bad-type` if no type is stored. Listings by type call this for
+ * every pin. The type is one of the first fields, so this takes an eighth of the time of `readPinSpans`.
  */
 export function storedPinTypeBit(value: Uint8Array): number {
   return PinTypeBits[PIN_TYPES[typeNumber(value)] ?? 'bad-type']
@@ -18,12 +18,12 @@ function typeNumber(value: Uint8Array): number {
       reader.skip()
     }
   } catch {
-    // Damaged: reading the pin reports it.
+    // The pin is damaged, which is reported when it is decoded.
   }
   return 0
 }
 
-/** @param types - sum of `PinTypeBits`; 0: all */
+/** @param types - sum of `PinTypeBits`; 0 selects all types */
 export function isOfType(type: number, types: number): boolean {
   return isEvery(types) || (type & types) !== 0
 }

@@ -21,8 +21,8 @@ export interface AuditComponents {
 const FILTER = TrackerStatusBits.unexpectedly_unpinned | TrackerStatusBits.cluster_error
 
 /**
- * Compares the pinset with the IPFS node, a few pins at a time. That finds an emptied repository at once, at a cost that
- * does not depend on the size of the pinset.
+ * Compares the pinset with the IPFS node, a few pins at a time. The audit detects an emptied repository at once, at a
+ * cost that does not depend on the size of the pinset.
  */
 export class Audit {
   readonly #components: AuditComponents
@@ -43,7 +43,7 @@ export class Audit {
   }
 
   /**
-   * Compares the next pins, if that is due.
+   * Compares the next pins, if a comparison is due.
    *
    * @throws ClusterError if the IPFS node fails
    */

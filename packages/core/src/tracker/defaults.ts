@@ -4,9 +4,9 @@ import type { OperationLimits } from './queue/operation.ts'
 /** Settings of the tracker: the section `pin_tracker.stateless` of service.json. */
 export interface PinTrackerInit {
   /**
-   * Maximum number of queued operations, separately for recent pins, their retries, other pins and unpins, and of remembered failures.
-   * Further pins fail with an error that says so, and are requeued when the queue is half empty. Each operation takes
-   * some 700 bytes of memory.
+   * Maximum number of queued operations. The limit applies separately to recent pins, their retries, other pins, unpins
+   * and failed operations. Further pins fail with a queue-full error, and are requeued when the queue is half empty.
+   * Each operation takes about 700 bytes of memory.
    *
    * @default 1_000_000
    */
@@ -19,15 +19,15 @@ export interface PinTrackerInit {
    */
   maxBacklog?: number
   /**
-   * Pins that the IPFS node fetches concurrently. More finish sooner on a fast network. Stalled pins do not count;
-   * including them there are at most four times as many. With 1, pins run strictly one by one, and an unavailable one
-   * blocks the rest until it times out.
+   * Number of pins that the IPFS node fetches concurrently. A higher number finishes sooner on a fast network. Stalled
+   * pins do not count; including them, at most four times as many pins run. With 1, pins run strictly one by one, and
+   * an unavailable pin blocks the rest until it times out.
    *
    * @default 10
    */
   concurrentPins?: number
   /**
-   * Milliseconds. Younger pins go first.
+   * Age in milliseconds up to which a pin has priority over older pins.
    *
    * @default 86_400_000
    */
@@ -46,8 +46,8 @@ export interface PinTrackerInit {
    */
   recoverInterval?: number
   /**
-   * Minimum milliseconds between two audits, each of which compares the next 500 pins with the IPFS node. If one is
-   * missing, all missing pins are queued. 0 leaves that to the periodic recover.
+   * Minimum milliseconds between two audits, each of which compares the next 500 pins with the IPFS node. If a pin is
+   * missing, all missing pins are queued. 0 disables audits, and leaves missing pins to the periodic recover.
    *
    * @default 10_000
    */
@@ -62,7 +62,9 @@ export interface PinTrackerInit {
 }
 
 export const DEFAULT_MAX_PIN_QUEUE_SIZE = 1_000_000
-/** Half of it fills a default bucket of the `pinqueue` informer, so a peer with a backlog still ranks lower. */
+/**
+ * Half of this backlog fills a default bucket of the `pinqueue` informer, so a peer with a backlog still ranks lower.
+ */
 export const DEFAULT_MAX_BACKLOG = 200_000
 /** Additional fraction of the backlog that only recent pins can use, so that they overtake old ones. */
 export const PRIORITY_RESERVE = 0.5
@@ -74,15 +76,18 @@ export const DEFAULT_RECOVER_INTERVAL = 12 * 60 * 1000
 /** Concurrent unpins. An unpin locks the pinset of a Kubo node, so more would not be faster. */
 export const CONCURRENT_UNPINS = 1
 
-/** Concurrent releases. Each may wait for other peers, so they have slots of their own and never delay an unpin. */
+/**
+ * Concurrent releases. A release may wait for other peers, so releases have slots of their own and never delay an
+ * unpin.
+ */
 const CONCURRENT_RELEASES = 8
 
-/** Milliseconds until the second request for the confirmation of retained content. Later ones back off. */
+/** Milliseconds until the second request for the confirmation of retained content. Later requests back off. */
 const FIRST_CONFIRMATION_RETRY = 500
 
 export const DEFAULT_AUDIT_INTERVAL = 10_000
 
-/** Consecutive pins that one audit compares with the IPFS node, and retained ones. */
+/** Number of consecutive pins, and of retained pins, that one audit compares with the IPFS node. */
 export const AUDIT_SIZE = 500
 
 /** Maximum number of keys in the holdings of a peer: some 600 kB. */
@@ -90,7 +95,7 @@ export const MAX_LISTED_HOLDINGS = 10_000
 
 /**
  * Delay of queued pins while more arrive. When 32 clients pin 1,000 CIDs on one of three peers that share a machine,
- * their answers take half the CPU time and half as long.
+ * the responses take half the CPU time and half as long.
  */
 export const BURST_DELAY: BurstDelayInit = { pause: 100, max: 2000 }
 
@@ -98,13 +103,16 @@ export const BURST_DELAY: BurstDelayInit = { pause: 100, max: 2000 }
 export const FIRST_RETRY = 30_000
 export const LATE_RETRY_INTERVALS = 5
 
-/** Failed operations that are requeued in one step. */
+/** Number of failed operations that are requeued in one step. */
 export const RETRY_BATCH_SIZE = 1000
 
-// Gain of the limits for stalled pins, simulated with 5,000 pins of 5 ms each, 1 % of them without a provider: the others
-// are pinned after 3 s; after 120 s without preemption, and after 600 s if stalled pins keep their slots.
+// The limits for stalled pins were simulated with 5,000 pins of 5 ms each, 1 % of them without a provider. The
+// available pins finish after 3 s. They need 120 s without preemption, and 600 s if stalled pins keep their slots.
 
-/** Minimum milliseconds until a pin without a block counts as stalled; more where that is usual. */
+/**
+ * Minimum milliseconds until a pin without a block counts as stalled. The timeout is longer where first blocks usually
+ * take longer.
+ */
 export const MIN_STALL_TIMEOUT = 100
 
 /** Milliseconds until a pin with blocks counts as stalled. Kubo reports blocks twice a second. */
@@ -126,7 +134,9 @@ export const PREEMPTION_BACKOFF = 4
 
 /** Milliseconds before the next probe of an IPFS node that keeps disappearing right after it responded. */
 export const OUTAGE_BACKOFF = { initial: 1000, max: 30_000 } as const
-/** A pin during whose calls the node disappeared more often than this, without a block in between, fails itself. */
+/**
+ * A pin fails if the node becomes unavailable during its calls more often than this, without a new block in between.
+ */
 export const MAX_INTERRUPTIONS = 3
 
 /** Milliseconds for an unavailable node to respond when a recover is requested. */
@@ -141,16 +151,21 @@ export const MIN_LOOKUP_PINSET = 10_000
 /** Number of pins up to which a listing reads the whole pinset at once. */
 export const MAX_BUFFERED_PINSET = 2000
 
-/** Pins that a listing of some pins reads and looks up at once. */
+/** Number of pins that a listing of selected pins reads and looks up at once. */
 export const LOOKUP_SIZE = 1000
 
-/** Operations that a listing returns at once. One without reads yields to the event loop in between. */
+/**
+ * Number of operations that a listing returns at once. A listing without I/O yields to the event loop between batches.
+ */
 export const OPERATION_BATCH_SIZE = 100
 
 /** Maximum length of a stored error, in characters. */
 export const MAX_ERROR_LENGTH = 1024
 
-/** Milliseconds until records of operations are written or deleted, and the number of them that triggers it earlier. */
+/**
+ * Milliseconds until records of operations are written or deleted, and the number of records that triggers an earlier
+ * write.
+ */
 export const RETRY_STORE_DELAY = 1000
 export const RETRY_STORE_BATCH = 5000
 
@@ -163,7 +178,7 @@ export function limitsOf(init: PinTrackerInit): OperationLimits {
     concurrentUnpins: CONCURRENT_UNPINS,
     concurrentReleases: CONCURRENT_RELEASES,
     burstDelay: BURST_DELAY,
-    // A single slot means: strictly one pin after another.
+    // A single slot means that pins run strictly one after another.
     isOneByOne: init.concurrentPins === 1,
     priorityPinMaxAge: (init.priorityPinMaxAge ?? DEFAULT_PRIORITY_PIN_MAX_AGE) / 1000,
     priorityPinMaxRetries: init.priorityPinMaxRetries ?? DEFAULT_PRIORITY_PIN_MAX_RETRIES,

@@ -8,23 +8,27 @@ import type { Operation } from './queue/operation.ts'
 import type { Operations } from './queue/operations.ts'
 
 /**
- * Differences between what the pinset allocates to a peer and what its IPFS node holds. The node holds every allocated pin
- * that is not accounted for here. Pins are given by their keys in the pinset.
+ * Differences between the pins that are allocated to a peer and the pins that its IPFS node holds. The node holds every
+ * allocated pin that is not accounted for here. Pins are given by their keys in the pinset.
  */
 export interface Holdings {
   /** Number of pins in the pinset of the peer. */
   pinsetSize: number
   /** Allocated pins that are queued, pinning or failed. */
   missing: string[]
-  /** Pins that the node may hold or not: they have changed, and are too many to ask it for. */
+  /** Pins that the node may or may not hold: they have changed, and are too many to look up. */
   unverified: string[]
   /** Pins that the node holds although they are allocated to other peers. */
   retained: string[]
-  /** Missing or retained pins of which the node has a damaged replica. @default none */
+  /** Missing or retained pins whose replica on the node is damaged. @default none */
   damaged?: string[] | undefined
   /** Pins whose replica lacks only blocks whose loss is accepted. Such a replica counts. @default none */
   acceptedLoss?: string[] | undefined
-  /** Pins that this peer has never completed since they were first allocated to it. Can omit any. @default none */
+  /**
+   * Pins that this peer has never completed since they were first allocated to it. The list can be incomplete.
+   *
+   * @default none
+   */
   unfetched?: string[] | undefined
   /** Upper bound of the allocated pins that are missing or unverified, but not listed. */
   unlisted: number
@@ -38,8 +42,8 @@ interface HoldingsSources {
 }
 
 /**
- * Lists the operations that affect what the IPFS node holds, at most {@link MAX_LISTED_HOLDINGS}. Of more than that, only
- * failed pins and retained ones are listed: a long queue changes too fast for a list.
+ * Lists the operations that affect which pins the IPFS node holds, at most {@link MAX_LISTED_HOLDINGS}. If there are
+ * more, only failed and retained pins are listed, because a long queue changes too fast for a list.
  */
 export async function listHoldings(
   operations: Pick<Operations, 'values' | 'counts' | 'retained'>,
@@ -59,7 +63,10 @@ export async function listHoldings(
   return { ...unlisted, missing: missing.map(keyOf), unverified: unverified.map(keyOf), retained: retained.map(keyOf) }
 }
 
-/** Returns the operations whose CIDs the IPFS node has not pinned, or only directly where the whole DAG is wanted. */
+/**
+ * Returns the operations whose CIDs the IPFS node has not pinned, or has pinned only directly where the whole DAG is
+ * wanted.
+ */
 export async function findLacking(
   operations: readonly Operation[],
   sources: HoldingsSources,

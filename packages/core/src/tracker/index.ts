@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * Reconciles the IPFS node of this peer with the pinset: pins what is allocated to this peer, unpins what has left the
- * pinset, with limited concurrency, and reports the status of each pin.
+ * Reconciles the IPFS node of this peer with the pinset: pins the content that is allocated to this peer, unpins the
+ * content that has left the pinset, and reports the status of each pin. Concurrency is limited.
  *
  * @example
  * const tracker = pinTracker({ concurrentPins: 10 })(components)

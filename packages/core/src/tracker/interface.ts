@@ -8,27 +8,27 @@ import type { MemberEntry } from './listing/status-entry.ts'
 
 /** Number of pins with each status on this peer. */
 export interface StatusCounts {
-  /** Without statuses that do not occur. */
+  /** Omits the statuses that no pin has. */
   statuses: Partial<Record<TrackerStatus, number>>
   /**
-   * Time of the last comparison of the pinset with the IPFS node. Active operations are counted as of now; settled
-   * pins as of then, with the changes since. Zero while the node has not been available.
+   * Time of the last comparison of the pinset with the IPFS node. The counts of active operations are current. The
+   * counts of settled pins are from that time, adjusted for later changes. Zero until the node has been available.
    */
   comparedAt: Time
 }
 
 /** Number of pins and unpins that this peer has to do. */
 export interface OperationTotals {
-  /** Queued or running, including an estimate of the pins that wait in the pinset. */
+  /** Queued and running operations, including an estimate of the pins that wait in the pinset. */
   inProgress: number
-  /** Failed, and waiting for a retry. */
+  /** Failed operations that wait for a retry. */
   failed: number
-  /** Allocated to other peers, and kept until these have confirmed their replicas. */
+  /** Pins that are allocated to other peers, and kept until those peers have confirmed their replicas. */
   retained: number
 }
 
 export interface RecoverAllOptions extends AbortOptions {
-  /** Set if no user requested it: failed operations then wait for their scheduled retry. */
+  /** Set if no user requested the recover. Failed operations then wait for their scheduled retry. */
   isAutomatic?: boolean
 }
 
@@ -36,26 +36,26 @@ export interface ListPinsOptions extends AbortOptions {
   /** Returns only the statuses of active operations, without details that would have to be read from the pinset. */
   brief?: boolean
   /**
-   * Keys of pins in the pinset, sorted: only these are listed, those that are not in it are left out. For some thousand
-   * pins at most.
+   * Limits the listing to these sorted pin keys. Keys that are not in the pinset are omitted. Pass at most a few
+   * thousand keys.
    *
    * @default all pins
    */
   keys?: readonly string[] | undefined
   /**
-   * Set if the IPFS node does not respond, and the filter is for operations: it is then not asked for missing pins, which
-   * count as queued after the start.
+   * Set if the IPFS node does not respond and the filter selects only operations. The node is then not queried for
+   * missing pins, which count as queued after the start.
    *
    * @default false
    */
   withoutIpfs?: boolean
 }
 
-/** Selects the pins for every peer that a volunteer stores. The others are `remote`. */
+/** Selects which of the pins that are allocated to every peer a volunteer stores. The other pins are `remote`. */
 export interface PinShare {
   /** True while pins that have entered the share are being requested. */
   readonly isGrowing: boolean
-  /** Why a CID is not in the share; undefined if it is. */
+  /** Returns the reason why a CID is outside the share, or undefined if it is in the share. */
   exclusion(cid: string): string | undefined
   /**
    * Releases content that the cluster has never relied on, without a confirmation by other peers.
@@ -68,18 +68,18 @@ export interface PinShare {
 /** Reconciles the IPFS node of this peer with the pinset, and reports the status of each pin. */
 export interface PinTracker extends Startable {
   /**
-   * Writes for the batch that stores these changes of the pinset. They ensure that unpins are carried out even if the
-   * process ends before {@link track} or {@link untrack} is called.
+   * Returns writes for the batch that stores these changes of the pinset. They ensure that unpins are carried out even
+   * if the process ends before {@link track} or {@link untrack} is called.
    */
   outbox(changes: readonly PinChange[]): readonly Write[]
   /**
-   * A pin was added or changed: pins it if it is allocated to this peer, otherwise releases it here once the
-   * allocated peers have confirmed their replicas.
+   * Handles a pin that was added or changed. Pins the content if it is allocated to this peer. Otherwise, releases it
+   * here once the allocated peers have confirmed their replicas.
    *
-   * @param mayBeHeld - set if the IPFS node may have pinned it already, because it was added here
+   * @param mayBeHeld - set if the IPFS node may have pinned the content already, because it was added here
    */
   track(pin: Pin, mayBeHeld?: boolean): void
-  /** A pin was removed. */
+  /** Handles a pin that was removed: unpins its content. */
   untrack(cid: CID): void
   /** Status of a CID on this peer, with `detail` while it has an operation. */
   status(cid: CID, options?: AbortOptions): Promise<PinInfo>
@@ -89,29 +89,31 @@ export interface PinTracker extends Startable {
   list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly MemberEntry[]>
   /** Explains the status of a CID: queue position, progress, failure, next retry. */
   explain(cid: CID, options?: AbortOptions): Promise<PinDetail>
-  /** The first call compares the pinset with the IPFS node; later ones are fast. */
+  /** Counts the pins by status. The first call compares the pinset with the IPFS node; later calls are fast. */
   counts(options?: AbortOptions): Promise<StatusCounts>
   /** Like {@link counts}, as of the last comparison. Always fast. */
   lastCounts(): Promise<StatusCounts>
-  /** Always fast, unlike {@link counts}. */
+  /** Counts the unfinished operations. Always fast, unlike {@link counts}. */
   operationTotals(): OperationTotals
-  /** Keys of the failed pins that are in {@link Holdings.unfetched}. Absent: there are none. */
+  /** Keys of the failed pins that are in {@link Holdings.unfetched}. If the method is absent, there are none. */
   failedFirstFetches?(): string[]
   /**
-   * Differences between the pins that are allocated to this peer and those of its IPFS node. Audits some pins first.
+   * Returns the differences between the pins that are allocated to this peer and the pins of its IPFS node. Audits some
+   * pins first.
    *
    * @param options - `isNodeNew`: the IPFS node was unavailable since the last call, so it may have lost its repository
    * @throws ClusterError if the IPFS node fails
    */
   holdings(options?: AbortOptions & { isNodeNew?: boolean }): Promise<Holdings>
   /**
-   * Checks that garbage collection would keep the content of all pins. Otherwise, queues the pins that the IPFS node lacks.
+   * Checks that garbage collection would keep the content of all pins. If it would not, queues the pins that the IPFS
+   * node lacks.
    *
-   * @throws ClusterError `ERR_BUSY` if it would not; or the error of the IPFS node
+   * @throws ClusterError `ERR_BUSY` if garbage collection would delete wanted content, or the error of the IPFS node
    */
   checkCollectable(options?: AbortOptions): Promise<void>
   /**
-   * Unpins retained content without a confirmation by other peers. It may be the last replica.
+   * Unpins retained content without a confirmation by other peers. That content may be the last replica.
    *
    * @param cid - undefined for all retained content
    * @returns number of pins that are being released

@@ -8,10 +8,10 @@ import { ObservedPins } from './observed-pins.ts'
 import { ResponsivePins } from './responsive-pins.ts'
 import type { PinLister } from './responsive-pins.ts'
 
-/** Shared by all snapshots: an error of its own, with its stack, takes a twentieth of a short listing. */
+/** The abort reason that all snapshots share. Creating an error with its stack takes a twentieth of a short listing. */
 const DISPOSED = new Error('the snapshot has been disposed')
 
-/** A pin that the IPFS node should have. */
+/** A pin that the IPFS node should hold. */
 export interface PinDemand {
   /** Text of the CID. */
   readonly cid: string
@@ -22,13 +22,13 @@ type PinType = 'recursive' | 'direct'
 
 /** Options of a snapshot. */
 export interface SnapshotOptions {
-  /** Set if no user waits for it: then an IPFS node that hangs has time to recover. @default false */
+  /** Set if no user waits for the snapshot, so that an IPFS node that hangs gets time to recover. @default false */
   isAutomatic?: boolean | undefined
 }
 
 /**
- * Snapshots of the IPFS node's pinset, for comparison with that of the cluster. The two are not read at the same moment,
- * so a pin that is made or removed while a snapshot is open is not reported as missing.
+ * Snapshots of the IPFS node's pinset, for comparison with the pinset of the cluster. The two are not read at the same
+ * moment, so a pin that is made or removed while a snapshot is open is not reported as missing.
  */
 export class IpfsPinset {
   readonly #ipfs: PinLister
@@ -41,7 +41,7 @@ export class IpfsPinset {
     this.#responsive = new ResponsivePins(ipfs)
   }
 
-  /** A pin was made, or does not belong to this peer any more. */
+  /** Records in all open snapshots that a pin was made, or no longer belongs to this peer. */
   onChange(key: CidKey): void {
     if (this.#open.size === 0) return
     const cid = cidBytesToText(bytesOfKey(key))
@@ -51,12 +51,18 @@ export class IpfsPinset {
   /**
    * Creates an empty snapshot. Dispose of it after the comparison.
    *
-   * @param options - set `size` to the expected number of pins if the snapshot will load all of them. Such snapshots share
-   * one table.
+   * @param options - set `size` to the expected number of pins if the snapshot will load all of them. Such snapshots
+   *   share one table.
    */
   openSnapshot({ isAutomatic = false, size }: SnapshotOptions & { size?: number } = {}): IpfsPinsetSnapshot {
     if (this.#shared?.isExhausted === true) this.#shared = undefined
-    const held = size === undefined ? new ObservedPins() : (this.#shared ??= new ObservedPins(size))
+    let held: ObservedPins
+    if (size === undefined) {
+      held = new ObservedPins()
+    } else {
+      this.#shared ??= new ObservedPins(size)
+      held = this.#shared
+    }
     this.#open.add(held)
     return new IpfsPinsetSnapshot(isAutomatic ? this.#ipfs : this.#responsive, held, () => {
       this.#open.delete(held)
@@ -97,7 +103,7 @@ export class IpfsPinsetSnapshot implements Disposable {
    * @throws ClusterError `ERR_IPFS_UNAVAILABLE`
    */
   async load(options: AbortOptions, types: readonly PinType[] = ['recursive', 'direct']): Promise<void> {
-    // The user has waited for a node that hangs, and need not do so twice.
+    // The user has already waited for a node that hangs, and must not wait twice.
     if (isTimeout(this.#failure)) throw ipfsPinsetError(this.#failure)
     const signal = AbortSignal.any([this.#closed.signal, ...(options.signal ? [options.signal] : [])])
     try {
@@ -113,12 +119,15 @@ export class IpfsPinsetSnapshot implements Disposable {
     }
   }
 
-  /** Why {@link find} failed. */
+  /** The reason why {@link find} failed; undefined if it has not. */
   get error(): string | undefined {
     return this.#failure === undefined ? undefined : messageOf(this.#failure)
   }
 
-  /** Looks up some pins only. If the IPFS node fails, the others can still be listed. */
+  /**
+   * Looks up only the given pins. A failure of the IPFS node is stored in {@link error}, so that other pins can still
+   * be listed.
+   */
   async find(pins: readonly PinDemand[], options: AbortOptions): Promise<void> {
     const { recursive = [], direct = [] } = Object.groupBy(pins, ({ maxDepth }) =>
       isPinnedAs('direct', maxDepth) ? 'direct' : 'recursive'

@@ -9,8 +9,8 @@ const VALUE_BITS = 12
 const MAX_GENERATION = 2 ** VALUE_BITS / OBSERVATIONS.length - 1
 
 /**
- * A table of the IPFS node's pins that overlapping comparisons share. Each reader starts a new generation and ignores the
- * entries of earlier ones, so it never relies on an answer that was requested before it joined.
+ * A table of the IPFS node's pins that overlapping comparisons share. Each reader starts a new generation and ignores
+ * the entries of earlier generations, so it never relies on an answer that was requested before it joined.
  */
 export class ObservedPins {
   readonly #entries: FingerprintSet
@@ -27,18 +27,23 @@ export class ObservedPins {
     return this.#generation === MAX_GENERATION
   }
 
-  /** @returns the generation of the new reader */
+  /** Adds a reader, and returns its generation. */
   join(): number {
     this.#readers++
-    return ++this.#generation
+    this.#generation++
+    return this.#generation
   }
 
-  /** @returns true if that was the last reader */
+  /** Removes a reader, and returns true if it was the last one. */
   leave(): boolean {
-    return --this.#readers === 0
+    this.#readers--
+    return this.#readers === 0
   }
 
-  /** @param generation - of the reader that asked the node. By default, the observation applies to all readers. */
+  /**
+   * @param generation - generation of the reader that asked the node. By default, the observation applies to all
+   *   readers.
+   */
   record(cid: string, observation: Observation, generation: number = this.#generation): void {
     this.#entries.add(cid, generation * OBSERVATIONS.length + OBSERVATIONS.indexOf(observation))
   }

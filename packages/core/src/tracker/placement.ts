@@ -11,12 +11,18 @@ export function isRemotePin(pin: Pin, peer: PeerId): boolean {
   return !isPinnedEverywhere(pin) && !(pin.allocations ?? []).includes(peer)
 }
 
-/** Why a volunteer does not store a pin for every peer; undefined for all other pins and peers. */
+/**
+ * Returns the reason why a volunteer does not store a pin that is allocated to every peer. Returns undefined for all
+ * other pins and peers.
+ */
 export function exclusionOf(pin: Pin, share: PinShare | undefined): string | undefined {
   return isPinnedEverywhere(pin) ? share?.exclusion(cidToText(pin.cid)) : undefined
 }
 
-/** Where the content of a pin belongs. `excluded` is outside the share of a volunteer, and `shards` are pins of their own. */
+/**
+ * Where the content of a pin belongs. `excluded` is outside the share of a volunteer, and `shards` are pins of their
+ * own.
+ */
 type Placement = 'here' | 'elsewhere' | 'excluded' | 'shards'
 
 export function placementOf(pin: Pin, peer: PeerId, share?: PinShare): Placement {
@@ -26,17 +32,21 @@ export function placementOf(pin: Pin, peer: PeerId, share?: PinShare): Placement
 }
 
 /**
- * The tie of a pin to this peer before a change. `kept` stays allocated to it, and `shared` is the same on a volunteer. `held`
- * has a pending unpin or uploaded blocks.
+ * The relation of a pin to this peer before a change.
+ * - `kept`: the pin stays allocated to this peer.
+ * - `shared`: like `kept`, on a volunteer.
+ * - `held`: the pin has a pending unpin or uploaded blocks.
+ * - `new`: none of these.
  */
 export type Tie = 'new' | 'kept' | 'shared' | 'held'
 
 /**
  * The step of the tracker for a changed pin.
  *
- * - `pin-or-defer`: a later scan finds a missing pin. It does not protect uploaded blocks in time, delete the record of an
- *   unpin, or update the ledger of a volunteer, so these need `pin`.
- * - `release`: unpins after other peers have confirmed their replicas. `release-if-room` skips that if the backlog is full.
+ * - `pin-or-defer`: if the backlog is full, a later scan finds the missing pin. That scan does not protect uploaded
+ *   blocks in time, delete the record of an unpin, or update the ledger of a volunteer, so those cases need `pin`.
+ * - `release`: unpins after other peers have confirmed their replicas. `release-if-room` skips that if the backlog is
+ *   full.
  * - `cancel`: only replaces a pending operation, because a volunteer can exclude millions of pins.
  */
 export const TRACKING = {
@@ -48,14 +58,14 @@ export const TRACKING = {
 } as const satisfies Record<Placement, Record<Tie, string>>
 
 /**
- * The operation that the pinset requires of that peer; undefined for a sharded pin, whose shards are pins of their
- * own.
+ * Returns the operation that the pinset requires of a peer. Returns undefined for a sharded pin, whose shards are pins
+ * of their own.
  */
 export function operationFor(pin: Pin | undefined, peer: PeerId, share?: PinShare): OperationKind | undefined {
   if (pin === undefined) return 'unpin'
-  return ({ here: 'pin', elsewhere: 'remote', excluded: 'remote', shards: undefined } as const)[
-    placementOf(pin, peer, share)
-  ]
+  const placement = placementOf(pin, peer, share)
+  if (placement === 'shards') return undefined
+  return placement === 'here' ? 'pin' : 'remote'
 }
 
 /**

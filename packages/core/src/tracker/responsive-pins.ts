@@ -2,12 +2,12 @@ import { DeadPeerDetection, endIfDead } from '@ipfs-cluster/runtime'
 import type { AbortOptions, DeadPeerDetectionInit } from '@ipfs-cluster/runtime'
 import type { IpfsConnector, IpfsPin } from '../ipfs/interface.ts'
 
-/** Calls that list pins of the IPFS node, and one that it answers at once. */
+/** The calls that list the pins of the IPFS node, and `ready`, which the node answers at once. */
 export type PinLister = Pick<IpfsConnector, 'pins' | 'findPins' | 'ready'>
 
 /**
- * Lists pins of the IPFS node for users. They wait while the node is busy, but for two seconds only if it hangs: such a
- * node accepts requests, which would otherwise take five minutes to fail.
+ * Lists pins of the IPFS node for users. A call waits while the node is busy, but only two seconds if the node hangs. A
+ * hanging node accepts requests, which would otherwise take five minutes to fail.
  */
 export class ResponsivePins implements Pick<PinLister, 'pins' | 'findPins'> {
   readonly #ipfs: PinLister
@@ -15,7 +15,7 @@ export class ResponsivePins implements Pick<PinLister, 'pins' | 'findPins'> {
 
   constructor(ipfs: PinLister, times: Pick<DeadPeerDetectionInit, 'pingAfter' | 'pingTimeout'> = {}) {
     this.#ipfs = ipfs
-    // Not `id`, which may be cached.
+    // The ping uses `ready`, because `id` may be cached.
     this.#detection = { ...times, peer: 'ipfs', suspects: new Set(), ping: (options) => ipfs.ready(options) }
   }
 

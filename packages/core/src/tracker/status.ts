@@ -20,7 +20,7 @@ export function listsPinset(filter: StatusFilter): boolean {
 export interface StatusSource {
   peerId: PeerId
   peername: string
-  /** Empty until the node has responded. */
+  /** The ID of the IPFS node. Empty until the node has responded. */
   ipfsPeerId: PeerId
   ipfsPeerAddresses: Multiaddr[]
   /** True if the status came over the network, where all times are in UTC. */
@@ -49,7 +49,7 @@ export function withMissingQueued(filter: StatusFilter): StatusFilter {
   return (filter & queued) === 0 ? filter & ~lacking : filter | lacking
 }
 
-/** Status of a pin with the fields and the timestamp of its pin. */
+/** Builds a status with the fields and the timestamp of a pin. */
 export function pinInfo(pin: Pin, source: StatusSource, status: TrackerStatus): PinInfo {
   return {
     cid: pin.cid,

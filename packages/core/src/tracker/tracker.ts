@@ -59,7 +59,7 @@ import {
 } from './status.ts'
 import { findUnprotected } from './unprotected.ts'
 
-/** Time to read a single pin, as a multiple of its share in a walk through the pinset. */
+/** Time to read a single pin, as a multiple of its share in a scan of the pinset. */
 const READ_COST = 10
 
 /** Components that the tracker uses. */
@@ -70,26 +70,27 @@ export interface PinTrackerComponents {
   state: PinState
   ipfs: Pick<IpfsConnector, 'pin' | 'unpin' | 'pinStatus' | 'findPins' | 'pins' | 'ready' | 'getBlock'>
   checkRelease: ReleaseCheck
-  /** Absent: this peer stores all pins that are allocated to every peer. */
+  /** If absent, this peer stores all pins that are allocated to every peer. */
   share?: PinShare | undefined
   /** Last known identity of the IPFS node; its ID is empty at first. */
   ipfsIdentity(): { id: PeerId; addresses: string[] }
   /**
-   * Rebuilds content that all peers have lost, before the IPFS node pins it. Absent: lost content cannot be rebuilt.
+   * Rebuilds content that all peers have lost, before the IPFS node pins it. If absent, lost content cannot be rebuilt.
    */
   rebuildLost?: (pin: Pin, options: PinCallOptions) => Promise<void>
   /** Receives status changes. */
   events?: Pick<EventBus<PinTrackerEvents>, 'emit' | 'hasListeners'>
-  /** Stores operations across restarts. Absent: they are not stored. */
+  /** Stores operations across restarts. If absent, they are not stored. */
   datastore?: LedgerStore & Pick<Datastore, 'batch' | 'isSynced'>
 }
 
-/** What a recover has to know of a pin. */
+/** The fields of a status that a recover needs. */
 type RecoverableStatus = Pick<PinInfo, 'cid' | 'status' | 'error'>
 
 /**
- * Keeps operations only: the status of all other pins is derived by comparing the pinset with that of the IPFS node.
- * That comparison also finds pins that were acknowledged but lost by a crash, which recover then pins.
+ * The pin tracker. It stores only operations, and derives the status of all other pins by comparing the pinset with the
+ * pins of the IPFS node. That comparison also finds pins that were acknowledged but lost in a crash, which a recover
+ * then pins.
  */
 export class StatelessTracker implements PinTracker {
   readonly #components: PinTrackerComponents
@@ -109,7 +110,7 @@ export class StatelessTracker implements PinTracker {
   readonly #unfetched: LedgerMap
   /** True until the recover after the start has requested all missing pins. */
   #isStarting: boolean
-  /** True while pins of other peers are being reallocated to this one. */
+  /** True while pins of other peers are being reallocated to this peer. */
   #hasReceivedPins = false
 
   constructor(components: PinTrackerComponents, init: PinTrackerInit = {}) {
@@ -211,18 +212,23 @@ export class StatelessTracker implements PinTracker {
       return this.#requeue.schedule()
     }
     if (placement === 'here' && tie === 'new') this.#unfetched.set(pinKeyOf(key))
-    this.#runner.request(placement === 'here' ? 'pin' : 'remote', pin.cid, pin.timestamp.seconds, tie !== 'new')
+    const kind = placement === 'here' ? 'pin' : 'remote'
+    this.#runner.request(kind, pin.cid, pin.timestamp.seconds, tie !== 'new')
   }
 
-  /** Consumes what {@link outbox} has recorded of a change. */
+  /** Returns the {@link Tie} of a changed pin, and clears the state that {@link outbox} has recorded for it. */
   #takeTie({ cid }: Pin, mayBeHeld: boolean): Tie {
     const isKept = this.#kept.size > 0 && this.#kept.delete(keyOfCid(cid))
-    if (this.#retryStore?.acknowledge(cid) === true || mayBeHeld) return 'held'
+    const hasPendingUnpin = this.#retryStore?.acknowledge(cid) === true
+    if (hasPendingUnpin || mayBeHeld) return 'held'
     if (!isKept) return 'new'
     return this.#components.share === undefined ? 'kept' : 'shared'
   }
 
-  /** An existing operation is always replaced, because it could be an unpin. */
+  /**
+   * True if the backlog is full and the CID has no operation. An existing operation is always replaced, because it
+   * could be an unpin.
+   */
   #exceedsBacklog(kind: OperationKind, { cid, timestamp }: Pin): boolean {
     return this.#backlog.isFullFor(kind, timestamp.seconds) && this.#runner.operations.get(keyOfCid(cid)) === undefined
   }
@@ -287,7 +293,7 @@ export class StatelessTracker implements PinTracker {
       const pin = await state.get(pinKeyToCid(key), options)
       if (isSettled(key) && operationFor(pin, peerId, share) !== 'remote') this.#unfetched.delete(key)
     }
-    // A burst of queued pins would cost two writes each.
+    // Pins that await their first attempt are not saved, because a burst of them would cost two writes each.
     void this.#unfetched.save((key) => (this.#operationOf(key)?.attempts ?? 1) > 0)
     return this.#unfetched.keys()
   }
@@ -322,10 +328,12 @@ export class StatelessTracker implements PinTracker {
   release(cid: CID | undefined): number {
     if (cid === undefined) return this.#requestRetained('unpin')
     const isRetained = this.#runner.operations.get(keyOfCid(cid))?.retainedAt !== undefined
-    return Number(isRetained && this.#runner.request('unpin', cid, 0))
+    if (!isRetained) return 0
+    const isQueued = this.#runner.request('unpin', cid, 0)
+    return isQueued ? 1 : 0
   }
 
-  /** @returns number of retained pins */
+  /** Requests an operation for each retained pin, and returns their number. */
   #requestRetained(kind: 'remote' | 'unpin'): number {
     const keys = Array.from(this.#runner.operations.retained, ({ key }) => key)
     for (const key of keys) this.#runner.request(kind, cidOfKey(key), 0)
@@ -399,7 +407,7 @@ export class StatelessTracker implements PinTracker {
     } catch (err) {
       options.signal?.throwIfAborted()
       if (hasBegun || listsPinset(filter) || !listsPinset(wanted)) throw err
-      // The IPFS node does not tell which pins are missing: those with an operation are still known.
+      // The IPFS node cannot list its pins, but the pins with an operation can still be listed.
       this.#log.debug(messageOf(err))
       yield* this.#list(filter, options)
     }
@@ -430,7 +438,11 @@ export class StatelessTracker implements PinTracker {
   /** True if a scan of the pinset takes less time than sorting these operations and reading their pins one by one. */
   async #areMostPins(matches: (operation: Operation) => boolean): Promise<boolean> {
     let left = (await this.#components.state.count()) / READ_COST
-    for (const operation of this.#runner.operations.values()) if (matches(operation) && --left < 0) return true
+    for (const operation of this.#runner.operations.values()) {
+      if (!matches(operation)) continue
+      left--
+      if (left < 0) return true
+    }
     return false
   }
 
@@ -480,7 +492,10 @@ export class StatelessTracker implements PinTracker {
     return isFull
   }
 
-  /** A user who requests a recover may know that the IPFS node is back before the next probe. */
+  /**
+   * Probes the IPFS node during an outage. A user may request a recover because the node is back, before the next
+   * scheduled probe.
+   */
   async #probeIfUnavailable(cid: CID, options: AbortOptions): Promise<void> {
     if (this.#runner.operations.outage === undefined) return
     try {
@@ -521,7 +536,11 @@ export class StatelessTracker implements PinTracker {
     }
   }
 
-  /** @returns the new status; undefined if there was nothing to recover */
+  /**
+   * Retries a pin or unpin whose status needs it.
+   *
+   * @returns the new status; undefined if there was nothing to recover
+   */
   async #recover({ cid, status, error }: RecoverableStatus, options: AbortOptions): Promise<PinInfo | undefined> {
     if (status === 'pin_error' || status === 'unexpectedly_unpinned') {
       const pin = await this.#components.state.get(cid, options)
@@ -531,7 +550,8 @@ export class StatelessTracker implements PinTracker {
       return this.#operationInfo(cid, pin)
     }
     const isRetained = this.#runner.operations.get(keyOfCid(cid))?.retainedAt !== undefined
-    if (status !== 'unpin_error' && (status !== 'remote' || (error === '' && !isRetained))) return undefined
+    const isUnreleased = status === 'remote' && (error !== '' || isRetained)
+    if (status !== 'unpin_error' && !isUnreleased) return undefined
     const pin = await this.#components.state.get(cid, options)
     this.#retry(status === 'remote' ? 'remote' : 'unpin', cid, 0)
     return this.#operationInfo(cid, pin)
@@ -548,7 +568,7 @@ export class StatelessTracker implements PinTracker {
     this.#runner.request('pin', pin.cid, pin.timestamp.seconds)
   }
 
-  /** A pin that cannot be decoded must not fail the whole listing. */
+  /** Returns undefined for a pin that cannot be decoded, which must not fail the whole listing. */
   #tryDecode(entry: MemberEntry): PinInfo | undefined {
     try {
       return infoOf(entry)
@@ -573,10 +593,15 @@ export class StatelessTracker implements PinTracker {
   /** Keys of the matching operations at this moment. */
   #keysOf(wanted: (operation: Operation) => boolean): CidKey[] {
     const { operations } = this.#runner
-    // An array that grows leaves copies behind, which only a full collection frees: 17 MB for 800,000 keys.
+    // The array is preallocated. A growing array leaves copies behind, which only a full garbage collection frees: 17
+    // MB for 800,000 keys.
     const keys = new Array<CidKey>(operations.size)
     let count = 0
-    for (const operation of operations.values()) if (wanted(operation)) keys[count++] = operation.key
+    for (const operation of operations.values()) {
+      if (!wanted(operation)) continue
+      keys[count] = operation.key
+      count++
+    }
     keys.length = count
     return keys
   }
@@ -613,7 +638,7 @@ export class StatelessTracker implements PinTracker {
     }
   }
 
-  /** Like `#listOperations`, not sorted and without reading the pinset. */
+  /** Like `#listOperations`, but unsorted and without reading the pinset. */
   async *#listBriefly(
     wanted: (operation: Operation) => boolean,
     { signal }: AbortOptions
@@ -632,7 +657,7 @@ export class StatelessTracker implements PinTracker {
         entries.push(detailedEntry(pinKey(cid), info))
       }
       if (entries.length > 0) yield entries
-      // Yields to the event loop, since nothing here waits for I/O.
+      // Nothing here waits for I/O, so the loop yields to the event loop explicitly.
       await new Promise(setImmediate)
     }
   }
@@ -656,24 +681,23 @@ export class StatelessTracker implements PinTracker {
     return isRemotePin(pin, this.#components.peerId) ? this.#info(pin, 'remote') : undefined
   }
 
-  /** Status of a CID with an operation; undefined if it has none. */
+  /** Status of a CID with an operation; undefined if the CID has no operation. */
   #operationInfo(cid: CID, pin: Pin | undefined): PinInfo | undefined {
     const operation = this.#runner.operations.get(keyOfCid(cid))
     return operation && { ...this.#infoOf(operation, cid, pin), detail: this.#detailOf(operation) }
   }
 
-  /** Without details, which listings do not show. */
+  /** Returns the status of an operation without its details, which listings do not show. */
   #infoOf(operation: Operation, cid: CID, pin: Pin | undefined): PinInfo {
     return operationInfo(cid, pin, this.#source(), operation, this.#runner.operations.view(operation))
   }
 
   #detailOf(operation: Operation): PinDetail {
     const { operations } = this.#runner
-    const { pin: pins, unpin, remote } = operations.counts
     return operationDetail(operation, {
       outage: operations.outage,
       place: operations.placeOf(operation),
-      waiting: operation.kind === 'pin' ? pins.queued : (operation.kind === 'unpin' ? unpin : remote).queued,
+      waiting: operations.counts[operation.kind].queued,
       retryIn: Math.max(0, operation.retryAt - performance.now()),
       now: Time.now(),
       stall: this.#runner.stallOf(operation)

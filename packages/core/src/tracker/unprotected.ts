@@ -17,11 +17,11 @@ interface Components {
 }
 
 /**
- * Looks for content that garbage collection would delete although the cluster wants it: the IPFS node has its root, but
- * no pin. That is the state of a Kubo repository that has lost its pins.
+ * Looks for content that garbage collection would delete although the cluster wants it: the IPFS node stores its root,
+ * but no pin. That is the state of a Kubo repository that has lost its pins.
  *
- * The blocks of a pin that has been attempted, or is allocated to other peers, may be what has filled the disk. They can
- * go if another peer has a replica.
+ * The blocks of a pin that has been attempted, or is allocated to other peers, may have filled the disk. They may be
+ * deleted if another peer stores a replica.
  *
  * @param missing - the pins whose status on this peer is not `pinned`
  * @returns the refusal, `ERR_BUSY`; undefined if there is no such content
@@ -33,7 +33,7 @@ export async function findUnprotected(
   options: AbortOptions
 ): Promise<ClusterError | undefined> {
   const isRemote = ({ peers: [own] }: MemberEntry): boolean => (own.info ?? own).status === 'remote'
-  // A volunteer has not stored these, and there may be millions.
+  // A volunteer has not stored the pins outside its share, and there may be millions of them.
   const isOutsideShare = (entry: MemberEntry): boolean => isRemote(entry) && entry.pin?.isAllocatedTo(peerId) === true
   for await (const entries of missing) {
     const candidates = entries.filter((entry) => !isOutsideShare(entry))
@@ -54,7 +54,8 @@ export async function findUnprotected(
 }
 
 /**
- * The entries whose root the IPFS node stores without a pin. An upload has a provisional pin while it is queued.
+ * Returns the entries whose root the IPFS node stores without a pin. An upload has a provisional pin while it is
+ * queued.
  *
  * @throws ClusterError if the IPFS node fails
  */
@@ -63,7 +64,7 @@ export async function storedWithoutPin<T extends { readonly key: string }>(
   entries: readonly T[],
   options: AbortOptions
 ): Promise<T[]> {
-  // Any other failure leaves open whether the node has the block.
+  // Any other failure leaves open whether the node stores the block.
   const hasRoot = ({ key }: T): Promise<boolean> =>
     ipfs.getBlock(pinKeyToCid(key), { ...options, isLocal: true }).then(Boolean, (err) => !isMissingBlock(err))
   const isStored = await pMap(entries, hasRoot, { ...options, concurrency: PARALLEL_CALLS })

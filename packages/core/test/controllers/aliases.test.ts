@@ -3,7 +3,7 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { EventBus, nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
-import { openGate, testFreshness, testOwnership, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
+import { openGate, testFreshness, testCoordination, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
 import * as dagPb from '@ipld/dag-pb'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
@@ -93,7 +93,7 @@ async function setUp(creator = SELF) {
   await startAll(services)
   const runtime = new TestRuntime({
     freshness: testFreshness({ records }),
-    ownership: testOwnership(SELF, () => world.writers)
+    coordination: testCoordination(SELF, () => world.writers)
   })
   services.push(runtime.run(aliasController({ ...base, aliases }), aliasLookupController({ ...base, aliases })))
   const changes: unknown[] = []

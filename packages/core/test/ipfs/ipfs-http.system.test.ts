@@ -395,9 +395,13 @@ describe('a list of pins', () => {
   ])('can consist of %s, split anywhere', async (_, parts) => {
     const answer = Buffer.from(parts.join(''))
     node.on('pin/ls', async (_request, response) => {
-      for (let at = 0, size = 1; at < answer.length; at += size, size = ((size * 7) % 9973) + 1) {
+      let at = 0
+      let size = 1
+      while (at < answer.length) {
         response.write(answer.subarray(at, at + size))
         if (at % 5 === 0) await new Promise(setImmediate)
+        at += size
+        size = ((size * 7) % 9973) + 1
       }
       response.end()
     })

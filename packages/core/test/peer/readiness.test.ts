@@ -18,7 +18,8 @@ let stages: Stages
 let readiness: Readiness
 
 beforeEach(() => {
-  const made = (stages = new Stages())
+  const made = new Stages()
+  stages = made
   readiness = new Readiness({
     facts: { unsupported: undefined },
     log: memoryLogger().logger.forComponent('cluster'),

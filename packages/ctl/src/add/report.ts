@@ -40,7 +40,7 @@ export class AddReport {
     else this.#output.print(this.#printer, added)
   }
 
-  /** Prints what is left. Call it after errors too, as the user needs to know what was added. */
+  /** Prints the buffered results. Call it after errors too, so that the user sees what was added. */
   finish(): void {
     const last = this.#last
     if (last === undefined || last.cid === null) return

@@ -10,8 +10,8 @@ import type { Source } from '@ipfs-cluster/snapshots/files'
 export const STDIN = '-'
 
 /**
- * Reads an argument of `add`: a path, a URL or standard input. A URL is named after the last step of its path. The content is
- * fetched lazily.
+ * Reads an argument of `add`: a path, a URL or standard input. A URL is named after the last step of its path. The
+ * content is fetched lazily.
  *
  * @throws ExitError for an invalid URL
  */
@@ -42,7 +42,7 @@ function unescapePath(path: string): string {
   }
 }
 
-/** Errors of the transport quote the query, which in a presigned URL is a secret. */
+/** Fetches a URL and redacts it in errors. The transport quotes the query, which is a secret in a presigned URL. */
 async function* fetchRedacted(url: URL): AsyncGenerator<Uint8Array, void, void> {
   try {
     yield* fetchContent(url)

@@ -24,7 +24,11 @@ export const ifFlag = string({ summary: 'fail unless the alias points to this CI
 
 export const switchFlags = waitFlags('the version has its replicas, and the alias has switched')
 
-/** A name such as `..` would change the path of the request. @throws ExitError if the name is missing or invalid */
+/**
+ * Validates an alias name. A name such as `..` would change the path of the request.
+ *
+ * @throws ExitError if the name is missing or invalid
+ */
 export function readAliasName(text = ''): string {
   if (ALIAS_NAME.test(text.slice(text.indexOf(':') + 1))) return text
   if (text === '') throw new ExitError('error : specify the name of the alias')
@@ -56,7 +60,7 @@ export function readAliasPath(text = ''): { name: string; path: string[] } {
   return { name: readAliasName(name), path: readEditPath(steps.join('/')) }
 }
 
-/** The names of a path in an alias. @throws ExitError if it is empty or invalid */
+/** Splits a path in an alias into its segments. @throws ExitError if the path is empty or invalid */
 export function readEditPath(text: string): string[] {
   try {
     return splitEditPath(text)

@@ -33,7 +33,7 @@ export interface CopyDownload extends AcceptedVersion {
   readonly print: (text: string) => void
 }
 
-/** Restores a whole version, and records that its path matches it. @throws like `restore` */
+/** Restores a whole version, and records that the local path matches that version. @throws like `restore` */
 export async function downloadCopy(download: CopyDownload, content: Selection, options: RestoreOptions): Promise<void> {
   const { client, io, cid, isCurrent, doubt, print } = download
   const copy = { local: download.alias, path: options.root }
@@ -42,14 +42,14 @@ export async function downloadCopy(download: CopyDownload, content: Selection, o
   if (alias === undefined || version === undefined) return restore(content, options)
 
   using manifests = await openManifests(io, copy)
-  // Otherwise, the repetition of an interrupted restore would take the missing files for local deletions.
+  // With a stale manifest, retrying an interrupted restore would treat the missing files as local deletions.
   if (await isEmpty(copy.path)) manifests.clear()
   const seen = await findSeen(io, copy, alias)
   const manifest = seen && manifests.find(seen.version)
   const isReplay = doubt === 'older' || doubt === 'other-history'
   const isUpdate = manifest !== undefined && !isReplay && supersedes(version, manifest.version, alias)
   // The files of an earlier version count as local changes, so that the next upload needs no further download.
-  if (manifest !== undefined && !isUpdate && !isCurrent) return restore(content, options)
+  if (manifest !== undefined && !isUpdate && !isCurrent) return await restore(content, options)
 
   const draft = manifests.draft()
   let conflict: string | undefined
@@ -84,7 +84,7 @@ export async function downloadCopy(download: CopyDownload, content: Selection, o
     print(`Before the next "add", delete the removed paths. To add them again, run it with "--if ${cidToText(cid)}".\n`)
 }
 
-/** True if a version is newer than the base, and can have been built on it. */
+/** True if a version is newer than the base, and could have been built on that base. */
 function supersedes(version: AliasVersion, baseId: string, { versions }: Alias): boolean {
   const baseNumber = versionNumber(baseId)
   if (versionNumber(version.version) <= baseNumber) return false
@@ -97,7 +97,7 @@ function supersedes(version: AliasVersion, baseId: string, { versions }: Alias):
   return later.includes(version) && !hasLost && base.state !== 'failed'
 }
 
-/** True if a path does not exist, or is a directory without entries besides that of a new file system. */
+/** True if a path does not exist, or is a directory that contains at most `lost+found`. */
 async function isEmpty(path: string): Promise<boolean> {
   const stats = await lstat(path).catch(() => undefined)
   if (stats?.isDirectory() !== true) return stats === undefined
@@ -105,7 +105,7 @@ async function isEmpty(path: string): Promise<boolean> {
   return true
 }
 
-/** A token can read content without being able to list versions. */
+/** Ignores status 403, because a token may be allowed to read content but not to list versions. */
 function ignoreRefusal(error: unknown): undefined {
   if (!(error instanceof ApiError && error.status === 403)) throw error
 }

@@ -20,19 +20,19 @@ import { cacheDirectory } from '../user-defaults.ts'
 import { findSeen, recordSeen } from './seen.ts'
 import type { Copy, Seen } from './seen.ts'
 
-/** Paths that a message lists. */
+/** Maximum number of paths that a message lists. */
 const MAX_LISTED = 20
 
 export interface CopyUploadInit {
   readonly io: Io
   readonly local: LocalAlias
-  /** Absent before the first version. */
+  /** The alias as the peer reports it. Undefined before the first version. */
   readonly described: Alias | undefined
   /** The arguments of `add`. */
   readonly paths: readonly string[]
   /** False if the version is not a copy of local files, as with a stream or a CAR file. */
   readonly isLocal: boolean
-  /** True if the version has the arguments in a further directory. */
+  /** True if the version wraps the arguments in an additional directory. */
   readonly isWrapped: boolean
   readonly flags: {
     readonly archive: boolean
@@ -40,7 +40,7 @@ export interface CopyUploadInit {
     readonly force: boolean
     readonly source: string
   }
-  /** True if the user has named the content that the upload replaces. */
+  /** True if the user has passed `--if` to name the content that the upload replaces. */
   readonly hasCondition: boolean
 }
 
@@ -51,7 +51,9 @@ export class CopyUpload implements Disposable {
   readonly #copy: Copy
   readonly #seen: Seen | undefined
   readonly #manifests: Manifests | undefined
-  /** Absent unless the copy was last downloaded, which can have brought paths that the job excludes. */
+  /**
+   * Detects downloaded paths that the upload excludes. Undefined unless the last operation on the copy was a download.
+   */
   readonly #omissions: Omissions | undefined
 
   private constructor(init: CopyUploadInit, copy: Copy, seen: Seen | undefined, manifests: Manifests | undefined) {
@@ -64,7 +66,11 @@ export class CopyUpload implements Disposable {
     this.draft = this.#omissions?.draft ?? draft
   }
 
-  /** Several paths stand for their directory, as in `add dir/*`. @throws NewerFormatError */
+  /**
+   * Opens the working copy. Several paths stand for their parent directory, as in `add dir/*`.
+   *
+   * @throws NewerFormatError
+   */
   static async open(init: CopyUploadInit): Promise<CopyUpload> {
     const { io, local, described, paths, isLocal, isWrapped } = init
     const [first = ''] = paths
@@ -81,7 +87,7 @@ export class CopyUpload implements Disposable {
     const ifSeen = flags.force || hasCondition ? undefined : (this.#seen?.version ?? 'none')
     const source = this.#source
     if (source === undefined) return { ifSeen }
-    // A container has another host name in each run, and `get` has no --source.
+    // A container gets a different host name in each run, and `get` has no --source.
     const isFromHere = this.#seen?.source === source || (this.#seen?.isDownload === true && flags.source !== '')
     const received = isFromHere ? this.#seen?.version : undefined
     return { ifSeen, source, takeOver: flags.force ? 'always' : received }
@@ -143,7 +149,10 @@ export class CopyUpload implements Disposable {
     this.#manifests?.[Symbol.dispose]()
   }
 
-  /** False if the paths are only some entries of their directory, such as a home directory, where no writer may create files. */
+  /**
+   * False if the paths are only some entries of their directory, such as a home directory, in which a download must not
+   * create files.
+   */
   #coversCopy(): boolean {
     const { paths } = this.#init
     try {
@@ -163,14 +172,14 @@ export class CopyUpload implements Disposable {
     this.#init.io.stderr.write(`warning: ${shown(problem)}. To keep them, include them in this command.\n`)
   }
 
-  /** @param paths - below the copy */
+  /** Formats paths for a message. @param paths - relative to the working copy */
   #list(paths: readonly string[]): string {
     const listed = paths.slice(0, MAX_LISTED).map((path) => join(this.#copy.path, path))
     const more = paths.length > MAX_LISTED ? ` and ${paths.length - MAX_LISTED} more` : ''
     return listed.join(', ') + more
   }
 
-  /** Undefined for a deployment, which can come from anywhere. */
+  /** The source ID of a snapshot. Undefined for a deployment, which can come from anywhere. */
   get #source(): string | undefined {
     const { archive, source } = this.#init.flags
     return archive ? source || sourceIdOf(this.#copy.path) : undefined
@@ -183,7 +192,10 @@ export class CopyUpload implements Disposable {
   }
 }
 
-/** Both forms of the name of an alias have the same manifests. The IDs of their versions keep owners and clusters apart. */
+/**
+ * Opens the manifests of a working copy. `NAME` and `USER:NAME` share them, because version IDs distinguish owners and
+ * clusters.
+ */
 export function openManifests(io: Io, { local, path }: Copy): Promise<Manifests> {
   return Manifests.open(cacheDirectory(io), `${splitAliasName(local.name).name} ${path}`)
 }

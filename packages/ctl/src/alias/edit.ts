@@ -48,7 +48,7 @@ export type AliasEdit<Content = EditSource> =
 
 export interface EditRequest {
   readonly name: string
-  /** The source of `put` is an argument, as for `add`. */
+  /** The edit. For `put`, its source is a command-line argument, as for `add`. */
   readonly edit: AliasEdit<string>
   readonly flags: FlagValues<typeof editFlags>
   readonly given: ReadonlySet<string>
@@ -135,7 +135,9 @@ async function editPlain(
   return client.aliases.edit(local.name, { action: edit.action, path, source, ifCid })
 }
 
-/** Reads an argument like `add --archive`. The options of a plain alias decide whether it stores the modes and times. */
+/**
+ * Reads an argument like `add --archive`. The options of a plain alias decide whether it stores the modes and times.
+ */
 async function openSource(
   io: Context,
   argument: string,

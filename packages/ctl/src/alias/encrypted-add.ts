@@ -26,16 +26,16 @@ const NO_HISTORY = '0'.repeat(32)
 
 export interface EncryptedAddInit extends SourceInit, RecipientFlags {
   readonly io: Io
-  /** Absent without an alias. */
+  /** The local state of the alias. Undefined for an upload without an alias. */
   readonly local: LocalAlias | undefined
-  /** Read it before the alias. Afterwards, it could have the counter of a concurrent run. */
+  /** The trust record. Read it before the alias, or it could already contain the counter of a concurrent run. */
   readonly record: TrustRecord
   /** Value of `--key-file`. */
   readonly keyFile: string
   readonly caller: WhoAmI | undefined
   /** Wraps the paths in a directory. Required for several paths. */
   readonly wrap: boolean
-  /** Continues the recorded history, even if the newest version is older or belongs to another one. */
+  /** Continues the recorded history, even if the newest version is older or belongs to another history. */
   readonly force: boolean
   /** The addresses of the peers. */
   readonly hosts: readonly string[]
@@ -43,8 +43,8 @@ export interface EncryptedAddInit extends SourceInit, RecipientFlags {
 }
 
 /**
- * @throws ExitError for a key that is missing or not trusted, and for a rollback; SnapshotError for an argument that cannot
- *   be added, and if the newest version has another format
+ * @throws ExitError for a key that is missing or not trusted, and for a rollback; SnapshotError for an argument that
+ * cannot be added, and if the newest version has another format
  */
 export async function encryptedUpload(client: ClusterClient, init: EncryptedAddInit): Promise<UploadSource> {
   const { io, local, isDryRun = false } = init
@@ -57,7 +57,8 @@ export async function encryptedUpload(client: ClusterClient, init: EncryptedAddI
   checkContinuity(name, init, previous)
   const withPrevious = (record: TrustRecord): TrustRecord =>
     previous.index ? withIndex(record, previous.index) : record
-  // Otherwise, the peer could hide the version after a refusal because of its recipients.
+  // The version is recorded first. Otherwise, the peer could hide it after the upload is refused because of its
+  // recipients.
   await local?.update(withPrevious)
   const record = withPrevious(init.record)
   const { recipients, save } = await resolveRecipients(client, { ...init, ...flags, described, keyFile, record })
@@ -84,8 +85,8 @@ function checkContinuity(
   if (record.counter === 0 || force) return
   if (liveRoots(alias?.described).length === 0)
     return warn(`the alias ${name} has vanished with its versions. Look for them with "ipfs-cluster-ctl trash ls"`)
-  // A writer without a private key cannot read the format of a version. However, only format 1 has left no history.
-  if (record.history === undefined && index === undefined) throw olderFormat()
+  // A writer without a private key cannot read the format of a version. However, only format 1 recorded no history.
+  if (record.history === undefined && index === undefined) throw olderFormat(1)
   // A version that has failed is still listed.
   const hasFailed = alias?.described?.versions[0]?.state === 'failed'
   if (doubt === 'other-history' || (doubt === 'older' && !hasFailed)) throw replayError(name, doubt)
@@ -99,7 +100,7 @@ async function startHistory(local: LocalAlias, isDryRun: boolean): Promise<strin
   return isDryRun ? randomId() : local.startHistory(randomId())
 }
 
-/** The error for an alias whose newest version does not continue the recorded one. */
+/** The error for an alias whose newest version does not continue the recorded history. */
 export function replayError(name: string, doubt: 'older' | 'other-history'): ExitError {
   const check = `Check it with "ipfs-cluster-ctl alias show ${name}".`
   if (doubt === 'older')

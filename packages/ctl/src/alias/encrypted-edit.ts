@@ -1,6 +1,6 @@
 /**
- * Edits one path of an encrypted alias, as a compare-and-swap: it reads the newest version, uploads the changed pages on the
- * condition that this is still the newest, and starts again if it is not.
+ * Edits one path of an encrypted alias with a compare-and-swap: reads the newest version, uploads the changed pages on
+ * the condition that this version is still the newest, and retries on a conflict.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cidToText, escapeControls } from '@ipfs-cluster/api'
@@ -26,7 +26,10 @@ import type { EncryptedAddInit } from './encrypted-add.ts'
 import { parseRecipientFlags, resolveRecipients } from './recipients.ts'
 import type { ResolvedRecipients } from './recipients.ts'
 
-/** Attempts of one edit, and those on one version: too many pending versions are a conflict too, which does not pass as fast. */
+/**
+ * Maximum attempts of one edit, in total and on the same base version. Too many pending versions also cause a conflict,
+ * which does not clear as quickly.
+ */
 const MAX_ATTEMPTS = { all: 100, perVersion: 4 }
 
 /** Milliseconds between two attempts. */
@@ -35,7 +38,7 @@ const BACKOFF = { initial: 100, max: 1000, jitter: 1 }
 export interface EditContext extends UploadListeners {
   readonly io: Io
   readonly local: LocalAlias
-  /** The CID that the newest version must have. Undefined for any. */
+  /** The expected CID of the newest version. Undefined accepts any CID. */
   readonly ifCid: CID | undefined
 }
 
@@ -49,7 +52,7 @@ export interface EncryptedEditInit extends EditContext, Pick<EncryptedAddInit, '
 /** The newest version that has not failed. */
 interface Newest {
   readonly described: Alias | undefined
-  /** Includes the base, if a key of the user has written it. */
+  /** The trust record. It includes the base if a key of the user has written that base. */
   readonly record: TrustRecord
   /** Undefined if the alias has no content. */
   readonly base: EditBase | undefined
@@ -59,7 +62,8 @@ interface Newest {
 
 /**
  * @returns the alias, with the CID of the new version as `requested`
- * @throws ExitError for an invalid edit, a missing key, a rollback, and changed recipients; and the errors of the client
+ * @throws ExitError for an invalid edit, a missing key, a rollback, and changed recipients; and the errors of the
+ * client
  */
 export async function editEncrypted(client: ClusterClient, edit: Edit, init: EncryptedEditInit): Promise<Alias> {
   const { to } = parseRecipientFlags(init)
@@ -101,7 +105,7 @@ class EditAttempts {
 
   async #read(): Promise<Newest> {
     const { local, ifCid, force, allowsUnauthenticated, warn } = this.#init
-    // Afterwards, it could have the counter of a later edit from this machine.
+    // The record is read before the alias. Afterwards, it could contain the counter of a later edit from this machine.
     const recorded = await local.read()
     const described = await findAlias(this.#client, local.name)
     const root = described?.versions.find(({ state }) => state !== 'failed')?.cid
@@ -160,7 +164,11 @@ class EditAttempts {
   }
 }
 
-/** The unchanged age files keep their recipients. @throws ExitError if the new ones would have others */
+/**
+ * Checks that an edit keeps the recipients, because unchanged age files are not encrypted again.
+ *
+ * @throws ExitError if the new files would be encrypted for other recipients
+ */
 function checkRecipients(stored: readonly Recipient[], wanted: readonly Recipient[]): void {
   const keysOnlyIn = (a: readonly Recipient[], b: readonly Recipient[]): string[] =>
     a.map(({ key }) => key).filter((key) => b.every((other) => other.key !== key))

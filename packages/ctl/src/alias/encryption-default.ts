@@ -5,8 +5,9 @@ import { requireExtended } from '../connection/extended.ts'
 import type { LocalAlias } from '../local-alias.ts'
 
 /**
- * The default of `--encrypt`, which is the setting of the caller. An administrator who imports a directory also gets that of
- * its owner. The peer cannot turn it off for an alias that this machine knows to be encrypted.
+ * Returns the default of `--encrypt`, which is the setting of the caller. For an administrator who adds to the alias of
+ * a user, the setting of that user also applies. The peer cannot disable encryption for an alias that this machine has
+ * recorded as encrypted.
  */
 export async function encryptsByDefault(
   client: ClusterClient,

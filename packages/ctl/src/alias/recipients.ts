@@ -16,18 +16,18 @@ import { parsePublicKey, trustedKeys, trustKeys } from './trusted-keys.ts'
 /** The values of `--to` and `--drop`: users and public keys. */
 export interface RecipientFlags {
   readonly to: readonly string[]
-  /** Absent for a command that cannot change the recipients. */
+  /** Recipients to drop. Absent for a command that cannot change the recipients. */
   readonly drop?: readonly string[]
 }
 
 export interface RecipientOptions extends RecipientFlags {
   readonly io: Io
-  /** Absent without an alias. */
+  /** The local state of the alias. Undefined for an upload without an alias. */
   readonly local: LocalAlias | undefined
-  /** Absent before the first version of the alias. */
+  /** The alias as the peer reports it. Undefined before the first version. */
   readonly described: Alias | undefined
   readonly keyFile: KeyFile | undefined
-  /** Includes the newest version that a key of the user has written. */
+  /** The trust record, including the newest version that a key of the user has written. */
   readonly record: TrustRecord
   readonly caller: WhoAmI | undefined
   readonly warn: (text: string) => void
@@ -35,7 +35,10 @@ export interface RecipientOptions extends RecipientFlags {
 
 export interface ResolvedRecipients {
   readonly recipients: readonly Recipient[]
-  /** Records the typed recipients. Call it before the upload, so that a dropped one stays dropped if that fails. */
+  /**
+   * Records the recipients that the user typed. Call it before the upload, so that a dropped recipient stays dropped if
+   * the upload fails.
+   */
   readonly save: () => Promise<void>
 }
 
@@ -76,7 +79,10 @@ export async function resolveRecipients(client: ClusterClient, options: Recipien
   return { recipients: choice.recipients, save }
 }
 
-/** Two users of one account can have aliases of the same name, and so one record. Neither may get the recipients of the other. */
+/**
+ * Refuses a record that belongs to another user. Two users who share a local account can own aliases of the same name,
+ * which share one record. Neither user may inherit the recipients of the other.
+ */
 function checkOwner({ local, record: { owner, typed }, caller }: RecipientOptions): void {
   if (local === undefined || !owner || typed.length === 0 || splitAliasName(local.name).owner !== undefined) return
   if (caller?.role !== 'user' || caller.name === owner) return

@@ -1,7 +1,7 @@
 /**
- * The version of each alias that this machine has last downloaded to a path or uploaded from it as a whole, so that `add` replaces
- * neither an edit nor the work of another writer. An edit does not count, even one from this machine, because it changes no local
- * copy. Without the record, the peer still refuses to replace such a newest version.
+ * Records the version of each alias that this machine last downloaded to a path, or uploaded from that path as a whole,
+ * so that `add` replaces neither an edit nor the work of another writer. An edit is never recorded, even one from this
+ * machine, because it changes no local copy. Without a record, the peer still refuses to replace such a newest version.
  */
 import { existsSync } from 'node:fs'
 import type { Alias } from '@ipfs-cluster/api'
@@ -11,26 +11,29 @@ import type { LocalAlias } from '../local-alias.ts'
 import { NewerFormatError } from '../newer-format.ts'
 import { openDefaults, userFile } from '../user-defaults.ts'
 
-/** {@link Copies} by the address of the peer and the full name of the alias. */
+/** The file that stores {@link Copies}, keyed by the address of the peer and the full name of the alias. */
 const FILE = 'seen-versions.json'
 
-/** By local path, the latest last. */
+/** The seen versions by local path, most recent last. */
 type Copies = Record<string, Seen>
 
-/** Paths of one alias. A job can use a new temporary directory for each run. */
+/** Maximum number of paths recorded per alias. A job can use a new temporary directory for each run. */
 const MAX_COPIES = 100
 
 /** A working copy of an alias. */
 export interface Copy {
   readonly local: LocalAlias
-  /** Absolute, and without symbolic links. A stream keeps its name. */
+  /** The absolute path, without symbolic links. For a stream, its name. */
   readonly path: string
 }
 
 export interface Seen {
   /** The ID of the version. */
   readonly version: string
-  /** The source of the upload, or the default source of the downloaded path. It reveals a record from another machine. */
+  /**
+   * The source of the upload, or the default source of the downloaded path. A mismatch reveals a record from another
+   * machine.
+   */
   readonly source?: string | undefined
   readonly isDownload: boolean
 }
@@ -49,7 +52,10 @@ export async function findSeen(io: Io, { local, path }: Copy, alias: Alias | und
   return found.sort((a, b) => versionNumber(b.version) - versionNumber(a.version))[0]
 }
 
-/** Never rejects: the command has succeeded, and a missing record only refuses more. */
+/**
+ * Records the version that a copy matches. Never rejects: the command has succeeded, and a missing record only causes
+ * extra refusals.
+ */
 export async function recordSeen(io: Io, { local, path }: Copy, alias: Alias, seen: Seen): Promise<void> {
   const file = userFile(io, FILE)
   if (file === undefined) return
@@ -61,7 +67,7 @@ export async function recordSeen(io: Io, { local, path }: Copy, alias: Alias, se
       if (JSON.stringify(before) !== JSON.stringify(seen)) saved.set(key, { ...kept, [path]: seen })
     }
   } catch {
-    // See above.
+    // A missing record is safe.
   }
 }
 

@@ -1,4 +1,7 @@
-/** The public keys that this machine trusts for each user. All hosts share them, or each peer would get its own first use. */
+/**
+ * The file with the public keys that this machine trusts for each user. It applies to all hosts, so that trust on first
+ * use happens only once, not once per peer.
+ */
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { isPublicKey } from '@ipfs-cluster/snapshots/encryption'
@@ -27,7 +30,11 @@ export async function trustedKeys(io: Io, users: readonly string[]): Promise<Map
   return new Map(saved.filter(([user]) => users.includes(user)).map(([user, keys]) => [user, keys.split(' ')]))
 }
 
-/** @returns the key in lowercase, as an index has it @throws ExitError unless the text is an age public key */
+/**
+ * Validates an age public key, and returns it in lowercase, as an index stores it.
+ *
+ * @throws ExitError unless the text is an age public key
+ */
 export function parsePublicKey(text: string): string {
   if (isPublicKey(text)) return text.toLowerCase()
   // Any other text may contain a private key.

@@ -14,7 +14,10 @@ import { versionNumber } from '../find-alias.ts'
 /** Milliseconds between two requests. */
 const DELAY = { first: 50, max: 1000 }
 
-/** Milliseconds before an error counts. At first, peers can report that of an earlier attempt, or lack the version. */
+/**
+ * Grace period for errors, in milliseconds. At first, peers can report the error of an earlier attempt, or lack the
+ * version.
+ */
 const GRACE = 2000
 
 const STILL_PENDING = 'The alias is unchanged, but it switches if the content arrives before a later version'
@@ -24,7 +27,7 @@ const OVERTAKEN = 'a later run has become current, so this content is stored as 
 const FORKED = 'the newest version lacks this edit, because of a concurrent change'
 
 interface WaitOptions {
-  /** Milliseconds, or 0 for none. */
+  /** Timeout in milliseconds, or 0 for no timeout. */
   readonly timeout: number
   readonly stderr: TextSink
   /** True if the peer has reported a later run already. @default false */
@@ -34,8 +37,8 @@ interface WaitOptions {
 }
 
 /**
- * Waits until the newest version with a CID has the replicas that its run has asked for. It is then current, unless a later run
- * has overtaken it.
+ * Waits until the newest version with a CID reaches the number of replicas that its run requested. The version is then
+ * current, unless a later run has overtaken it.
  *
  * @throws ExitError if the version fails or is removed, or at the timeout
  */
@@ -58,7 +61,7 @@ export async function waitForAlias(
       if (state === 'failed') throw new Error(`the version has failed: ${reason}`)
       if (isEdit && isFork === true) throw new Error(`${FORKED}. See "ipfs-cluster-ctl alias show ${name}"`)
       if (state === 'current' && reason === '') return alias
-      // Retention spares forks, so an edit that it has pruned is part of a later one.
+      // Retention never prunes forks, so a pruned edit must be included in a later edit.
       ownVersion = version ?? ownVersion ?? (hasWaited ? '0' : undefined)
       if (isEdit && hasLaterEdit(alias, ownVersion)) return alias
       if (state === 'previous' && reason === '' && (isLate || hasWaited)) {
@@ -86,7 +89,7 @@ export async function waitForAlias(
   }
 }
 
-/** True if the current version is an edit with a higher number than some version. */
+/** True if the current version is an edit with a higher number than `version`. */
 function hasLaterEdit({ versions }: Alias, version: string | undefined): boolean {
   const current = versions.find(({ state }) => state === 'current')
   if (current?.isEdit !== true || version === undefined) return false

@@ -67,7 +67,7 @@ export function readPath(text: string, hints: readonly string[] = []): string {
   )
 }
 
-/** Converts an IPFS path or `@ALIAS/PATH` to the form that `GET /content` takes. */
+/** Converts an IPFS path or `@ALIAS/PATH` to the path that `GET /content` takes. */
 export function readContentPath(text: string): string {
   if (text.startsWith('@')) return text.replace(/\/$/, '')
   const [name = ''] = text.split(/[/@]/)

@@ -41,7 +41,10 @@ export async function findPeers(client: ClusterClient, texts: readonly string[])
   }
 }
 
-/** The known peers. If a text is not found, asks for the names that are missing: those arrive with a peer's first ping. */
+/**
+ * Lists the known peers. If a text matches none, also fetches the missing names, which otherwise arrive with a peer's
+ * first ping.
+ */
 async function peersFor(client: ClusterClient, texts: readonly string[]): Promise<NamedPeer[]> {
   const known = await listPeers(client)
   const isFound = (text: string): boolean => typeof (idIn(text) ?? findPeer(text.trim(), known)) === 'string'

@@ -46,7 +46,7 @@ import { TransferLine } from '../transfer-line.ts'
 import { cacheDirectory } from '../user-defaults.ts'
 import { replicasToAwait, waitFor } from '../wait.ts'
 
-/** In this command of the Go release, -r and -w have other meanings. */
+/** Removes the short form of a flag. The Go release gives -r and -w other meanings in this command. */
 function withoutLetter<T>(flag: GoFlag<T>): GoFlag<T> {
   return { ...flag, char: undefined }
 }
@@ -219,7 +219,7 @@ of the pin are not encrypted.
       const { root, hasWarning } = await this.#upload(client, source, init, { flags, output, line, warn }).catch(
         explain
       )
-      if (local === undefined) return flags.wait ? waitUntilPinned(client, root, flags, line) : undefined
+      if (local === undefined) return flags.wait ? await waitUntilPinned(client, root, flags, line) : undefined
       if (!flags.encrypt) await local.update(() => ({ isEncrypted: false }))
       await copy?.commit(client, root?.cid)
       const wait = { timeout: flags['wait-timeout'], stderr: this.context.stderr, isLate: hasWarning }
@@ -227,7 +227,9 @@ of the pin are not encrypted.
     })
   }
 
-  /** Checks the arguments, and starts the run of an alias. `wrap` is what the user has asked for. */
+  /**
+   * Checks the arguments, and starts the run of an alias. In the result, `wrap` is the value that the user requested.
+   */
   async #prepare(
     client: ClusterClient,
     argv: readonly string[],
@@ -251,19 +253,19 @@ of the pin are not encrypted.
       ...params,
       live: isSnapshot ? new LiveFiles(warn) : undefined,
       ignores: await ignoreRules(flags.ignore, flags['ignore-rules-path']),
-      // The cache changes while it is read.
+      // The cache directory is omitted, because it changes during the scan.
       omitted: isSnapshot || local !== undefined ? cacheDirectory(io) : undefined,
       needsContent: local !== undefined && !flags.force
     }
     if (walk.needsContent) checkNotEmpty(sources, walk)
-    // The pages have the wrapping directory, the modes and the times.
+    // The encrypted pages store the wrapping directory, the modes and the times.
     if (flags.encrypt) Object.assign(params, { wrap: false, preserveMode: false, preserveMtime: false })
     const extensions = importOptionsToParams(params).map(([name]) => name)
     if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
     params.userAllocations = await this.#allocations(client, flags.allocations)
     const survey = surveyOf(sources, walk, run?.described !== undefined)
-    params.sizeHint =
-      flags['size-hint'] === '' ? Number(survey.isLarge) * survey.bytes : readSizeHint(flags['size-hint'])
+    const defaultSizeHint = survey.isLarge ? survey.bytes : 0
+    params.sizeHint = flags['size-hint'] === '' ? defaultSizeHint : readSizeHint(flags['size-hint'])
     const alias = local && { id: local.id, described: run?.described }
     return {
       sources,
@@ -331,7 +333,7 @@ of the pin are not encrypted.
       throw refusalOf(error) ?? error
     } finally {
       line.clear()
-      // A script must not take the last file for the snapshot or the version.
+      // A script must not mistake the last file for the snapshot or the version.
       if (isComplete || !flags.quieter || (live === undefined && !params.alias)) report.finish()
       output.end()
     }
@@ -373,7 +375,7 @@ of the pin are not encrypted.
   }
 }
 
-/** Starts the run before any file is read, so that older content cannot replace that of a later run. */
+/** Starts the run before any file is read, so that older content cannot replace the content of a later run. */
 async function startRun(
   client: ClusterClient,
   target: AliasTarget,
@@ -388,7 +390,10 @@ async function startRun(
   return { target: { ...target, run }, described }
 }
 
-/** Gives an upload the conditions of its working copy, and lists its entries for that copy. */
+/**
+ * Adds the conditions of a working copy to an upload, and lets the upload record its entries in the manifest of that
+ * copy.
+ */
 function withCopy<T extends SourceInit>(init: T, copy: CopyUpload | undefined): T {
   const { params, isDryRun } = init
   if (copy === undefined || params.alias === undefined) return init
@@ -423,7 +428,10 @@ function withImplied(typed: Flags, given: ReadonlySet<string>, isDefault: boolea
   }
 }
 
-/** Fixed chunks would all change after an insertion into a file. An alias with other chunks keeps them, or it would lose its reuse. */
+/**
+ * True if the upload should use buzhash, whose chunks survive an insertion into a file, unlike fixed-size chunks. An
+ * alias that uses another chunker keeps it, so that existing blocks are still reused.
+ */
 function usesBuzhash({ archive, encrypt }: Flags, given: ReadonlySet<string>, alias: Alias | undefined): boolean {
   if (!archive || encrypt || given.has('chunker') || given.has('profile')) return false
   const newest = alias?.versions.find(({ state }) => state !== 'failed')
@@ -452,7 +460,7 @@ function readRedundancy(values: Flags, given: ReadonlySet<string>): AddParams['r
   return chooseRedundancy(level, { data: values['data-shards'], parity: values['parity-shards'] })
 }
 
-/** Waits for the number of replicas in the pin, which has the defaults of the cluster. */
+/** Waits for the number of replicas that the stored pin specifies, which includes the defaults of the cluster. */
 async function waitUntilPinned(
   client: ClusterClient,
   root: AddedOutput | undefined,

@@ -51,7 +51,9 @@ function consoleUrl(hosts: readonly Host[]): string {
   )
 }
 
-/** Without a browser, such as over SSH, the printed address has to do. */
+/**
+ * Tries to open a URL. Errors are ignored: without a browser, such as over SSH, the user can copy the printed address.
+ */
 function openInBrowser(url: string): void {
   const opener = spawn(OPENERS[process.platform] ?? 'xdg-open', [url], { stdio: 'ignore', detached: true })
   opener.on('error', () => {})

@@ -1,7 +1,7 @@
 import { CtlCommand } from '../command.ts'
 import { listPeers, wordFor } from '../peer-names.ts'
 
-/** For shell completion, which does not support names with spaces. */
+/** Lists the peers for shell completion, which does not support names with spaces. */
 export class PeerNamesCommand extends CtlCommand {
   static override summary = 'List the names of the peers'
   static override hidden = true
@@ -14,5 +14,5 @@ export class PeerNamesCommand extends CtlCommand {
   }
 }
 
-/** Milliseconds that a user may have to wait for a completion. */
+/** Maximum time that a user waits for a completion, in milliseconds. */
 const COMPLETION_TIMEOUT = 2000

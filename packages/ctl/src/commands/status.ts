@@ -113,7 +113,9 @@ ${[...STATUS_FILTER_WORDS]
   }
 }
 
-/** Allocated peers that do not trust the contacted one are missing in the status. */
+/**
+ * Returns a hint about allocated peers that the status omits, which happens if they do not trust the contacted peer.
+ */
 function missingHint(info: GlobalPinInfo): string {
   const missing = missingPeers(info)
   if (missing.length === 0) return ''

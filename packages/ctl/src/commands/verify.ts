@@ -69,7 +69,10 @@ intact blocks below a lost one, so start with --dry-run.
     })
   }
 
-  /** A check lists only some of its blocks, so a large loss takes several verifications. */
+  /**
+   * Accepts the lost blocks of a pin. A check lists only some damaged blocks, so a large loss takes several
+   * verifications.
+   */
   async #acceptLoss(
     { client, output }: { client: ClusterClient; output: Output },
     cid: CID,
@@ -111,7 +114,10 @@ intact blocks below a lost one, so start with --dry-run.
   }
 }
 
-/** A CID that is not pinned gets a result, so that the remaining CIDs are still verified. */
+/**
+ * Yields the replica checks of a CID. An unpinned CID yields an `unchecked` result instead of an error, so that the
+ * remaining CIDs are still verified.
+ */
 async function* checksOf(client: ClusterClient, cid: CID | undefined): AsyncIterable<ReplicaCheckInfo> {
   try {
     yield* client.verify(cid)

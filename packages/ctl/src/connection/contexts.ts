@@ -4,12 +4,12 @@ import type { Io } from '@ipfs-cluster/cli-kit'
 import { openDefaults, userFile, withUserFile } from '../user-defaults.ts'
 import type { Defaults } from '../user-defaults.ts'
 
-/** How to reach one cluster. */
+/** The connection settings of one cluster. */
 export interface SavedContext {
-  /** As for `--host`. */
+  /** The address of the REST API, in the syntax of `--host`. */
   readonly host: string
   readonly token?: string | undefined
-  /** Further certificates to trust, in PEM. */
+  /** Additional certificates to trust, in PEM. */
   readonly ca?: string | undefined
 }
 

@@ -1,13 +1,13 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 
-/** True if the peer has the routes and parameters that the Go release does not have. */
+/** True if the peer supports the routes and parameters that the Go release lacks. */
 export async function isExtended(client: ClusterClient): Promise<boolean> {
   return (await client.version()).version.includes('+ts.')
 }
 
 /**
- * Checks that the peer has a feature that the Go release does not have, and would ignore.
+ * Checks that the peer supports a feature that the Go release lacks and would ignore.
  *
  * @param ability - missing feature for the error message, such as `search the pinset`
  * @throws ExitError with the exit code

@@ -5,11 +5,12 @@ const HOST = /^(?:(https?):\/\/)?(?:\[([\da-f:.]+)\]|([\w.-]+))(?::(\d+))?\/?$/i
  * `https://cluster.example.org`. Returns other texts unchanged.
  */
 export function hostAddress(text: string): string {
-  // A multiaddress.
+  // The text is already a multiaddress.
   if (text.startsWith('/')) return text
   const [, scheme = '', ip6, name = '', port] = HOST.exec(text) ?? []
   // A single word is more likely a mistake than a host name.
   if (scheme === '' && port === undefined) return text
-  const host = ip6 !== undefined ? `/ip6/${ip6}` : `/${/^[\d.]+$/.test(name) ? 'ip4' : 'dns'}/${name}`
+  const protocol = /^[\d.]+$/.test(name) ? 'ip4' : 'dns'
+  const host = ip6 === undefined ? `/${protocol}/${name}` : `/ip6/${ip6}`
   return `${host}${port === undefined ? '' : `/tcp/${port}`}${scheme.toLowerCase() === 'https' ? '/https' : ''}`
 }

@@ -7,7 +7,7 @@ import { defaultsFile, openDefaults, readDefaults, withUserFile } from '../user-
 /** The token that `login` saves for a list of hosts. The methods throw ExitError if they cannot use the file. */
 export class SavedLogin {
   readonly #path: string | undefined
-  /** These include the scheme, so a token from an HTTPS login is never sent over HTTP. */
+  /** One key per host. A key includes the scheme, so a token from an HTTPS login is never sent over HTTP. */
   readonly #keys: readonly string[]
 
   constructor(io: Pick<Io, 'env'>, hosts: readonly (Endpoint | { readonly address: string })[]) {
@@ -16,7 +16,7 @@ export class SavedLogin {
     this.#keys = hosts.map(addressOf)
   }
 
-  /** Returns undefined unless all hosts have the same token, because a failover sends it to each of them. */
+  /** Returns the saved token, or undefined unless all hosts share it, because a failover sends it to each of them. */
   async read(): Promise<{ token: string } | undefined> {
     if (this.#path === undefined) return undefined
     const saved = await withUserFile(this.#path, readDefaults)
@@ -29,7 +29,7 @@ export class SavedLogin {
     await withUserFile(this.#path, async (path) => (await openDefaults(path)).set(entries))
   }
 
-  /** Removes a token from every host that has it. */
+  /** Removes a token from every host for which it is saved. */
   async remove(token: string): Promise<void> {
     await withUserFile(this.#path, async (path) => {
       const logins = await openDefaults(path)

@@ -37,14 +37,14 @@ export interface Settings {
   readonly rejectUnauthorized: boolean
   /** True if TLS is used only because there are credentials. */
   readonly impliesHttps: boolean
-  /** Further certificates to trust, in PEM. */
+  /** Additional certificates to trust, in PEM. */
   readonly ca: string | undefined
   /** True if the host is the socket of a peer on this machine, which the user has not named. */
   readonly isLocalSocket: boolean
 }
 
 const SECRET_BYTES = 32
-/** The scheme of a URL, or the end of a multiaddress that has one. */
+/** Matches the scheme of a URL, or a final `/http` or `/https` in a multiaddress. */
 const SCHEME = /^https?:\/\/|\/https?$/i
 /** A token from `POST /token`, as in the Go release. */
 const JWT = /^[\w-]+\.[\w-]+\.[\w-]+$/
@@ -157,11 +157,11 @@ export async function savedLogin(context: CommandContext<Globals>): Promise<Save
   })
 }
 
-/** Prints once since when the cluster has no leader, as the data may be that old. */
+/** Returns a callback that prints, only once, when the cluster lost its leader. The output may be that old. */
 function outageNotice(stderr: TextSink): (since: string) => void {
   let isPrinted = false
   return (since) => {
-    // Parsed, as any text from the peer could contain control characters.
+    // The time is parsed and formatted again, because text from the peer could contain control characters.
     const time = Date.parse(since)
     if (isPrinted || Number.isNaN(time)) return
     isPrinted = true
@@ -170,7 +170,7 @@ function outageNotice(stderr: TextSink): (since: string) => void {
   }
 }
 
-/** Continues as the Node form if this executable cannot run libp2p. */
+/** Restarts the command under Node if this is the Bun executable, which cannot run libp2p. */
 async function switchToNodeIfNeeded({ env }: Io): Promise<void> {
   const { execNodeForm, isBunExecutable } = await import('../node-form.ts')
   if (isBunExecutable()) execNodeForm(env)
@@ -207,9 +207,9 @@ async function openTransports(settings: Settings, { tls, log, env }: TransportOp
 }
 
 async function openPeerTransport({ address }: PeerHost, secret: Uint8Array | undefined): Promise<Transport> {
-  // Loaded lazily, as it takes longer than everything else.
+  // libp2p is loaded lazily, because loading it takes longer than everything else.
   const { libp2pTransport } = await import('@ipfs-cluster/client/libp2p')
-  // For WebSocket addresses.
+  // WebSocket addresses must honor the proxy variables.
   await useProxyEnvironment()
   try {
     return libp2pTransport({ address, ...(secret && { secret }) })

@@ -20,12 +20,12 @@ export async function readKeys(io: Io, flag: string): Promise<KeyFile> {
   return readKeyFile(pathOf(io, flag)).catch(rethrow)
 }
 
-/** Like {@link readKeys}. @returns undefined if the user has neither selected a key file nor has one at the default path */
+/** Like {@link readKeys}. @returns undefined if no key file is selected, and none exists at the default path */
 export async function optionalKeys(io: Io, flag: string): Promise<KeyFile | undefined> {
   return flag !== '' || existsSync(userFile(io, DEFAULT_NAME) ?? '') ? readKeys(io, flag) : undefined
 }
 
-/** Reads the key file for content that is known to be encrypted. @throws ExitError if there is none */
+/** Reads the key file for content that is known to be encrypted. @throws ExitError if there is no key file */
 export async function requireKeys(io: Io, flag: string, content: string): Promise<KeyFile> {
   const keyFile = await optionalKeys(io, flag)
   if (keyFile !== undefined) return keyFile

@@ -37,18 +37,19 @@ export interface AcceptedVersion {
 export interface LocateOptions extends FlagValues<typeof readerFlags> {
   /** The addresses of the peers. */
   readonly hosts: readonly string[]
-  /** Takes encrypted content for plain content, after verifying its writer. @default false */
+  /** Treats encrypted content as plain content, after verifying its writer. @default false */
   readonly isRaw?: boolean
-  /** Defaults to printing the text on standard error. */
+  /** Receives warnings. By default, they are printed on standard error. */
   readonly onWarning?: (text: string) => void
   readonly signal?: AbortSignal
 }
 
 /**
- * Finds out what a path names. Each command that reads an alias uses it, so that none skips `acceptVersion`.
+ * Resolves a path to its content. Each command that reads an alias uses this function, so that none skips
+ * `acceptVersion`.
  *
  * @param path - see `readContentPath`
- * @throws ExitError without a key for it, and for a version that is not accepted
+ * @throws ExitError if no key can decrypt the content, or the version is not accepted
  */
 export async function locate(
   client: ClusterClient,
@@ -64,7 +65,7 @@ export async function locate(
     throw new ExitError('error : --encrypt cannot verify an IPNS name. Read the content by its alias or its CID.')
   const root = tryParseCid(name) ?? (await client.contentStat(name, { signal })).cid
   if (root === undefined) throw new ExitError(`error : the peer has not resolved ${name}`, EXIT.refused)
-  // A denylist can have the path below the name.
+  // A denylist can block the path below the IPNS name.
   if (name.startsWith('ipns/') && steps.length > 0) await client.contentStat(path, { signal }).catch(onlyDenial)
   const onWarning = options.onWarning ?? ((text) => void io.stderr.write(`warning: ${escapeControls(text)}\n`))
   const tree = await openTree(client, root, { keys: isRaw ? undefined : keysOf(io), onWarning, signal })
@@ -99,7 +100,7 @@ async function checkVersion(
   if (doubt !== undefined && !isAccepted)
     throw refusedVersion(isCurrent ? 'the current version' : 'that version', alias.name, doubt)
   if (doubt !== undefined) options.onWarning(`this version ${describeDoubt(doubt)}`)
-  // Only the user can tell whether the peer withholds a later version from a new machine.
+  // The time is printed, because only the user can notice that the peer withholds a later version from a new machine.
   const time = recorded.history === undefined ? inputs.reported.index?.time : undefined
   if (time !== undefined) {
     const date = new Date(1000 * time).toISOString().replace('.000', '')
@@ -109,7 +110,10 @@ async function checkVersion(
   return doubt
 }
 
-/** Describes content that is saved as it is stored. The reader needs no key for that, but the writer is then unknown. */
+/**
+ * Determines the protection of content that is saved without decryption. That needs no key, but without one the writer
+ * is unknown.
+ */
 async function inspectStored(client: ClusterClient, io: Context, root: CID, signal?: AbortSignal): Promise<Protection> {
   try {
     const tree = await openTree(client, root, { keys: keysOf(io), isExact: true, signal })

@@ -43,7 +43,10 @@ export async function save(client: ClusterClient, io: Io, location: Location, op
   }
   const transfer = new TransferLine(line, content.size)
   let total = 0
-  const onBytes = (path: string, bytes: number): void => transfer.show({ name: path || name, bytes: (total += bytes) })
+  const onBytes = (path: string, bytes: number): void => {
+    total += bytes
+    transfer.show({ name: path || name, bytes: total })
+  }
   try {
     const root = await findRoot(options.output, name, content.type)
     if (root.isStream) return await content.restore(streamSink(io, root.path, onBytes))
@@ -56,7 +59,7 @@ export async function save(client: ClusterClient, io: Io, location: Location, op
       onKept: (path) =>
         print(`Kept ${escapeControls(escapeBytes(path))}. To resume the download, run the command again.\n`)
     }
-    // Neither a part of a version nor its ciphertext is a basis for the next one.
+    // A part of a version or its ciphertext is not a working copy, so it cannot be the base of the next version.
     if (version === undefined || steps.length > 0 || options.isRaw) await restore(content, restoreOptions)
     else await downloadCopy({ ...version, client, io, cid: tree.root, print }, content, restoreOptions)
   } finally {
@@ -87,8 +90,8 @@ function streamSink(io: Io, path: string, onBytes: (path: string, bytes: number)
 }
 
 /**
- * Determines the path of the content, without symbolic links in its parents. In an existing directory, a file keeps its name. An earlier `get`
- * can have left a symbolic link, so one is followed only if `output` names it.
+ * Determines the path of the content, without symbolic links in its parents. In an existing directory, a file keeps its
+ * name. An earlier `get` can have left a symbolic link, so a link is followed only if `output` names it.
  *
  * @throws ExitError if the content cannot be saved there
  */
@@ -102,7 +105,7 @@ async function findRoot(
   if (output === STDOUT) return { path: STDOUT, isStream: true }
   const named = output === '' ? undefined : await stat(output).catch(() => undefined)
   if (type === 'symlink' && output !== '' && named?.isDirectory() !== true)
-    // The next `get` with that option would write through it.
+    // The next `get` with the same --output would write through the link.
     throw new ExitError(`error : ${name} is a symbolic link. Omit --output, or set it to an existing directory.`)
   if (type === 'file' && named !== undefined && !named.isFile() && !named.isDirectory()) {
     // A device is opened by its path, which must therefore stay the same.
@@ -112,7 +115,7 @@ async function findRoot(
   const isLink = named !== undefined && (await lstat(resolve(output))).isSymbolicLink()
   const typed = resolve(output || name)
   const chosen = isLink ? resolveLinks(typed) : join(resolveLinks(dirname(typed)), basename(typed))
-  // The runtime has replaced such bytes in the arguments and in the working directory.
+  // The runtime replaces invalid UTF-8 in the arguments and in the working directory with U+FFFD.
   if ((output === '' ? dirname(chosen) : chosen).includes('\ufffd'))
     throw new ExitError(`error : the path ${chosen} is not valid UTF-8. Choose another one with --output.`)
   return { path: type !== 'directory' && named?.isDirectory() === true ? join(chosen, name) : chosen }

@@ -45,7 +45,9 @@ export async function confirm(run: ImportRun): Promise<void> {
 class Census {
   readonly #run: ImportRun
   readonly #start: number
-  /** Peers retry forever, so a pin that has failed counts as missing until it is complete. */
+  /**
+   * The pins that have failed at least once. Peers retry forever, so such a pin counts as missing until it is complete.
+   */
   readonly #hasFailed = new FingerprintSet()
   #check: ReplicaCheck | undefined
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { withPinChanges } from '@ipfs-cluster/api'
-import type { AddParams, BatchResult, GlobalPinInfo, PeerId, Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
+import { pickLabels, withPinChanges } from '@ipfs-cluster/api'
+import type { AddParams, BatchResult, GlobalPinInfo, PeerId, Pin, PinChanges } from '@ipfs-cluster/api'
 import { hasCode, TransportError } from '@ipfs-cluster/client'
 import type { AbortOptions, ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
@@ -12,7 +12,7 @@ const READY_INTERVAL = 250
 
 /** The cluster that receives the pins. Every request fails if it stalls. */
 export class Destination {
-  /** False for a Go peer, which has neither batches nor partial changes. */
+  /** False for a Go peer, which supports neither batches nor partial changes. */
   readonly isExtended: boolean
   /** False for the role `user`, which can neither choose peers nor upload without pinning. */
   readonly isOperator: boolean
@@ -29,7 +29,8 @@ export class Destination {
   /** @param timeout - milliseconds without progress after which a request fails */
   static async open(client: ClusterClient, timeout: number): Promise<Destination> {
     const abilities = Promise.all([isExtended(client), client.access.can('cluster:read')])
-    const destination = new Destination(client, timeout, ...(await new StallTimer('the peer', timeout).wait(abilities)))
+    const [extended, isOperator] = await new StallTimer('the peer', timeout).wait(abilities)
+    const destination = new Destination(client, timeout, extended, isOperator)
     if (destination.isExtended) await destination.#untilReady()
     return destination
   }
@@ -83,7 +84,7 @@ export class Destination {
 
   /** Uploads a CAR, and returns the peers that have received it. Nothing is pinned if the CAR throws. */
   async upload(content: AsyncIterable<Uint8Array>, params: Partial<AddParams>): Promise<PeerId[]> {
-    // Longer than the timeout of the gateway, so that a stall is attributed to the right side.
+    // The timeout is longer than the timeout of the gateway, so that a stall is attributed to the right side.
     const timer = new StallTimer('the peer', 2 * this.#timeout)
     const outputs = this.#client.add(
       [{ type: 'file', name: 'import.car', content }],
@@ -97,17 +98,23 @@ export class Destination {
   async supply(content: AsyncIterable<Uint8Array>, pin: Pin): Promise<void> {
     const { replicationFactorMin, replicationFactorMax, allocations: userAllocations } = pin
     const placement = { replicationFactorMin, replicationFactorMax, userAllocations, noPin: true }
-    await this.upload(content, this.isOperator ? placement : labelsOf(pin))
+    // The role `user` can set only the labels.
+    await this.upload(content, this.isOperator ? placement : pickLabels(pin))
   }
 
-  /** A peer that is still catching up would report existing pins as absent, and the import would overwrite them. */
+  /**
+   * Waits until the peer is ready. While catching up, it would report existing pins as absent, and the import would
+   * overwrite them.
+   */
   async #untilReady(): Promise<void> {
-    for (const deadline = performance.now() + this.#timeout; ; await sleep(READY_INTERVAL)) {
+    const deadline = performance.now() + this.#timeout
+    for (;;) {
       try {
         return await this.#call((options) => this.#client.healthReady(options))
       } catch (error) {
         if (!hasCode(error, 'ERR_NOT_READY') || performance.now() > deadline) throw error
       }
+      await sleep(READY_INTERVAL)
     }
   }
 
@@ -120,9 +127,4 @@ export class Destination {
     const timer = new StallTimer('the peer', this.#timeout)
     return timer.each(request({ signal: timer.signal }))
   }
-}
-
-/** The options that the role `user` can set. */
-function labelsOf({ name, metadata, origins, expireAt }: Pin): Partial<PinOptions> {
-  return { name, metadata, origins, expireAt }
 }

@@ -8,7 +8,7 @@ import { verifiedCar } from './verified-car.ts'
 
 const CAR_TYPE = 'application/vnd.ipld.car'
 
-/** Consecutive requests that can fail for a reason that is independent of the CID. */
+/** Maximum number of consecutive requests that can fail for a reason that is independent of the CID. */
 const MAX_OUTAGES = 16
 const OUTAGE_CODES: readonly string[] = ['ERR_UNREACHABLE', 'ERR_TLS', 'ERR_RATE_LIMIT']
 

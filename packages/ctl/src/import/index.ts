@@ -23,7 +23,7 @@ const MAX_PINS = 20_000_000
 const MAX_REPEATS = 100_000
 const MAX_INVALID = 1000
 
-/** Invalid entries that are reported individually. */
+/** Maximum number of invalid entries that are reported individually. */
 const MAX_PRINTED = 10
 
 /** If a source lists a CID in both modes, the greater value wins. */
@@ -34,6 +34,7 @@ const MODES = { direct: 1, recursive: 2 } as const
  * resumes an interrupted import.
  *
  * @throws ApiError or TransportError if the destination is unavailable; ExitError if a file or the gateway is
+ * unavailable
  */
 export async function importPins(init: ImportInit): Promise<void> {
   const inventory = await Inventory.read(init.destination, init.source.label, init.report)
@@ -60,10 +61,12 @@ async function* distinctPins({ source, listed, inventory, report }: ImportRun): 
   try {
     for await (const entry of source.listing) {
       if (entry instanceof Error) {
-        if (++invalid > MAX_INVALID) throw new Error(`it has more than ${MAX_INVALID} invalid entries`)
+        invalid++
+        if (invalid > MAX_INVALID) throw new Error(`it has more than ${MAX_INVALID} invalid entries`)
         if (invalid <= MAX_PRINTED) fail(entry)
       } else if (listed.get(entry.cid.bytes) >= MODES[entry.mode]) {
-        if (++repeats > MAX_REPEATS + listed.size) throw new Error('it keeps repeating the same pins')
+        repeats++
+        if (repeats > MAX_REPEATS + listed.size) throw new Error('it keeps repeating the same pins')
       } else {
         if (listed.size === MAX_PINS)
           throw new Error(`it has more than ${MAX_PINS} pins. Import them from several files`)

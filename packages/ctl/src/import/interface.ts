@@ -6,11 +6,11 @@ import type { Inventory } from './inventory.ts'
 import type { Report } from './report.ts'
 import type { Source } from './sources/interface.ts'
 
-/** The parties and options of an import. */
+/** The source, destination and options of an import. */
 export interface ImportInit {
   readonly source: Source
   readonly destination: Destination
-  /** Without a gateway, the peers fetch the content over IPFS. */
+  /** The gateway to download from. Without one, the peers fetch the content over IPFS. */
   readonly gateway: Gateway | undefined
   readonly report: Report
   /** Options of new pins. */

@@ -4,7 +4,10 @@ import type { Pin, PinChanges, PinMode } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { SourcePin } from './sources/interface.ts'
 
-/** The end of the pin's own CID. A constant would not do, because `pin update` copies metadata to another CID. */
+/**
+ * The key that marks an imported pin. Its value is the end of the pin's own CID. A constant would not work, because
+ * `pin update` copies metadata to another CID.
+ */
 const OWNED = 'imported'
 /** Prefix of one key for each source. */
 const SOURCE = 'imported-from:'
@@ -58,7 +61,7 @@ export function changesIfRemoved(pin: Pin, label: string, expireAt: Time): PinCh
   return { metadata: { ...metadata, [PRUNED]: String(expireAt.seconds) }, expireAt }
 }
 
-/** True if another owner's pin can disappear without the action of an operator. */
+/** True if a pin that no import created can disappear without the action of an operator. */
 export function isTemporary(pin: Pin): boolean {
   return !isImported(pin) && (expires(pin) || controlOf(pin).isRequested === true)
 }

@@ -43,7 +43,7 @@ export class Remote implements Transport {
   }
 
   /**
-   * @param suffix - path that requests add themselves, and that the URL can therefore include or omit
+   * @param suffix - a path that requests add themselves, and that the URL can therefore include or omit
    * @throws ExitError for an invalid URL or invalid credentials, without quoting either
    */
   static async open(text: string, suffix: string, init: RemoteInit): Promise<Remote> {
@@ -134,7 +134,7 @@ export class Remote implements Transport {
   }
 }
 
-/** The members of a JSON object. Any other value has none. */
+/** Returns the members of a JSON object, or an empty object for any other value. */
 export function fieldsOf(value: unknown): Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Record<string, unknown>) : {}
 }

@@ -10,7 +10,7 @@ import { countOf, sizeOf } from '../output/text/humanize.ts'
 
 const BAR_WIDTH = 20
 
-/** Errors in the JSON summary. Standard error gets all of them. */
+/** Maximum number of errors in the JSON summary. Standard error lists all errors. */
 const MAX_ERRORS = 100
 
 const VERBS = { added: 'add', updated: 'update', retried: 'retry', pruned: 'prune' } as const
@@ -41,7 +41,7 @@ export class Report {
     bytes: 0
   }
   isListingComplete = true
-  /** The exit status, which is that of the first error. */
+  /** The exit status, which the first error determines. */
   status = 0
   readonly #output: Output
   readonly #stderr: TextSink

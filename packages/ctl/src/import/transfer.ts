@@ -8,7 +8,7 @@ import type { Gateway } from './gateway.ts'
 import type { ImportRun } from './interface.ts'
 import { changesIfListed, covers, isImported, isListedBy } from './ownership.ts'
 
-/** Pins in memory, and in one batch request. */
+/** Maximum number of pins in memory, and in one batch request. */
 export const BATCH_SIZE = 1000
 
 /** Creates, updates and retries pins. The failure of one pin is reported, and does not stop the others. */
@@ -16,7 +16,10 @@ export async function transfer(run: ImportRun, pins: AsyncIterable<Pin>, total: 
   const { destination, report, concurrency } = run
   const canBatch = destination.isExtended && run.gateway === undefined && !run.isDryRun
   let done = 0
-  const advance = (count: number): void => report.progress('Importing', (done += count), total)
+  const advance = (count: number): void => {
+    done += count
+    report.progress('Importing', done, total)
+  }
   advance(0)
   for await (const batch of inBatches(pins, BATCH_SIZE, () => 1)) {
     const remaining = canBatch ? await createInBatch(run, batch) : batch
@@ -84,7 +87,7 @@ async function update(run: ImportRun, wanted: Pin, existing: Pin): Promise<void>
     if (!isDryRun) pin = await destination.change(pin, changes)
     report.record('updated', pin)
   }
-  // An earlier upload is no source: after a restore, its blocks are gone.
+  // An earlier upload does not count as a source, because its blocks are missing after a restore.
   const hasSource = gateway === undefined && !lacksOrigins(pin, wanted)
   const needsContent = shortfall === 'missing' || (shortfall === 'pending' && !hasSource)
   if (!needsContent || pin.type !== 'pin') return
@@ -104,7 +107,7 @@ async function retry(run: ImportRun, wanted: Pin, pin: Pin): Promise<void> {
   await destination.recover(pin)
 }
 
-/** True if the source has addresses, but a pin has none of them, as after a restore. */
+/** True if the source lists origins, but the existing pin includes none of them, as after a restore. */
 function lacksOrigins({ origins: own }: Pin, { origins }: Pin): boolean {
   return Boolean(origins?.length) && origins?.some((origin) => own?.includes(origin)) !== true
 }
@@ -121,7 +124,10 @@ function fail({ failed, report }: ImportRun, { cid }: Pin, message: string): voi
   report.fail(message, { cid })
 }
 
-/** The client wraps an error of the uploaded stream, which would attribute it to the peer. */
+/**
+ * Returns the message of an error. Unwraps an error of the uploaded stream, which the client would attribute to the
+ * peer.
+ */
 function reasonOf(error: unknown): string {
   const isWrapper = error instanceof TransportError && error.code === 'ERR_UNREADABLE' && error.cause !== undefined
   return isWrapper ? reasonOf(error.cause) : plainReason(messageOf(error))

@@ -12,10 +12,10 @@ import type { Block, Car } from '@ipfs-cluster/dag'
 import { linksOf } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 
-/** Bytes of blocks that can arrive before a link to them. */
+/** Maximum bytes of blocks that can arrive before a link to them. */
 const MAX_EARLY_BYTES = 16 * 1024 * 1024
 
-/** Bytes of consecutive duplicates, which are legitimate in a file with long runs of equal chunks. */
+/** Maximum bytes of consecutive duplicates, which are legitimate in a file with long runs of equal chunks. */
 const MAX_REPEATED_BYTES = 1024 * 1024 * 1024
 
 /** Smallest size that a block counts as for each limit, so that tiny blocks reach it too. */

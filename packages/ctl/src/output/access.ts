@@ -97,7 +97,10 @@ export const creationPrinter: Printer<Creation> = {
   ]
 }
 
-/** Names the trusted peers among the creations of a user, each with the command that revokes it. Empty if there are none. */
+/**
+ * Names the trusted peers among the creations of a user, each with the command that revokes it. Empty if there are
+ * none.
+ */
 export function invitedPeersWarning(user: string, creations: readonly Creation[]): string {
   const commands = creations.flatMap(({ kind, id }) =>
     kind === 'peer' ? `  ipfs-cluster-ctl peers rm --revoke ${escapeControls(id)}\n` : []

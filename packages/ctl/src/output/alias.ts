@@ -104,10 +104,10 @@ function forkText(name: string, version: string): string {
   )
 }
 
-/** If the column is too narrow, it has the rules that keep the version longest. */
+/** Lists the rules that keep a version. A narrow column shows only the rules that keep it longest. */
 function keptByCell({ state, keptBy = [] }: AliasVersion): Cell {
   if (keptBy.length === 0) return state === 'failed' ? '' : { text: 'no rule', tone: 'bad' }
-  // The state shows that it is current.
+  // The STATE column already shows that the version is current.
   const reasons = keptBy.length > 1 ? keptBy.filter((reason) => reason !== 'current') : keptBy
   const shorter = (): string[] => reasons.slice(1).map((_, i) => `${reasons.slice(i + 1).join(',')} +${i + 1}`)
   return { text: reasons.join(','), shorter }

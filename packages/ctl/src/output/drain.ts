@@ -26,7 +26,7 @@ export function drainText(progress: DrainProgressInfo, nameOf: NameOf): string {
   return `${nameOf(peer)}: ${total - left} of ${countOf(total)} moved${rest}`
 }
 
-/** Peers that did not know of the drain yet may have allocated further pins. */
+/** Returns the total number of pins to move. Peers that had not yet received the drain may have allocated more. */
 function totalOf({ total, left }: DrainProgressInfo): number {
   return Math.max(total, left)
 }

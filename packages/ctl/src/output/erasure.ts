@@ -49,7 +49,7 @@ export const codedPinPrinter: Printer<CodedPinInfo> = {
 export const codedStatusPrinter: Printer<CodedStatusInfo> = {
   json: CodedStatusInfo.toJSON,
   view: (status) => {
-    // With a single failure domain, its name has no information.
+    // With a single failure domain, its name adds no information.
     const placeOf = (holder: ShardHolderInfo): string =>
       nameOf(holder) + (status.toleratedDomains === undefined || holder.domain === '' ? '' : ` (${holder.domain})`)
     const rows = status.shards.map(({ group, index, kind, size, state, holders, shard }) => [
@@ -92,7 +92,7 @@ export const shardRepairPrinter: Printer<ShardRepairInfo> = {
   }
 }
 
-/** `2 shards to rebuild: 1.0 GB to read, 256 MB to write`. */
+/** Formats the totals of a repair: `2 shards to rebuild: 1.0 GB to read, 256 MB to write`. */
 export function repairTotals({ count, read, written }: { count: number; read: number; written: number }): string {
   return `${countOf(count, 'shard')} to rebuild: ${sizeOf(read)} to read, ${sizeOf(written)} to write`
 }
@@ -122,7 +122,7 @@ function problemsOf(holder: ShardHolderInfo): string[] {
 
 function nextStep({ cid, state, shards }: CodedStatusInfo): string {
   const holders = shards.flatMap((shard) => shard.holders)
-  // A revoked peer cannot return, and its replacement may have its name.
+  // A revoked peer cannot return, and its replacement may reuse its name.
   const canReturn = holders.filter(({ status, detail }) => status === 'down' && detail !== 'revoked')
   const down = [...new Set(canReturn.map(nameOf))].join(', ')
   if (state === 'lost')

@@ -12,7 +12,7 @@ export interface FailureReport {
   readonly status: number
 }
 
-/** How the user has invoked a command. */
+/** The details of a command line that determine how errors are reported. */
 export interface Invocation {
   readonly encoding: Encoding
   /** True if the Go release accepts the command line, so that a script may parse its error block. */
@@ -22,8 +22,8 @@ export interface Invocation {
 }
 
 /**
- * Formats the error of a request (docs/dev/spec/ctl.md#6-errors-and-exit-codes). The reason always goes to standard error, which
- * cron mails. A command line of the Go release also gets the block of that release on standard output.
+ * Formats the error of a request (docs/dev/spec/ctl.md#6-errors-and-exit-codes). The reason always goes to standard
+ * error, which cron mails. A command line of the Go release also gets the block of that release on standard output.
  *
  * @returns undefined for other errors
  */

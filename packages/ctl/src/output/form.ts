@@ -19,7 +19,7 @@ export interface Form {
   end(): string
 }
 
-/** Text of the Go release, with colors if the paint has any. */
+/** Returns the text format of the Go release, colored by `paint`. */
 export function textForm(paint: Paint = PLAIN): Form {
   const one: Form['one'] = (printer, value) => {
     if (printer.text === undefined) throw new TypeError('this value can be printed only as a table or as JSON')

@@ -12,9 +12,9 @@ export interface Member {
   readonly id: Id | undefined
   /** Record of the contacted peer; undefined if the contacted peer runs the Go release. */
   readonly known: KnownPeerInfo | undefined
-  /** Free space of its IPFS node in bytes; undefined if unknown. */
+  /** Free space of the peer's IPFS node in bytes; undefined if unknown. */
   readonly free: bigint | undefined
-  /** Replicas that it keeps until their replacements are confirmed; undefined if unknown. */
+  /** Number of replicas that the peer keeps until their replacements are confirmed; undefined if unknown. */
   readonly retained?: number | undefined
 }
 

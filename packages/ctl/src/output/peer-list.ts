@@ -4,7 +4,7 @@ import type { RichCell } from './printer.ts'
 /** A name that ends in a number without leading zeros. */
 const NUMBERED = /^(.*?)(0|[1-9]\d{0,8})$/
 
-/** Created on first use, because it loads Unicode data. */
+/** The collator is created on first use, because it loads Unicode data. */
 let collator: Intl.Collator | undefined
 
 /** Orders names as people expect: `node2` before `node10`. */

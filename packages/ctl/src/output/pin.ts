@@ -16,7 +16,7 @@ import { peerList } from './peer-list.ts'
 import type { Cell, Columns, FullPrinter, Printer } from './printer.ts'
 import { shortTime, sizeOf } from './text/humanize.ts'
 
-/** Names come last, where they can have any length without moving a column. */
+/** Names come last, where they can be of any length without moving a column. */
 const PIN_COLUMNS: Columns = {
   CID: 'id',
   TYPE: 'wide',
@@ -52,7 +52,7 @@ export function sizedPinPrinter(nameOf: NameOf): FullPrinter<SizedPin> {
   }
 }
 
-/** Includes the names that differ from the one in the row. */
+/** Lists the owners of a pin, each with the name that it gave the pin if that differs from the name in the row. */
 function ownersText(owners: readonly PinOwner[], shown: string): string {
   const labels = owners.map(
     (owner) => ownerLabel(owner) + (['', shown].includes(owner.name) ? '' : ` ("${owner.name}")`)
@@ -67,7 +67,7 @@ export const addedPrinter: Printer<AddedOutput> = {
   view: (added) => [{ columns: ADDED_COLUMNS, rows: [[cidOf(added), sizeOf(added.size || added.bytes), added.name]] }]
 }
 
-/** Prints the CID of an added object; JSON has all members. */
+/** Prints the CID of an added object; JSON includes all fields. */
 export const quietAddedPrinter: Printer<AddedOutput> = {
   text: (added) => `${cidOf(added)}\n`,
   json: AddedOutput.toJSON

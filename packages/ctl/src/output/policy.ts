@@ -97,7 +97,7 @@ function violationsOf({ usage }: PolicyInfo): string {
   return `${usage.violations}${usage.unchecked > 0 ? ` (${usage.unchecked} unchecked)` : ''}`
 }
 
-/** The settings by label. Those that are not set are empty. */
+/** The settings by label. Unset settings are empty strings. */
 function settingsOf(policy: Policy): Record<string, string> {
   const { spread, after, allowUntrusted, changesPerHour } = policy
   const tags = (rules: Policy['require'] = {}): string =>

@@ -1,18 +1,18 @@
 import type { JsonValue } from '@ipfs-cluster/api'
 import type { Paint, Tone } from './text/paint.ts'
 
-/** Output formats of a value. A printer has `text`, `view` or both. */
+/** Output formats of a value. A printer defines `text`, `view` or both. */
 export interface Printer<T> {
   /**
    * Complete lines, in which remote text must be escaped with `escapeControls`. For a command of the Go release, they
    * equal its output unless the paint adds colors.
    */
   text?(value: T, paint?: Paint): string
-  /** An array is printed as a stream of its items. */
+  /** Converts the value to JSON. An array is printed as a stream of its items. */
   json(value: T): JsonValue
   /** Content for the formats `table` and `wide`, which escape it and lay it out. Without a view, they print `text`. */
   view?(value: T): readonly Block[]
-  /** Plain errors for standard error, if `text` has them only after the URL of a request. */
+  /** Returns plain error messages for standard error, for errors that `text` prints only after the URL of a request. */
   reasons?(value: T): Iterable<string>
 }
 

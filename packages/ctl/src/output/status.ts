@@ -17,7 +17,7 @@ const COLUMNS: Columns = {
   NOTES: 'note'
 }
 
-/** Statuses of a row. It shows the first one that any peer reports. */
+/** Summary statuses in order of precedence. A row shows the first summary whose statuses any peer reports. */
 const SUMMARIES: readonly (readonly [summary: string, ...statuses: TrackerStatus[]])[] = [
   ['error', 'cluster_error', 'pin_error', 'unpin_error', 'unexpectedly_unpinned', 'undefined'],
   ['pinning', 'pinning'],
@@ -29,7 +29,7 @@ const SUMMARIES: readonly (readonly [summary: string, ...statuses: TrackerStatus
   ['remote', 'remote']
 ]
 
-/** Peers that a response covers: all of them, only those with certain statuses, or only the contacted peer. */
+/** Peers that a response covers: all of them, only the peers with certain statuses, or only the contacted peer. */
 export type StatusScope = 'all' | 'filtered' | 'local'
 
 /** Replacements for the statuses that would hide an allocated peer without a status. */
@@ -45,7 +45,7 @@ export function statusPrinter(nameOf: NameOf = byId, scope: StatusScope = 'all')
   }
 }
 
-/** Allocated peers without a status, such as those that are down or do not trust the contacted peer. */
+/** Allocated peers without a status, such as peers that are down or do not trust the contacted peer. */
 export function missingPeers({ allocations, peerMap }: GlobalPinInfo): string[] {
   return (allocations ?? []).filter((peer) => !Object.hasOwn(peerMap, peer))
 }
@@ -96,7 +96,7 @@ function statusRow(info: GlobalPinInfo, nameOf: NameOf, scope: StatusScope): Cel
   const isUniform =
     summary !== 'error' && holders.every(({ status }) => status === holders[0]?.status && status !== absence)
   const pinned = holders.length - others.length
-  // A filter may have hidden the peers that have the content.
+  // A filter may have hidden the peers that store the content.
   const count = `${scope === 'filtered' && missing.length > 0 && pinned === 0 ? '?' : pinned}/${holders.length}`
   return [
     cidToText(info.cid),

@@ -32,7 +32,10 @@ function damageOf({ state, damaged, found, repaired, error }: ReplicaCheckInfo):
 /** Multicodec of blocks that have no links. */
 const RAW = 0x55
 
-/** Prints the result of `verify --accept-loss`. @param unlisted - number of further lost blocks, which a dry run cannot list */
+/**
+ * Prints the result of `verify --accept-loss`. @param unlisted - number of further lost blocks, which a dry run cannot
+ * list
+ */
 export function acceptedLossPrinter({
   cid,
   dryRun,
@@ -84,7 +87,7 @@ export class VerifyTotals {
     this.#repaired += repaired
   }
 
-  /** `2 replicas read, 6.0 MB: 1 damaged block, 1 repaired`. */
+  /** Formats the totals: `2 replicas read, 6.0 MB: 1 damaged block, 1 repaired`. */
   toString(): string {
     const found =
       this.#found === 0

@@ -31,7 +31,7 @@ async function* readFile(path: string): AsyncGenerator<Uint8Array, void, void> {
   }
 }
 
-/** Splits text into lines, without blank ones and those that begin with `#`. */
+/** Splits text into lines. Skips blank lines and lines that begin with `#`. */
 export async function* readLines(source: AsyncIterable<Uint8Array | string>): AsyncGenerator<Line, void, void> {
   let pending = ''
   let number = 0
@@ -59,12 +59,17 @@ async function* decode(source: AsyncIterable<Uint8Array | string>): AsyncGenerat
   for await (const chunk of source) {
     if (typeof chunk === 'string') yield chunk
     else if (chunk.length > 0) {
-      // The first byte of either mark never occurs in UTF-8.
-      decoder ??= new TextDecoder(chunk[0] === 0xff ? 'utf-16le' : chunk[0] === 0xfe ? 'utf-16be' : 'utf-8')
+      decoder ??= new TextDecoder(encodingOf(chunk[0]))
       yield decoder.decode(chunk, { stream: true })
     }
   }
   yield decoder?.decode() ?? ''
+}
+
+/** Detects a byte order mark of UTF-16. The first byte of either mark never occurs in UTF-8. */
+function encodingOf(firstByte: number | undefined): 'utf-8' | 'utf-16le' | 'utf-16be' {
+  if (firstByte === 0xff) return 'utf-16le'
+  return firstByte === 0xfe ? 'utf-16be' : 'utf-8'
 }
 
 function isItem({ text }: Line): boolean {

@@ -19,7 +19,7 @@ export class LossSurvey {
     if (check.state !== 'intact') this.#checks.push(check)
   }
 
-  /** The distinct blocks. A check lists those without an intact copy first. */
+  /** The distinct lost blocks. A check lists the blocks without an intact copy first. */
   get blocks(): CID[] {
     const lost = this.#checks.flatMap(({ damaged, found, repaired }) => damaged.slice(0, found - repaired))
     return [...new Map(lost.map(({ cid }) => [cidToText(cid), cid])).values()]
@@ -33,7 +33,9 @@ export class LossSurvey {
     )
   }
 
-  /** @returns undefined if the loss of the pin is accepted now, or would be */
+  /**
+   * Returns the reason why the loss cannot be accepted, or undefined if it is now accepted, or would be in a real run.
+   */
   whyRefused({ accepted, dryRun }: { accepted: number; dryRun: boolean }): string | undefined {
     const pin = cidToText(this.#cid)
     if (this.unlisted > 0 && !dryRun)

@@ -3,7 +3,10 @@ import type { GlobalPinInfo } from '@ipfs-cluster/api'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 
-/** Names a pin that only users and aliases keep, as `pin ls` does: by the name that an owner gave it, or by its owners. */
+/**
+ * Names a pin that only users and aliases keep, as `pin ls` does: by the name that an owner gave it, or else by its
+ * owners.
+ */
 export async function withOwnerName(client: ClusterClient, info: GlobalPinInfo): Promise<GlobalPinInfo> {
   if (info.name !== '' || info.metadata?.[controlKey('isRequested')] === undefined) return info
   try {

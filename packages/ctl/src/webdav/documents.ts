@@ -45,17 +45,20 @@ ${steps.length === 0 ? '' : row(`<a href="${hrefOf(steps.slice(0, -1), 'director
 
 export function contentType(name: string): string {
   const type = (name.includes('.') ? mime.getType(name) : null) ?? 'application/octet-stream'
-  // A page declares its own.
+  // An HTML page declares its own charset.
   return type.startsWith('text/') && type !== 'text/html' ? `${type}; charset=utf-8` : type
 }
 
-/** Undefined for a year that the format cannot express, which would make a client reject the whole listing. */
+/**
+ * Formats an HTTP date. Returns undefined for a year that the format cannot express, which would make a client reject
+ * the whole listing.
+ */
 export function httpDate(date: Date | undefined): string | undefined {
   const year = date?.getUTCFullYear() ?? 0
   return year >= 1 && year <= 9999 ? date?.toUTCString() : undefined
 }
 
-/** A name appears only in `href`, because XML cannot express all bytes. */
+/** Formats one `response` element. A name appears only in `href`, because XML cannot express all bytes. */
 function responseOf(steps: readonly string[], { type, size, modified, tag }: Properties): string {
   const values = {
     resourcetype: type === 'directory' ? '<D:collection/>' : '',
@@ -71,7 +74,7 @@ function responseOf(steps: readonly string[], { type, size, modified, tag }: Pro
   return `<D:response><D:href>${hrefOf(steps, type)}</D:href>${propstat}</D:response>\n`
 }
 
-/** Needs no further escaping in XML, or between double quotes. */
+/** Returns the percent-encoded path, which needs no further escaping in XML or between double quotes. */
 function hrefOf(steps: readonly string[], type: Properties['type']): string {
   return steps.map((step) => `/${encodeName(step)}`).join('') + (type === 'directory' ? '/' : '')
 }

@@ -2,18 +2,15 @@
 import { hash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import { nameFromBytes } from '@ipfs-cluster/api'
-import { parse } from 'range-parser'
+import { requestedRange } from '@ipfs-cluster/dag/read'
 import { isFileName } from '@ipfs-cluster/snapshots/files'
 import { FINITE_DEPTH } from './documents.ts'
 import type { ByteRange } from '@ipfs-cluster/snapshots/tree'
 
 export const METHODS = ['OPTIONS', 'GET', 'HEAD', 'PROPFIND']
 
-/** Bytes of a body. Only `PROPFIND` has one, with a few names of properties. */
+/** Maximum size of a request body, in bytes. Only `PROPFIND` sends one, with a few property names. */
 const MAX_BODY = 64 * 1024
-
-/** Bit in the result code of `range-parser` for a malformed header. */
-const MALFORMED_RANGE = 1
 
 /** A response for a mistake of the client. The message is its body. */
 export class Refusal extends Error {
@@ -39,7 +36,7 @@ export async function admit(request: IncomingMessage, { hosts, credential }: Acc
   const { host = '', authorization = '' } = request.headers
   const refusal = (status: number, message: string, headers = {}): Refusal =>
     new Refusal(status, message, { ...headers, connection: 'close' })
-  // Comes first, so that a page that rebinds its name cannot ask the user for the password.
+  // The host is checked first, so that a DNS rebinding attack cannot prompt the user for the password.
   if (!hosts.includes(host.toLowerCase())) throw refusal(403, `Unknown host. Use http://${hosts[0]}/.`)
   const given = Buffer.from(/^Basic +(\S+)$/i.exec(authorization)?.[1] ?? '', 'base64')
   if (!timingSafeEqual(hash('sha256', given, 'buffer'), hash('sha256', credential, 'buffer')))
@@ -49,11 +46,13 @@ export async function admit(request: IncomingMessage, { hosts, credential }: Acc
   if (!METHODS.includes(request.method ?? ''))
     throw refusal(405, 'This server is read-only.', { allow: METHODS.join(', ') })
   let size = 0
-  for await (const chunk of request.iterator({ destroyOnReturn: false }))
-    if ((size += (chunk as Buffer).length) > MAX_BODY) throw refusal(413, 'The request body is too large.')
+  for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+    size += (chunk as Buffer).length
+    if (size > MAX_BODY) throw refusal(413, 'The request body is too large.')
+  }
 }
 
-/** The names in the path. They can be any bytes, so `URL` cannot parse it. @throws Refusal */
+/** Splits the path into names. They can be any bytes, so `URL` cannot parse the path. @throws Refusal */
 export function stepsOf({ url = '' }: IncomingMessage): string[] {
   const [path = ''] = url.split('?', 1)
   const decode = (step: string): string => {
@@ -76,11 +75,10 @@ export function depthOf({ headers: { depth = 'infinity' } }: IncomingMessage): 0
 
 /** @returns undefined for the whole file, also for several ranges @throws Refusal if the range is outside the file */
 export function rangeOf({ headers }: IncomingMessage, etag: string, size: number): ByteRange | undefined {
-  const { range: header, 'if-range': condition = etag } = headers
-  if (header === undefined || header.includes(',') || condition !== etag) return undefined
-  const { code, type, ranges } = parse(size, header)
-  if (type !== 'bytes' || (code & MALFORMED_RANGE) !== 0) return undefined
-  const [range] = ranges
-  if (range !== undefined) return { first: range.start, last: range.end }
-  throw new Refusal(416, 'The range is outside the file.', { 'content-range': `bytes */${size}` })
+  try {
+    return requestedRange(headers, etag, size)
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error
+    throw new Refusal(416, 'The range is outside the file.', { 'content-range': `bytes */${size}` })
+  }
 }

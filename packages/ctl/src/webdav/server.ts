@@ -14,7 +14,7 @@ import { admit, depthOf, METHODS, rangeOf, Refusal, stepsOf } from './request.ts
 
 const USER = 'ipfs'
 
-/** Each connection holds a few blocks, and a connection to the peer. */
+/** Connection limits. Each connection buffers a few blocks, and uses a connection to the peer. */
 const CONNECTIONS = { perCaller: 64, total: 64 }
 
 /** Stored pages can show stored images and media. They cannot run scripts, send forms or load from other hosts. */
@@ -26,11 +26,11 @@ const SECURITY_HEADERS = {
   // A browser also sends the password when another site embeds a file.
   'cross-origin-resource-policy': 'same-origin',
   'referrer-policy': 'no-referrer',
-  // Keeps plaintext off the disk.
+  // Disabling the cache keeps plaintext off the disk.
   'cache-control': 'no-store'
 }
 
-/** What a client needs to connect. */
+/** The URL and the credentials that a client needs to connect. */
 export interface Login {
   readonly url: string
   readonly user: string
@@ -40,7 +40,7 @@ export interface Login {
 interface Reply {
   readonly status: number
   readonly headers: OutgoingHttpHeaders
-  /** Not started for `HEAD`. */
+  /** The response body, which is never read for `HEAD`. */
   readonly body?: AsyncIterable<Uint8Array | string>
 }
 
@@ -114,7 +114,8 @@ function fileReply(request: IncomingMessage, name: string, file: FileResource): 
   async function* body(): AsyncGenerator<Uint8Array, void, void> {
     let size = 0
     for await (const bytes of file.read(length === file.size ? undefined : range)) {
-      if ((size += bytes.length) > length) break
+      size += bytes.length
+      if (size > length) break
       yield bytes
     }
     if (size !== length) throw invalid('the file does not have its declared size')

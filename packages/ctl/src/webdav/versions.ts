@@ -14,22 +14,22 @@ import type { Globals } from '../globals.ts'
 import { explain, presented } from '../snapshot-errors.ts'
 import type { Served, Warn } from './interface.ts'
 
-/** Versions in memory. Each has its index and one page. */
+/** Maximum number of versions in memory. Each caches its index and one page. */
 const MAX_OPEN = 16
 
 /** An alias, and how to read it. */
 export interface AliasSource extends LocateOptions {
   readonly client: ClusterClient
   readonly io: CommandContext<Globals>
-  /** As the user has typed it. */
+  /** The name of the alias, as the user typed it. */
   readonly name: string
-  /** Ends with the server. */
+  /** Aborts when the server stops. */
   readonly signal: AbortSignal
   readonly onWarning: Warn
 }
 
 /**
- * The content of one version. If that is a single file, it has the name of the alias.
+ * The content of one version. A single file is served under the name of the alias.
  *
  * @param version - a number or an ID. Defaults to the version that is current now
  * @throws like `locate`
@@ -55,7 +55,7 @@ async function asDirectory(tree: Served, { name, signal: end }: AliasSource): Pr
   }
 }
 
-/** Clients date an entry without a time 1901 or 1970. */
+/** Gives `time` to entries without a stored time, which clients would otherwise date to 1901 or 1970. */
 function withDefaultTime(served: Served, time: Date): Served {
   return {
     async find(steps, signal) {
@@ -74,7 +74,7 @@ function withDefaultTime(served: Served, time: Date): Served {
 /** A directory for each version that has reached its replicas, such as `2026-01-05T023000Z_7-3f9a1c`. */
 export class AllVersions implements Served {
   readonly #source: AliasSource
-  /** By the names of their directories. */
+  /** The versions by the names of their directories. */
   #versions = new Map<string, AliasVersion>()
   readonly #open = new LRUCache<string, Promise<Served>>({ max: MAX_OPEN })
 
@@ -125,7 +125,7 @@ export class AllVersions implements Served {
   }
 }
 
-/** Has no colon, which some file systems refuse. */
+/** Returns the directory name of a version. It contains no colon, which some file systems refuse. */
 function directoryOf({ created, version }: AliasVersion): string {
   return `${new Date(created.toMilliseconds()).toISOString().replaceAll(/:|\.\d+/g, '')}_${version}`
 }

@@ -4,7 +4,7 @@ import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { rowsOf, run } from '../run.ts'
+import { ctlAt, rowsOf, run } from '../run.ts'
 
 const served = new ServedPeer()
 let directory: string
@@ -15,10 +15,8 @@ beforeAll(async () => {
 afterAll(() => removeDirectory(directory))
 
 /** Runs a command with a token, or as the administrator. */
-function ctl(line: string, token?: string, terminal?: Parameters<typeof run>[2]): ReturnType<typeof run> {
-  const login = token === undefined ? ['--force-http', '--basic-auth', 'root:secret'] : []
-  return run(['--host', served.restAddress, ...login, ...line.split(' ')], { CLUSTER_TOKEN: token ?? '' }, terminal)
-}
+const ctl = (line: string, token?: string, terminal?: Parameters<typeof run>[2]): ReturnType<typeof ctlAt> =>
+  ctlAt(served, line, { login: token === undefined ? undefined : [], env: { CLUSTER_TOKEN: token ?? '' }, terminal })
 
 async function outputOf(...args: Parameters<typeof ctl>): Promise<string> {
   const outcome = await ctl(...args)

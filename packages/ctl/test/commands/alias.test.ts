@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { run } from '../run.ts'
+import { ctlAt } from '../run.ts'
 
 /** The files `a`, `b` and `c`, which need no blocks. */
 const A = 'bafkqaalb'
@@ -19,14 +19,13 @@ beforeAll(async () => {
 })
 afterAll(() => removeDirectory(directory))
 
-async function ctl(line: string): Promise<{ status: number; text: string }> {
-  const connection = ['--host', served.restAddress, '--force-http', '--basic-auth', 'root:secret']
-  const { status, stdout, stderr } = await run([...connection, ...line.split(' ')])
+async function statusAndText(line: string): Promise<{ status: number; text: string }> {
+  const { status, stdout, stderr } = await ctlAt(served, line)
   return { status, text: stdout + stderr }
 }
 
 async function outputOf(line: string): Promise<string> {
-  const { status, text } = await ctl(line)
+  const { status, text } = await statusAndText(line)
   if (status !== 0) throw new Error(`${line}: ${text}`)
   return text.trim()
 }
@@ -45,7 +44,7 @@ it.each(['--archive', '-r'])('refuses an empty directory as the next version wit
   await mkdir(join(path, 'lost+found'), { recursive: true })
   await outputOf(`add ${flag} --alias ${name} --force --wait ${path}`)
   await outputOf(`add --alias ${name} --keep 1 --wait ${await file('photo')}`)
-  expect(await ctl(`add ${flag} --alias ${name} --wait ${path}`)).toEqual(failure(4, 'has no files'))
+  expect(await statusAndText(`add ${flag} --alias ${name} --wait ${path}`)).toEqual(failure(4, 'has no files'))
   expect(await read(name)).toBe('photo')
 })
 
@@ -57,7 +56,7 @@ it('publishes an alias, and moves its IPNS key to another one', async () => {
   expect(await outputOf('alias show named')).toContain(`IPNS name: ${path}`)
   expect(await outputOf(`alias publish named --export ${key}`)).toMatch(/ --key=named --sequence=\d{13} \/ipfs\//)
   expect((await stat(key)).mode & 0o777).toBe(0o600)
-  expect(await ctl(`alias publish named --export ${key}`)).toEqual(failure(1, 'file exists'))
+  expect(await statusAndText(`alias publish named --export ${key}`)).toEqual(failure(1, 'file exists'))
   expect(await outputOf('alias publish named --cancel')).toBe('')
   expect(await outputOf(`alias publish renamed --import ${key}`)).toBe(path)
   for (const name of ['named', 'renamed']) await outputOf(`alias rm ${name} --force`)
@@ -77,12 +76,12 @@ it('deploys, inherits settings, prunes, rolls back and removes', async () => {
   expect(await outputOf('alias show www')).toMatch(
     /\n\S+Z +4-\w+ +current +11 B +11 B +last +second.*\n\S+Z +3-\w+ +previous/
   )
-  expect(await ctl('alias rollback www 1')).toEqual(failure(2, 'no replicated version "1"'))
-  expect(await ctl('alias rm www')).toEqual(failure(1, 'with 2 versions. To confirm, add --force'))
-  expect(await ctl('alias rm www@4')).toEqual(failure(2, 'current version'))
+  expect(await statusAndText('alias rollback www 1')).toEqual(failure(2, 'no replicated version "1"'))
+  expect(await statusAndText('alias rm www')).toEqual(failure(1, 'with 2 versions. To confirm, add --force'))
+  expect(await statusAndText('alias rm www@4')).toEqual(failure(2, 'current version'))
   expect(await outputOf('alias rm www@3')).toContain(`trash restore ${cid}`)
   await outputOf('alias rm --force www')
-  expect(await ctl('get -o - @www')).toEqual(failure(2, 'does not exist'))
+  expect(await statusAndText('get -o - @www')).toEqual(failure(2, 'does not exist'))
 })
 
 it('changes one rule at a time, and nothing in a dry run', async () => {
@@ -96,14 +95,14 @@ it('changes one rule at a time, and nothing in a dry run', async () => {
 })
 
 it('does not list the checks of features that are not in use', async () => {
-  const { text } = await ctl('health checks --all')
+  const { text } = await statusAndText('health checks --all')
   expect(text).toMatch(/^ok +disk /m)
   expect(text).not.toMatch(/^ok +(denylist|history|tokens|untrusted|wildcard) /m)
 })
 
 it('keeps the current version while a new one is unavailable, and cancels that by a rollback', async () => {
   await outputOf(`alias set --wait stuck ${A}`)
-  expect(await ctl(`alias set --keep 1 --wait --wait-timeout 300ms stuck ${UNAVAILABLE}`)).toEqual(
+  expect(await statusAndText(`alias set --keep 1 --wait --wait-timeout 300ms stuck ${UNAVAILABLE}`)).toEqual(
     failure(62, 'The alias is unchanged')
   )
   expect(await read('stuck')).toBe('a')
@@ -115,23 +114,23 @@ it('keeps the current version while a new one is unavailable, and cancels that b
 it('unpins the current version only for a takedown, and then serves nothing until a rollback', async () => {
   await outputOf(`alias set --wait news ${A}`)
   const cid = await outputOf(`add -Q --alias news --wait ${await file('libel')}`)
-  expect(await ctl(`pin rm ${cid}`)).toEqual(failure(2, 'alias news'))
+  expect(await statusAndText(`pin rm ${cid}`)).toEqual(failure(2, 'alias news'))
   await outputOf(`denylist add --unpin ${cid}`)
-  expect((await ctl('get -o - @news')).status).toBe(2)
+  expect((await statusAndText('get -o - @news')).status).toBe(2)
   await outputOf('alias rollback --wait news')
   expect(await read('news')).toBe('a')
-  expect(await ctl(`alias set news ${cid}`)).toEqual(failure(2, 'on a denylist'))
+  expect(await statusAndText(`alias set news ${cid}`)).toEqual(failure(2, 'on a denylist'))
 })
 
 it('rejects invalid replication factors for pinned content too, because later versions inherit them', async () => {
   await outputOf(`alias set --wait factors ${A}`)
-  expect(await ctl(`alias set --rmin 3 --rmax 2 factors ${A}`)).toEqual(failure(2, 'larger than max'))
+  expect(await statusAndText(`alias set --rmin 3 --rmax 2 factors ${A}`)).toEqual(failure(2, 'larger than max'))
   await outputOf(`add --alias factors --wait ${await file('next')}`)
 })
 
 it('accepts only one of two concurrent deployments with the same condition', async () => {
   await outputOf(`alias set --wait race ${A}`)
-  const results = await Promise.all([B, C].map((cid) => ctl(`alias set --if ${A} race ${cid}`)))
+  const results = await Promise.all([B, C].map((cid) => statusAndText(`alias set --if ${A} race ${cid}`)))
   expect(results.filter(({ status }) => status !== 0)).toEqual([failure(2, `the request expects ${A}`)])
 })
 
@@ -140,12 +139,14 @@ it('confines a deploy token to the aliases and the quota of its user', async () 
   const other = await served.user()
   await outputOf(`alias set --wait site ${A}`)
   await outputOf(`--token ${ci.token} add --alias site --wait ${await file('own')}`)
-  expect((await ctl(`--token ${ci.token} add --alias site ${await file('x'.repeat(40))}`)).text).toContain(
+  expect((await statusAndText(`--token ${ci.token} add --alias site ${await file('x'.repeat(40))}`)).text).toContain(
     'quota exceeded'
   )
   expect([await read('site'), await read(`${ci.name}:site`)]).toEqual(['a', 'own'])
   for (const command of ['alias show ', 'alias rm --force ', 'alias rollback ', 'get -o - @'])
-    expect(await ctl(`--token ${other.token} ${command}${ci.name}:site`)).toEqual(failure(2, 'only its own aliases'))
+    expect(await statusAndText(`--token ${other.token} ${command}${ci.name}:site`)).toEqual(
+      failure(2, 'only its own aliases')
+    )
   expect((await other.rest('GET /aliases')).lines).toEqual([[]])
   const uploader = await served.user({}, { scope: 'add-only' })
   expect((await uploader.add('text', 'alias=site')).status).toBe(403)
@@ -183,7 +184,7 @@ it.each([
   ['add --alias bad --no-pin FILE', 2, 'Omit no-pin'],
   ['add --alias bad --redundancy standard FILE', 2, 'Select a policy']
 ])('refuses %s', async (line, status, text) => {
-  expect(await ctl(line.replace('FILE', await file('file')))).toEqual(failure(status, text))
+  expect(await statusAndText(line.replace('FILE', await file('file')))).toEqual(failure(status, text))
   expect(await outputOf('alias ls')).not.toContain('bad ')
 })
 
@@ -191,7 +192,7 @@ it('prints no CID with -Q for a site that is refused', async () => {
   const site = join(directory, 'site')
   await mkdir(site)
   await writeFile(join(site, '_redirects'), '/a /b 301!')
-  const refusal = await ctl(`add -Q -r --alias refused ${site}`)
+  const refusal = await statusAndText(`add -Q -r --alias refused ${site}`)
   expect(refusal).toEqual(failure(2, '_redirects'))
   expect(refusal.text).not.toMatch(/^Qm/m)
 })

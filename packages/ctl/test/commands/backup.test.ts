@@ -8,18 +8,19 @@ import type { Session } from '@ipfs-cluster/testing/http/access/served-peer'
 import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { until } from '@ipfs-cluster/testing/until'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
-import { run } from '../run.ts'
+import { ctlAt } from '../run.ts'
 
 const live = new ServedPeer()
 const rebuilt = new ServedPeer()
 const empty = new ServedPeer()
 
 let directory: string
-beforeAll(async () => void (directory = await temporaryDirectory()))
+beforeAll(async () => {
+  directory = await temporaryDirectory()
+})
 afterAll(() => removeDirectory(directory))
 
-const ctl = (line: string, peer = live, credentials = '--basic-auth root:secret'): ReturnType<typeof run> =>
-  run(`--host ${peer.restAddress} --force-http ${credentials} ${line}`.split(' '))
+const ctl = (line: string, peer = live): ReturnType<typeof ctlAt> => ctlAt(peer, line)
 const pinOf = (cid: string, peer = live): Promise<Pin | undefined> => peer.cluster.state.get(parseCid(cid))
 const statusOf = async (session: Session, request: string): Promise<number> => (await session.rest(request)).status
 const aliasOf = async (name: string, peer = live): Promise<string | undefined> =>
@@ -102,7 +103,9 @@ describe('a restore into the same cluster', () => {
   })
 
   it('brings back a removed alias with its versions, and merges into a live one without switching it', async () => {
-    const [, current] = [await deploy('removed'), await deploy('removed'), await deploy('live')]
+    await deploy('removed')
+    const current = await deploy('removed')
+    await deploy('live')
     const file = await backUp()
     await ctl('alias rm --force removed')
     await ctl('alias rm --force live')
@@ -232,7 +235,7 @@ describe('bad input', () => {
     const before = await readFile(file, 'utf8')
     const { token } = await live.user({ role: 'operator' })
     expect((await ctl(`backup export ${file}`, empty)).stderr).toContain('the peer has no pins')
-    expect((await ctl(`backup export ${file}`, live, `--token ${token}`)).status).toBe(2)
+    expect((await ctlAt(live, `backup export ${file}`, { login: ['--force-http', '--token', token] })).status).toBe(2)
     expect([await readFile(file, 'utf8'), (await stat(file)).mode & 0o777]).toEqual([before, 0o600])
     expect((await readdir(directory)).filter((name) => name.endsWith('.tmp'))).toEqual([])
   })

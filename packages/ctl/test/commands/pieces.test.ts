@@ -63,8 +63,10 @@ async function expectRestored(files: Files): Promise<void> {
   expect(differing('out', files)).toEqual([])
 }
 
-const loseObject = async (path: string): Promise<void> =>
-  void (served.tamper = corrupting((await encrypted.ciphertext(path)).subarray(40, 90)))
+const loseObject = async (path: string): Promise<void> => {
+  const ciphertext = await encrypted.ciphertext(path)
+  served.tamper = corrupting(ciphertext.subarray(40, 90))
+}
 
 describe('small files', () => {
   it('share compressed pieces, which a restore requests together', async () => {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import { rowsOf, run } from '../run.ts'
+import { ctlAt, rowsOf, run } from '../run.ts'
 
 const served = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
 let directory: string
@@ -13,9 +13,7 @@ beforeAll(async () => {
 })
 afterAll(() => removeDirectory(directory))
 
-function ctl(line: string): ReturnType<typeof run> {
-  return run(['--host', served.restAddress, '--force-http', '--basic-auth', 'root:secret', ...line.split(' ')])
-}
+const ctl = (line: string): ReturnType<typeof ctlAt> => ctlAt(served, line)
 
 async function outputOf(line: string): Promise<string> {
   const { status, stdout, stderr } = await ctl(line)

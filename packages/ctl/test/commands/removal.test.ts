@@ -9,14 +9,15 @@ import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-
 import { until } from '@ipfs-cluster/testing/until'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { DEFAULT_GRACE_PERIOD } from '../../../core/src/operations/pin/defaults.ts'
-import { run } from '../run.ts'
+import { ctlAt, run } from '../run.ts'
 
 const TRASH_RETENTION = 3_600_000
 const served = new ServedPeer({}, { trashRetention: TRASH_RETENTION })
 const VERSION = { document: { version: '1.1.6+ts.0.1.0' } }
 
-const ctl = (line: string, credentials = '--basic-auth root:secret'): ReturnType<typeof run> =>
-  run(`--host ${served.restAddress} --force-http ${credentials} ${line}`.split(' '))
+const ctl = (line: string): ReturnType<typeof ctlAt> => ctlAt(served, line)
+const ctlWithToken = (line: string, token: string): ReturnType<typeof ctlAt> =>
+  ctlAt(served, line, { login: ['--force-http', '--token', token] })
 const isPinned = (cid: string): Promise<boolean> => served.cluster.state.has(parseCid(cid))
 const outcome = (status: number, stderr: string): Record<string, unknown> => ({
   status,
@@ -64,7 +65,7 @@ describe('pin rm', () => {
   it('keeps the pin of a user on every API, unless it is forced', async () => {
     const user = await served.user()
     const cid = await add(user)
-    await ctl(`pin rm --dry-run ${cid}`, `--token ${user.token}`)
+    await ctlWithToken(`pin rm --dry-run ${cid}`, user.token)
     await ctl(`pin add ${cid}`)
     expect(await ctl(`pin rm --dry-run ${cid}`)).toMatchObject(outcome(0, `would stay pinned for ${user.name}`))
     expect(await ctl(`pin rm --wait ${cid}`)).toMatchObject(outcome(0, `stays pinned for ${user.name}`))
@@ -169,7 +170,7 @@ describe('trash', () => {
   it('lists the versions of a removed alias until the end of the trash, not of the grace period', async () => {
     const owner = await served.user()
     await add(owner, 'alias=nightly')
-    expect(await ctl('alias rm --force nightly', `--token ${owner.token}`)).toMatchObject({ status: 0 })
+    expect(await ctlWithToken('alias rm --force nightly', owner.token)).toMatchObject({ status: 0 })
     const [{ removed, due }] = (await owner.rest('GET /trash')).lines
     expect(Date.parse(due) - Date.parse(removed)).toBeGreaterThanOrEqual(DEFAULT_GRACE_PERIOD + TRASH_RETENTION - 1000)
   })
@@ -183,7 +184,7 @@ describe('trash', () => {
     await until('the pin is released', async () => !(await served.root.proxy('pin/ls')).text.includes(cid))
     expect((await bob.rest('GET /trash')).status).toBe(204)
     expect((await bob.rest(`POST /trash/${cid}/restore`)).status).toBe(404)
-    expect(await ctl('trash restore --all', `--token ${alice.token}`)).toMatchObject(outcome(0, 'Restored 1 of 1 pin.'))
+    expect(await ctlWithToken('trash restore --all', alice.token)).toMatchObject(outcome(0, 'Restored 1 of 1 pin.'))
     expect((await alice.rest('GET /allocations')).lines).toMatchObject([{ cid, name: 'thesis' }])
   })
 
@@ -195,7 +196,7 @@ describe('trash', () => {
     await bob.rest(`POST /pins/${shared}`)
     for (const cid of [own, shared]) await alice.rest(`DELETE /pins/${cid}`)
     expect((await bob.rest(`POST /trash/${own}/restore`)).status).toBe(404)
-    expect(await ctl('trash restore --all', `--token ${alice.token}`)).toMatchObject(outcome(0, 'Restored 1 of 1 pin.'))
+    expect(await ctlWithToken('trash restore --all', alice.token)).toMatchObject(outcome(0, 'Restored 1 of 1 pin.'))
     expect((await alice.rest('GET /allocations')).lines).toMatchObject([{ cid: own }])
     expect((await alice.rest('GET /trash')).status).toBe(204)
   })

@@ -146,6 +146,11 @@ describe('an encrypted directory of another version', () => {
     expect(await versionsOf(alias)).toHaveLength(2)
   })
 
+  it('is refused by name if it has format 2', async () => {
+    await publish({ index: (text) => text.replace(/ \d+\n/, ' 2\n') })
+    expect(await run(READS[0]!)).toMatchObject({ status: 1, stderr: expect.stringContaining('has format 2') })
+  })
+
   it('gets no version from a job that has written format 1 with only a public key', async () => {
     await publishOlder()
     const record = { isEncrypted: true, counter: 1, recipients: [], shared: [], canceled: [] }

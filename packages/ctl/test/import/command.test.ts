@@ -8,7 +8,7 @@ import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
-import { run } from '../run.ts'
+import { ctlAt, run } from '../run.ts'
 import { carOf, newLeaf } from './cars.ts'
 
 const served = new ServedPeer()
@@ -22,17 +22,15 @@ const urlOf = ({ port }: CannedPeer): string => `http://127.0.0.1:${port}`
 const pinOf = (cid: CID | string): Promise<Pin> => served.cluster.pinGet(CID.parse(String(cid)))
 const expires = async (cid: string): Promise<boolean> => !(await pinOf(cid)).expireAt.isZero
 
-function ctl(words: string, lines: readonly (CID | string)[] = [], token = ''): ReturnType<typeof run> {
+function ctlWithInput(words: string, lines: readonly (CID | string)[] = [], token = ''): ReturnType<typeof run> {
   const env = { CLUSTER_CREDENTIALS: 'root:secret', CLUSTER_TOKEN: token, CLUSTER_IMPORT_AUTH: SECRET }
-  return run(['--host', served.restAddress, '--force-http', ...words.trim().split(' ')], env, {
-    stdin: lines.join('\n')
-  })
+  return ctlAt(served, words.trim(), { login: ['--force-http'], env, terminal: { stdin: lines.join('\n') } })
 }
 
 /** Imports lines, or the source in the flags. Returns the JSON summary with the outcome. */
 async function imported(flags: string, lines: readonly (CID | string)[] = [], token = ''): Promise<object> {
   const from = flags.includes('--from') ? '' : '--from - '
-  const { stdout, stderr, status } = await ctl(`--enc json pin import ${from}${flags}`, lines, token)
+  const { stdout, stderr, status } = await ctlWithInput(`--enc json pin import ${from}${flags}`, lines, token)
   expect(stdout + stderr).not.toContain(SECRET)
   return { status, stderr, ...JSON.parse(stdout || '{}') }
 }
@@ -63,7 +61,9 @@ describe('import', () => {
       JSON.stringify({ cid: sharded, type: 'meta-pin', mode: 'direct', replication_factor_min: 9, metadata }),
       JSON.stringify({ cid: shard, type: 'shard-pin' })
     ]
-    expect((await ctl('pin import --from - --dry-run', lines)).stdout).toContain(`would add ${named} two words\n`)
+    expect((await ctlWithInput('pin import --from - --dry-run', lines)).stdout).toContain(
+      `would add ${named} two words\n`
+    )
     expect(await imported('--wait', lines)).toMatchObject({ status: 0, listed: 4, added: 4, complete: 4 })
     expect(await Promise.all([named, direct, both, sharded].map(pinOf))).toMatchObject([
       { name: 'two words' },
@@ -73,14 +73,17 @@ describe('import', () => {
     ])
     expect(Object.keys((await pinOf(sharded)).metadata!).sort()).toEqual(['app', 'imported', 'imported-from:stdin'])
     const audited = served.audited.length
-    expect(await ctl('pin import --from - --quiet', lines)).toEqual({ status: 0, stdout: '', stderr: '' })
+    expect(await ctlWithInput('pin import --from - --quiet', lines)).toEqual({ status: 0, stdout: '', stderr: '' })
     expect(served.audited).toHaveLength(audited)
     expect(await imported('', [direct])).toMatchObject({ status: 0, updated: 1 })
     expect(await pinOf(direct)).toMatchObject({ mode: 'recursive' })
   })
 
   it('prints a few short errors for a file with many invalid lines', async () => {
-    const { status, stderr } = await ctl('pin import --from -', [newCid(), ...Array<string>(50).fill('x'.repeat(1000))])
+    const { status, stderr } = await ctlWithInput('pin import --from -', [
+      newCid(),
+      ...Array<string>(50).fill('x'.repeat(1000))
+    ])
     expect({ status, stderr }).toMatchObject(failure(1, '50 invalid entries'))
     expect(stderr.length).toBeLessThan(2000)
   })
@@ -164,11 +167,11 @@ describe('--prune', () => {
     await imported('--label a', [kept, earlier, adopted, shared])
     await imported('--label b', [kept, shared])
     await served.root.rest(`POST /pins/${derived}?pin-update=${adopted}`)
-    await ctl(`pin set --metadata imported- ${adopted}`)
+    await ctlWithInput(`pin set --metadata imported- ${adopted}`)
     expect(await imported('--label a --prune --force', [kept])).toMatchObject({ status: 0, pruned: 0, updated: 1 })
     expect(await imported('--label b --prune --force', [kept])).toMatchObject({ status: 0, pruned: 1 })
     expect(await Promise.all([earlier, adopted, derived, shared].map(expires))).toEqual([false, false, false, true])
-    await ctl(`pin set --expire-in 1h ${shared}`)
+    await ctlWithInput(`pin set --expire-in 1h ${shared}`)
     await imported('--label a', [shared])
     expect(await expires(shared)).toBe(true)
   })

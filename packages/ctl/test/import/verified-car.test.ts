@@ -10,7 +10,7 @@ import { newLeaf } from './cars.ts'
 
 const a = newLeaf()
 const b = newLeaf()
-const stranger = newLeaf()
+const unrelated = newLeaf()
 const inline = CID.createV1(0x71, identity.digest(cborBlock([b.cid]).data))
 const inner = cborBlock([a.cid, inline])
 const root = cborBlock([inner.cid, a.cid])
@@ -31,7 +31,7 @@ function* endless(first: Block[], next: () => Block): Generator<Block> {
 it('copies exactly the DAG from blocks in any order, and rejects any incomplete selection', async () => {
   const expected = [...DAG.map(({ cid }) => cid), inline].map(String).sort()
   await fc.assert(
-    fc.asyncProperty(fc.shuffledSubarray([...DAG, ...DAG, stranger]), async (blocks) => {
+    fc.asyncProperty(fc.shuffledSubarray([...DAG, ...DAG, unrelated]), async (blocks) => {
       const isComplete = DAG.every((block) => blocks.includes(block))
       expect(await copy(blocks).catch(String)).toEqual(isComplete ? expected : expect.stringContaining('incomplete'))
     })

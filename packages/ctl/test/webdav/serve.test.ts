@@ -45,7 +45,11 @@ async function serve(...words: string[]) {
     env: { HOME: served.home },
     stdin: new PassThrough(),
     stdout: { write: printed.resolve },
-    stderr: { write: (text: string) => void (warnings += text) }
+    stderr: {
+      write(text: string) {
+        warnings += text
+      }
+    }
   })
   const failed = exited.then(() => Promise.reject(new Error(warnings)))
   const login = JSON.parse(await Promise.race([printed.promise, failed])) as Login

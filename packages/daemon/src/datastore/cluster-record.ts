@@ -1,6 +1,6 @@
 /**
- * Detects that a published configuration now describes another cluster. Its peer would otherwise merge both pinsets. The
- * peer directory therefore has a record of the cluster that its datastore belongs to.
+ * Detects that a published configuration now describes another cluster, in which case the peer would merge both
+ * pinsets. To detect that, the peer directory stores a record of the cluster that its datastore belongs to.
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -13,11 +13,11 @@ import type { Logger } from '@ipfs-cluster/runtime'
 
 export const CLUSTER_RECORD = 'cluster.json'
 
-/** The marks of a cluster. Its secret is none, because it can be rotated. */
+/** The values that identify a cluster. The secret is not among them, because it can be rotated. */
 export interface ClusterRecord {
   /** `consensus.crdt.cluster_name`. */
   readonly name: string
-  /** Empty if the configuration trusts all peers, or none. */
+  /** The trusted peers. Empty if the configuration trusts all peers, or none. */
   readonly trusted: readonly PeerId[]
 }
 
@@ -49,13 +49,15 @@ export async function readRecord(directory: PeerDirectory, fallback: ClusterReco
   return { name, trusted: [...new Set([...trusted, ...facts.trusted])] }
 }
 
-/** @param former - the record of the same cluster. Its list stays while the configuration has none */
+/**
+ * @param former - the earlier record of the same cluster. Its trusted peers are kept while the configuration lists none
+ */
 export function saveRecord(directory: PeerDirectory, current: ClusterRecord, former?: ClusterRecord): Promise<void> {
   const trusted = current.trusted.length > 0 ? current.trusted : (former?.trusted ?? [])
   return writeFileAtomic(join(directory.path, CLUSTER_RECORD), `${JSON.stringify({ ...current, trusted })}\n`, 0o600)
 }
 
-/** Warns at each start of a peer whose remote configuration describes another cluster than its datastore. */
+/** Warns at each start of a peer whose remote configuration describes a different cluster than its datastore. */
 export async function warnIfReplaced(
   { config, directory }: Pick<PeerConfig, 'config' | 'directory'>,
   log: Logger

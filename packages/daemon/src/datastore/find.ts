@@ -8,29 +8,29 @@ import type { GoEngine } from '@ipfs-cluster/go-datastores'
 
 const OWN_DIRECTORY = 'leveldb'
 
-/** Left by a Go peer that failed to start, by `mkfs`, and by this program. */
+/** Matches the files that are not data: leftovers of a Go peer that failed to start, of `mkfs`, and of this program. */
 const NO_DATA = /^(LOCK|lost\+found|leveldb(\..*)?|.*MIGRATED\.txt.*)$/
 
 /** Engines of the Go release whose content is migrated to LevelDB. */
 export const GO_ENGINES = ['pebble', 'badger3', 'badger'] as const satisfies readonly GoEngine[]
 
-/** A datastore of a Go peer in another engine than LevelDB. */
+/** A datastore of a Go peer in an engine other than LevelDB. */
 export interface GoDatastore {
   readonly engine: GoEngine
   readonly location: string
 }
 
-/** The datastore of a peer, and others in its directory. */
+/** The datastore of a peer, and the other datastores in its directory. */
 export interface FoundDatastore {
   /** Directory of the LevelDB database, which may not exist yet. */
   readonly location: string
   /** The same directory as written in a configuration: relative to the directory of the peer if possible. */
   readonly directory: string
-  /** The datastore that the configuration names or that has the data, if it is not LevelDB. */
+  /** The datastore that the configuration names or that contains the data, if it is not LevelDB. */
   readonly named?: GoDatastore
   /** True if the LevelDB database exists. */
   readonly exists: boolean
-  /** True if the LevelDB database does not exist, and {@link named} has data. */
+  /** True if the LevelDB database does not exist, and {@link named} contains data. */
   readonly mustMigrate: boolean
   /** Directories of other datastores with data. */
   readonly unused: readonly string[]
@@ -40,8 +40,8 @@ export interface FoundDatastore {
  * Finds the datastore of a peer. Only LevelDB is used: another engine that the configuration names has to be migrated,
  * unless the LevelDB database exists already.
  *
- * @throws ConfigError if the configuration names no engine, or several; ClusterError `ERR_STORE_LOST` if it names an
- *   empty one, and several others have data
+ * @throws ConfigError if the configuration names no engine, or several; ClusterError `ERR_STORE_LOST` if the named
+ *   datastore is empty, and several others contain data
  */
 export async function findDatastore({
   config,
@@ -80,7 +80,10 @@ export function copiesOf(folder: string): [inside: string, sibling: string] {
   return [join(folder, OWN_DIRECTORY), `${folder}.${OWN_DIRECTORY}`]
 }
 
-/** The configured engine, unless it has no data and another one has: deployment tools regenerate the configuration. */
+/**
+ * Returns the configured engine, unless it is empty and another engine contains data. That happens when deployment
+ * tools regenerate the configuration.
+ */
 async function engineWithData(config: ServiceConfig, at: (path: string) => string): Promise<GoEngine | 'leveldb'> {
   const configured = datastoreOf(config)
   const location = at(config.datastore[configured]?.folder ?? configured)

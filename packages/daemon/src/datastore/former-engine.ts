@@ -1,9 +1,9 @@
 /**
- * Keeps the datastore of a Go peer and its LevelDB copy from diverging in silence, when a template selects the former
+ * Keeps the datastore of a Go peer and its LevelDB copy from diverging unnoticed, when a template selects the former
  * engine again (docs/dev/decisions/0022-go-datastore-migration.md#rollback).
  *
- * A *marker* in the former datastore makes the Go release refuse it. A record in the LevelDB directory has a fingerprint
- * of that datastore, which reveals a change after the marker was deleted.
+ * A *marker* in the former datastore makes the Go release refuse it. A record in the LevelDB directory stores a
+ * fingerprint of that datastore, which reveals a change after the marker was deleted.
  */
 import { createHash } from 'node:crypto'
 import { readFile, rm, stat } from 'node:fs/promises'
@@ -21,7 +21,10 @@ const NOTE_FILE = 'MIGRATED.txt'
 
 const HINT = `outdated-datastore-read-${NOTE_FILE}-in-its-directory`
 
-/** Each engine expects a number in place of the hint. It fails before it changes any data, and prints the hint. */
+/**
+ * The names of the marker files. Each engine expects a number in place of the hint, so it fails before it changes any
+ * data, and prints the hint.
+ */
 const MARKERS: Record<GoEngine, string> = {
   pebble: `marker.format-version.999999.${HINT}`,
   badger3: `${HINT}.mem`,
@@ -68,7 +71,7 @@ export async function saveFormerEngine(
   await writeFileAtomic(file, text, 0o600)
 }
 
-/** Makes the Go release refuse a datastore, also an empty one. @param folder - that of the LevelDB database */
+/** Makes the Go release refuse a datastore, even an empty one. @param folder - the directory of the LevelDB database */
 export async function markOutdated(former: GoDatastore, folder: string): Promise<void> {
   const note = join(former.location, NOTE_FILE)
   const text = noteOf(former, folder)
@@ -98,8 +101,8 @@ export async function findReopened(directory: PeerDirectory, found: FoundDatasto
 }
 
 /**
- * Checks that no other datastore has changes that the one in use lacks. A follower passes, because it makes no changes
- * of its own, and fetches those that it has missed.
+ * Checks that no other datastore contains changes that the active one lacks. A follower always passes, because it makes
+ * no changes of its own, and fetches the changes that it has missed.
  *
  * @throws ClusterError `ERR_DATASTORE_OUTDATED`
  */
@@ -147,7 +150,7 @@ Without it, the Go release would start here, and lack all changes since the migr
 `
 }
 
-/** Copying a directory keeps the names and sizes of its files, but a write by any engine changes them. */
+/** Hashes the names and sizes of the files. Copying a directory keeps them, but a write by any engine changes them. */
 async function fingerprintOf(location: string): Promise<string> {
   const hash = createHash('sha256')
   for (const name of (await goFilesIn(location)).sort()) {

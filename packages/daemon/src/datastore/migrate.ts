@@ -19,7 +19,7 @@ const PROGRESS_INTERVAL = 5000
  * bring back removed pins.
  *
  * @param to - directory of the new database
- * @param directory - that of the peer
+ * @param directory - the peer directory
  * @throws UnreadableDatastoreError if the datastore is damaged or has an unknown format; ClusterError
  *   `ERR_DATASTORE_FULL` if the disk is full
  */
@@ -65,7 +65,7 @@ async function copyAll(from: GoDatastore, to: string, log: Logger, { signal }: A
   let loggedAt = performance.now()
   try {
     await store.open()
-    // Marks the database as one of this release, see isOwnDatabase.
+    // This write marks the database as created by this release. See isOwnDatabase.
     store.highWaterMark.write('0')
     for (const changes of readGoDatastore(from.engine, from.location)) {
       signal?.throwIfAborted()

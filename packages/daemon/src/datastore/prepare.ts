@@ -21,7 +21,10 @@ import { migrateDatastore, moveDatabase } from './migrate.ts'
 
 const SERVICE = 'ipfs-cluster-service'
 
-/** Marker file in a datastore that was created without the pinset of a Go peer, written once it has a pinset. */
+/**
+ * The marker file in a datastore that was created without the pinset of a Go peer. It is written once the datastore
+ * contains a pinset.
+ */
 const COMPLETE = 'PINSET-COMPLETE'
 
 /** The parts of a configuration that locate a datastore. */
@@ -33,7 +36,7 @@ export interface PreparedDatastore {
   readonly location: string
   /** Why the pinset of a Go peer could not be migrated; absent if nothing is missing. */
   readonly missing?: ClusterError
-  /** Must be called when the datastore has a pinset. Until then, each start retries the migration. */
+  /** Must be called once the datastore contains a pinset. Until then, each start retries the migration. */
   readonly confirm: () => Promise<void>
 }
 
@@ -81,7 +84,7 @@ async function warnIfReopened(found: FoundDatastore, { directory }: DatastoreCon
   )
 }
 
-/** @returns true if a provisional datastore has a pinset by now, and was moved to its final place */
+/** @returns true if a provisional datastore now contains a pinset, and was moved to its final place */
 async function moveIntoPlace(provisional: string, location: string): Promise<boolean> {
   try {
     await access(join(provisional, COMPLETE))
@@ -138,7 +141,7 @@ async function retireFormerEngine(found: FoundDatastore, context: DatastoreConte
   if (former === undefined) return
   // The operator may have deleted a datastore that the configuration no longer names.
   if (named === undefined && (await goFilesIn(former.location)).length === 0) return
-  // A Go follower catches up from any datastore, and its owner cannot change the published configuration.
+  // A Go follower catches up from any datastore, and its operator cannot change the published configuration.
   if (!config.cluster.followerMode) await mark(former, found, log)
   const wasUpdated = recorded?.isConfigUpdated ?? false
   const isUpdated = named !== undefined && (await selectLeveldb(named, found, wasUpdated, context, log))
@@ -157,10 +160,10 @@ async function mark(former: GoDatastore, { directory: folder }: FoundDatastore, 
 }
 
 /**
- * Writes LevelDB into service.json, so that a Go peer in this directory continues with the same data. Does so only once,
- * because a deployment tool would otherwise restore the file and restart the peer in each of its runs.
+ * Writes LevelDB into service.json, so that a Go peer in this directory continues with the same data. Does so only
+ * once, because a deployment tool would otherwise restore the file and restart the peer in each of its runs.
  *
- * @returns true if it has changed the file
+ * @returns true if the file was changed
  */
 async function selectLeveldb(
   { engine }: GoDatastore,

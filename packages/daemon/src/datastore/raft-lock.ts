@@ -10,8 +10,8 @@ import { isVolume } from '@ipfs-cluster/datastore'
  * volume. The peer directory must be locked.
  *
  * @returns undefined if the lock of the peer directory suffices
- * @throws ClusterError `ERR_DIRECTORY_LOCKED` or `ERR_DATASTORE_LOCKED` if it is in use, `ERR_FILE_ACCESS` if it is not
- *   writable
+ * @throws ClusterError `ERR_DIRECTORY_LOCKED` or `ERR_DATASTORE_LOCKED` if the directory is in use, `ERR_FILE_ACCESS`
+ *   if it is not writable
  */
 export async function lockRaftDirectory({
   config,

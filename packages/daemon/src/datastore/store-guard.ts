@@ -1,10 +1,11 @@
 /**
- * Detects a data directory that is not the one that this peer used last: missing, empty, restored from an older copy, or
- * from another peer. Such a directory is consistent in itself, so the evidence has to be outside it.
+ * Detects a data directory that is not the one that this peer used last: missing, empty, restored from an older copy,
+ * or from another peer. Such a directory is consistent in itself, so the evidence has to be outside it.
  *
- * Each directory has a *stamp* with a random ID and a generation, and the peer directory has a copy of all stamps. The
- * generation increases at the start, every minute and at the stop, in the directories first. A crash in between therefore
- * never makes one look older. A directory with data but without a stamp was created by the Go release, or by a repair.
+ * Each directory contains a *stamp* with a random ID and a generation, and the peer directory stores a copy of all
+ * stamps. The generation increases at the start, every minute and at the stop, in the directories first. A crash in
+ * between therefore never makes a directory look older. A directory with data but without a stamp was created by the Go
+ * release, or by a repair.
  */
 import { randomUUID } from 'node:crypto'
 import { readdir, readFile, rm, rmdir } from 'node:fs/promises'
@@ -19,10 +20,10 @@ import { findDatastore } from './find.ts'
 const STAMP_FILE = 'STAMP'
 const STAMPS_FILE = 'stores.json'
 
-/** Milliseconds between two generations. A copy from the last one before a crash is not detected. */
+/** Milliseconds between two generations. A copy that was made in the last interval before a crash is not detected. */
 export const STAMP_INTERVAL = 60_000
 
-/** `pinset` is the datastore of a CRDT peer, and `cache` that of a Raft peer. */
+/** `pinset` is the datastore of a CRDT peer, and `cache` is the datastore of a Raft peer. */
 type StoreName = 'pinset' | 'cache' | 'raft' | 'records'
 
 interface Stamp {
@@ -36,11 +37,11 @@ type Consensus = ServiceConfigInit['consensus']
 interface Stamps extends Partial<Record<StoreName, Stamp | undefined>> {
   /** The consensus of the last run. */
   consensus?: Consensus | undefined
-  /** The consensus that the operator has chosen since. */
+  /** The consensus that the operator has chosen since the last run. */
   chosen?: Consensus | undefined
 }
 
-/** `hidden`: the pinset in use is that of the other consensus. */
+/** The problem of a store. `hidden` means that the current pinset is stored for the other consensus. */
 type Fault = 'missing' | 'older' | 'foreign' | 'hidden'
 
 const NAMES: Record<Consensus, string> = { crdt: 'CRDT', raft: 'Raft' }
@@ -74,7 +75,7 @@ export class StoreGuard {
     this.#stamps = stamps
   }
 
-  /** Changes nothing. @throws the errors of {@link findDatastore} */
+  /** Reads the stamps, and changes nothing. @throws the errors of {@link findDatastore} */
   static async open({ config, directory }: Pick<PeerConfig, 'config' | 'directory'>): Promise<StoreGuard> {
     const { location } = await findDatastore({ config, directory })
     const { raft } = config.consensus
@@ -85,7 +86,7 @@ export class StoreGuard {
     return new StoreGuard(directory.path, { ...own, records: join(directory.path, 'records') }, stamps)
   }
 
-  /** Explains how to carry the pins over, if the last run had the other consensus. */
+  /** Explains how to carry the pins over, if the last run used the other consensus. */
   get switchWarning(): string | undefined {
     const { consensus: last = this.#consensus } = this.#stamps
     return last === this.#consensus ? undefined : switchWarning(this.#directory, last)
@@ -108,7 +109,7 @@ export class StoreGuard {
   }
 
   /**
-   * For commands that read the pinset, which must not report a lost or hidden one as empty.
+   * Checks the pinset for commands that read it. They must not report a lost or hidden pinset as empty.
    *
    * @param isChosen - true if the operator has named the consensus for this command
    * @throws ClusterError `ERR_STORE_LOST`
@@ -143,7 +144,8 @@ export class StoreGuard {
     for (const [name, location] of this.#stores())
       if (name !== 'records') await rm(join(location, STAMP_FILE), { force: true })
     await rm(join(this.#directory, CLUSTER_RECORD), { force: true })
-    // Go's scripts expect no Raft directory after a cleanup, and only the stamp has kept it.
+    // Scripts for the Go release expect no Raft directory after a cleanup, and only the stamp has kept it from being
+    // removed.
     if (this.#locations.raft !== undefined) await rmdir(this.#locations.raft).catch(() => {})
   }
 
@@ -190,8 +192,8 @@ export class StoreGuard {
 }
 
 /**
- * Records that the operator has chosen a consensus, so that the peer starts with it although the other one has the
- * pinset. The directory must be locked.
+ * Records that the operator has chosen a consensus, so that the peer starts with it although the pinset is stored for
+ * the other consensus. The directory must be locked.
  *
  * @returns a warning with the commands that carry the pins over; undefined if the consensus stays the same
  */

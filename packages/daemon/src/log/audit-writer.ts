@@ -5,16 +5,19 @@ import { messageOf, RepeatingTask, WorkerStats } from '@ipfs-cluster/runtime'
 import type { CounterGroup, Logger, Startable } from '@ipfs-cluster/runtime'
 import { during } from '../failure.ts'
 
-/** Characters that may wait for a slow disk. */
+/** The maximum number of characters to buffer for a slow disk. */
 const MAX_WAITING = 4 * 1024 * 1024
 
-/** Characters of a field whose text a client can choose. */
+/** The maximum length of a field whose text a client can choose. */
 const MAX_FIELD = 512
 
 /** Milliseconds between two reports of dropped events. */
 const INTERVAL = 60_000
 
-/** Failures without valid credentials per interval. Anyone can cause them, so they must not displace other events. */
+/**
+ * The maximum number of failures without valid credentials to log per interval. Anyone can cause them, so they must not
+ * displace other events.
+ */
 const MAX_ANONYMOUS = { file: 600, log: 10 }
 
 type DropReason = 'rate_limit' | 'overflow' | 'write_error'
@@ -27,7 +30,9 @@ export interface AuditWriterInit {
   readonly dropped?: CounterGroup | undefined
 }
 
-/** Writes the audit log as lines of JSON. It never delays a request: it drops events instead, and reports their number. */
+/**
+ * Writes the audit log as lines of JSON. It never delays a request: it drops events instead, and reports their number.
+ */
 export class AuditWriter implements Startable {
   readonly #init: AuditWriterInit
   readonly #dropped = new Map<DropReason, number>()
@@ -67,7 +72,9 @@ export class AuditWriter implements Startable {
   readonly write: AuditLog = (event, caller) => {
     const { path, log } = this.#init
     const isAnonymous = caller.user === undefined && event.status !== 200
-    if (isAnonymous && ++this.#anonymous > MAX_ANONYMOUS[path === '' ? 'log' : 'file']) this.#drop('rate_limit', 1)
+    if (isAnonymous) this.#anonymous++
+    const maxAnonymous = path === '' ? MAX_ANONYMOUS.log : MAX_ANONYMOUS.file
+    if (isAnonymous && this.#anonymous > maxAnonymous) this.#drop('rate_limit', 1)
     else if (path === '') log.info(formatEvent(event, caller))
     else if (this.#waiting.text.length >= MAX_WAITING) this.#drop('overflow', 1)
     else {
@@ -131,7 +138,7 @@ function formatEvent(
   })
 }
 
-/** Users paste tokens in place of IDs, names and paths, and error messages repeat them. */
+/** Redacts tokens, which users paste in place of IDs, names and paths, and which error messages then repeat. */
 function sanitize(text: string | undefined): string | undefined {
   return text === undefined ? undefined : escapeControls(redactTokens(text).slice(0, MAX_FIELD))
 }

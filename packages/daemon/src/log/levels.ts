@@ -1,4 +1,4 @@
-/** Levels by their severity. */
+/** The severity of each level. */
 const SEVERITIES = { debug: 0, info: 1, warn: 2, error: 3, dpanic: 4, panic: 5, fatal: 6 } as const
 
 export type Level = keyof typeof SEVERITIES
@@ -17,7 +17,7 @@ const VERBOSE_COMPONENTS: Readonly<Record<string, Level>> = {
   pebble: 'warn'
 }
 
-/** Stands for all components. */
+/** The name that stands for all components. */
 export const ALL = 'all'
 
 /** The component of the audit log. Its level is fixed, because the audited roles can change log levels. */
@@ -56,7 +56,7 @@ export interface LogLevelsRead {
   levels: LogLevels
   /** Components that were given twice; the last level counts. */
   duplicates: string[]
-  /** A malformed item; the levels must not be used then. */
+  /** A malformed item. If it is set, do not use the levels. */
   malformed?: string
 }
 
@@ -82,7 +82,7 @@ export function readLogLevels({ debug, loglevel }: { debug: boolean; loglevel: s
   return { levels: new LogLevels(levelNamed(given.get(ALL) ?? '') ?? 'info', byComponent), duplicates }
 }
 
-/** The level with a name in any case; undefined if there is none. */
+/** Returns the level with a name, ignoring case; undefined if there is none. */
 export function levelNamed(name: string): Level | undefined {
   const lower = name.toLowerCase()
   return Object.hasOwn(SEVERITIES, lower) ? (lower as Level) : undefined

@@ -6,7 +6,7 @@ import type { Level, LogLevels } from './levels.ts'
 import { RecentLines } from './recent-lines.ts'
 import { textLine } from './text-line.ts'
 
-/** Most buffered characters. */
+/** The maximum number of buffered characters. */
 const MAX_BUFFERED = 64 * 1024
 
 export interface LineLogInit {
@@ -23,7 +23,7 @@ export interface LineLogInit {
  * until the end of the turn, a warning, or the end of the process.
  */
 export class LineLog implements ComponentLogger, PeerLog {
-  /** Set once the peer traces requests: lines then have the IDs of trace and span. */
+  /** Set once the peer traces requests. Lines then include the trace ID and the span ID. */
   tracer: Tracer | undefined
   readonly #levels: LogLevels
   readonly #sink: TextSink

@@ -3,7 +3,7 @@ import type { LogLevels } from './levels.ts'
 import { LineLog } from './line-log.ts'
 import type { LineLogInit } from './line-log.ts'
 
-/** Formats that the Go release knows. Colours are not supported. */
+/** The formats that the Go release accepts. Colors are not supported. */
 const FORMATS = ['', 'color', 'nocolor', 'json']
 
 /** Opens the log of a program on standard error, in the format that `GOLOG_LOG_FMT` names: JSON or text. */

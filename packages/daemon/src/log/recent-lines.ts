@@ -3,7 +3,7 @@ import type { LogLine } from '@ipfs-cluster/api'
 /** Number of lines that are kept. */
 const SIZE = 1000
 
-/** Characters of a message that are kept. */
+/** The number of characters of a message that are kept. */
 const MAX_LENGTH = 2000
 
 /** The last lines of the log, for clients that read or follow it. */
@@ -16,13 +16,17 @@ export class RecentLines {
   push(line: LogLine): void {
     const { message } = line
     const isLong = message.length > MAX_LENGTH
-    // Copied, because a substring keeps the whole text in memory.
+    // The text is copied, because a substring would keep the whole message in memory.
     const kept = isLong ? { ...line, message: Buffer.from(message.slice(0, MAX_LENGTH)).toString() } : line
-    this.#ring[this.#count++ % SIZE] = kept
+    this.#ring[this.#count % SIZE] = kept
+    this.#count++
     for (const wake of this.#listeners) wake()
   }
 
-  /** Yields the lines, then new ones if `follow` is set. Those that a slow reader has missed are counted in one. */
+  /**
+   * Yields the kept lines, then new lines if `follow` is set. A slow reader gets one line that counts the lines it
+   * missed.
+   */
   async *read({ follow, signal }: { follow: boolean; signal: AbortSignal }): AsyncGenerator<LogLine> {
     let position = Math.max(0, this.#count - SIZE)
     let resume = (): void => {}

@@ -15,7 +15,7 @@ import { spanQueue } from './span-queue.ts'
 /** Value of `jaeger_agent_endpoint` in files that the Go release has written. */
 const DEFAULT_AGENT = '/ip4/0.0.0.0/udp/6831'
 
-/** Collector of the exporter, if none is set. */
+/** The collector that the exporter uses if none is set. */
 const DEFAULT_ENDPOINT = 'http://localhost:4318'
 
 /** Milliseconds for which spans are collected before they are sent. */
@@ -33,8 +33,8 @@ export interface TracerInit extends Omit<TracingConfig, 'enableTracing'> {
 }
 
 /**
- * Creates a tracer that sends its spans as OTLP over HTTP. The exporter also reads the variables `OTEL_EXPORTER_OTLP_…` of
- * this process: https://opentelemetry.io/docs/specs/otel/protocol/exporter/
+ * Creates a tracer that sends its spans as OTLP over HTTP. The exporter also reads the variables `OTEL_EXPORTER_OTLP_…`
+ * of this process: https://opentelemetry.io/docs/specs/otel/protocol/exporter/
  */
 export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonly service: Startable } {
   const { env, log, otlpEndpoint } = init
@@ -44,7 +44,7 @@ export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonl
   const target = URL.parse(endpointInEnv || otlpEndpoint) ?? DEFAULT_ENDPOINT
   const collector = isSetInEnv || otlpEndpoint === '' ? {} : { url: `${otlpEndpoint}/v1/traces` }
   if (!isSetInEnv && otlpEndpoint === '') warnOfAgent(init.jaegerAgentEndpoint, log)
-  // The URL in a variable may have a password.
+  // The URL in a variable is not logged, because it may contain a password.
   log.info(
     `sending traces to ${isSetInEnv ? 'the collector in OTEL_EXPORTER_OTLP_ENDPOINT' : redactUrl(otlpEndpoint || DEFAULT_ENDPOINT)}`
   )
@@ -80,7 +80,7 @@ function throughProxy(collector: string | URL, env: TracerInit['env']): { httpAg
   return { httpAgentOptions: { keepAlive: true, proxyEnv, ca, cert, key } }
 }
 
-/** Number in a variable; undefined if there is none. */
+/** Parses the number in a variable; undefined if there is none. */
 function numberIn(text: string = ''): number | undefined {
   const number = Number.parseFloat(text)
   return Number.isNaN(number) ? undefined : number

@@ -8,11 +8,14 @@ import type { Span, SpanAttributes, SpanInit, Tracer } from '@ipfs-cluster/runti
 const KINDS = { internal: SpanKind.INTERNAL, client: SpanKind.CLIENT, server: SpanKind.SERVER } as const
 
 export interface OtelTracerInit {
-  /** Clients are strangers: their trace is linked, and does not decide whether the request is sampled. */
+  /**
+   * True if clients are untrusted. A client's trace is then only linked, and does not decide whether the request is
+   * sampled.
+   */
   isPublic: boolean
 }
 
-/** Tracer over the API of OpenTelemetry. It uses no globals, so that each peer of a process has its own. */
+/** A tracer on the OpenTelemetry API. It uses no globals, so that each peer in a process gets its own tracer. */
 export class OtelTracer implements Tracer {
   readonly #tracer: ApiTracer
   readonly #init: OtelTracerInit

@@ -6,8 +6,8 @@ import { messageOf, WorkerStats } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 
 /**
- * Creates a queue that sends spans to a collector in batches, and drops them if the collector is down or slow. Logs when
- * exports begin to fail and when they succeed again: the SDK reports failures only to its global logger.
+ * Creates a queue that sends spans to a collector in batches, and drops them if the collector is down or slow. Logs
+ * when exports begin to fail and when they succeed again: the SDK reports failures only to its global logger.
  *
  * @param delay - milliseconds for which spans are collected before they are sent
  */

@@ -163,7 +163,11 @@ describe('the format of the log', () => {
 
   function lineIn(format: string): string {
     let text = ''
-    const stderr = { write: (line: string) => void (text += line) }
+    const stderr = {
+      write(line: string): void {
+        text += line
+      }
+    }
     const log = openLog(readLogLevels({ debug: false, loglevel: '' }).levels, {
       env: { GOLOG_LOG_FMT: format },
       stderr

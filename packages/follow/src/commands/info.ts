@@ -27,16 +27,16 @@ import { followerConfig } from '../template/follower-config.ts'
 import { loadTemplate } from '../template/load.ts'
 import { withScheme } from '../template/source.ts'
 
-/** What the files and the published configuration say about a follower. */
+/** The setup of a follower, read from its files and the published configuration. */
 interface Setup {
   readonly id: PeerId | undefined
   readonly config: ServiceConfig
   readonly connector: IpfsHttpInit & { nodeMultiaddress: string }
   readonly source: string
   readonly isAvailable: boolean
-  /** Bytes. */
+  /** The storage budget in bytes. */
   readonly budget: number | undefined
-  /** Undefined with Kubo. */
+  /** The embedded IPFS node; undefined with Kubo. */
   readonly node: IpfsNodeConfig | undefined
   readonly warnings: readonly string[]
 }
@@ -47,7 +47,7 @@ interface Info extends Setup, SyncStatus {
   readonly ipfsOnline: boolean
   /** Undefined if the peer is offline. */
   readonly progress: Progress | undefined
-  /** Bytes of the IPFS repository. Undefined if Kubo is offline. */
+  /** The size of the IPFS repository in bytes. Undefined if Kubo is offline. */
   readonly diskUse: number | undefined
 }
 
@@ -145,11 +145,12 @@ failing pins, and the last contact with a trusted peer.
     this.print(`Config source URL: ${state} (${source})`)
     this.print(`Cluster Peer online: ${peerOnline}`)
     this.print(`IPFS peer online: ${ipfsOnline}`)
-    // The output of a follower that the Go release could run stays the same for scripts.
+    // For a follower that the Go release could run, standard output stays the same, because scripts parse it.
     const isAsInGo = budget === undefined && node === undefined
     const { stdout, stderr } = this.context
     if (isAsInGo && !peerOnline && info.lastContact === 0) return
-    for (const line of detailsOf(info)) (isAsInGo ? stderr : stdout).write(`${line}\n`)
+    const sink = isAsInGo ? stderr : stdout
+    for (const line of detailsOf(info)) sink.write(`${line}\n`)
   }
 
   #printJson(info: Info): void {

@@ -4,7 +4,7 @@ import { FollowCommand } from '../command.ts'
 import { initialize, nextStep } from '../initialize.ts'
 import { DEFAULT_GATEWAY } from '../template/source.ts'
 
-/** Gateway for configurations on IPFS. */
+/** The flag that selects the gateway for configurations on IPFS. */
 export const gateway = string({
   default: DEFAULT_GATEWAY,
   env: 'IPFS_GATEWAY',

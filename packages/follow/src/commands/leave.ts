@@ -78,7 +78,10 @@ refuses until the new pinset is synced. The peer can keep running.
     if (notice !== undefined) this.print(notice)
   }
 
-  /** After the deletion, only their name identifies the pins of this follower. */
+  /**
+   * Returns a notice on how to remove this follower's pins from Kubo. After the deletion, only their name identifies
+   * them.
+   */
   async #remainingPinsNotice(): Promise<string | undefined> {
     try {
       if (embeddedNodeOf(await readSettings(this.directory), this.context.env) !== undefined) return undefined
@@ -144,10 +147,13 @@ refuses until the new pinset is synced. The peer can keep running.
     await using stack = new AsyncDisposableStack()
     if (live === undefined)
       stack.use(await during('the peer is running, but does not respond', () => lockDirectory(directory, PROGRAM)))
-    if (!(live ?? (await savedStatus(directory))).isSynced) throw notSynced(this.commandLine)
+    const status = live ?? (await savedStatus(directory))
+    if (!status.isSynced) throw notSynced(this.commandLine)
     const node = embeddedNodeOf(await this.reading(() => readSettings(directory)), env)
-    if (live === undefined && node !== undefined)
-      await stack.use(this.#offlineNode(node, peerId, signal)).start(undefined)
+    if (live === undefined && node !== undefined) {
+      const offlineNode = stack.use(this.#offlineNode(node, peerId, signal))
+      await offlineNode.start(undefined)
+    }
     const ipfs = await this.#connect(stack)
     const cleanup = { directory, peerId, ipfs, signal, isEmbedded: node !== undefined, client: live && client }
     const { removed, foreign } = await during('removing the former content', () => cleanUp(cleanup))
@@ -175,7 +181,7 @@ refuses until the new pinset is synced. The peer can keep running.
   }
 }
 
-/** Pins that are allocated to a peer. */
+/** Yields the pins that are allocated to a peer. */
 async function* pinsOf(peerId: string, pins: AsyncIterable<Pin>): AsyncGenerator<Pin, void, undefined> {
   for await (const pin of pins) if (!isRemotePin(pin, peerId)) yield pin
 }

@@ -52,7 +52,7 @@ const NO_RATES =
 
 const MAX_STARTS = 5
 
-/** Without the access log of the REST API. */
+/** The log levels of a follower, which omit the access log of the REST API. */
 const LOG_LEVELS = 'info,restapilog:error'
 
 interface RunSettings extends FollowerSettings {
@@ -131,7 +131,7 @@ your own.
     this.print(`Starting the IPFS Cluster follower peer for "${this.cluster}".\nCTRL-C to stop it.`)
     if (choice.kind === 'kubo') {
       await this.#waitFor(choice.address, stop)
-      // The configuration may be available only now, as through the gateway of Kubo.
+      // The configuration may be available only now, for example through Kubo's gateway.
       choice = await this.#chooseNode(settings, false, stop)
     }
     await using _lock = await doing('creating datastore', () => lockDirectory(this.directory, PROGRAM))
@@ -148,12 +148,15 @@ your own.
     }
   }
 
-  /** Kubo would publish the content of a private cluster, so a new follower does not use it unless it is told to. */
+  /**
+   * Chooses the IPFS node. Kubo would publish the content of a private cluster, so a new follower of such a cluster
+   * uses Kubo only on request.
+   */
   async #chooseNode(settings: FollowerSettings, mustBeEmbedded: boolean, { signal }: StopSignals): Promise<NodeChoice> {
     const { directory } = this
     const choice = await this.reading(() => chooseNode(settings, this.context.env, { mustBeEmbedded, signal }))
     if (choice.kind === 'embedded' || !choice.isDetected || (await hasStore(directory))) return choice
-    // The start reports an error, in the order of the Go release.
+    // An error is ignored here. The start reports it later, in the same order as the Go release.
     const template = await loadTemplate(directory, urlOf(settings), { signal }).catch(() => undefined)
     if (template === undefined || !isPrivate(template.config)) return choice
     // A private node cannot fetch a configuration that only Kubo has found.
@@ -162,7 +165,7 @@ your own.
     return chooseNode(settings, this.context.env, { mustBeEmbedded: true })
   }
 
-  /** A new node saves its settings only once it has started. */
+  /** Saves and prints the bandwidth limits. A new node saves its settings only once it has started. */
   async #saveRates({ ipfsNode }: FollowerSettings, choice: NodeChoice, rates: Rates): Promise<void> {
     if (ipfsNode !== undefined && Object.keys(rates).length > 0)
       await writeSettings(this.directory, { ipfsNode: { ...ipfsNode, ...rates } })
@@ -172,10 +175,14 @@ your own.
     else this.context.stderr.write('warning: the saved bandwidth limits do not apply, because the follower uses Kubo\n')
   }
 
-  /** A port that was found free can be taken before the peer listens, as by a follower that starts at the same time. */
+  /**
+   * Runs the peer, and retries if a port is taken. Another process, such as a follower that starts at the same time,
+   * can take a free port before the peer listens.
+   */
   async #runOnFreePorts(settings: RunSettings, first: NodeChoice, stop: StopSignals): Promise<number> {
     const { env } = this.context
-    for (let attempt = 1, choice = first; ; attempt++) {
+    let choice = first
+    for (let attempt = 1; ; attempt++) {
       try {
         return await this.#runPeer(settings, choice, stop)
       } catch (err) {
@@ -312,7 +319,7 @@ your own.
   }
 }
 
-/** Empty if service.json is the configuration itself. */
+/** Returns the URL of the published configuration; empty if service.json is the configuration itself. */
 function urlOf({ source }: FollowerSettings): string {
   return source === '' ? '' : withScheme(source)
 }

@@ -21,7 +21,7 @@ export interface CleanupInit extends AbortOptions {
 }
 
 /**
- * Removes the pins and the state of former clusters, except for the CIDs of the current one, which must be synced.
+ * Removes the pins and the state of former clusters, except for the CIDs of the current cluster, which must be synced.
  *
  * @throws ExitError; the command can then be repeated
  */
@@ -33,10 +33,13 @@ export async function cleanUp(init: CleanupInit): Promise<Removal> {
     removeFormerPins(pins.values(), ipfs, { peerId: isEmbedded ? undefined : peerId, signal })
   )
   await rm(directory.former, { recursive: true, maxRetries: 3 })
-  // The running follower takes a CID that its cluster has added meanwhile for stored.
+  // If the cluster has added a removed CID meanwhile, the running follower still counts it as stored, so it is
+  // recovered.
   const removed = new Set(removal.removed)
-  for await (const { cid } of client === undefined ? [] : await currentPinset(init))
-    if (removed.has(cidToText(cid))) await client?.recover(cid, { local: true, signal })
+  if (client !== undefined) {
+    for await (const { cid } of await currentPinset(init))
+      if (removed.has(cidToText(cid))) await client.recover(cid, { local: true, signal })
+  }
   if (isEmbedded) for await (const _ of ipfs.repoGc({ signal }));
   return removal
 }

@@ -1,6 +1,6 @@
 /**
- * The pins of former clusters. They are listed in a file with one JSON object in each line, which the running follower and
- * `leave` can read at the same time.
+ * Tracks the pins of former clusters. They are listed in a file with one JSON object per line, which the running
+ * follower and `leave` can read at the same time.
  */
 import { open, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -31,10 +31,10 @@ function listOf({ former }: FollowerDirectory): string {
   return join(former, 'pins.jsonl')
 }
 
-/** Adds the pins that the IPFS node may have for a datastore to the list. */
+/** Appends to the list all pins that the IPFS node may store on behalf of a datastore. */
 export async function listFormerPins(directory: FollowerDirectory, store: FormerStore): Promise<void> {
   async function* lines(): AsyncGenerator<string> {
-    // A crash can have left an incomplete line.
+    // A crash may have left an incomplete line.
     yield '\n'
     for await (const { cid, replacesDirect } of pinsOf(store)) yield `${JSON.stringify({ cid, replacesDirect })}\n`
   }
@@ -51,17 +51,21 @@ async function* pinsOf({ location, peerId }: FormerStore): AsyncGenerator<Former
     await share.load()
     yield* share.entries()
     const prefix = ledgerPrefix('trash')
-    for await (const entries of datastore.entries({ prefix }))
-      for (const { key } of entries) yield { cid: cidToText(pinKeyToCid(key.slice(prefix.length).replace(/\/.*/, ''))) }
+    for await (const entries of datastore.entries({ prefix })) {
+      for (const { key } of entries) {
+        const pinKey = key.slice(prefix.length).replace(/\/.*/, '')
+        yield { cid: cidToText(pinKeyToCid(pinKey)) }
+      }
+    }
   } finally {
     await datastore.close()
   }
-  // A volunteer has stored only its share.
+  // A volunteer has stored only its share, so the rest of its pinset is skipped.
   for await (const pin of share.header.isImported ? [] : storedPinset(location, peerId))
     if (!isRemotePin(pin, peerId)) yield { cid: cidToText(pin.cid) }
 }
 
-/** Reads the list, by CID. */
+/** Reads the list into a map by CID. */
 export async function readFormerPins(directory: FollowerDirectory): Promise<Map<string, FormerPin>> {
   const pins = new Map<string, FormerPin>()
   if (!(await exists(listOf(directory)))) return pins
@@ -79,7 +83,8 @@ export function protectFormerPins(ipfs: IpfsConnector, directory: FollowerDirect
   let former: ReadonlyMap<string, unknown> | undefined
   return overrideConnector(ipfs, {
     async unpin(cid, options) {
-      former = (await exists(directory.former)) ? (former ?? (await readFormerPins(directory))) : undefined
+      if (await exists(directory.former)) former = former ?? (await readFormerPins(directory))
+      else former = undefined
       if (former?.has(cidToText(cid)) !== true) await ipfs.unpin(cid, options)
     }
   })
@@ -88,7 +93,7 @@ export function protectFormerPins(ipfs: IpfsConnector, directory: FollowerDirect
 /** The outcome of {@link removeFormerPins}, as CIDs. */
 export interface Removal {
   readonly removed: string[]
-  /** Pins that this follower has not created, as far as their names show. */
+  /** The pins that, judging by their names, this follower did not create. */
   readonly foreign: string[]
 }
 

@@ -1,9 +1,10 @@
 /**
- * Handles a published configuration that describes another cluster than the one that the follower has stored.
+ * Handles a published configuration that describes a different cluster than the follower's datastore.
  *
- * The follower moves the state of the former cluster into the directory `former`, and starts again with an empty pinset. It
- * unpins nothing, because the configuration may be a mistake or an attack. `leave --former` removes the pins and that
- * directory. The record of the cluster is written last, so a start repeats the steps that a crash has interrupted.
+ * The follower moves the state of the former cluster into the directory `former`, and starts again with an empty
+ * pinset. It unpins nothing, because the configuration may be a mistake or an attack. `leave --former` removes the pins
+ * and that directory. The record of the cluster is written last, so a start repeats the steps that a crash has
+ * interrupted.
  */
 import { mkdtemp, readFile, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join, relative, sep } from 'node:path'
@@ -30,7 +31,7 @@ const NOTICE = 'notice.json'
 /** The entries of a follower's directory that belong to one cluster, apart from a datastore with another name. */
 const CLUSTER_STATE = ['leveldb', 'leveldb.incomplete', ...GO_ENGINES, 'records', 'records.heads', 'stores.json']
 
-/** A replacement of the cluster whose former pins are still there. */
+/** The record of a replaced cluster whose pins are not removed yet. */
 export interface Replacement {
   /** How the clusters differ. */
   readonly reason: string
@@ -41,13 +42,13 @@ export interface Replacement {
 export interface ReplacementInit {
   readonly directory: FollowerDirectory
   readonly peerId: PeerId
-  /** The configuration of this run, and that of the last one if there is a copy of it. */
+  /** The configuration of this run. `previous` is the configuration of the last run, if a copy exists. */
   readonly config: ServiceConfig
   readonly previous: ServiceConfig | undefined
   readonly wasPrivate: boolean
 }
 
-/** Sets the state of the former cluster aside if the configuration describes another one. The directory must be locked. */
+/** Sets the stored state aside if the configuration describes a different cluster. The directory must be locked. */
 export async function followCurrentCluster(init: ReplacementInit): Promise<void> {
   const { directory, config, previous = config } = init
   const current = recordOf(config)
@@ -71,12 +72,15 @@ async function whyUnrelated({ directory, config, previous }: ReplacementInit): P
   return isUnrelated ? 'it names none of the peers that this follower knows' : undefined
 }
 
-/** @param addresses - one multiaddress in each line */
+/** @param addresses - one multiaddress per line */
 function peersIn(addresses: string): PeerId[] {
   return Array.from(addresses.matchAll(/\/(?:p2p|ipfs)\/(\w+)\s*$/gm), ([, peer = '']) => peer)
 }
 
-/** An empty datastore in another folder would know none of the pins that the follower has created. */
+/**
+ * Moves the datastore if its configured directory has changed. A new, empty datastore would list none of the pins that
+ * the follower has created.
+ */
 async function moveStore({ directory, config }: ReplacementInit): Promise<void> {
   const { location: from } = await findStore(directory)
   const { location: to } = await findDatastore({ config, directory })
@@ -104,7 +108,7 @@ async function setAside({ directory, peerId, wasPrivate }: ReplacementInit, reas
   await syncDirectory(directory.path)
 }
 
-/** @returns undefined unless the follower has pins of a former cluster */
+/** @returns undefined unless the follower still keeps pins of a former cluster */
 export async function readReplacement({ former }: FollowerDirectory): Promise<Replacement | undefined> {
   if (!(await exists(former))) return undefined
   return readFile(join(former, NOTICE), 'utf8')

@@ -37,8 +37,8 @@ export class EmbeddedNode implements AsyncDisposable {
   }
 
   /**
-   * The password of the RPC API: that of the environment, or else one that is generated once and saved in the settings.
-   * Never that of the template, which all followers can read.
+   * Returns the password of the RPC API. It comes from the environment, or else is generated once and saved in the
+   * settings. It never comes from the template, which all followers can read.
    */
   async authSecret(): Promise<string> {
     const { directory, env } = this.#components
@@ -84,7 +84,7 @@ export class EmbeddedNode implements AsyncDisposable {
     const child = ipfsNodeProcess(config, { directory, owner, env, limits, authSecret }, { logger })
     this.#running = { config, child }
     await during('starting the embedded IPFS node', () => child.start({ signal }))
-    // Content will be pinned there, so use the same node in later runs.
+    // Content will be pinned on this node, so later runs must use it too.
     if (this.#choice.isNew) await writeSettings(directory, { ipfsNode: this.#choice.node })
     const log = logger.forComponent('ipfs-node')
     log.info(describeProfile(config.profile))
@@ -93,7 +93,10 @@ export class EmbeddedNode implements AsyncDisposable {
   }
 }
 
-/** A public gateway would refuse the template. Its substitute uses another port, which no reverse proxy forwards to. */
+/**
+ * Replaces a public gateway, which would refuse to fetch the template, with a local one. The replacement uses another
+ * port, to which no reverse proxy forwards.
+ */
 async function withLocalGateway(config: IpfsNodeConfig): Promise<IpfsNodeConfig> {
   const { serve, hosts, trustlessOnly } = config.gateway
   const isRestricted = serve === 'pinned' || trustlessOnly || Object.keys(hosts).length > 0

@@ -9,26 +9,31 @@ import { baseConfig } from '../settings.ts'
 import type { FollowerSettings } from '../settings.ts'
 import { isIpfsOnline } from './wait.ts'
 
-/** Milliseconds after which there counts as no Kubo at the default address. */
+/** Milliseconds to wait for Kubo at the default address before it counts as absent. */
 const PROBE_TIMEOUT = 2000
 
 /** The IPFS node that a follower uses. */
 export type NodeChoice =
-  /** Kubo. `isDetected` unless the environment or the settings name it. */
+  /** Kubo. `isDetected` is true unless the environment or the settings name it. */
   | { readonly kind: 'kubo'; readonly address: Multiaddr; readonly isDetected: boolean }
-  /** The embedded node. `isNew` if it was chosen now, and has to be saved in the settings. */
+  /** The embedded node. `isNew` is true if the node was chosen in this run, and must be saved in the settings. */
   | { readonly kind: 'embedded'; readonly node: IpfsNodeConfig; readonly isNew: boolean }
 
 export interface ChooseOptions extends AbortOptions {
-  /** Use the embedded node even if there is another one. @default false */
+  /** Use the embedded node even if another node is available. @default false */
   mustBeEmbedded?: boolean
   /** Replaces {@link isIpfsOnline} in tests. */
   probe?: typeof isIpfsOnline
 }
 
 /**
- * Chooses the IPFS node of a follower, in this order: the embedded node, if requested; the one in the environment; the
- * one of earlier runs; the Kubo of this machine, if there is any sign of one; the embedded node.
+ * Chooses the IPFS node of a follower, in this order:
+ *
+ * 1. The embedded node, if requested.
+ * 2. The node that the environment names.
+ * 3. The node of earlier runs.
+ * 4. Kubo, if there is any sign of it on this machine.
+ * 5. The embedded node.
  *
  * @throws ConfigError for an invalid environment variable
  */
@@ -48,7 +53,8 @@ export async function chooseNode(
 }
 
 /**
- * Address of Kubo by the environment or the defaults. Not by the configuration, which may have to be fetched from IPFS.
+ * Returns Kubo's address from the environment or the defaults. The configuration is not used, because it may have to be
+ * fetched from IPFS.
  */
 function kuboAddress(env: Environment): Multiaddr {
   return applyEnvironment(baseConfig(), env).ipfsConnector.ipfshttp.nodeMultiaddress
@@ -66,7 +72,7 @@ function embedded(ipfsNode: IpfsNodeConfig, env: Environment, isNew: boolean): N
   return { kind: 'embedded', node, isNew }
 }
 
-/** Settings of an embedded node on free ports, since each followed cluster may have one. */
+/** Returns the settings of an embedded node on free ports, because each followed cluster may run its own node. */
 export async function onFreePorts(): Promise<IpfsNodeConfig> {
   await using ports = new FreePorts()
   const { ipfsNode: usual } = baseConfig()
@@ -79,7 +85,9 @@ export async function onFreePorts(): Promise<IpfsNodeConfig> {
   }
 }
 
-/** True if the IPFS nodes of the publisher stay off the public network. A configuration of the Go release never says so. */
+/**
+ * True if the publisher's IPFS nodes stay off the public network. Always false for a configuration of the Go release.
+ */
 export function isPrivate(template: ServiceConfig | undefined): boolean {
   return (template?.ipfsNode?.profile ?? 'online') !== 'online'
 }

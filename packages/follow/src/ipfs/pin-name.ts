@@ -5,10 +5,10 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 
 /**
- * Names each pin that a follower creates, which tells it from those that the owner of the node has created.
+ * Names each pin that a follower creates, to distinguish it from the user's own pins on the same node.
  *
  * @param hasLedger - true if the follower records the direct pins that it replaces, and restores them. Otherwise, the
- *   recursive pin keeps the name of the owner's pin, so that leaving does not remove it
+ *   recursive pin keeps the name of the user's pin, so that leaving does not remove it
  */
 export function withPinName(ipfs: IpfsConnector, name: string, hasLedger: boolean): IpfsConnector {
   async function nameFor(cid: CID, options: AbortOptions): Promise<string | undefined> {

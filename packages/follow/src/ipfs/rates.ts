@@ -23,13 +23,13 @@ function parseRate(flag: string, text: string): number {
     const rate = parseByteSize(text)
     if (rate === 0 || rate >= MIN_NODE_RATE) return rate
   } catch {
-    // The same message applies.
+    // The error below covers malformed text too.
   }
   const allowed = `a size of at least ${formatByteSize(MIN_NODE_RATE)} for each second, such as 2MB, or 0 for no limit`
   throw new ExitError(`error : ${flag} ${JSON.stringify(text)} is not ${allowed}`)
 }
 
-/** Such as `upload 2MB/s, download unlimited`; undefined without any limit. */
+/** Formats limits, such as `upload 2MB/s, download unlimited`; undefined without any limit. */
 export function formatRates({ uploadRate = 0, downloadRate = 0 }: Rates = {}): string | undefined {
   const format = (rate: number): string => (rate === 0 ? 'unlimited' : `${formatByteSize(rate)}/s`)
   return uploadRate + downloadRate === 0 ? undefined : `upload ${format(uploadRate)}, download ${format(downloadRate)}`

@@ -8,7 +8,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 /** Milliseconds between two attempts. */
 const PAUSE = 1000
 
-/** Attempts between two lines about the progress. */
+/** The number of attempts between two progress lines. */
 const ATTEMPTS_PER_LINE = 10
 
 /** Milliseconds after which an attempt fails. */
@@ -39,7 +39,7 @@ export async function isIpfsOnline(
  * Waits until an IPFS node responds.
  *
  * @param onWaiting - called with a line for the user at the start, and again from time to time
- * @returns false if the signal was aborted before
+ * @returns false if the signal was aborted first
  */
 export async function waitForIpfs(
   address: Multiaddr,

@@ -7,7 +7,7 @@ export interface ListedPin {
   readonly name: string
   /** A status as in `ipfs-cluster-ctl`, or `offline` if the peer is not running. */
   readonly status: string
-  /** Why it is not pinned; empty if there is no error. */
+  /** The reason why the CID is not pinned; empty if there is no error. */
   readonly error: string
 }
 

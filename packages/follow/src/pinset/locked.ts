@@ -15,7 +15,7 @@ const OFFLINE_ADVICE =
   'command.'
 
 /**
- * The error if the peer does not respond, and its datastore cannot be read because a process has it open.
+ * Creates the error for a peer that does not respond while a process locks its datastore.
  *
  * @param location - directory of the datastore
  * @param failure - error of the request to the peer

@@ -5,7 +5,7 @@ import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 
-/** Number of pinned CIDs, of all that the follower has to pin. */
+/** The number of pinned and failed CIDs, out of the total that the follower must pin. */
 export interface Progress {
   readonly pinned: number
   readonly failed: number
@@ -38,7 +38,7 @@ const LIVE_INTERVAL = 500
 /** Largest share of the time that may be spent counting a large pinset. */
 const MAX_SHARE = 0.02
 
-/** Milliseconds that counting takes for a pin at most. A longer time is that of a busy machine, and will pass. */
+/** The maximum milliseconds that counting one pin takes. A longer time means that the machine is temporarily busy. */
 const MAX_TIME_PER_PIN = 0.1
 
 /** Milliseconds without a change of the counts after which the growth of the repository is logged. */
@@ -50,7 +50,7 @@ const SHARE_SETTLE_TIME = 5000
 export interface ProgressLogComponents {
   readonly log: Logger
   readonly client: Pick<ClusterClient, 'pinCounts'>
-  /** Shows the first sync in place of log lines. Absent unless the log goes to a terminal. */
+  /** Shows the first sync on a live line instead of in log lines. Absent unless the log goes to a terminal. */
   readonly line?: Pick<LiveLine, 'show' | 'clear'> | undefined
   /** True for a volunteer, whose share grows in steps. @default false */
   readonly hasShare?: boolean
@@ -60,8 +60,8 @@ export interface ProgressLogComponents {
 }
 
 /**
- * Logs changes of the progress of a running follower, with the size of the IPFS repository: the size of content that is
- * not fetched yet is unknown.
+ * Logs changes in the progress of a running follower. Each line includes the size of the IPFS repository, because the
+ * size of content that is not fetched yet is unknown.
  */
 export class ProgressLog implements Startable {
   readonly #components: ProgressLogComponents
@@ -69,9 +69,9 @@ export class ProgressLog implements Startable {
   readonly #task: RepeatingTask
   #logged = { text: '', size: -1n, at: 0 }
   #duration = 0
-  /** The last count of the first sync, and the time when it has changed or was incomplete. */
+  /** The last total of the first sync, and the last time at which the total changed or the sync was incomplete. */
   #active = { total: 0, at: 0 }
-  /** Set until each pin has been stored or has failed. */
+  /** The live line. It stays set until each pin is stored or has failed. */
   #line: ProgressLogComponents['line']
 
   constructor(components: ProgressLogComponents) {
@@ -121,7 +121,7 @@ export class ProgressLog implements Startable {
     this.#logged = { text, size, at: started }
   }
 
-  /** @returns true while the line is in use */
+  /** @returns true while the live line is in use */
   async #showFirstSync(progress: Progress, options: AbortOptions): Promise<boolean> {
     const { pinned, failed, total } = progress
     if (this.#line === undefined) return false
@@ -134,7 +134,8 @@ export class ProgressLog implements Startable {
       return false
     }
     const { repoSize } = await this.#components.ipfs.repoStat(options)
-    const text = `Syncing: ${Math.floor((100 * pinned) / total)}%, ${formatProgress(progress)}, ${formatSize(repoSize)}`
+    const percent = Math.floor((100 * pinned) / total)
+    const text = `Syncing: ${percent}%, ${formatProgress(progress)}, ${formatSize(repoSize)}`
     this.#line.show(() => (total === 0 ? 'Syncing: waiting for the pins of the cluster' : text))
     return true
   }

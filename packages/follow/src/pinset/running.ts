@@ -6,8 +6,8 @@ import type { ListedPin } from './listed-pin.ts'
 const IDLE_TIMEOUT = 60_000
 
 /**
- * The pinset of a running peer, in its order. The time that the consumer takes for a pin does not count towards the
- * timeout.
+ * Yields the pinset of a running peer, in the peer's order. The time that the consumer takes for a pin does not count
+ * toward the timeout.
  *
  * @param timeout - milliseconds to wait for the next pin
  * @throws ApiError, TransportError

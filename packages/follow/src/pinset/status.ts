@@ -1,4 +1,4 @@
-/** The contact of a follower with its cluster. A running follower saves it, so that it is also known after a stop. */
+/** The sync status of a follower. A running follower saves the status, so that it is also available after a stop. */
 import { readFile } from 'node:fs/promises'
 import type { PeerId } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
@@ -12,7 +12,7 @@ import type { FollowerDirectory } from '../directory.ts'
 const INTERVAL = { syncing: 1000, synced: 30_000 }
 
 export interface SyncStatus {
-  /** True if the follower has received a pinset, and knows of no changes that it lacks. */
+  /** True if the follower has received a pinset, and no known changes are missing. */
   readonly isSynced: boolean
   /** Unix milliseconds of the last ping from a trusted peer; 0 if there was none. */
   readonly lastContact: number
@@ -24,7 +24,7 @@ export interface StatusSource {
   readonly peerId: PeerId
 }
 
-/** @throws the errors of the client, as when the follower is not running */
+/** @throws the errors of the client, for example if the follower is not running */
 export async function liveStatus(
   { directory, client, peerId }: StatusSource,
   options: AbortOptions
@@ -36,7 +36,7 @@ export async function liveStatus(
   return { isSynced: state === 'complete' && highestHeight > 0, lastContact: Math.max(0, ...times) }
 }
 
-/** The status at the last save. A missing or damaged file counts as no contact. */
+/** Reads the last saved status. A missing or damaged file counts as no contact. */
 export async function savedStatus({ status }: FollowerDirectory): Promise<SyncStatus> {
   const saved = await readFile(status, 'utf8')
     .then((text) => JSON.parse(text) as Partial<SyncStatus> | null)

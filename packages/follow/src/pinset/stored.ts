@@ -30,7 +30,7 @@ export async function findStore(directory: FollowerDirectory): Promise<Store> {
   return goDatastore === undefined ? {} : { goDatastore }
 }
 
-/** True if the follower has run before, with this release or that of Go. */
+/** True if the follower has run before, with this release or the Go release. */
 export async function hasStore(directory: FollowerDirectory): Promise<boolean> {
   const { location, goDatastore } = await findStore(directory)
   return (location ?? goDatastore) !== undefined
@@ -47,7 +47,7 @@ export async function* storedPinset(location: string, peerId: string): AsyncGene
   const consensus = crdt()({ peerId, datastore, hooks, logger: nullLogger })
   const components: Startable[] = [datastore, consensus]
   try {
-    // Without `afterStart`, which would resume a join and drop the unpin operations that result from it.
+    // `afterStart` is not called, because it would resume a join and drop the resulting unpin operations.
     for (const component of components) await component.start?.()
     yield* consensus.state.list()
   } finally {

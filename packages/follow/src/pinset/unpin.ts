@@ -8,7 +8,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 const CONCURRENCY = 8
 
 /**
- * Unpins all pins from an IPFS node. Ignores those that it has not pinned.
+ * Unpins all given pins from an IPFS node. Ignores the CIDs that the node has not pinned.
  *
  * @returns the number of pins
  * @throws ClusterError on the first error, after the active unpins have finished
@@ -38,7 +38,7 @@ export async function unpinAll(
 /**
  * Removes only the pins that a follower with a storage budget has created.
  *
- * @param location - directory of its LevelDB datastore
+ * @param location - directory of the follower's LevelDB datastore
  * @returns the number of pins
  */
 export async function unpinShare(

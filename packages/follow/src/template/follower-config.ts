@@ -16,7 +16,7 @@ const DEFAULT_HISTORY = 7 * 24 * 3_600_000
 /**
  * Parses a configuration that is published for followers.
  *
- * @throws ConfigError if it is invalid, or for Raft
+ * @throws ConfigError if the configuration is invalid, or selects Raft
  */
 export function readTemplate(text: string, file: string): ServiceConfig {
   const config = parseServiceConfig(text, file)
@@ -67,7 +67,8 @@ export function followerConfig(template: ServiceConfig, local: LocalSettings): S
   config.observations.metrics.enableStats = false
   config.observations.tracing.enableTracing = false
   // Variables can create these sections, but followers have no users, and choose their node in another way.
-  config.access = config.ipfsNode = undefined
+  config.ipfsNode = undefined
+  config.access = undefined
   // Do not run code that the publisher chose.
   delete config.allocator.plugin
   delete config.informer.plugin

@@ -9,9 +9,9 @@ import { readTemplate } from './follower-config.ts'
 /** A published configuration. */
 export interface Template {
   readonly config: ServiceConfig
-  /** Its text, if it was fetched now. */
+  /** The text of the configuration, if it was fetched in this run. */
   readonly text?: string
-  /** For an earlier copy: when it was fetched, and why the current one could not be used. */
+  /** Set for a cached copy: when the copy was fetched, and why the current configuration could not be used. */
   readonly stale?: { readonly since: Date; readonly reason: unknown }
 }
 
@@ -39,7 +39,8 @@ export async function loadTemplate(
 }
 
 /**
- * Saves a copy for when the source is unavailable. Only the owner can read it, since it contains the cluster secret.
+ * Saves a copy for use while the source is unavailable. Only its owner can read it, because it contains the cluster
+ * secret.
  */
 export async function saveCopy({ template }: FollowerDirectory, { text }: Template): Promise<void> {
   if (text !== undefined) await writeFileAtomic(template, text, 0o600)
@@ -62,7 +63,7 @@ export async function readCopy(directory: FollowerDirectory, reason: unknown): P
 function readPublished(text: string, file: string, directory: FollowerDirectory): ServiceConfig {
   const config = readTemplate(text, file)
   resetForeignPaths(config, directory)
-  // Without the API and IPFS node sections, whose paths a follower does not use.
+  // The API and IPFS node sections are not checked, because a follower does not use their paths.
   withFile(file, () => requireOwnPaths({ ...config, api: {}, ipfsNode: undefined }, directory))
   return config
 }

@@ -115,6 +115,8 @@ it.each([
   [5000, {}, 5000],
   [5000, { CLUSTER_CRDT_HISTORY: 'all' }, Infinity]
 ])('with the published history %d and the environment %j, keeps changes for %d ms', (history, env, expected) => {
-  const published = template(({ consensus }) => void (consensus.crdt!.history = history))
+  const published = template(({ consensus }) => {
+    consensus.crdt!.history = history
+  })
   expect(followerConfig(published, { directory, env }).consensus.crdt?.history).toBe(expected)
 })

@@ -42,7 +42,7 @@ const WRONG_TOKEN: Refusal = {
   headers: ['Www-Authenticate', `${BEARER}, error="invalid_token"`]
 }
 
-/** Challenge for pages with a login of their own: at `Basic`, browsers would open their password box. */
+/** Challenge for pages with their own login form. A `Basic` challenge would open the password dialog of the browser. */
 const PAGE_CHALLENGE: HeaderList = ['Www-Authenticate', BEARER]
 
 /** Milliseconds between two checks of the token of a request that is still running. */
@@ -54,9 +54,11 @@ type AuthResult = { readonly caller: Caller } | { readonly refusal: Refusal; rea
 export interface AuthInit {
   /** Name of the API, such as `restapi`. */
   readonly api: string
-  /** Passwords of the administrators by name; null: requests need no credentials, unless the cluster requires them. */
+  /**
+   * Passwords of the administrators by name. If null, requests need no credentials, unless the cluster requires them.
+   */
   readonly credentials: Readonly<Record<string, string>> | null
-  /** Set if only the account of the peer can connect, which then needs no credentials. @default false */
+  /** True if only the OS account of the peer can connect, so that requests need no credentials. @default false */
   readonly isLocalSocket?: boolean | undefined
   readonly cluster: Pick<Cluster, 'as' | 'access' | 'facts'>
   readonly log: Logger
@@ -96,7 +98,7 @@ export class Auth {
     const unsupported = this.#unsupported()
     if (unsupported !== undefined) return unsupported
     if (this.isOpen && userTokenOf(request.raw) === undefined) {
-      // A peer that has just joined can get the users before the requirement of credentials.
+      // A peer that has just joined can receive the users before it receives the fact that requires credentials.
       await this.#init.cluster.facts.untilCurrent()
       if (this.isOpen) return anonymous
     }
@@ -113,7 +115,9 @@ export class Auth {
     return message === undefined ? result : refuse({ status: 403, code: 'ERR_FORBIDDEN', message, headers: [] }, result)
   }
 
-  /** Ends a request, such as an upload or an event stream, when its token becomes invalid or its user's role changes. */
+  /**
+   * Ends a request, such as an upload or an event stream, when its token becomes invalid or its user's role changes.
+   */
   watch({ request, response }: Exchange, caller: Caller): void {
     if (caller.token === undefined || response.closed) return
     const recheck = async (): Promise<void> => {
@@ -128,7 +132,7 @@ export class Auth {
   }
 
   /**
-   * Issues a token for the user of a request. It expires no later than the token of that request.
+   * Issues a token for the user of a request. The new token expires no later than the token of that request.
    *
    * @param lifetime - milliseconds until the token expires
    * @returns undefined without valid credentials
@@ -144,7 +148,10 @@ export class Auth {
     return password === undefined ? undefined : signToken(user, password, expiry)
   }
 
-  /** The requests of one token share the result, because there can be hundreds. */
+  /**
+   * Authenticates a running request again. Requests with the same token share the result, because there can be
+   * hundreds.
+   */
   #recheck(request: IncomingMessage): Promise<AuthResult> {
     const { authorization = '' } = request.headers
     const known = this.#rechecks.get(authorization)
@@ -217,7 +224,10 @@ export class Auth {
     }
   }
 
-  /** Refuses everyone but the account of the peer, if the cluster restricts access in a way that this version lacks. */
+  /**
+   * Rejects all callers except the OS account of the peer, if the cluster restricts access in a way that this version
+   * does not support.
+   */
   #unsupported(): Refusal | undefined {
     const { unsupported } = this.#init.cluster.facts
     if (unsupported?.concernsAccess !== true || this.#init.isLocalSocket === true) return undefined
@@ -253,7 +263,7 @@ export function readBasic(header: string): { user: string; password: string } | 
   return colon < 0 ? undefined : { user: text.slice(0, colon), password: text.slice(colon + 1) }
 }
 
-/** Compares in constant time: digests have the same length whatever the passwords are. */
+/** Compares passwords in constant time. Their digests are equally long, regardless of the passwords. */
 function equals(expected: string | undefined, given: string): boolean {
   return timingSafeEqual(digest(expected ?? ''), digest(given)) && expected !== undefined
 }

@@ -21,7 +21,7 @@ const SAFE_METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'O
  *
  * - Changes must come from a page of the same origin, or of one that `cors_allowed_origins` and `cors_allowed_methods`
  *   allow. These are the rules of `http.CrossOriginProtection` in Go's standard library.
- * - Reads are subject to CORS alone, except on routes that the Go release does not have: these need an origin that is
+ * - Reads are subject only to CORS, except on routes that the Go release lacks. Those routes need an origin that is
  *   listed by name.
  * - Without authentication the `Host` header must be `localhost`, an address or an allowed name, which rules out DNS
  *   rebinding.
@@ -35,12 +35,12 @@ export class BrowserGuard {
 
   /**
    * @param request - request that passed authentication
-   * @param route - undefined if there is none, so that nothing can be read or changed
-   * @returns reason of the refusal and what would allow the request; undefined if it may pass
+   * @param route - undefined if no route matches, so that nothing can be read or changed
+   * @returns the reason for the refusal with a suggested fix, or undefined if the request may pass
    */
   check(request: IncomingMessage, route: Pick<RouteDoc, 'isExtension' | 'name'> | undefined): string | undefined {
     const { section, auth, allowedHosts } = this.#init
-    // Uptime monitors often call themselves Mozilla, and the liveness probe reveals nothing.
+    // Uptime monitors often send a Mozilla user agent, and the liveness probe reveals nothing.
     const host = auth.isOpen && route?.name !== 'health' ? checkBrowserHost(request, section, allowedHosts) : undefined
     return host ?? (route && this.#checkOrigin(request, route.isExtension === true))
   }
@@ -50,9 +50,9 @@ export class BrowserGuard {
     const { method = '' } = request
     const isChange = !SAFE_METHODS.has(method)
     if ((!isChange && !isExtension) || !isCrossOrigin(request)) return undefined
-    // Browsers send passwords on their own, but never tokens.
+    // Browsers send stored passwords automatically, but never tokens.
     if (!auth.isOpen && /^bearer /i.test(request.headers.authorization ?? '')) return undefined
-    // A link that the user follows: the page with the link cannot read the response.
+    // The user is following a link, and the page with the link cannot read the response.
     if (!isChange && request.headers['sec-fetch-dest'] === 'document') return undefined
     const { origin = '' } = request.headers
     if ((!isChange || cors.allowsChange(method, origin)) && (!isExtension || cors.lists(origin))) return undefined

@@ -61,7 +61,7 @@ export class Cors {
     return headers
   }
 
-  /** True if a request has an origin, and both it and the method are allowed. */
+  /** True if a request includes an origin, and both the origin and the method are allowed. */
   accepts({ headers: { origin }, method }: IncomingMessage): boolean {
     return origin !== undefined && this.#origins.accepts(origin) && this.#acceptsMethod(method)
   }
@@ -110,7 +110,10 @@ export class Cors {
     return method === 'OPTIONS' || (method !== undefined && this.#methods.has(method))
   }
 
-  /** Browsers send the names in lower case and sorted, and no one else sends preflights. */
+  /**
+   * True if all requested headers are allowed. Only browsers send preflights, and they send the names in lower case and
+   * sorted.
+   */
   #acceptsHeaders(list: string): boolean {
     if (this.#anyHeader || list === '') return true
     const names = list

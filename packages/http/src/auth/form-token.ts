@@ -2,20 +2,19 @@ import { abortable, withDeadline } from '@ipfs-cluster/runtime'
 import { readText } from '../routing/body.ts'
 import type { BodySource } from '../routing/body.ts'
 
-/** Bytes of a form with a token. Its sender is not authenticated yet. */
+/** Maximum size in bytes of a form with a token. The sender is not authenticated yet. */
 const MAX_FORM = 4096
 
-/** Milliseconds for that form. */
+/** Milliseconds within which the form must arrive. */
 const FORM_TIMEOUT = 10_000
 
 /**
- * Turns the field `access_token` of a form (RFC 6750, section 2.2) into the `Authorization` header. A form that is too large, late or
- * incomplete has no token.
+ * Turns the field `access_token` of a form (RFC 6750, section 2.2) into the `Authorization` header. A form that is too
+ * large, late or incomplete yields no token.
  */
 export async function importFormToken(request: BodySource): Promise<void> {
   const read = (signal: AbortSignal): Promise<string> => abortable(readText(request, MAX_FORM), { signal })
-  const token = new URLSearchParams(await withDeadline(FORM_TIMEOUT, undefined, read).catch(() => '')).get(
-    'access_token'
-  )
+  const body = await withDeadline(FORM_TIMEOUT, undefined, read).catch(() => '')
+  const token = new URLSearchParams(body).get('access_token')
   if (token !== null) request.raw.headers.authorization = `Bearer ${token}`
 }

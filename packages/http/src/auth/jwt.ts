@@ -1,11 +1,11 @@
 import { compactVerify, decodeJwt, SignJWT } from 'jose'
 
-/** All are HMACs, with the password of the user as the key. */
+/** The accepted algorithms. All are HMACs, with the password of the user as the key. */
 const ALGORITHMS = ['HS256', 'HS384', 'HS512']
 
 /**
- * Issues a token. Without an expiry it has no claim but the user name, as in the Go release: it is always the same and
- * does not expire.
+ * Issues a token. Without an expiry, the only claim is the user name, as in the Go release. Such a token is always the
+ * same and does not expire.
  *
  * @param expiry - seconds since the Unix epoch
  */
@@ -39,7 +39,7 @@ export async function verifyToken(
     const { iss: user, exp = Infinity, nbf = 0, iat = 0 } = decodeJwt(token)
     if (typeof user !== 'string' || [exp, nbf, iat].some((time) => typeof time !== 'number')) return undefined
     const password = passwordOf(user)
-    // Anyone could sign with an empty password, and Basic authentication accepts none either.
+    // Anyone could sign with an empty password. Basic authentication rejects empty passwords too.
     if (password === undefined || password === '') return undefined
     await compactVerify(token, Buffer.from(password), { algorithms: ALGORITHMS })
     return { user, expiry: exp, isTimely: now < exp && now >= nbf && now >= iat }

@@ -14,19 +14,19 @@ export const TOO_MANY_LOGINS = {
 
 /** Limits of a {@link LoginThrottle}. Times are in milliseconds. */
 const LIMITS = {
-  /** Failed logins of a source before it is throttled. */
+  /** Number of failed logins after which a source is throttled. */
   allowance: 20,
-  /** Time without a failure after which a source is forgotten. */
+  /** Time without a failure after which the count of a source is reset. */
   window: 60_000,
-  /** Sources that are tracked. While there are that many, all others are throttled. */
+  /** Maximum number of tracked sources. While the limit is reached, all other sources are throttled. */
   maxSources: 64,
   /** Time between two turns, for all throttled sources together. */
   interval: 20,
-  /** Logins that wait for a turn. */
+  /** Maximum number of logins that wait for a turn. */
   maxWaiting: 1024
 }
 
-/** Pairs of address and valid credentials that are remembered. */
+/** Maximum number of cached pairs of an address and valid credentials. */
 const MAX_KNOWN = 4096
 
 const WARNINGS_PER_MINUTE = 2
@@ -41,17 +41,17 @@ type Waiter = (hasTurn: boolean) => void
 /**
  * Limits the rate at which credentials can be guessed, without locking out users.
  *
- * Another status for a wrong guess would not be enough, since a correct guess still succeeds. So the credentials of a
- * throttled source wait for a turn before they are verified. Sources take turns in rotation. Credentials that have
- * already succeeded from the same address skip the queue.
+ * A different status for a wrong guess would not be enough, because a correct guess would still succeed. The
+ * credentials of a throttled source therefore wait in a queue before they are verified. The queue serves sources
+ * round-robin, one login per turn. Credentials that have already succeeded from the same address skip the queue.
  */
 export class LoginThrottle {
   readonly #limits: typeof LIMITS
   readonly #log: Logger
-  /** By source, in the order of the last failure. */
+  /** Failed logins by source, in the order of the last failure. */
   readonly #failures = new Map<string, { count: number; at: number }>()
   readonly #known = new BoundedCache<string, true>(MAX_KNOWN)
-  /** By source, in the order of their turns. No queue is empty. */
+  /** Waiting logins by source, in the order of their turns. No queue is empty. */
   readonly #queues = new Map<string, Waiter[]>()
   #waiting = 0
   #timer: NodeJS.Timeout | undefined
@@ -84,7 +84,8 @@ export class LoginThrottle {
     signal.addEventListener('abort', onAbort)
     queue.push(waiter)
     this.#queues.set(source, queue)
-    if (++this.#waiting > this.#limits.maxWaiting) {
+    this.#waiting++
+    if (this.#waiting > this.#limits.maxWaiting) {
       const longest = [...this.#queues.values()].reduce((a, b) => (b.length > a.length ? b : a))
       longest.at(-1)?.(false)
     }
@@ -102,7 +103,8 @@ export class LoginThrottle {
     const source = sourceOf(login)
     const isExcess = this.#isThrottled(source)
     const count = (this.#failures.get(source)?.count ?? 0) + 1
-    if (!this.#failures.delete(source) && isExcess) return true
+    const wasTracked = this.#failures.delete(source)
+    if (!wasTracked && isExcess) return true
     this.#failures.set(source, { count, at: performance.now() })
     if (count === this.#limits.allowance) this.#warn(`${count} failed logins from ${source}`)
     else if (count === 1 && this.#failures.size === this.#limits.maxSources) {
@@ -139,12 +141,15 @@ export class LoginThrottle {
   }
 }
 
-/** Groups the addresses that one client gets for free: those of an IPv6 /64 network, and all libp2p identities. */
+/** Groups the addresses that one client can obtain at no cost: a whole IPv6 /64 network, or all libp2p identities. */
 function sourceOf({ socket }: Login): string {
   return socket.remoteFamily === 'libp2p' ? 'libp2p' : (networkOf(socket.remoteAddress) ?? 'a local socket')
 }
 
-/** A digest, so that entries are small and the time of a lookup does not depend on the credentials. */
+/**
+ * Hashes the address and the credentials, so that entries are small and the lookup time does not depend on the
+ * credentials.
+ */
 function keyOf({ socket, headers }: Login): string {
   return hash('sha256', `${socket.remoteAddress} ${headers.authorization}`, 'base64')
 }

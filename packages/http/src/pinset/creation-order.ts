@@ -1,9 +1,11 @@
 import type { CreationPlace } from '@ipfs-cluster/core/internal-do-not-import/state'
 
-/** Bytes of pins after which a page ends. Only pins with much metadata reach it. */
+/** Bytes of pins after which a page ends. Only pins with a lot of metadata reach this limit. */
 export const MAX_PAGE_BYTES: number = 1 << 20
 
-/** Keeps the first `size` items of any number, in sorted order, to find a page in a scan of the whole pinset. */
+/**
+ * Keeps the first `size` items in sort order out of any number of items, to find a page in a scan of the whole pinset.
+ */
 export class TopK<T> {
   readonly #size: number
   readonly #compare: (a: T, b: T) => number
@@ -43,7 +45,12 @@ export class TopK<T> {
 
 /** Order of `listByCreation`: by creation time, then by key. */
 export function compareOldest(a: CreationPlace, b: CreationPlace): number {
-  return a.created - b.created || (a.key < b.key ? -1 : Number(a.key > b.key))
+  return a.created - b.created || compareKeys(a.key, b.key)
+}
+
+function compareKeys(a: string, b: string): number {
+  if (a === b) return 0
+  return a < b ? -1 : 1
 }
 
 export function compareNewest(a: CreationPlace, b: CreationPlace): number {
@@ -51,10 +58,10 @@ export function compareNewest(a: CreationPlace, b: CreationPlace): number {
 }
 
 /**
- * Cuts a page off a list of pins. Clients request the next page by the time of the last pin, so a page never ends
- * between two pins of the same time, unless all of it has the same time.
+ * Takes one page from a list of pins. Clients request the next page by the time of the last pin, so a page never ends
+ * between two pins with the same time, unless all pins on the page share that time.
  *
- * @param items - newest first, with one more than `limit` if there are more
+ * @param items - the pins, newest first. Pass one more than `limit` if there is another page
  */
 export function pageOf<T extends Pick<CreationPlace, 'created'>>(items: readonly T[], limit: number): readonly T[] {
   const next = items[limit]

@@ -6,13 +6,13 @@ export const MATCHES: readonly Match[] = ['exact', 'iexact', 'partial', 'ipartia
 
 /** Filter for pins by their stored data. */
 export interface PinFilter {
-  /** Empty: any name. */
+  /** Name to match. An empty text matches any name. */
   readonly name: string
   readonly match: Match
   /** Exclusive bounds of the creation time, in milliseconds since the Unix epoch. */
   readonly before: number
   readonly after: number
-  /** Entries that the metadata of the pin must have. */
+  /** Entries that the metadata of the pin must contain. */
   readonly metadata: ReadonlyMap<string, string>
   /** A peer that the pin must be allocated to. Only `scan` applies it. @default any peer */
   readonly peer?: PeerId

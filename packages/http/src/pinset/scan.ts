@@ -17,7 +17,7 @@ const UNNAMED = '"name":""'
 
 /** A pin that a scan has found. */
 export interface FoundPin extends CreationPlace {
-  /** Peers that hold it; empty if all do. */
+  /** Peers that the pin is allocated to. An empty list means every peer. */
   readonly allocations: readonly PeerId[]
 }
 
@@ -33,11 +33,11 @@ interface PinJson {
 }
 
 /**
- * Scans the whole pinset for matching pins, in the order of their keys, and in batches: names and metadata have no index.
- * Most pins are only searched for the text that a match must have. Damaged pins match nothing.
+ * Scans the whole pinset for matching pins, because names and metadata are not indexed. Yields batches in key order. A
+ * substring search rules out most pins before they are parsed. Damaged pins match nothing.
  *
- * @param cluster - if given, a pin that has no name, or only users and aliases, also matches the names that its owners
- * gave it, and the names of its aliases
+ * @param cluster - if given, a pin that is unnamed, or that only users and aliases own, also matches the names that its
+ *   owners gave it, and the names of its aliases
  */
 export async function* scan(
   state: Pick<PinState, 'listLines'>,
@@ -110,7 +110,7 @@ function requiredText({ name, match, metadata }: PinFilter): string {
 /** The lines that contain a text, and possibly others. */
 function* linesWith(required: string, text: string, ignoresCase: boolean): Generator<string, void, undefined> {
   const lower = ignoresCase ? lowerCase(text) : text
-  // A few characters become longer in lower case. Then positions differ, and each line has to be looked at.
+  // A few characters become longer in lower case. The positions then differ, so every line must be examined.
   const [searched, wanted] = lower.length === text.length ? [lower, required] : [text, '']
   let end = 0
   while (end < text.length) {
@@ -121,7 +121,10 @@ function* linesWith(required: string, text: string, ignoresCase: boolean): Gener
   }
 }
 
-/** In lower case a sigma depends on the letters beside it, which are others where a line has escapes. */
+/**
+ * Converts to lower case, and unifies the two forms of sigma. The form depends on the adjacent letters, which differ if
+ * a line contains escapes.
+ */
 function lowerCase(text: string): string {
   return text.toLowerCase().replaceAll('ς', 'σ')
 }

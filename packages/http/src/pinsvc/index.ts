@@ -1,9 +1,9 @@
 /**
  * @packageDocumentation
  *
- * The [IPFS Pinning Service API](https://ipfs.github.io/pinning-services-api-spec/) of a peer, for `ipfs pin remote` and
- * other clients of that specification. Every recursive pin of the cluster is a pin of the service, and its CID is the
- * request ID, as in the Go release. A caller with the role `user` gets their own pin requests instead.
+ * The [IPFS Pinning Service API](https://ipfs.github.io/pinning-services-api-spec/) of a peer, for `ipfs pin remote`
+ * and other clients of that specification. Every recursive pin of the cluster is a pin of the service, and its CID is
+ * the request ID, as in the Go release. A caller with the role `user` gets their own pin requests instead.
  *
  * @example
  * const api = pinsvcApi({ httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/9097'] })({ cluster, logger })

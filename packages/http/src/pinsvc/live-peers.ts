@@ -9,13 +9,13 @@ export class LivePeers {
     this.#rows = new Map(rows.map((row) => [row.id, row]))
   }
 
-  /** True if a peer is down, or is no member. A peer whose liveness is unknown does not count as down. */
+  /** True if a peer is down, or is not a member. A peer whose liveness is unknown does not count as down. */
   isDown(peer: PeerId): boolean {
     const liveness = this.#rows.get(peer)?.liveness
     return liveness !== 'up' && liveness !== 'unknown'
   }
 
-  /** Addresses of the IPFS nodes that pin the content: those of its allocations, or of all peers. */
+  /** Addresses of the IPFS nodes that pin the content. These are the nodes of the allocated peers, or of all peers. */
   delegatesOf({ allocations }: Pick<Pin, 'allocations'>): Multiaddr[] {
     const isEverywhere = allocations === null || allocations.length === 0
     const peers = isEverywhere ? [...this.#rows.keys()].sort() : allocations

@@ -11,16 +11,19 @@ import type { PinsvcStatus } from './pinsvc-status.ts'
 
 /** Query of a list of pins. */
 export interface ListQuery extends PinFilter {
-  /** CIDs to list; undefined: any. */
+  /** CIDs to list. Undefined matches any CID. */
   readonly cids: readonly CID[] | undefined
-  /** Statuses to list; undefined: any. */
+  /** Statuses to list. Undefined matches any status. */
   readonly statuses: ReadonlySet<PinsvcStatus> | undefined
   /** Largest number of pins on the page, up to 1000. */
   readonly limit: number
 }
 
 const DEFAULT_LIMIT = 10
-/** Limit of the specification. As the Go release has none, larger values are reduced to it instead of refused. */
+/**
+ * Maximum page size in the specification. The Go release sets no limit, so larger values are clamped instead of
+ * rejected.
+ */
 const MAX_LIMIT = 1000
 
 /** Metadata entry as a parameter of its own: `meta[app]=x`. */

@@ -91,6 +91,11 @@ function readText(value: JsonValue, member: string): string {
 }
 
 function wrongType(value: JsonValue, expected: string): SyntaxError {
-  const kind = Array.isArray(value) ? 'array' : typeof value === 'boolean' ? 'bool' : typeof value
-  return new SyntaxError(`json: cannot unmarshal ${kind === 'bigint' ? 'number' : kind} into Go ${expected}`)
+  return new SyntaxError(`json: cannot unmarshal ${goTypeName(value)} into Go ${expected}`)
+}
+
+function goTypeName(value: JsonValue): string {
+  if (Array.isArray(value)) return 'array'
+  if (typeof value === 'boolean') return 'bool'
+  return typeof value === 'bigint' ? 'number' : typeof value
 }

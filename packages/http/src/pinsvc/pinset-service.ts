@@ -1,5 +1,5 @@
 import { ClusterError, defaultPinOptions } from '@ipfs-cluster/api'
-import type { Pin, PinOptions } from '@ipfs-cluster/api'
+import type { Pin, PinLabels, PinOptions } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
 import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import { creationTime, ROOT_TYPES, typeBitsOf, notPinned } from '@ipfs-cluster/core/internal-do-not-import/state'
@@ -20,8 +20,8 @@ import { pinsvcStatusOf, STATUS_CONCURRENCY } from './pinsvc-status.ts'
 import type { PinsvcStatus } from './pinsvc-status.ts'
 
 /**
- * Searches for one page. Another one is needed if pins turn out to have another status than the list of statuses said.
- * Statuses that change faster than this are not worth a further search.
+ * Maximum number of searches for one page. Another search is needed if the status of a pin differs from the status
+ * listing. Statuses that change faster than this are not worth further searches.
  */
 const MAX_SEARCHES = 3
 
@@ -57,7 +57,7 @@ export class PinsetService implements PinningService {
 
   /**
    * Replaces a pin with one for another CID, on the same peers. Options that the request leaves out stay as they are.
-   * The old pin is removed once the new one has its minimum of replicas.
+   * The old pin is removed once the new pin reaches its minimum number of replicas.
    *
    * @throws ClusterError `ERR_NOT_PINNED`
    */
@@ -78,7 +78,7 @@ export class PinsetService implements PinningService {
     const old = await this.#find(cid, options)
     if (old === undefined) throw notPinned()
     const { origins = old.origins, metadata = old.metadata } = request
-    const labels = { name: request.name || old.name, expireAt: old.expireAt, origins, metadata }
+    const labels: PinLabels = { name: request.name || old.name, expireAt: old.expireAt, origins, metadata }
     // An erasure-coded pin is pinned again without replication options.
     const pinOf = (pin: Pin): PinOptions => ({
       ...(pin.type === 'pin' ? pin : defaultPinOptions()),
@@ -131,7 +131,10 @@ export class PinsetService implements PinningService {
     return { count: fitting.length, results: fitting.slice(0, query.limit) }
   }
 
-  /** Status of the pins on a page. Leaves out pins that were removed meanwhile or have another status. */
+  /**
+   * Requests the statuses of the pins on a page. Omits pins that were removed meanwhile, or whose status does not
+   * match.
+   */
   async #describePage(
     page: readonly CreationPlace[],
     statuses: ReadonlySet<PinsvcStatus> | undefined,

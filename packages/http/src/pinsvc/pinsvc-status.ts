@@ -5,12 +5,12 @@ import type { GlobalPinInfo, PeerId, StatusFilter } from '@ipfs-cluster/api'
 export type PinsvcStatus = 'queued' | 'pinning' | 'pinned' | 'failed'
 export const PINSVC_STATUSES: readonly PinsvcStatus[] = ['queued', 'pinning', 'pinned', 'failed']
 
-/** Status requests in parallel for the pins of a page. */
+/** Number of concurrent status requests for the pins of a page. */
 export const STATUS_CONCURRENCY = 32
 
 const { cluster_error, pin_error, unpin_error, pin_queued, pinning, pinned } = TrackerStatusBits
 
-/** Statuses by the tracker statuses of a single peer. The first match counts. */
+/** Maps the tracker statuses of a single peer to the statuses of the specification. The first match applies. */
 const TRACKER_STATUSES: readonly (readonly [status: PinsvcStatus, statuses: StatusFilter])[] = [
   ['failed', cluster_error | pin_error | unpin_error],
   ['queued', pin_queued],
@@ -22,8 +22,8 @@ const TRACKER_STATUSES: readonly (readonly [status: PinsvcStatus, statuses: Stat
 export const UNSETTLED: StatusFilter = cluster_error | pin_error | unpin_error | pin_queued | pinning
 
 /**
- * Combines the statuses of a pin on its peers. Peers that it is not allocated to do not count, nor do those that are
- * down, unless all are.
+ * Combines the statuses of a pin on its peers. Peers that the pin is not allocated to do not count. Peers that are down
+ * do not count either, unless all are down.
  *
  * @returns undefined if no peer works on the pin yet
  */

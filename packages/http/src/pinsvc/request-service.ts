@@ -1,4 +1,4 @@
-import { ClusterError, labelsSize, Time } from '@ipfs-cluster/api'
+import { ClusterError, emptyLabels, labelsSize } from '@ipfs-cluster/api'
 import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import type { Cluster, OwnedPin, OwnedRequests, RequestLabels } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -15,12 +15,13 @@ import { pinsvcStatusOf, STATUS_CONCURRENCY } from './pinsvc-status.ts'
 import type { PinsvcStatus } from './pinsvc-status.ts'
 import { StatusPredicate } from './status-predicate.ts'
 
-/** Limit of the specification. */
+/** Maximum number of delegates in the specification. */
 const MAX_DELEGATES = 20
 
-const NO_LABELS: RequestLabels = { name: '', metadata: {}, origins: [], expireAt: Time.ZERO }
-
-/** Pinning service for a caller with the role `user`. Its pins are the requests of that user, each with its own ID. */
+/**
+ * Pinning service for a caller with the role `user`. The pins of the service are the pin requests of that user, each
+ * with its own ID.
+ */
 export class RequestService implements PinningService {
   readonly #cluster: Pick<Cluster, 'state' | 'status' | 'listStatuses' | 'members'>
   readonly #requests: OwnedRequests
@@ -39,8 +40,14 @@ export class RequestService implements PinningService {
     let count = 0
     let bytes = 0
     for await (const owned of this.#search(query, predicate, options)) {
-      if (count < limit && (bytes += labelsSize(owned.request)) > MAX_PAGE_BYTES) limit = count
-      if (count++ <= limit) newest.push({ created: owned.request.created.toMilliseconds(), owned })
+      if (count < limit) {
+        bytes += labelsSize(owned.request)
+        if (bytes > MAX_PAGE_BYTES) limit = count
+      }
+      // `pageOf` needs one request beyond the limit.
+      const isNeeded = count <= limit
+      count++
+      if (isNeeded) newest.push({ created: owned.request.created.toMilliseconds(), owned })
       else if (total !== undefined) {
         count = Math.max(count, total)
         break
@@ -58,7 +65,7 @@ export class RequestService implements PinningService {
   }
 
   async add(request: PinRequest, options: AbortOptions = {}): Promise<PinStatus> {
-    return this.#pinStatus(await this.#requests.add(request.cid, labelsOf(request, NO_LABELS), options), 'queued')
+    return this.#pinStatus(await this.#requests.add(request.cid, labelsOf(request, emptyLabels()), options), 'queued')
   }
 
   async replace(id: string, request: PinRequest, options: AbortOptions = {}): Promise<PinStatus> {
@@ -71,7 +78,10 @@ export class RequestService implements PinningService {
     await this.#requests.remove(id, options)
   }
 
-  /** The specification removes a replaced request immediately. Its record stays only to keep the old content pinned. */
+  /**
+   * Reads a request that was not replaced. The specification removes a replaced request immediately, but its record
+   * stays to keep the old content pinned.
+   */
   async #current(id: string): Promise<OwnedPin> {
     const owned = await this.#requests.get(id)
     if (owned.request.replacedBy === undefined) return owned
@@ -94,11 +104,8 @@ export class RequestService implements PinningService {
         hasLabels({ name, metadata: new Map(Object.entries(metadata)) }, created.toMilliseconds())
       )
     }
-    for await (const batch of cids === undefined
-      ? this.#requests.list({ before, after, signal })
-      : [await this.#named(cids)]) {
-      yield* batch.filter(matches)
-    }
+    const batches = cids === undefined ? this.#requests.list({ before, after, signal }) : [await this.#named(cids)]
+    for await (const batch of batches) yield* batch.filter(matches)
   }
 
   async #named(cids: readonly CID[]): Promise<OwnedPin[]> {
@@ -107,7 +114,9 @@ export class RequestService implements PinningService {
     return found.flat().sort((a, b) => b.request.created.toMilliseconds() - a.request.created.toMilliseconds())
   }
 
-  /** Counts the matches of a query without reading the settled requests. Returns undefined if the query needs a scan. */
+  /**
+   * Counts the matches of a query without reading the settled requests. Returns undefined if the query needs a scan.
+   */
   async #countFromUsage(query: ListQuery, predicate: StatusPredicate | undefined): Promise<number | undefined> {
     const { cids, name, metadata, before, after, statuses } = query
     const isFiltered = cids !== undefined || name !== '' || metadata.size > 0 || [before, after].some(Number.isFinite)

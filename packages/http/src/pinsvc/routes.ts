@@ -18,10 +18,10 @@ const OWNED = 'The change conflicts with another owner of the CID'
 const DENIED = 'The content is on a denylist'
 const FAILED = 'The request failed; `details` has the reason'
 
-/** Has a `Content-Length` of 0: without it some clients wait for a body. */
+/** An empty response with a `Content-Length` of 0. Without that header, some clients wait for a body. */
 const NO_BODY: DocumentReply = { kind: 'document', status: 202, body: '' }
 
-/** Routes of the Pinning Service API, without those that all APIs have. */
+/** Routes of the Pinning Service API, without the routes that are common to all APIs. */
 export const pinsvcRoutes: readonly Route<PinningService>[] = [
   serviceRoute({
     name: 'getPins',

@@ -6,12 +6,12 @@ import type { PinFilter } from '../pinset/pin-predicate.ts'
 import { scan } from '../pinset/scan.ts'
 import type { StatusPredicate } from './status-predicate.ts'
 
-/** Pins whose creation times are looked up in one call. */
+/** Number of pins whose creation times are looked up in one call. */
 const PLACES_BATCH = 200
 
 export interface SearchOptions extends AbortOptions {
   readonly filter: PinFilter
-  /** undefined: any status. */
+  /** Filter by status. Undefined matches any status. */
   readonly status: StatusPredicate | undefined
   /** Largest number of pins to return. */
   readonly size: number
@@ -22,7 +22,7 @@ export interface SearchOptions extends AbortOptions {
 export interface Found {
   /** Number of all matching pins. */
   readonly count: number
-  /** The newest of them, up to `size`. */
+  /** The newest matching pins, up to `size`. */
   readonly newest: readonly CreationPlace[]
 }
 
@@ -67,8 +67,8 @@ async function searchUnsettled(
 }
 
 /**
- * Reads the newest pins from the creation index. Their number is that of all pins, less the unsettled ones with other
- * statuses.
+ * Reads the newest pins from the creation index. The count is the number of all pins, minus the unsettled pins whose
+ * status does not match.
  */
 async function searchRecent(
   state: PinState,
@@ -91,7 +91,9 @@ async function searchRecent(
   return { count, newest }
 }
 
-/** Places of the unsettled pins that match, or of those that do not. */
+/**
+ * Yields the creation order positions of the unsettled pins that match, or that do not match if `areMatching` is false.
+ */
 async function* placesOf(
   pins: ReadonlyMap<string, boolean>,
   areMatching: boolean,

@@ -51,7 +51,7 @@ export class StatusPredicate {
     return new StatusPredicate(peers, statuses, unsettled, hasUnavailable)
   }
 
-  /** @param allocations - of the pin; needed only with {@link hasUnavailable} */
+  /** @param allocations - allocations of the pin, which are needed only if {@link hasUnavailable} is true */
   matches(key: string, allocations: readonly PeerId[] = []): boolean {
     const known = this.unsettled.matches(key)
     if (known !== undefined) return known

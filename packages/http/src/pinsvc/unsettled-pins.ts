@@ -4,12 +4,12 @@ const MAX_LISTED = 50_000
 const OTHER = 1
 const MATCHING = 2
 
-/** The pins with another status than `pinned`, and whether each matches a query. Beyond a limit, only hashes are kept. */
+/** The pins whose status is not `pinned`, and whether each matches a query. Beyond a limit, only hashes are kept. */
 export class UnsettledPins {
   readonly #listed = new Map<string, boolean>()
   readonly #overflow = new FingerprintSet()
 
-  /** All of the pins by key; undefined if they are too many, so that the caller has to scan the pinset. */
+  /** All unsettled pins by key. Undefined if there are too many, in which case the caller must scan the pinset. */
   get all(): ReadonlyMap<string, boolean> | undefined {
     return this.#overflow.size === 0 ? this.#listed : undefined
   }

@@ -12,31 +12,33 @@ export const DEFAULT_EXTRACT_HEADERS_TTL = 300_000
 /** Milliseconds to connect to the node. */
 export const CONNECT_TIMEOUT = 10_000
 
-/** Milliseconds for the node to send its headers, which responses of the cluster wait for. */
+/** Milliseconds for the node to send its headers. Responses of the cluster wait for these headers. */
 export const HEADERS_TIMEOUT = 5_000
 
 /** Milliseconds before headers are requested again after a failure. */
 export const HEADERS_RETRY = 1_000
 
-/** Origins whose CORS headers are cached. */
+/** Maximum number of origins whose CORS headers are cached. */
 export const MAX_ORIGINS = 64
 
 /** Largest response of the node that is read into memory, in bytes: errors and repository statistics. */
 export const MAX_SMALL_RESPONSE = 64 * 1024
 
-/** Errors that get a trailer each; the last trailer has the number of all others. */
+/** Maximum number of errors that get their own trailer. The last trailer reports the number of remaining errors. */
 export const MAX_REPORTED_ERRORS = 16
 
-/** Most arguments in a request body, and most roots of an import. */
+/** Maximum number of arguments in a request body, and of roots in an import. */
 export const MAX_ARGUMENTS = 100_000
 
-/** Most bytes of arguments in a request body, and of the header of a CAR. */
+/** Maximum size in bytes of the arguments in a request body, and of the header of a CAR. */
 export const MAX_ARGUMENT_BYTES = 16 * 1024 * 1024
 
-/** Names of unknown options that are logged. */
+/** Maximum number of unknown options that are logged. */
 export const MAX_UNKNOWN_OPTIONS = 64
 
-/** Bytes of a block that a user uploads, and of the list of CIDs that the node returns for an upload. */
+/**
+ * Maximum size in bytes of a block that a user uploads, and of the list of CIDs that the node returns for an upload.
+ */
 export const MAX_BUFFERED: number = 8 * 1024 * 1024
 
 /** Milliseconds between two checks of a pin that a request waits for. */

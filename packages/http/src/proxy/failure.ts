@@ -5,7 +5,7 @@ import type { ErrorBody } from '../reply/failure.ts'
 /** Error object of Kubo: `{"Message":"...","Code":0,"Type":"error"}`. */
 export const proxyErrorBody: ErrorBody = (_status, message) => `{"Message":${quote(message)},"Code":0,"Type":"error"}\n`
 
-/** The node cannot be reached. */
+/** Response if the node is unreachable. */
 export const BAD_GATEWAY: DocumentReply = { kind: 'document', status: 502, bare: true, body: '' }
 
 /** Kubo's refusal of cross-origin requests. */

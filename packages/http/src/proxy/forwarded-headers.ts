@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { CALLER_HEADER, currentCaller } from '@ipfs-cluster/runtime'
 
-/** Header names and values in turn. */
+/** A flat list of alternating header names and values. */
 export type RawHeaders = string[]
 
 /** Headers for a single connection, which proxies must not forward (RFC 9110, 7.6.1). */
@@ -20,9 +20,9 @@ const HOP_BY_HOP: ReadonlySet<string> = new Set([
 const PAGE_HEADERS = ['origin', 'referer', 'user-agent']
 
 /**
- * Headers of a request to the node: those of the client, with its address in `X-Forwarded-For`.
+ * Returns the headers for a request to the node: the headers of the client, plus its address in `X-Forwarded-For`.
  *
- * @param credentials - headers that replace `Authorization`; by default, it is forwarded
+ * @param credentials - headers that replace `Authorization`. By default, that header is forwarded
  * @param isAllowedPage - true if the proxy has allowed the origin, so that the node must not refuse it
  */
 export function forwardedHeaders(
@@ -52,7 +52,7 @@ export function forwardedHeaders(
 /**
  * Headers of a response of the node for the client.
  *
- * @param isChunked - true if the client gets the body in chunks; without them there are no trailers
+ * @param isChunked - true if the client gets a chunked body, which trailers require
  */
 export function relayedHeaders(raw: RawHeaders, isChunked: boolean): RawHeaders {
   const dropped = connectionNames(raw)
@@ -61,12 +61,12 @@ export function relayedHeaders(raw: RawHeaders, isChunked: boolean): RawHeaders 
     .flat()
 }
 
-/** @param name - in lower case */
+/** @param name - header name in lower case */
 export function hasHeader(raw: RawHeaders, name: string): boolean {
   return raw.some((text, i) => i % 2 === 0 && text.toLowerCase() === name)
 }
 
-/** Lower-case names of the headers not to forward: the fixed ones, and those that `Connection` lists. */
+/** Lower-case names of the headers not to forward: the hop-by-hop headers, and the headers that `Connection` lists. */
 function connectionNames(raw: readonly string[]): ReadonlySet<string> {
   const listed = pairs(raw)
     .filter(([name]) => name.toLowerCase() === 'connection')

@@ -3,8 +3,8 @@ import type { NodeHeaders } from './node-headers.ts'
 
 /**
  * True if a request may come from a web page whose origin the node does not allow. Anyone who can reach the proxy can
- * pin and unpin, and so can a page in a browser on this machine. As in Kubo, a browser that names no page is refused
- * too.
+ * pin and unpin, and so can a page in a local browser. As in Kubo, a browser that sends neither `Origin` nor `Referer`
+ * is refused too.
  */
 export async function isCrossOrigin(request: IncomingMessage, node: Pick<NodeHeaders, 'allows'>): Promise<boolean> {
   const { origin, referer, 'user-agent': agent = '' } = request.headers
@@ -14,8 +14,9 @@ export async function isCrossOrigin(request: IncomingMessage, node: Pick<NodeHea
 }
 
 /**
- * In Firefox a page can replace `User-Agent` and omit `Referer`, and a GET for its own host name, as in DNS rebinding, has
- * no `Origin`. It cannot remove `Accept-Language`. Node's `fetch` sends that too, but with `Sec-Fetch-Mode`.
+ * Detects a page that hides its browser headers. In Firefox, a page can replace `User-Agent` and omit `Referer`, and a
+ * GET for its own host name, as in DNS rebinding, includes no `Origin`. A page cannot remove `Accept-Language`. Node's
+ * `fetch` sends that header too, but together with `Sec-Fetch-Mode`.
  */
 function isDisguisedPage({ method, headers }: IncomingMessage): boolean {
   return method === 'GET' && headers['accept-language'] !== undefined && headers['sec-fetch-mode'] === undefined

@@ -10,7 +10,7 @@ import type { ProxiedCluster } from './route.ts'
 export type BlocksOf = (path: string) => BlockReader
 
 /**
- * Finds a source for content of which parts are lost and can be rebuilt from an erasure code. The node would wait for
+ * Finds a block source for content whose lost parts can be rebuilt from an erasure code. The node alone would wait for
  * the lost parts.
  *
  * @param target - target of the request line

@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * The RPC API of an IPFS node, with the pins of the cluster in place of its own, for programs that know only Kubo. The
- * cluster serves pinning, adding, the list of pins and the size of the repository; the node serves everything else.
+ * The RPC API of an IPFS node, with the pins of the cluster in place of its own, for programs that support only Kubo.
+ * The cluster serves pinning, adding, the list of pins and the size of the repository. The node serves everything else.
  *
  * @example
  * const proxy = ipfsProxy({ listenMultiaddress: ['/ip4/127.0.0.1/tcp/9095'] })({ cluster, logger })

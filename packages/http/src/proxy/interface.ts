@@ -18,13 +18,17 @@ export interface IpfsProxyInit
       | 'basicAuthCredentials'
     >,
     CorsInit {
-  /** Origins whose pages may use the proxy; one `*` in each may stand for any part. @default those that the node allows */
+  /**
+   * Origins whose pages may use the proxy. Each origin can contain one `*` wildcard.
+   *
+   * @default the origins that the node allows
+   */
   corsAllowedOrigins?: readonly string[]
   /** Request headers that such pages may set. @default Accept, Authorization, Content-Type and X-Requested-With */
   corsAllowedHeaders?: readonly string[]
   /**
-   * Addresses to listen at: `/ip4/...`, `/ip6/...` and `/dns4/...` with `/tcp/<port>`, or `/unix/<path>`. Port 0 takes any
-   * free one.
+   * Addresses to listen on: `/ip4/...`, `/ip6/...` and `/dns4/...` with `/tcp/<port>`, or `/unix/<path>`. Port 0
+   * selects a free port.
    */
   listenMultiaddress: readonly Multiaddr[]
   /** RPC address of the IPFS node, or of the IPFS proxy of another cluster. @default `/ip4/127.0.0.1/tcp/5001` */
@@ -39,13 +43,13 @@ export interface IpfsProxyInit
    * @default none; the proxy detects a node that requires credentials from the first request that it denies
    */
   nodeAuthSecret?: string
-  /** File that gets a line for each request. @default the log of the peer */
+  /** Path of the access log, which gets a line for each request. @default the log of the peer */
   logFile?: string
-  /** Headers of the node to copy into responses of the cluster, besides those of CORS. */
+  /** Headers of the node to copy into responses of the cluster, in addition to the CORS headers. */
   extractHeadersExtra?: readonly string[]
   /** Path of the request that these headers are read from. @default `/api/v0/version` */
   extractHeadersPath?: string
-  /** Milliseconds for which headers of the node are cached; 0: forever. @default 300000 */
+  /** Milliseconds for which headers of the node are cached, or 0 to cache them forever. @default 300000 */
   extractHeadersTtl?: number
   /**
    * If true, `pin/add` and `pin/update` wait until the pin has its minimum number of replicas, and `pin/ls` lists only

@@ -2,8 +2,8 @@ import { ClusterError } from '@ipfs-cluster/api'
 import { MAX_REPORTED_ERRORS } from './defaults.ts'
 
 /**
- * Errors of single items of a command that goes on. Keeps the first {@link MAX_REPORTED_ERRORS} messages and counts the
- * others.
+ * Errors of individual items in a command that continues after a failure. Keeps the first {@link MAX_REPORTED_ERRORS}
+ * messages and counts the others.
  */
 export class ItemErrors {
   readonly #messages: string[] = []
@@ -20,7 +20,7 @@ export class ItemErrors {
     if (messages.length > 0) throw new AggregateError(messages.map((message) => new ClusterError('ERR_IPFS', message)))
   }
 
-  /** @throws ClusterError with all messages in one, if there are any */
+  /** @throws ClusterError whose message joins all messages, if there are any */
   throwAsOne(): void {
     const messages = this.#all()
     if (messages.length > 0) throw new ClusterError('ERR_IPFS', messages.map((message) => `${message}; `).join(''))

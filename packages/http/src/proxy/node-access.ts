@@ -29,7 +29,8 @@ export class NodeAccess {
   /**
    * Throttles the guessing of credentials, for relayed commands too.
    *
-   * @returns the response for a request that is refused; otherwise undefined, and its status must go to {@link record}
+   * @returns the response if the request is refused. Undefined otherwise, and the caller must then pass the final
+   *   status to {@link record}
    */
   async throttle({ raw, signal }: HttpRequest): Promise<Reply | undefined> {
     if (!this.#throttle.mustWait(raw)) return undefined

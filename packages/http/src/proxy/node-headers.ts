@@ -7,24 +7,27 @@ import type { ProxiedNode } from './proxied-node.ts'
 /** Headers from the preflight response to the origin of the request. */
 const CORS_HEADERS = ['Access-Control-Allow-Origin', 'Vary', 'Access-Control-Allow-Credentials']
 
-/** Headers that all responses of the node have. */
+/** Headers that the node includes in all responses. */
 const COMMON_HEADERS = ['Access-Control-Expose-Headers']
 
-/** Kubo has the same CORS rules for all commands, and allows this one with any valid credentials. */
+/**
+ * The command for preflight requests. Kubo applies the same CORS rules to all commands, and allows this command with
+ * any valid credentials.
+ */
 const COMMAND = '/api/v0/version'
 
 export interface NodeHeadersInit {
   /** Names of further headers to copy. */
   extra: readonly string[]
-  /** Path of the request for the headers that all responses have. */
+  /** Path to request in order to read the headers that are common to all responses. */
   path: string
-  /** Milliseconds for which headers are cached; 0: forever. */
+  /** Milliseconds for which headers are cached, or 0 to cache them forever. */
   ttl: number
 }
 
 /**
- * Headers of the node for responses of the cluster, so that the CORS rules in the configuration of the node apply to
- * both. They are requested when needed, and cached.
+ * Copies headers of the node to responses of the cluster, so that the CORS rules in the configuration of the node apply
+ * to both. The headers are requested on demand, and cached.
  */
 export class NodeHeaders {
   readonly #node: Pick<ProxiedNode, 'headers' | 'credentialsFor'>
@@ -41,7 +44,7 @@ export class NodeHeaders {
     this.#preflights = headerCache(MAX_ORIGINS, ttl)
   }
 
-  /** Headers for the response to a request. Fewer while the node is down. */
+  /** Returns the headers for the response to a request. Some can be missing while the node is down. */
   async for(request: IncomingMessage): Promise<HeaderList> {
     const [preflight, common] = await Promise.all([
       this.#preflight(request, request.headers.origin),
@@ -82,10 +85,10 @@ export class NodeHeaders {
   }
 }
 
-/** The context of a fetch sends the request to the node. */
+/** A cache of headers. The context of each fetch is the function that sends the request to the node. */
 type HeaderCache = LRUCache<string, IncomingHttpHeaders, () => Promise<IncomingHttpHeaders>>
 
-/** If a request fails, the last headers stay in use until the next attempt. */
+/** Creates a cache that keeps serving the last headers after a failed request, until the next attempt. */
 function headerCache(max: number, ttl: number): HeaderCache {
   return new LRUCache({
     max,

@@ -7,13 +7,16 @@ import { storesWithoutPin } from './routes/puts.ts'
 /** The name of a request in the audit log, and the permission that it requires. */
 export type Operation = Pick<RouteDoc, 'name' | 'access' | 'isBulk'>
 
-/** Any request outside the allow-list. The node would run it with the credentials of the peer. */
+/**
+ * The operation for any request outside the allow-list. The node would run such a request with the credentials of the
+ * peer.
+ */
 export const NODE_COMMAND: Operation = { name: 'ipfs-command', access: 'admin:write' }
 
 /** Kubo's CLI sends this command before others. */
 export const VERSION_PATH = '/api/v0/version'
 
-/** Commands of the node that other roles than `admin` may use, by path. */
+/** Commands of the node that roles other than `admin` may use, by path. */
 const NODE_READS: ReadonlyMap<string, Operation> = new Map([
   ...READ_COMMANDS.map((name): [string, Operation] => [
     `/api/v0/${name}`,

@@ -2,18 +2,18 @@ import { addParams } from '../rest/parameters.ts'
 
 /** How the proxy treats an option of a command that the cluster serves. */
 export interface OptionRule {
-  /** `list`: a string that may be repeated. */
+  /** Type of the value. `list` is a string that may be repeated. */
   readonly type: 'bool' | 'int' | 'string' | 'list'
   /** Short name, which Kubo also accepts in a query. */
   readonly alias?: string
   /**
-   * - `applied`: the cluster implements it.
-   * - `forwarded`: the node implements it.
-   * - `accepted`: it is implemented by the client, or does not change the result.
-   * - `refused`: any value but `false` is an error.
+   * - `applied`: The cluster implements the option.
+   * - `forwarded`: The node implements the option.
+   * - `accepted`: The client implements the option, or the option does not change the result.
+   * - `refused`: Any value other than `false` is an error.
    */
   readonly handling: 'applied' | 'forwarded' | 'accepted' | 'refused'
-  /** For a refused option: the cause and the next step. */
+  /** The cause and a suggested fix, for a refused option. */
   readonly advice?: string
 }
 
@@ -138,7 +138,7 @@ export const COMMAND_OPTIONS: Readonly<Record<CommandPath, OptionRules>> = {
     name: applied('string', 'n'),
     progress: accepted('bool'),
     recursive: applied('bool', 'r'),
-    // An option of the Go release.
+    // This option comes from the Go release.
     type: applied('string')
   },
   'pin/ls': {

@@ -37,7 +37,8 @@ export class ProxiedNode {
   readonly #cors: ProxyCors
 
   /**
-   * @param authSecret - returns the secret that replaces the credentials of all clients; empty to send none; undefined to forward them
+   * @param authSecret - returns the secret that replaces the credentials of all clients. An empty secret sends no
+   *   credentials, and undefined forwards the credentials of the client
    * @throws ClusterError `ERR_BAD_MULTIADDR`
    */
   constructor(address: Multiaddr, isHttps: boolean, authSecret: () => string | undefined, cors: ProxyCors) {
@@ -71,7 +72,7 @@ export class ProxiedNode {
    *
    * @param target - target of the request line
    * @returns bytes of the response body
-   * @throws Error if the node cannot be reached or disconnects; the client may have a part of the response by then
+   * @throws Error if the node is unreachable or disconnects. The client may have received part of the response by then
    */
   async relay(request: IncomingMessage, target: string, to: Pick<RelayTarget, 'response' | 'signal'>): Promise<number> {
     const method = request.method ?? 'GET'
@@ -90,8 +91,8 @@ export class ProxiedNode {
   }
 
   /**
-   * Sends the body of a request to another target of the node. The response body must be read to its end, or left by
-   * `break`.
+   * Sends the body of a request to another target of the node. The caller must read the response body to its end, or
+   * leave the loop with `break`.
    */
   async post(request: IncomingMessage, target: string, { signal }: AbortOptions): Promise<NodeResponse> {
     const requestBody = hasBody(request) ? readableBody(request) : undefined
@@ -141,7 +142,7 @@ export class ProxiedNode {
     return JSON.parse(await readSmallText(body)) as T
   }
 
-  /** Reason of a failed request, in the words of the Go release. */
+  /** Returns the reason for a failed request, worded as in the Go release. */
   reasonOf(error: unknown): string {
     return connectReason(error, this.#endpoint)
   }
@@ -150,7 +151,10 @@ export class ProxiedNode {
     await this.#pool.destroy()
   }
 
-  /** The node never receives credentials of the cluster. Returns undefined if those of the client are for the node. */
+  /**
+   * Returns the credentials to send instead of the client's, because the node must never receive credentials of the
+   * cluster. Returns undefined if the client's credentials are meant for the node.
+   */
   #replacedCredentials(request: IncomingMessage): Credentials | undefined {
     const secret = this.#authSecret()
     if (secret !== undefined) return credentialsOf(authorizationOf(secret))
@@ -168,7 +172,7 @@ export class ProxiedNode {
       method,
       path: withoutAuthority(credentials === undefined ? target : withoutApiAuth(target)),
       headers: forwardedHeaders(request, credentials, this.#cors.governs(request)),
-      // undici takes any iterable; its types name only some.
+      // undici accepts any iterable, but its types declare only some.
       ...(body && { body: body as unknown as Dispatcher.DispatchOptions['body'] })
     }
   }
@@ -216,7 +220,7 @@ export function hasBody({ headers }: IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0
 }
 
-/** The iterator has to be closed if the node does not read the whole body. */
+/** Iterates over a request body. The caller must close the iterator if the node does not read the whole body. */
 function readableBody(request: IncomingMessage): AsyncIterableIterator<Uint8Array> {
   return request.iterator({ destroyOnReturn: false }) as AsyncIterableIterator<Uint8Array>
 }

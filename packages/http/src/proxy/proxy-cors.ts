@@ -5,12 +5,12 @@ import { failure, refused } from '../reply/failure.ts'
 import type { HeaderList, Reply } from '../reply/reply.ts'
 import { proxyErrorBody } from './failure.ts'
 
-/** With `authorization`, so that a list of origins is enough for uploads with a token. */
+/** The default includes `authorization`, so that a list of origins is enough for uploads with a token. */
 const DEFAULT_ALLOWED_HEADERS = ['accept', 'authorization', 'content-type', 'x-requested-with']
 
 /**
- * The `cors_*` settings of the proxy. If they list origins, they replace the rules of the node for all requests that have
- * an `Origin` header. Otherwise they have no effect.
+ * The `cors_*` settings of the proxy. If they list origins, they replace the rules of the node for all requests with an
+ * `Origin` header. Without origins, the settings have no effect.
  */
 export class ProxyCors {
   readonly #cors: Cors | undefined
@@ -23,12 +23,14 @@ export class ProxyCors {
     this.#cors = corsAllowedOrigins.length > 0 ? new Cors({ ...init, corsAllowedHeaders }) : undefined
   }
 
-  /** True if the settings decide about a request. Once it has passed {@link intercept}, it needs no other origin check. */
+  /**
+   * True if the settings apply to a request. A request that has passed {@link intercept} needs no other origin check.
+   */
   governs({ headers }: IncomingMessage): boolean {
     return this.#cors !== undefined && headers.origin !== undefined
   }
 
-  /** Response to a preflight, or to a request that is not allowed; undefined if the request may go on. */
+  /** Returns the response to a preflight or to a disallowed request, or undefined if the request may continue. */
   intercept(request: IncomingMessage): Reply | undefined {
     if (this.#cors === undefined || !this.governs(request)) return undefined
     const preflight = this.#cors.preflight(request)
@@ -49,7 +51,7 @@ export class ProxyCors {
     return undefined
   }
 
-  /** Replaces the CORS headers among those of the node. Browsers reject a response that has one of them twice. */
+  /** Replaces the CORS headers in a response of the node. Browsers reject a response that repeats a CORS header. */
   apply(request: IncomingMessage, headers: HeaderList): HeaderList {
     if (this.#cors === undefined || !this.governs(request)) return headers
     const others = headers.filter((_, i) => !/^access-control-/i.test(headers[i - (i % 2)] ?? ''))

@@ -112,7 +112,10 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     return !this.#auth.isOpen || this.#hasNodeSecret
   }
 
-  /** Undefined if the proxy is closed, because its clients then have no credentials for the node. */
+  /**
+   * The access rules of the node. Undefined if the proxy requires its own credentials, because its clients then hold
+   * none for the node.
+   */
   get #access(): NodeAccess | undefined {
     return this.#auth.isOpen ? this.#nodeAccess : undefined
   }
@@ -138,7 +141,10 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     return reason === undefined ? undefined : failure(proxyErrorBody, refused('ERR_FORBIDDEN', reason))
   }
 
-  /** A preflight has no credentials. A closed proxy must not relay it, because some paths of Kubo ignore the method. */
+  /**
+   * Responds to a preflight, which carries no credentials. A proxy that requires credentials must not relay it, because
+   * some paths of Kubo ignore the method.
+   */
   async #preflight(request: IncomingMessage): Promise<Reply | undefined> {
     const isPreflight = request.method === 'OPTIONS' && 'access-control-request-method' in request.headers
     if (this.#auth.isOpen || !isPreflight) return undefined
@@ -203,7 +209,10 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     }
   }
 
-  /** Kubo ignores unknown options, and client libraries rely on that. */
+  /**
+   * Logs an unknown option once instead of rejecting it. Kubo ignores unknown options, and client libraries rely on
+   * that.
+   */
   #warnOfOption(command: string, name: string): void {
     const text = `${quote(name)} of ${command}`
     if (this.#unknownOptions.has(text) || this.#unknownOptions.size === MAX_UNKNOWN_OPTIONS) return
@@ -211,7 +220,10 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     this.#logger.warn(`ignoring the unknown option ${text}`)
   }
 
-  /** The node checks the credentials and origin of its own requests; those that the cluster serves never get there. */
+  /**
+   * Checks the credentials and the origin of a request that the cluster serves. The node checks only the requests that
+   * reach it.
+   */
   async #checkAccess(request: HttpRequest): Promise<Reply | undefined> {
     const { raw, url } = request
     const denied = await this.#access?.check(request)
@@ -249,13 +261,13 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     try {
       return await incompleteContent(cluster, target, { signal })
     } catch (err) {
-      // The node may have the content, or respond with an error of its own.
+      // The node may store the content, or respond with its own error.
       this.#logger.debug(`relaying ${redactTarget(target)} to the IPFS node: ${messageOf(err)}`)
       return undefined
     }
   }
 
-  /** The node would also take paths from the request body, so the proxy runs these commands itself. */
+  /** Serves a read command in the proxy, because the node would also accept paths from the request body. */
   async #readOwnContent(
     exchange: RoutedExchange<ProxyContext>,
     cluster: ProxiedCluster,
@@ -308,15 +320,20 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
   }
 }
 
-/** The audit log gets no query, because arguments such as those of `config` can be secrets. */
+/**
+ * Returns the path for the audit log. The query is omitted, because the arguments of commands such as `config` can be
+ * secrets.
+ */
 function pathOf({ url }: HttpRequest): string | undefined {
   return url.split('?', 1)[0]
 }
 
-/** The rest of a body would block the next request of the connection, so it is read or the connection closed. */
+/**
+ * Reads the rest of a body, or closes the connection. An unread body would block the next request on the connection.
+ */
 async function discardBody(request: IncomingMessage): Promise<void> {
   if (request.complete || request.destroyed) return
   await linger(request)
-  // destroySoon() first sends what is left of the response.
+  // destroySoon() first sends the rest of the response.
   if (!request.complete) request.socket.destroySoon()
 }

@@ -14,20 +14,26 @@ import { chunksOf, partsOf } from './uploads.ts'
 /** The content of an uploaded file. */
 export type FileChunks = AsyncGenerator<Uint8Array, void, undefined>
 
-/** A command that stores blocks in the node, and then pins them in the cluster. Only a user has a `reservation`. */
+/**
+ * A command that stores blocks in the node, and then pins them in the cluster. Only uploads by a user get a
+ * `reservation`.
+ */
 export interface Upload {
   readonly command: string
-  /** The option that is turned off for the node. A pin that the node made on its own would outlive that of the cluster. */
+  /**
+   * The pin option, which is disabled for the node. A pin that the node created itself would outlive the pin of the
+   * cluster.
+   */
   readonly pinOption: string
-  /** Passes on the content of each file. @default the request is relayed as it is */
+  /** Inspects the content of each file, and passes it on. @default the request is relayed unchanged */
   readonly inspect?: ((file: FileChunks, reservation?: Reservation) => FileChunks) | undefined
-  /** Pins what the node has stored, and yields the lines of the response. */
+  /** Pins the blocks that the node has stored, and yields the lines of the response. */
   pin(body: NodeResponse['body'], reservation?: Reservation): AsyncIterable<string>
 }
 
 /**
- * Runs an upload, or relays the error response of the node. The upload of a user counts against their quota while it
- * streams. Its pins wait for its end, so that an upload that is cut off pins nothing.
+ * Runs an upload, or relays the error response of the node. The upload of a user counts toward their quota while it
+ * streams. Pinning starts only after the upload ends, so that a truncated upload pins nothing.
  *
  * @throws ClusterError `ERR_QUOTA`, `ERR_PLAINTEXT`, `ERR_BAD_REQUEST`, `ERR_IPFS`
  */
@@ -54,7 +60,10 @@ export async function storeAndPin(context: ProxyContext, request: CommandRequest
   }
 }
 
-/** The node would store and serve the blocks before the peer could check them. */
+/**
+ * Returns the error for a user who must encrypt. The node would store and serve the blocks before the peer could check
+ * them.
+ */
 function uncheckedUpload(command: string): ClusterError {
   return new ClusterError(
     'ERR_PLAINTEXT',

@@ -9,14 +9,14 @@ import type { ProxiedCluster } from './route.ts'
 export interface PinProgress {
   /** Blocks that the peers have fetched, summed over the replicas. A parent peer times out unless it grows. */
   readonly Progress: number
-  /** Why the pin is not confirmed. Kubo has no such field. A parent peer shows it in `status --why`. */
+  /** Reason why the pin is not confirmed. Kubo does not send this field. A parent peer shows it in `status --why`. */
   readonly Waiting: string
 }
 
 export type AwaitedPin = Pick<Pin, 'cid' | 'mode'>
 
 /**
- * Yields progress until each pin has had its minimum number of replicas. A failure on a peer does not end the wait,
+ * Yields progress until each pin has reached its minimum number of replicas. A failure on a peer does not end the wait,
  * because the peer retries.
  *
  * @throws ClusterError `ERR_NOT_PINNED` if a pin is removed, or the pin request of a user fails

@@ -2,11 +2,14 @@
 export const STREAM_CHUNK = 64 * 1024
 
 /**
- * Unsent bytes of lines at which a response waits for its client: as many as the datastore reads at once, so that they go
- * out by one system call. node:http would wait after 64 KiB.
+ * Number of unsent bytes at which a response waits for its client. This matches one read of the datastore, so that the
+ * bytes are sent in one system call. By default, node:http would wait after 64 KiB.
  */
 export const STREAM_BUFFER = 256 * 1024
 
-/** Milliseconds without data, and in total, after which the server stops discarding a body that it does not need. */
+/**
+ * The server stops discarding an unneeded body after `LINGER_TIMEOUT` milliseconds without data, or `MAX_LINGER_TIME`
+ * in total.
+ */
 export const LINGER_TIMEOUT = 2000
 export const MAX_LINGER_TIME = 10_000

@@ -5,15 +5,15 @@ import type { Logger } from '@ipfs-cluster/runtime'
 import type { DocumentReply, HeaderList } from './reply.ts'
 import type { ReplyRoute, ReplyTarget } from './interface.ts'
 
-/** Body of an error response; each API has its own form. */
+/** Formats the body of an error response. Each API defines its own format. */
 export type ErrorBody = (status: number, message: string) => string
 
 /** `{"code":404,"message":"not found"}`, the error object of the REST API (docs/dev/spec/rest.md#2-common-rules). */
 export const restErrorBody: ErrorBody = (status, message) => `{"code":${status},"message":${quote(message)}}\n`
 
 /**
- * Errors of clients that have the status 5xx on the routes of the Go release, with their status on all other routes.
- * 409: the request is well-formed, but the state of the cluster does not allow it.
+ * Client errors that get a 5xx status on the routes of the Go release, mapped to their status on all other routes. 409
+ * means that the request is well-formed, but the state of the cluster does not allow it.
  */
 const CLIENT_ERRORS: Readonly<Partial<Record<ErrorCode, 400 | 403 | 409>>> = {
   ERR_ADD_OPTION: 400,
@@ -51,13 +51,19 @@ export function levelOf(error: unknown): keyof Pick<Logger, 'debug' | 'error'> {
   return isOverBudget(error) || statusOf(error, { isExtension: true }) < 500 ? 'debug' : 'error'
 }
 
-/** Status for an error: that of its code, or 500. On a route that the Go release lacks, a client's mistake is a 4xx. */
+/**
+ * Returns the status of an error's code, or 500. On a route that the Go release lacks, a client error gets a 4xx
+ * status.
+ */
 export function statusOf(error: unknown, route?: ReplyRoute): number {
   if (!(error instanceof ClusterError) || error.status < 400) return 500
   return (route?.isExtension === true ? CLIENT_ERRORS[error.code] : undefined) ?? error.status
 }
 
-/** Status for an error of an add or a stream. The Go release responds with 500 to all of them, but has no admission step. */
+/**
+ * Returns the status for an error of an add or a stream. The Go release responds with 500 to all such errors, but it
+ * lacks admission checks, so refusals keep their status.
+ */
 export function streamStatusOf(error: unknown, route?: ReplyRoute): number {
   const status = statusOf(error, route)
   const isRefusal = status === 401 || status === 403 || (error instanceof ClusterError && OWN_REFUSALS.has(error.code))
@@ -89,7 +95,7 @@ export function describeFor(request: Pick<ReplyTarget['request'], 'role'>, error
   return { code: error instanceof ClusterError && !isHidden ? error.code : 'ERR_INTERNAL', message }
 }
 
-/** A list was sent without some of its items. Each error is the reason for one that could not be read. */
+/** A list was sent without some of its items. Each error explains why one item could not be read. */
 export class ItemsLeftOutError extends AggregateError {
   override name = 'ItemsLeftOutError'
 }
@@ -99,12 +105,15 @@ export function errorsOf(error: unknown): unknown[] {
   return error instanceof AggregateError ? error.errors : [error]
 }
 
-/** Message of an error for a response. Storage errors contain paths on the server, which the role `user` must not see. */
+/**
+ * Message of an error for a response. Storage errors contain paths on the server, which the role `user` must not see.
+ */
 export function messageFor({ role }: Pick<ReplyTarget['request'], 'role'>, error: unknown): string {
   const message = messageOf(error)
   if (role !== 'user' || statusOf(error, { isExtension: true }) < 500) return message
   const advice = 'Retry later, or contact an administrator'
-  // Detected by their text, because wrapped errors and those of other peers lose their code. Quotes hold input.
+  // These errors are detected by their text, because wrapped errors and errors from other peers lose their code. Quoted
+  // text is client input, so it is ignored.
   if (isDiskFullMessage(message.replaceAll(/"(?:[^"\\]|\\.)*"/g, '')))
     return `no space left on the disk of a peer. ${advice}`
   const isStorage =

@@ -42,11 +42,14 @@ async function* hold<T>(
     held.push(line)
     // Only listings send bytes, in pooled buffers that must not be held.
     if (request.complete || typeof line !== 'string') yield* held.splice(0)
-    else if ((length += line.length) > max) {
-      throw new ClusterError(
-        'ERR_BAD_REQUEST',
-        'the upload has too many entries to pass through a reverse proxy. Split it, or connect to the peer directly'
-      )
+    else {
+      length += line.length
+      if (length > max) {
+        throw new ClusterError(
+          'ERR_BAD_REQUEST',
+          'the upload has too many entries to pass through a reverse proxy. Split it, or connect to the peer directly'
+        )
+      }
     }
     charge.resize(held.length > 0 ? 2 * length : 0)
   }

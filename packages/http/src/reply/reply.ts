@@ -1,6 +1,6 @@
 import type { ErrorCode } from '@ipfs-cluster/api'
 
-/** Header names and values in turn, the form that node:http writes fastest. */
+/** A flat list of alternating header names and values, which node:http writes fastest. */
 export type HeaderList = readonly string[]
 
 /** Status and headers of a reply. */
@@ -8,7 +8,7 @@ export interface ReplyHead {
   readonly status: number
   /** Headers of this reply alone. */
   readonly headers?: HeaderList
-  /** Set for an error. It is sent in a header, because the clients of the Go release parse the body. */
+  /** Code of an error. The code is sent in a header, because the clients of the Go release parse the body. */
   readonly errorCode?: ErrorCode | undefined
   /** Leaves out the configured headers and the content type. */
   readonly bare?: boolean
@@ -34,7 +34,7 @@ export interface EmptyReply extends ReplyHead {
 /** Whole lines in UTF-8. */
 export interface LineBytes {
   readonly bytes: Buffer
-  /** Called when the bytes are sent. Frees them: a long list would outrun the garbage collector. */
+  /** Frees the bytes after they are sent, because a long list would outpace the garbage collector. */
   release(): void
 }
 
@@ -43,13 +43,14 @@ export interface LinesReply extends ReplyHead {
   readonly kind: 'lines'
   readonly lines: AsyncIterable<string | LineBytes>
   /**
-   * Follows Kubo's conventions: an empty stream has the status 200, and only a failure has a trailer. Otherwise an empty
-   * stream has the status 204, and all others have a trailer.
+   * Follows Kubo's conventions: an empty stream gets the status 200, and only a failure gets a trailer. Without this
+   * flag, an empty stream gets the status 204, and every other stream gets a trailer.
    */
   readonly eager?: boolean
   /**
-   * Resets the connection if the stream fails after its first line: a file must not look complete, and an endless stream
-   * has no end to put a trailer at. Single items that cannot be read do not reset it; the trailer names them.
+   * Resets the connection if the stream fails after its first line. A truncated file must not look complete, and an
+   * endless stream never reaches its trailer. Individual unreadable items do not reset the connection, and are reported
+   * in the trailer.
    */
   readonly resetOnError?: boolean
 }

@@ -7,14 +7,14 @@ import { STREAM_BUFFER, STREAM_CHUNK } from './defaults.ts'
 import type { LineBytes } from './reply.ts'
 
 /**
- * Writes lines or bytes to a response, no faster than the client reads. Small pieces that follow each other quickly share
- * a chunk; a piece is sent at once if the next one takes time.
+ * Writes lines or bytes to a response, no faster than the client reads. Small pieces that follow each other quickly
+ * share a chunk; a piece is sent at once if the next one takes time.
  */
 export class StreamWriter {
   readonly #response: ServerResponse
   readonly #onOpen: () => void
   readonly #isFramed: boolean
-  /** A stream has either text or bytes. */
+  /** Pending text. A stream consists of either text or bytes. */
   #pendingText = ''
   #pendingBytes: Uint8Array[] = []
   #pendingLength = 0
@@ -54,7 +54,7 @@ export class StreamWriter {
         signal.throwIfAborted()
         this.open()
         this.#add(piece)
-        // Slow lines need it too: a client that reads none of them must not fill the memory.
+        // Slow sources need backpressure too, because a client that reads nothing must not exhaust the memory.
         if (this.#isFull) await drained(this.#response, signal)
         await yieldIfDue()
       }
@@ -72,7 +72,7 @@ export class StreamWriter {
     return this.#response.writableNeedDrain && this.#response.writableLength >= STREAM_BUFFER
   }
 
-  /** Does not copy large pieces: node:http sends all that is written in one tick by one system call. */
+  /** Queues a piece. Large pieces are not copied, because node:http sends all writes of one tick in one system call. */
   #add(piece: string | LineBytes | Uint8Array): void {
     if (typeof piece === 'string') this.#pendingText += piece
     else if ('release' in piece) {
@@ -120,7 +120,7 @@ function framePrefix(size: number): Buffer {
   return prefix
 }
 
-/** Resolves when a response takes more data. @throws the reason of the signal */
+/** Resolves when a response accepts more data. @throws the reason of the signal */
 async function drained(response: ServerResponse, signal: AbortSignal): Promise<void> {
   await once(response, 'drain', { signal }).catch((err: unknown) => {
     signal.throwIfAborted()

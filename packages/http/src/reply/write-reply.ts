@@ -23,7 +23,7 @@ type Ending = 'record' | 'trailer' | 'none'
 
 /** Parts that all responses of an API have in common. */
 export interface ReplyDefaults {
-  /** Configured headers, names and values in turn. */
+  /** Configured headers, as alternating names and values. */
   readonly headers: readonly string[]
   readonly errorBody: ErrorBody
   corsHeaders(request: IncomingMessage): readonly string[]
@@ -34,7 +34,7 @@ export interface ReplyDefaults {
 }
 
 /**
- * Writes a response. Resolves when all of it is handed to the socket, or the client has disconnected.
+ * Writes a response. Resolves when the whole response is handed to the socket, or the client has disconnected.
  *
  * @returns bytes of the body
  */
@@ -80,7 +80,9 @@ function headOf(defaults: ReplyDefaults, { request: { raw } }: ReplyTarget, repl
   ]
 }
 
-/** A script of another origin can read only the headers that the response exposes. */
+/**
+ * Returns the header with the error code, and exposes it, because a cross-origin script can read only exposed headers.
+ */
 function codeHeaders({ errorCode }: Reply, cors: readonly string[]): string[] {
   if (errorCode === undefined) return []
   const exposed = cors.includes('Access-Control-Allow-Origin')
@@ -161,17 +163,23 @@ function mustReset(reply: StreamReply, ending: Ending, err: unknown): boolean {
   return reply.kind === 'bytes' || (reply.resetOnError === true && !(err instanceof ItemsLeftOutError))
 }
 
-/** In HTTP/1.0, which nginx uses by default, closing the connection is the regular end of a body. A TCP reset is not. */
+/**
+ * Resets the connection. In HTTP/1.0, which nginx uses by default, closing the connection is the regular end of a body,
+ * so only a TCP reset signals a failure.
+ */
 function reset({ httpVersionMinor, socket }: IncomingMessage, response: ServerResponse): void {
   try {
     if (httpVersionMinor === 0) socket.resetAndDestroy()
   } catch {
-    // Only plain TCP sockets support it.
+    // Only plain TCP sockets support a reset.
   }
   response.destroy()
 }
 
-/** Nothing was sent yet, so the failure gets a status. As in the Go release it is chunked, without the trailer. */
+/**
+ * Reports a stream failure as a status, because nothing was sent yet. As in the Go release, the body is chunked and the
+ * trailer is not sent.
+ */
 async function writeFailure(
   defaults: ReplyDefaults,
   exchange: ReplyTarget,
@@ -182,10 +190,11 @@ async function writeFailure(
   const isExtension = route?.isExtension === true
   const described = describeFor(request, errorsOf(err)[0] ?? err)
   const error = failure(defaults.errorBody, { ...described, status: streamStatusOf(err, route) })
-  // The headers of bytes describe the content, and would let caches keep the error.
+  // The headers of a byte stream describe the content, and would let caches keep the error.
   const source =
     reply.kind === 'lines' && !isExtension ? { ...reply, contentType: JSON_TYPE, errorCode: error.errorCode } : error
-  // With a length, the response is complete while the client is still uploading. A last chunk could be lost in the reset.
+  // With a `Content-Length`, the response is complete while the client is still uploading. A final chunk could be lost
+  // in the reset.
   const isFramedUpload = mustLinger(request.raw, response) && endingOf(request.raw, reply) === 'record'
   if (isFramedUpload || error.status === 401 || error.status === 403 || (!isExtension && error.status < 500)) {
     return writeDocument(defaults, exchange, { ...error, headers: source.headers })
@@ -196,7 +205,7 @@ async function writeFailure(
   return Buffer.byteLength(error.body)
 }
 
-/** HTTP/1.0 has no chunks, and so no trailers. */
+/** Announces the trailer, except in HTTP/1.0, which supports neither chunks nor trailers. */
 function trailerHeader({ httpVersionMinor }: IncomingMessage): readonly string[] {
   return httpVersionMinor === 0 ? [] : TRAILER_HEADER
 }
@@ -207,12 +216,12 @@ function addTrailers(response: ServerResponse, errors: readonly string[], code: 
 }
 
 async function end(request: IncomingMessage, response: ServerResponse): Promise<void> {
-  // Briefly, because the client gets the last chunk and the error in the trailer only afterward.
+  // The linger is brief, because the client gets the last chunk and the error in the trailer only afterward.
   if (mustLinger(request, response)) await linger(request, LINGER_TIMEOUT)
   response.end()
 }
 
-/** UTF-8 in a header, as the Go release sends it; node:http writes one byte for each character. */
+/** Encodes a header value as UTF-8, as the Go release does. node:http writes one byte for each character. */
 function toHeaderValue(text: string): string {
   return Buffer.from(text.replace(/[\u0000-\u001f\u007f]+/g, ' ').trim(), 'utf8').toString('latin1')
 }

@@ -15,10 +15,13 @@ import { DRY_RUN } from '../routing/strict-query.ts'
 /** Largest line in bytes. */
 const MAX_LINE = 64 * 1024
 
-/** Changes in parallel: as many as the consensus commits together. */
+/** Number of concurrent changes, which matches the number that the consensus commits together. */
 const CONCURRENCY = 1024
 
-/** The same for the role `user`, whose changes are written one at a time. Their lines fit the base cost of the request. */
+/**
+ * Number of concurrent changes for the role `user`, whose changes are written one at a time. That many lines fit in the
+ * base memory cost of the request.
+ */
 const USER_CONCURRENCY = 16
 
 type BatchCluster = Pick<Cluster, 'pin' | 'changePin' | 'unpin' | 'state'>
@@ -118,7 +121,7 @@ function readCid(cid: JsonValue | undefined): CID {
 function readPin(document: JsonObject): Pin {
   const pin = parseArgument('error decoding the pin', () => Pin.fromJSON(document))
   if (!isDefined(pin.cid)) throw new ClusterError('ERR_BAD_REQUEST', 'the pin has no cid')
-  // The pins of sharded content are only valid together, and are created by adding it.
+  // The pins of sharded content are valid only together, and are created by adding the content.
   if (pin.type !== 'pin' && pin.type !== 'bad-type') {
     throw new ClusterError('ERR_BAD_REQUEST', 'only regular pins can be created, not the pins of sharded content')
   }

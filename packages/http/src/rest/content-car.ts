@@ -1,6 +1,7 @@
 /**
- * The blocks below a path as a CAR, for clients that verify them (docs/dev/spec/rest.md#verified-downloads). The order is that
- * in which a reader needs them, with duplicates, so that it keeps no block.
+ * Encodes the blocks below a path as a CAR, for clients that verify them (docs/dev/spec/rest.md#verified-downloads).
+ * The blocks come in the order in which a reader needs them, with duplicates, so that the reader does not have to keep
+ * any block.
  */
 import { blockKey, DAG_PB, encodeCarHeader, encodeSectionHeader, IDENTITY } from '@ipfs-cluster/dag'
 import type { ContentSource } from '@ipfs-cluster/core/ipfs'
@@ -25,13 +26,13 @@ import { blockReader, OPENING_TIMEOUT } from '../routing/block-reader.ts'
 /** Bytes of small blocks that are sent together. */
 const CHUNK_BYTES = 64 << 10
 
-/** Bytes of the directories that one request keeps, to resolve its entries. */
+/** Maximum size in bytes of the directory blocks that one request caches to resolve its entries. */
 const CACHE_BYTES = 4 << 20
 
-/** Blocks that are read at once, from the IPFS node or from other peers. */
+/** Number of blocks that are read concurrently, from the IPFS node or from other peers. */
 const READ_AHEAD = 32
 
-/** Blocks of a file from which one export by the IPFS node is faster than a request for each. */
+/** Minimum number of blocks in a file at which one export by the IPFS node is faster than a request for each block. */
 const MIN_EXPORTED_PARTS = 4
 
 interface SelectedBlock {
@@ -41,11 +42,11 @@ interface SelectedBlock {
 
 interface Entry {
   readonly cid: CID
-  /** From the root of the request. */
+  /** Path relative to the root of the request. */
   readonly path: string
 }
 
-/** Encodes a selection. If it fails, the blocks before the error are yielded first. */
+/** Encodes a selection as a CAR. After a failure, the blocks before the error are yielded first. */
 export async function* contentCar(
   source: ContentSource,
   path: ContentPath,
@@ -110,7 +111,7 @@ class Selector {
     await resolving
   }
 
-  /** The blocks that lead to a path. If it does not exist, they prove that. */
+  /** Yields the blocks that lead to a path. If the path does not exist, these blocks prove its absence. */
   async *#along(segments: string[]): AsyncGenerator<SelectedBlock> {
     const read: SelectedBlock[] = []
     const blocks = recording(this.#cached, read)
@@ -123,7 +124,10 @@ class Selector {
     }
   }
 
-  /** The first block of an entry, and the shards of a directory. A missing shard fails only after the others. */
+  /**
+   * Yields the first block of an entry, and the HAMT shards of a directory. A missing shard throws only after the other
+   * shards.
+   */
   async *#listing({ cid }: Entry): AsyncGenerator<SelectedBlock> {
     const read: SelectedBlock[] = []
     const blocks = recording(this.#opening, read)
@@ -162,9 +166,10 @@ class Selector {
   }
 
   /**
-   * Passes on the blocks of whole DAGs. A denylist can have any path in them.
+   * Passes on the blocks of whole DAGs, and checks each path in them against the denylist.
    *
-   * @param onLargeEntry - is called after the first block of a directory or of a large file, before the blocks below it are read
+   * @param onLargeEntry - called after the first block of a directory or of a large file, before the blocks below it
+   *   are read
    */
   async *#checkPaths(
     entries: readonly Entry[],
@@ -212,7 +217,8 @@ class Selector {
       const cached = this.#cache.get(blockKey(cid))
       if (cached !== undefined) return cached
       const bytes = await this.#opening.get(cid, options)
-      if ((this.#cachedBytes += bytes.length) > CACHE_BYTES) return bytes
+      this.#cachedBytes += bytes.length
+      if (this.#cachedBytes > CACHE_BYTES) return bytes
       this.#options.memory?.charge(bytes.length)
       this.#cache.set(blockKey(cid), bytes)
       return bytes

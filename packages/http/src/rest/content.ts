@@ -7,13 +7,14 @@ import {
   NoLinkError,
   readFile,
   readStart,
+  requestedRange,
   resolve,
   unixfsNode,
   walkTree,
   writeTar
 } from '@ipfs-cluster/dag/read'
-import type { BlockReader, ContentPath, UnixfsNode } from '@ipfs-cluster/dag/read'
-import { contentType, disposition, isKnownTag, requestedRange } from '@ipfs-cluster/ipfs-node/gateway'
+import type { BlockReader, ByteRange, ContentPath, UnixfsNode } from '@ipfs-cluster/dag/read'
+import { contentType, disposition, isKnownTag } from '@ipfs-cluster/ipfs-node/gateway'
 import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, BytesReply, HeaderList } from '../reply/reply.ts'
 import { document, empty, lines } from '../reply/reply.ts'
@@ -24,7 +25,10 @@ import { awaitFirst } from './add/peek.ts'
 import { contentCar } from './content-car.ts'
 import { mapStream } from './streams.ts'
 
-/** Content of a CID never changes. It is `private`, as shared caches do not check credentials. */
+/**
+ * Cache policy for the content of a CID, which never changes. The policy is `private`, because shared caches do not
+ * check credentials.
+ */
 const IMMUTABLE = 'private, max-age=29030400, immutable'
 
 export const CONTENT_FORMATS = ['tar', 'car', 'list', 'stat', 'details'] as const
@@ -39,7 +43,7 @@ const TIME_RANGE = { min: -62_135_596_800n, max: 253_402_300_799n }
 export interface ContentForm {
   /** @default the content of a file, and the entries of a directory */
   readonly format?: (typeof CONTENT_FORMATS)[number] | undefined
-  /** Name for the saved file; empty: the name in the path. */
+  /** Name for the saved file. If empty, the name in the path is used. */
   readonly filename: string
   readonly isDownload: boolean
   /** Applies to the format `car`. @default the whole DAG */
@@ -79,7 +83,10 @@ export async function contentReply(
   }
 }
 
-/** An archive has paths from its own root, but a denylist can have them from the root of the request. */
+/**
+ * Returns a reader that checks paths against the denylist. An archive uses paths from its own root, but a denylist can
+ * also list them from the root of the request.
+ */
 function readerBelow(source: ContentSource, { root, segments }: ContentPath): BlockReader {
   return {
     ...blockReader(source),
@@ -118,7 +125,7 @@ async function tarReply(
 ): Promise<Reply> {
   const { node, name } = found
   const { raw } = request
-  // Files without a modification time get that of the request, so the ETag is a weak one.
+  // Files without a modification time get the time of the request, so the ETag is weak.
   const tag = `W/"${cidToText(node.cid)}.tar"`
   const headers = [...cacheHeaders(tag), 'Content-Disposition', disposition(filename || `${name}.tar`, true)]
   if (isKnownTag(raw.headers, tag)) return { ...empty(304), headers }
@@ -208,7 +215,7 @@ function rangeOf(
   headers: HttpRequest['raw']['headers'],
   tag: string,
   size: number
-): ReturnType<typeof requestedRange> | 'unsatisfiable' {
+): ByteRange | undefined | 'unsatisfiable' {
   try {
     return requestedRange(headers, tag, size)
   } catch (err) {
@@ -227,14 +234,14 @@ function cacheHeaders(tag: string): HeaderList {
   return ['ETag', tag, 'Cache-Control', IMMUTABLE]
 }
 
-/** Error of this API for an error of the UnixFS functions. */
+/** Converts an error of the UnixFS functions to an error of this API. */
 function explain(err: unknown): unknown {
   if (err instanceof NoLinkError) return new ClusterError('ERR_NO_FILE', err.message, { cause: err })
   if (err instanceof KuboError) return new ClusterError('ERR_NOT_UNIXFS', err.message, { cause: err })
   return err
 }
 
-/** Waits for the first bytes, so that an error until then gets a status. HEAD needs none. */
+/** Waits for the first bytes, so that an early error is reported as a status. A HEAD request reads no bytes. */
 async function withFirstChunk(
   bytes: AsyncIterable<Uint8Array>,
   { raw }: HttpRequest

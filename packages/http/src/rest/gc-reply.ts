@@ -2,13 +2,13 @@ import { GlobalRepoGc, IpfsRepoGc, joinRepoGc, quote, RepoGc } from '@ipfs-clust
 import { document, lines } from '../reply/reply.ts'
 import type { Reply } from '../reply/reply.ts'
 
-/** Results up to which the response is sent at once, so that a failure has a status. */
+/** Maximum number of results for which the response is buffered, so that a failure is reported as a status. */
 const MAX_BUFFERED = 5000
 
 /**
  * Responds with the results of a garbage collection, in constant memory.
  *
- * @param isInParts - sends a document for each part of a large result, instead of the single one of the Go release
+ * @param isInParts - sends a document for each part of a large result, instead of the single document of the Go release
  */
 export async function gcReply(source: AsyncIterable<RepoGc>, isInParts: boolean): Promise<Reply> {
   const iterator = source[Symbol.asyncIterator]()
@@ -51,7 +51,10 @@ async function* oneDocument(parts: AsyncIterable<RepoGc>): AsyncGenerator<string
   yield `${last === undefined ? '' : aroundKeys(last).after}}}\n`
 }
 
-/** The JSON of a result before its first key, and after its last one. Quotes within its strings are escaped. */
+/**
+ * Splits the JSON of a result into the text before and after its keys. Quotes within strings are escaped, so they
+ * cannot match.
+ */
 function aroundKeys(part: RepoGc): { before: string; after: string } {
   const [before = '', after = ''] = RepoGc.toText({ ...part, keys: [] }).split(/(?<="keys":\[)/)
   return { before, after }

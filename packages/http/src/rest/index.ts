@@ -39,7 +39,7 @@ export interface RestApiInit extends HttpApiInit {
 
 export interface RestApiComponents extends HttpServerComponents {
   cluster: Cluster
-  /** Log that clients may read. Absent: they find it empty. */
+  /** Log that clients may read. If absent, clients get an empty log. */
   log?: PeerLog
 }
 
@@ -67,7 +67,7 @@ export function restApi(init: RestApiInit): (components: RestApiComponents) => H
   }
 }
 
-/** Tells clients how old the data may be if the cluster has no leader. */
+/** Returns the header that shows how stale the data may be while the cluster has no leader. */
 function outageHeaders(cluster: Cluster): string[] {
   const { outage } = cluster.consensus
   return outage === undefined ? [] : ['X-No-Leader-Since', new Date(outage.since).toISOString()]

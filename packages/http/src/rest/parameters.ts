@@ -159,7 +159,7 @@ const pinOptionParameters: readonly Parameter[] = [
 /** Options of a request to pin. */
 export type PinRequest =
   | { readonly keep: false; readonly options: PinOptions; readonly supersedes: CID | undefined }
-  /** Options that the request leaves out are those of the existing pin. */
+  /** Options that the request omits keep their values from the existing pin. */
   | { readonly keep: true; readonly changes: PinChanges }
 
 export const pinRequest: QueryGroup<PinRequest> = {
@@ -192,7 +192,10 @@ export const pinRequest: QueryGroup<PinRequest> = {
   }
 }
 
-/** Pin options of routes that do not use them. The Go release parses them there as well, and refuses malformed ones. */
+/**
+ * Validates pin options on routes that do not use them. The Go release also parses them there, and rejects malformed
+ * options.
+ */
 export const checkedPinOptions: QueryGroup<PinOptions> = { parameters: [], read: pinOptionsFromQuery }
 
 export const addParams: QueryGroup<AddParams> = {

@@ -4,7 +4,7 @@ import type { Cluster, SchedulingState, RebalancePlan } from '@ipfs-cluster/core
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { parseArgument } from '../routing/parse-argument.ts'
 
-/** Peers that are up, followed by the other members, and by the other trusted IDs. Uses only data of this peer. */
+/** Lists the peers that are up, followed by the other members and the other trusted IDs. Uses only local data. */
 export async function knownPeers(cluster: Cluster, options?: AbortOptions): Promise<KnownPeerInfo[]> {
   const pins = await cluster.state.pinsPerPeer(options)
   const shards = cluster.erasure.shardsPerPeer()
@@ -66,7 +66,7 @@ export function planInfo({
 }
 
 /**
- * Reads a rebalance plan from a client: the plan of this peer, or any other moves.
+ * Reads a rebalance plan from a client. The plan can come from this peer, or list any other moves.
  *
  * @throws ClusterError `ERR_BAD_REQUEST`
  */

@@ -28,7 +28,7 @@ import { trashRoutes } from './routes/trash.ts'
 import { webhookRoutes } from './routes/webhooks.ts'
 import { verifyRoutes } from './routes/verify.ts'
 
-/** Components of a peer that some routes show. */
+/** Components of a peer that some routes expose. */
 export interface RestRoutesInit {
   /** @default an empty log */
   readonly log?: PeerLog | undefined
@@ -40,10 +40,10 @@ export interface RestRoutesInit {
 }
 
 /**
- * Routes of the REST API, without those that all APIs have.
+ * Routes of the REST API, without the routes that are common to all APIs.
  *
  * @param feed - source of the event stream
- * @param peer - what the routes know of the peer besides its cluster
+ * @param peer - components of the peer that the routes need in addition to the cluster
  */
 export function restRoutes(
   feed: EventFeed,

@@ -12,14 +12,14 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import { ItemsLeftOutError } from '../reply/failure.ts'
 import type { LineBytes } from '../reply/reply.ts'
 
-/** Damaged pins that get an error message each; the others are counted. */
+/** Maximum number of damaged pins that get their own error message. The others are only counted. */
 const MAX_DAMAGE_ERRORS = 10
 
 /** Size of the yielded lines in bytes: about a page of the pinset. */
 const CHUNK_SIZE = 100 * 1024
 
 /**
- * Lists pins as lines of JSON. Damaged pins are left out, and thrown at the end.
+ * Lists pins as lines of JSON. Damaged pins are omitted, and reported in an error at the end.
  *
  * @throws ItemsLeftOutError
  */
@@ -33,7 +33,7 @@ export async function* pinLines(batches: AsyncIterable<PinLines>): AsyncGenerato
 }
 
 /**
- * Encodes stored pins as lines of JSON, many at once. Damaged pins are left out, and thrown at the end.
+ * Encodes stored pins as lines of JSON, many at once. Damaged pins are omitted, and reported in an error at the end.
  *
  * @throws ItemsLeftOutError
  */

@@ -5,7 +5,10 @@ export function charged<T extends string | Uint8Array>(
   source: AsyncIterable<T>,
   memory: Account | undefined
 ): AsyncGenerator<T, void, undefined> {
-  return mapStream(source, (item) => (memory?.charge(2 * item.length), item))
+  return mapStream(source, (item) => {
+    memory?.charge(2 * item.length)
+    return item
+  })
 }
 
 /** Applies a function to each item of a stream. */

@@ -2,15 +2,15 @@
 export interface TextLine {
   /** Line number, from 1. */
   readonly number: number
-  /** undefined if the line is too long. */
+  /** Text of the line. Undefined if the line is too long. */
   readonly text?: string
 }
 
 const LINE_FEED = 0x0a
 
 /**
- * Splits a body into lines, without blank ones. Holds one chunk and one line in memory; a line that is too long is
- * returned without its text. If the source fails, the line that it was in is dropped.
+ * Splits a body into lines, and skips blank lines. Holds one chunk and one line in memory. A line that is too long is
+ * returned without its text. If the source fails, the incomplete last line is dropped.
  *
  * @param maxLength - largest line in bytes
  */
@@ -24,7 +24,9 @@ export async function* textLines(
   const endLine = (): TextLine | undefined => {
     const isTooLong = length > maxLength
     const text = isTooLong ? '' : Buffer.concat(parts).toString()
-    const line = isTooLong ? { number } : text.trim() === '' ? undefined : { number, text }
+    let line: TextLine | undefined
+    if (isTooLong) line = { number }
+    else if (text.trim() !== '') line = { number, text }
     number++
     parts = []
     length = 0

@@ -9,9 +9,11 @@ const MAX_TEXT = 64 * 1024
 export type BodySource = Pick<HttpRequest, 'raw' | 'signal'>
 
 /**
- * Body of a request as a stream. Leaving it early does not close the connection, which the response still needs.
+ * Streams the body of a request. Ending the iteration early does not close the connection, which the response still
+ * needs.
  *
- * @throws the reason of the signal, so that a client whose token was revoked cannot complete a request that it has held open
+ * @throws the reason of the signal, so that a client whose token was revoked cannot complete a request that it has held
+ *   open
  */
 export async function* bodyOf({ raw, signal }: BodySource): AsyncGenerator<Uint8Array, void, undefined> {
   for await (const chunk of raw.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>) {

@@ -4,7 +4,7 @@ import type { QueryParams } from '@ipfs-cluster/api'
 import { decodeEscapes } from './escapes.ts'
 import type { Reply } from '../reply/reply.ts'
 
-/** Parts of a path that need normalization; paths without any take the fast way. */
+/** Matches the parts of a path that need normalization. Other paths take a fast path. */
 const NEEDS_NORMALIZATION = /%|\/\/|\/\.|\/$|#|^[^/]/
 
 /** Target of a request line, as the router matches it. */
@@ -16,9 +16,9 @@ export interface NormalizedTarget {
 }
 
 /**
- * Normalizes the target of a request, so that `/%76ersion` equals `/version`, and `%2F` a slash. A path that ends in a
- * slash is redirected to the path without it (307), a path with `//` or dot segments to the clean one (308, which keeps the
- * method).
+ * Normalizes the target of a request, so that `/%76ersion` equals `/version`, and `%2F` equals a slash. A path that
+ * ends in a slash is redirected to the path without it (307). A path with `//` or dot segments is redirected to the
+ * normalized path (308, which keeps the method).
  */
 export function normalizeTarget(
   target: string,
@@ -65,7 +65,9 @@ function withoutSlash(path: string, query: string, method: string): Reply {
   return { kind: 'document', status: 307, bare: true, headers, body: `<a href="${href}">Temporary Redirect</a>.\n\n` }
 }
 
-/** Browsers would take two slashes at the start for another host. */
+/**
+ * Encodes a redirect location. Leading slashes are collapsed, because browsers would interpret `//` as another host.
+ */
 function location(path: string, query: string): string {
   return encodeURI(path.replace(/^\/{2,}/, '/')).replace(/[?#]/g, encodeURIComponent) + query
 }

@@ -1,6 +1,6 @@
 /**
- * The memory budgets of the three APIs. Each request is charged a base cost before it starts, and waits if its caller has
- * too many. Uploads and downloads then charge what depends on their content.
+ * The memory budgets of the three APIs. Each request is charged a base cost before it starts, and waits if its caller
+ * has too many running requests. Uploads and downloads are also charged for the memory that depends on their content.
  */
 import type { ClusterError } from '@ipfs-cluster/api'
 import type { Caller } from '@ipfs-cluster/core'
@@ -15,13 +15,13 @@ const MIB = 2 ** 20
 /** Base costs in bytes. A bulk request holds the buffers of an upload or a download, or a batch of a listing. */
 const COSTS = { small: MIB / 2, bulk: 4 * MIB }
 
-/** Milliseconds that an aborted request has to report the cause, before its connection is closed. */
+/** Milliseconds for an aborted request to report the cause, before its connection is closed. */
 const ABORT_GRACE = 3000
 
 /** Tenants, which are the roles `user` and `viewer`, cannot take the memory of operators. */
 export type MemoryBudgets = Readonly<Record<'tenants' | 'operators', Budget>>
 
-/** Shared by all APIs of this process. */
+/** The budgets that all APIs of this process share. */
 export const processBudgets: MemoryBudgets = {
   tenants: memoryBudget(Math.min(512 * MIB, shareOfHeap(1 / 3)), Math.min(128 * MIB, shareOfHeap(1 / 6))),
   operators: memoryBudget(shareOfHeap(1 / 2))
@@ -45,11 +45,14 @@ export function admitRequest(
   const budget = isTenant ? budgets.tenants : budgets.operators
   const account = responseAccount(budget, user, response, (reason) => abortRequest(exchange, reason))
   request.memory = account
-  // Bulk requests leave half for their own growth, and for small requests.
+  // Bulk requests leave half of the budget for their own growth, and for small requests.
   return account.admit(isBulk ? COSTS.bulk : COSTS.small, { signal: request.signal, share: isBulk ? 1 / 2 : 1 })
 }
 
-/** Aborts a request, so that its response reports the cause. A handler that waits for the client does not notice that. */
+/**
+ * Aborts a request, so that its response reports the cause. Closes the connection after a grace period, because a
+ * handler that waits for the client does not notice the abort.
+ */
 export function abortRequest({ request, response }: Exchange, reason: ClusterError): void {
   const grace: NodeJS.Timeout = setTimeout(
     () => (isLingering(request.raw) ? grace.refresh() : response.destroy()),

@@ -19,7 +19,10 @@ export interface HttpRequest {
   tokenUser?: string | undefined
   /** Set when the credentials have been verified. */
   role?: Role | undefined
-  /** Is charged for the bytes that the request keeps in memory. Set when it is admitted, unless it has no limit. */
+  /**
+   * The account for the bytes that the request keeps in memory. Set when the request is admitted, unless it is exempt
+   * from limits.
+   */
   memory?: Account | undefined
   /** Aborts {@link signal}. */
   abort(reason: Error): void

@@ -7,7 +7,7 @@ export const NDJSON = 'application/x-ndjson'
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 
-/** Type of a parameter; `openapi/document.ts` has the schema of each. */
+/** Type of a parameter. `openapi/document.ts` defines the schema of each type. */
 export type ParameterType = 'string' | 'integer' | 'boolean' | 'cid' | 'peer-id' | 'multiaddr' | 'time' | 'duration'
 
 /** Documentation of a parameter. */
@@ -21,7 +21,7 @@ export interface Parameter {
   readonly preset?: boolean
   /** True if a request without the parameter fails. @default false */
   readonly isRequired?: boolean
-  /** Another parameter, without which this one has no effect, and is refused. @default none */
+  /** Name of another parameter that must be present. Without it, this parameter is rejected. @default none */
   readonly requires?: string
   /** True if an empty value is refused, because it would turn a safeguard off. @default false */
   readonly isNonEmpty?: boolean
@@ -84,13 +84,20 @@ export interface RouteDoc {
   readonly responses: readonly ResponseDoc[]
   /** Permission that a caller needs. A public route needs no credentials. */
   readonly access: Permission | 'public'
-  /** True if the body is a form with the token, because the request cannot have headers. @default false */
+  /** True if the body is a form with the token, because the client cannot set headers. @default false */
   readonly hasFormToken?: boolean
-  /** True for routes that the Go release does not have. Pages of other origins need to be listed by name to use them. */
+  /**
+   * True for routes that the Go release lacks. Pages of other origins can use these routes only if they are listed by
+   * name.
+   */
   readonly isExtension?: boolean
-  /** True for uploads, downloads and listings, of which a caller can run only some at once. @default true for a stream of lines */
+  /**
+   * True for uploads, downloads and listings, whose concurrency is limited for each caller.
+   *
+   * @default true for a stream of lines
+   */
   readonly isBulk?: boolean
-  /** Also serves HEAD, without the body. Only for GET. */
+  /** True if a GET route also serves HEAD, without the body. */
   readonly supportsHead?: boolean
   /** Headers of all responses, including errors. */
   readonly headers?: HeaderList
@@ -160,7 +167,10 @@ export function route<C>(): <
   }
 }
 
-/** A boolean query parameter. Only the exact text `true` sets it, and `checkQuery` refuses any other unless the Go release accepts it. */
+/**
+ * A boolean query parameter. Only the exact text `true` sets it. `checkQuery` rejects values other than `true` and
+ * `false`, except in parameters of the Go release.
+ */
 export function flag(name: string, doc: string): QueryGroup<boolean> {
   return {
     parameters: [{ name, type: 'boolean', default: false, doc }],

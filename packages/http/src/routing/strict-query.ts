@@ -15,7 +15,7 @@ const GO_PARAMETERS: ReadonlySet<string> = new Set(
   wrap-with-directory recursive hidden progress shard nocopy no-pin`.split(/\s+/)
 )
 
-/** The syntax of the types whose readers would otherwise take a malformed value for an absent one. */
+/** The syntax of the types whose readers would otherwise treat a malformed value as absent. */
 const SYNTAX: Partial<Record<ParameterType, { pattern: RegExp; advice: string }>> = {
   boolean: { pattern: /^(true|false)$/, advice: 'Use true or false' },
   integer: { pattern: /^[+-]?\d+$/, advice: 'Use an integer' },
@@ -39,7 +39,8 @@ interface Pair {
 export function checkQuery({ method, isExtension = false, queryParameters }: QueriedRoute, url: string): void {
   const start = url.indexOf('?')
   const isChange = method !== 'GET'
-  // A read of ours changes nothing, and proxies and browsers add their own parameters to it.
+  // A read on a route that the Go release lacks changes nothing, and proxies and browsers add their own parameters to
+  // it.
   if (start < 0 || (isExtension && !isChange)) return
   const seen = new Set<string>()
   const pairs = [...pairsOf(url.slice(start + 1))]

@@ -16,14 +16,14 @@ const UNSAFE = /[^ !#-[\]-~]/
 /** Paths that return stored content or credentials. */
 const DOWNLOAD = /^\/(?:content|backup)\b/
 
-/** Characters that may wait for a slow disk. Further lines are dropped rather than kept in memory. */
+/** Maximum number of characters that are buffered for a slow disk. Further lines are dropped. */
 const MAX_WAITING = 1024 * 1024
 
 /**
- * Writes a line for each request in the Common Log Format, to a file or to the log of the peer. As in the Go release it
- * is on by default; `--loglevel info,restapilog:warn` turns it off. Anyone can cause refused requests, so the log
- * of the peer gets only a few of them per minute, and their number. It gets the console's polling at the debug level.
- * A file gets all.
+ * Writes a line for each request in the Common Log Format, to a file or to the log of the peer. As in the Go release,
+ * the access log is on by default, and `--loglevel info,restapilog:warn` turns it off. Anyone can cause refused
+ * requests, so the log of the peer gets only a few of them per minute, plus their count. Polling by the console is
+ * logged at the debug level. A file gets all requests.
  */
 export class AccessLog {
   readonly #logger: Logger
@@ -33,7 +33,7 @@ export class AccessLog {
   #second = 0
   #clockText = ''
 
-  /** @param path - empty or undefined: log to the logger */
+  /** @param path - path of the log file. If empty or undefined, lines go to the logger */
   constructor(path: string | undefined, logger: Logger) {
     this.#logger = logger
     this.#refusals = new BurstLog({ log: logger })
@@ -75,7 +75,9 @@ export class AccessLog {
   }
 }
 
-/** True for a successful refresh of the console. Any client can send its header, so downloads never count. */
+/**
+ * True for a successful poll by the console. Any client can send the poll header, so downloads never count as polls.
+ */
 function isPoll({ method, headers }: IncomingMessage, url: string, { statusCode }: ServerResponse): boolean {
   return method === 'GET' && statusCode < 400 && 'x-cluster-poll' in headers && !DOWNLOAD.test(url)
 }

@@ -25,7 +25,7 @@ import { checkQuery } from '../routing/strict-query.ts'
 import { writeReply } from '../reply/write-reply.ts'
 import type { ReplyDefaults } from '../reply/write-reply.ts'
 
-/** Browsers send no credentials with OPTIONS, and no route has that method. */
+/** The pseudo-route for preflights. Browsers send no credentials with OPTIONS, and no route uses that method. */
 const PREFLIGHT = { name: 'preflight', access: 'public' } as const
 
 /** Definition of an HTTP API. */
@@ -35,7 +35,7 @@ export interface ApiDefinition<C> {
   readonly routes: readonly Route<C>[]
   /** Verifies the tokens of users, and audits refusals. */
   readonly cluster: Pick<Cluster, 'as' | 'access' | 'facts'>
-  /** Creates what the handlers of the routes receive for the requests of one caller. */
+  /** Creates the context that the route handlers receive for the requests of one caller. */
   readonly contextFor: (caller: Caller) => C
   readonly errorBody: ErrorBody
   /** Refuses queries that a route would misread. @default false */
@@ -125,7 +125,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
     const hostless = missingHost(raw)
     if (hostless !== undefined) return hostless
     const { homePage } = this.#api
-    // Only browsers ask for HTML by name.
+    // Only browsers list `text/html` explicitly.
     const isBrowser = raw.method === 'GET' && raw.headers.accept?.includes('text/html') === true
     if (homePage !== undefined && isBrowser && /^\/(\?|$)/.test(request.url))
       return { ...empty(307), headers: ['Location', homePage] }

@@ -41,7 +41,7 @@ export interface RequestHandler<C> {
   onStop?(): void | Promise<void>
 }
 
-/** Listens over TCP, Unix sockets and libp2p, and has a handler write the responses. */
+/** Listens on TCP, Unix sockets and libp2p, and passes each request to a handler. */
 export class HttpServer<C> implements HttpApi {
   readonly #init: HttpApiInit
   readonly #handler: RequestHandler<C>
@@ -146,7 +146,7 @@ export class HttpServer<C> implements HttpApi {
     await this.#addressListener.start()
   }
 
-  /** @param plainServer - server without TLS, if there is one: libp2p streams are encrypted already */
+  /** @param plainServer - the server without TLS, if there is one. libp2p streams are already encrypted */
   async #listenOverLibp2p(plainServer: Server | undefined): Promise<Libp2pListener | undefined> {
     const own = await ownHost(this.#init, this.#logger)
     const host = own ?? this.#peerHost

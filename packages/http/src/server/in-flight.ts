@@ -8,8 +8,8 @@ export class InFlight {
   /**
    * Tracks a response until it is written or the client disconnects.
    *
-   * @param timeout - milliseconds after which the connection is reset; 0: never
-   * @returns aborted when the client disconnects
+   * @param timeout - milliseconds after which the connection is reset, or 0 for no limit
+   * @returns a controller that aborts when the client disconnects
    */
   track(response: ServerResponse, timeout: number): AbortController {
     const abort = new AbortController()

@@ -11,30 +11,34 @@ export type Libp2pHost = Pick<Network, 'addresses' | 'handle'>
 /** Options of an HTTP API: the keys of `restapi` and `pinsvcapi` in `service.json`. */
 export interface HttpApiInit extends CorsInit {
   /**
-   * Addresses to listen at: `/ip4/...`, `/ip6/...` and `/dns4/...` with `/tcp/<port>`, or `/unix/<path>`. Port 0 takes any
-   * free one.
+   * Addresses to listen on: `/ip4/...`, `/ip6/...` and `/dns4/...` with `/tcp/<port>`, or `/unix/<path>`. Port 0
+   * selects a free port.
    */
   httpListenMultiaddress: readonly Multiaddr[]
   /**
-   * Addresses of a libp2p host of this API alone, which takes requests over the protocol `/libp2p-http`. It needs `id` and
-   * `privateKey`, and belongs to no private network.
+   * Addresses of a dedicated libp2p host for this API, which accepts requests over the protocol `/libp2p-http`. The
+   * host needs `id` and `privateKey`, and belongs to no private network.
    *
    * @default none
    */
   libp2pListenMultiaddress?: readonly Multiaddr[]
-  /** Peer ID of that host. */
+  /** Peer ID of the dedicated libp2p host. */
   id?: string
-  /** Private key of that host: the protobuf of libp2p in base64. */
+  /** Private key of the dedicated libp2p host, in the protobuf format of libp2p, encoded in base64. */
   privateKey?: string
-  /** File with the TLS certificate in PEM; needs `sslKeyFile`. Both are reloaded when they change. @default plain HTTP */
+  /**
+   * File with the TLS certificate in PEM; needs `sslKeyFile`. Both are reloaded when they change.
+   *
+   * @default plain HTTP
+   */
   sslCertFile?: string
   /** File with the private key of the certificate in PEM. */
   sslKeyFile?: string
-  /** Milliseconds in which a whole request has to arrive; 0: no limit. @default 0 */
+  /** Milliseconds within which a whole request must arrive, or 0 for no limit. @default 0 */
   readTimeout?: number
   /** Milliseconds in which the header block has to arrive. @default 5000 */
   readHeaderTimeout?: number
-  /** Milliseconds from the end of the header block to the end of the response; 0: no limit. @default 0 */
+  /** Milliseconds from the end of the header block to the end of the response, or 0 for no limit. @default 0 */
   writeTimeout?: number
   /** Milliseconds that a connection may be idle between two requests. @default 120000 */
   idleTimeout?: number
@@ -42,9 +46,13 @@ export interface HttpApiInit extends CorsInit {
   maxHeaderBytes?: number
   /** Passwords by user name. @default `null`: no authentication, every client may do everything */
   basicAuthCredentials?: Readonly<Record<string, string>> | null
-  /** Set if only the account of the peer can reach the addresses. Requests then never need credentials. @default false */
+  /**
+   * True if only the OS account of the peer can reach the addresses. Requests then never need credentials.
+   *
+   * @default false
+   */
   isLocalSocket?: boolean
-  /** File that gets a line for each request. @default the log of the peer */
+  /** Path of the access log, which gets a line for each request. @default the log of the peer */
   httpLogFile?: string
   /** Headers added to every response of a route. */
   headers?: Readonly<Record<string, readonly string[]>>
@@ -55,32 +63,32 @@ export interface HttpApiInit extends CorsInit {
    * @default none
    */
   allowedHosts?: readonly string[]
-  /** Milliseconds that responses in flight get to end when the server stops. @default 5000 */
+  /** Milliseconds for in-flight responses to finish when the server stops. @default 5000 */
   stopGrace?: number
 }
 
 export interface HttpServerComponents {
   logger: ComponentLogger
-  /** Absent: requests are not counted. */
+  /** Registry for request metrics. If absent, requests are not counted. */
   metrics?: Metrics | undefined
-  /** @default those of this process, which depend on its heap limit */
+  /** Memory budgets of the requests. @default the budgets of this process, which depend on its heap limit */
   budgets?: MemoryBudgets | undefined
   /** Receives the TLS certificate at the start, and after each reload. `api` is the section in `service.json`. */
   onCertificate?: ((api: string, certificate: ServedCertificate) => void) | undefined
-  /** Absent: requests are not traced. */
+  /** Tracer of the requests. If absent, requests are not traced. */
   tracer?: Tracer | undefined
   /**
-   * libp2p host of the peer, to serve the API to everyone who knows the cluster secret. A host of the API's own takes its
-   * place. Leave it out if the secret is shared with followers.
+   * libp2p host of the peer, which serves the API to every client with the cluster secret. A dedicated host of the API
+   * takes precedence. Omit this component if the secret is shared with followers.
    */
   libp2p?: Libp2pHost | undefined
 }
 
 /** An HTTP API of a peer. It serves requests between start and stop. */
 export interface HttpApi extends Startable {
-  /** Addresses that it listens at, with the ports that the system chose. Empty until started. */
+  /** Listen addresses of the API, with the ports that the system chose. Empty until started. */
   readonly addresses: Multiaddr[]
-  /** libp2p addresses that it listens at, each ending in `/p2p/<id>`. Empty until started, and without a libp2p host. */
+  /** libp2p addresses of the API, each ending in `/p2p/<id>`. Empty until started, and without a libp2p host. */
   readonly libp2pAddresses: Multiaddr[]
   /** @throws ClusterError `ERR_LISTEN`, `ERR_TLS_FILES`, `ERR_BAD_MULTIADDR` or `ERR_CONFIG` */
   start(): Promise<void>

@@ -22,7 +22,7 @@ export class Libp2pListener implements ConnectionListener {
     this.#afterClose = afterClose
   }
 
-  /** @param afterClose - stops the host, if the API has one of its own */
+  /** @param afterClose - stops the host, if it is dedicated to the API */
   static async open(
     host: Libp2pHost,
     onConnection: (socket: StreamSocket) => void,

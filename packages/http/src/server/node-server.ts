@@ -17,8 +17,8 @@ import type { TlsFiles } from './tls.ts'
 const MIN_TLS_VERSION = 'TLSv1.2'
 
 /**
- * A server of node:http that does not listen: its event `connection` takes connections from any number of listeners, and
- * libp2p streams.
+ * Creates a node:http server that does not listen itself. Its `connection` event accepts connections from any number of
+ * listeners, and libp2p streams.
  */
 export function createNodeServer(init: HttpApiInit, tls: TlsFiles | undefined, onRequest: RequestListener): Server {
   const options = serverOptions(init)

@@ -5,10 +5,10 @@ import type { Logger } from '@ipfs-cluster/runtime'
 import type { HttpApiInit } from './interface.ts'
 
 /**
- * Makes the libp2p host of an API that has its own. As in the Go release it belongs to no private network: clients of
- * the API need not know the cluster secret.
+ * Creates the dedicated libp2p host of an API. As in the Go release, the host belongs to no private network, so clients
+ * of the API do not need the cluster secret.
  *
- * @returns undefined if none is configured
+ * @returns undefined if no dedicated host is configured
  * @throws ConfigError if ID and private key do not match
  */
 export async function ownHost(init: HttpApiInit, log: Logger): Promise<ProtocolHost | undefined> {

@@ -14,7 +14,7 @@ export class RequestMetrics {
 
   /**
    * @param route - name of the route; undefined for an unknown path
-   * @param startedAt - as of `performance.now()`
+   * @param startedAt - start of the request, from `performance.now()`
    */
   count(route = 'none', status: number, startedAt: number): void {
     this.#requests.increment({ [`${this.#api} ${route} ${status}`]: 1 })

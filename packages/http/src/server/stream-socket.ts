@@ -19,12 +19,12 @@ export class StreamSocket extends Duplex {
     stream.broken.addEventListener('abort', () => this.destroy())
   }
 
-  /** In place of `IPv4` or `IPv6`. */
+  /** Returns `libp2p`, where a TCP socket returns `IPv4` or `IPv6`. */
   get remoteFamily(): string {
     return 'libp2p'
   }
 
-  /** Emits `timeout` after a number of milliseconds without traffic; 0: never. */
+  /** Emits `timeout` after a number of milliseconds without traffic. 0 disables the timeout. */
   setTimeout(milliseconds: number, listener?: () => void): this {
     clearTimeout(this.#idleTimer)
     this.#idleTimer = milliseconds > 0 ? setTimeout(() => this.emit('timeout'), milliseconds).unref() : undefined
@@ -45,7 +45,7 @@ export class StreamSocket extends Duplex {
 
   override _write(chunk: Uint8Array, _encoding: string, done: (err?: Error) => void): void {
     this.#idleTimer?.refresh()
-    // The stream keeps what it has not sent yet, but after `done` the writer may free the chunk.
+    // The chunk is copied, because the stream keeps unsent data, but the writer may free the chunk after `done`.
     this.#stream.write(Buffer.from(chunk)).then(
       () => {
         this.#idleTimer?.refresh()

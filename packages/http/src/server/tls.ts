@@ -52,8 +52,9 @@ export interface TlsReloaderInit {
 }
 
 /**
- * Creates a task that reloads a certificate and its key when their content changes. It polls, because file system events
- * miss swapped symbolic links, as in Kubernetes volumes, and network file systems. An invalid pair is logged once.
+ * Creates a task that reloads a certificate and its key when their content changes. It polls, because file system
+ * events miss swapped symbolic links, as in Kubernetes volumes, and network file systems. An invalid pair is logged
+ * once.
  */
 export function tlsReloader(init: TlsReloaderInit): RepeatingTask {
   const { certFile, keyFile, log, interval = RELOAD_INTERVAL } = init
@@ -63,7 +64,7 @@ export function tlsReloader(init: TlsReloaderInit): RepeatingTask {
   init.onRead?.(validity)
   const reload = async (): Promise<void> => {
     const files = await readPair(certFile, keyFile)
-    // Two equal reads, since a chain that is half written may be valid.
+    // Two consecutive reads must match, because a partially written chain may be valid.
     const isSettled = isSame(files, previous)
     previous = files
     if (!isSettled) return
@@ -100,12 +101,12 @@ async function readPair(certFile: string, keyFile: string): Promise<TlsFiles> {
 
 function checked(files: TlsFiles): TlsFiles {
   createSecureContext(files)
-  // OpenSSL accepts a key of another algorithm than that of the certificate, and then fails every handshake.
+  // OpenSSL accepts a key whose algorithm differs from the certificate's, and then fails every handshake.
   if (new X509Certificate(files.cert).checkPrivateKey(createPrivateKey(files.key))) return files
   throw new Error('the private key does not match the certificate')
 }
 
-/** A chain ends with its first certificate to expire. */
+/** Returns the validity period of the certificate in the chain that expires first. */
 function validityOf({ cert }: TlsFiles): ServedCertificate {
   const chain = (cert.toString().match(PEM_CERTIFICATE) ?? [cert]).map((pem) => new X509Certificate(pem))
   const first = chain.reduce((a, b) => (b.validToDate < a.validToDate ? b : a))
@@ -121,8 +122,8 @@ function isSame(a: TlsFiles, b: TlsFiles): boolean {
 }
 
 /**
- * Passes a connection on if its first byte starts a TLS handshake. Otherwise responds in plain HTTP that this port is
- * for HTTPS.
+ * Passes a connection on if its first byte starts a TLS handshake. Responds to any other connection in plain HTTP that
+ * this port requires HTTPS.
  *
  * @param timeout - milliseconds to wait for that byte
  */

@@ -3,8 +3,8 @@ import type { Tracer } from '@ipfs-cluster/runtime'
 import type { RoutedExchange } from '../routing/exchange.ts'
 
 /**
- * Runs the handler of a request as a span, unless requests are not traced. Health probes never are: they come every few
- * seconds and change nothing.
+ * Runs the handler of a request in a span, if tracing is enabled. Health probes are never traced, because they arrive
+ * every few seconds and change nothing.
  */
 export async function traceRequest<C>(
   tracer: Tracer | undefined,

@@ -58,7 +58,10 @@ describe('isolation', () => {
     results.push(await bob.rest(`DELETE /pins/${operators}`))
     expect(results.filter(({ status }) => status !== 200)).toEqual([])
     let seen = results.map(({ text }) => text).join()
-    for await (const text of events) if ((seen += text).includes('event: pin:delete')) break
+    for await (const text of events) {
+      seen += text
+      if (seen.includes('event: pin:delete')) break
+    }
     expect(seen).toContain('event: pin:put')
     expect(seen).not.toMatch(new RegExp(`MARKED|${alice.name}|${foreign}`))
     expect((await bob.rest('GET /allocations?name=MARKED')).status).toBe(204)

@@ -93,12 +93,12 @@ describe('the code of an error', () => {
 
   it('does not reveal whether another user has an alias', async () => {
     const owner = await served.user()
-    const stranger = await served.user()
+    const otherUser = await served.user()
     expect(await owner.add('private', 'alias=present')).toMatchObject({ status: 200 })
     for (const route of ROUTES.filter(({ path }) => path.startsWith('/aliases/{'))) {
       const codeFor = async (name: string): Promise<string | null> => {
         const path = route.path.replace(/\{\w+\}/, `${owner.name}:${name}`)
-        return (await responseTo(stranger, requestFor({ ...route, path }))).code
+        return (await responseTo(otherUser, requestFor({ ...route, path }))).code
       }
       expect([route.name, await codeFor('present')]).toEqual([route.name, await codeFor('absent')])
     }

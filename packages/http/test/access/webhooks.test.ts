@@ -103,8 +103,10 @@ it('streams to users only the results of their own requests, with their own name
   )
   const readUntil = async (response: Response, wanted: string): Promise<string> => {
     let seen = ''
-    for await (const chunk of response.body!.pipeThrough(new TextDecoderStream()))
-      if ((seen += chunk).includes(wanted)) break
+    for await (const chunk of response.body!.pipeThrough(new TextDecoderStream())) {
+      seen += chunk
+      if (seen.includes(wanted)) break
+    }
     return seen
   }
   const { cid } = (await served.root.add('shared', 'name=FOREIGN')).lines[0]
@@ -118,7 +120,11 @@ it('reports a request for content that was pinned earlier', async () => {
   const nextSecond = Math.floor(Date.now() / 1000 + 1) * 1000
   await add()
   let received = ''
-  respond = (request, response) => void text(request).then((body) => (received += body) && response.end())
+  respond = (request, response) =>
+    void text(request).then((body) => {
+      received += body
+      if (received !== '') response.end()
+    })
   const user = await served.user()
   await until(() => Date.now() > nextSecond)
   await user.rest(`POST /pins/${cid}?name=later`)

@@ -4,10 +4,10 @@ const HOUR = 60 * 60_000
 export const RECORD_LIFETIME = 48 * HOUR
 /** Milliseconds between the starts of two renewals of all records, as in Kubo. */
 export const RENEWAL_INTERVAL = 22 * HOUR
-/** Milliseconds that a renewal has to send records until its duration is extrapolated. */
+/** Milliseconds for which a renewal must have sent records before its duration is extrapolated. */
 export const MIN_SAMPLE_TIME = HOUR
 
-/** Milliseconds between two checks for work, which also batch new pins; and the same after a failure. */
+/** Milliseconds between two checks for work, which also batch new pins. `RETRY_DELAY` applies after a failure. */
 export const POLL_INTERVAL = 1000
 export const RETRY_DELAY = 10_000
 
@@ -17,14 +17,17 @@ export const LANE_BITS = 2
 export const BATCH_SIZE = 250
 /** Batches that are sent to the servers of one lookup. */
 export const BATCHES_PER_LOOKUP = 40
-/** Batches between two garbage collections. */
+/** Number of batches between two garbage collections of the JavaScript heap. */
 export const BATCHES_PER_COLLECTION = 10
 
 /** Milliseconds to find the DHT servers of a region, and to send a batch to one of them. */
 export const LOOKUP_TIMEOUT = 120_000
 export const SEND_TIMEOUT = 60_000
 
-/** Stored blocks up to which the strategy `auto` announces all of them. Each takes 20 messages in every renewal. */
+/**
+ * Maximum number of stored blocks for which the strategy `auto` announces all blocks. Each block costs 20 messages per
+ * renewal.
+ */
 export const MAX_AUTO_BLOCKS = 1_000_000
 /** Blocks that are tracked so that they are announced only once, at about 20 bytes each. */
 export const MAX_TRACKED_BLOCKS = 1_000_000

@@ -18,7 +18,7 @@ export function positionOf(multihash: Uint8Array): number {
   return kademliaKey(multihash).readUInt32BE()
 }
 
-/** The positions that have the first `bits` bits in common with one. */
+/** Returns the region of all positions that share their first `bits` bits with `position`. */
 export function regionAround(position: number, bits: number): Region {
   const size = 2 ** (BITS - Math.min(BITS, bits))
   const first = position - (position % size)
@@ -29,8 +29,8 @@ export function regionAround(position: number, bits: number): Region {
  * Number of leading bits that keys must have in common with a position, so that its closest DHT servers are good enough
  * for them too. One lookup then serves all of these keys.
  *
- * The lookup has found every server that has a longer common prefix than the farthest one. Those are the closest servers
- * of each key with that longer prefix. If they are few, the region is narrowed until the other servers are close as well.
+ * The lookup has found every server with a longer common prefix than the farthest one. These servers are the closest to
+ * each key with that longer prefix. If they are few, the region is narrowed until the other servers are close as well.
  *
  * @param servers - positions of the closest servers
  */

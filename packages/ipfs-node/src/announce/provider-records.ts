@@ -31,8 +31,8 @@ const ADD_PROVIDER = 2
 const MIN_SUCCESS = 0.25
 
 /**
- * Stores provider records in the DHT, many per lookup. `provide()` of `@libp2p/kad-dht` needs a lookup and 20 streams for
- * each record, and keeps all of them in memory (docs/dev/decisions/0050-public-network.md).
+ * Stores provider records in the DHT, many per lookup. `provide()` of `@libp2p/kad-dht` needs a lookup and 20 streams
+ * for each record, and keeps all of them in memory (docs/dev/decisions/0050-public-network.md).
  */
 export class ProviderRecords {
   readonly #components: ProviderRecordsComponents
@@ -70,7 +70,9 @@ export class ProviderRecords {
     throw new Error(`${failures.length} of ${servers.length} DHT servers failed`, { cause: failures[0]?.reason })
   }
 
-  /** There is no response, but a server closes the stream once it has handled all messages, and resets it on an error. */
+  /**
+   * There is no response, but a server closes the stream once it has handled all messages, and resets it on an error.
+   */
   async #sendTo(server: PeerId, messages: Uint8Array, signal: AbortSignal): Promise<void> {
     const stream = await this.#components.libp2p.dialProtocol(server, DHT_PROTOCOL, { signal })
     const closed = Promise.withResolvers<void>()

@@ -14,7 +14,7 @@ const KEY_SIZE = 32
 /** A provider record that has to be sent. */
 export interface QueuedRecord {
   readonly queue: QueueName
-  /** Key of its row. */
+  /** Key of the record's database row. */
   readonly key: Buffer
   readonly position: number
   readonly multihash: Uint8Array
@@ -23,9 +23,9 @@ export interface QueuedRecord {
 }
 
 /**
- * The rows that queue the record for a block of a pin; none if its CID contains the block. Rows are sorted by Kademlia
- * key, so records for the same DHT servers are adjacent. Each new pin has its own row for a shared block, so that unpinning
- * one keeps the record for the others.
+ * Returns the rows that queue the record for a block of a pin, or no rows if the block is inlined in its CID. Rows are
+ * sorted by Kademlia key, so records for the same DHT servers are adjacent. Each new pin gets its own row for a shared
+ * block, so that removing one pin keeps the record for the others.
  */
 export function recordRows(queue: QueueName, { multihash }: CID, root: CID): Extract<Change, { type: 'put' }>[] {
   if (multihash.code === IDENTITY) return []
@@ -49,7 +49,8 @@ export async function readRecords(
       const position = key.readUInt32BE(prefix.length)
       if (position > region.last) break
       const root = CID.decode(key.subarray(prefix.length + KEY_SIZE))
-      if (records.push({ queue, key, position, multihash, root }) === limit) return records
+      records.push({ queue, key, position, multihash, root })
+      if (records.length === limit) return records
     }
   }
   return records

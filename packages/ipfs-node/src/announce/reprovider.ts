@@ -53,7 +53,7 @@ interface Renewal {
   activeTime: number
   /** The part of `activeTime` that the phase `scanning` took. */
   scanTime: number
-  /** End of the last renewal; before the first one, when announcing began. */
+  /** End of the last renewal. Before the first renewal, the time at which announcing began. */
   renewedAt: number
   /** Key of the last pin that was scanned, in hex. */
   cursor: string
@@ -92,7 +92,7 @@ export class Reprovider implements Startable {
     // Even a finished renewal is repeated, as the addresses may have changed.
     const canResume = stored?.strategy === strategy && (stored.phase === 'scanning' || stored.phase === 'sending')
     this.#renewal = canResume ? stored : newRenewal(strategy, stored?.renewedAt)
-    // Separate tasks, so that neither a renewal nor a slow or failing lane delays the others.
+    // The tasks are separate, so that neither a renewal nor a slow or failing lane delays the others.
     this.#tasks = [
       this.#task('reprovide-scan', (signal) => this.#renew(signal)),
       this.#task('provide-scan', (signal) => this.#expandIfDue(signal)),
@@ -103,7 +103,7 @@ export class Reprovider implements Startable {
 
   async start(): Promise<void> {
     const { database } = this.#components
-    // Otherwise a switch back would resume that renewal, without the pins that were made meanwhile.
+    // Without this deletion, a switch back to the old strategy would resume its renewal and miss the newer pins.
     const stored = readRenewal(database)
     if (stored !== undefined && stored.strategy !== this.#strategy)
       await database.write([{ type: 'del', key: RENEWAL_KEY }])
@@ -232,7 +232,7 @@ export class Reprovider implements Startable {
     this.#tick()
     const { phase, startedAt, renewedAt } = this.#renewal
     if (phase === 'sending') return this.#finishIfSent()
-    // The absolute value, as the clock may have been set back.
+    // The difference is absolute, because the clock may have been set back.
     const isDue = Math.abs(Date.now() - startedAt) >= RENEWAL_INTERVAL
     if (phase === 'done' && isDue) {
       this.#renewal = newRenewal(this.#strategy, renewedAt)
@@ -247,7 +247,7 @@ export class Reprovider implements Startable {
       )
     }
     await this.#scanPins(signal)
-    // Counted afterwards, as a scan that was interrupted within a pin writes some rows twice.
+    // The rows are counted afterwards, because a scan that was interrupted within a pin writes some rows twice.
     const queued = await database.count(ANNOUNCE_PREFIXES.renewal)
     await this.#save([], { phase: 'sending', scanTime: this.#activeTime, queued })
   }
@@ -287,13 +287,14 @@ export class Reprovider implements Startable {
     await flush(1)
   }
 
-  /** @param progress - of the renewal, which is written together with the changes; absent for those of new pins */
+  /** @param progress - renewal progress to write together with the changes; absent if the changes are for new pins */
   async #save(changes: Change[], progress?: Partial<Renewal>): Promise<void> {
     this.#tick()
     const value = Buffer.from(JSON.stringify({ ...this.#renewal, ...progress }))
     await this.#components.database.write(progress ? [...changes, { type: 'put', key: RENEWAL_KEY, value }] : changes)
     Object.assign(this.#renewal, progress)
-    // V8 would let the heap grow fourfold first, and the small buffers of the rows hold native memory that it does not count.
+    // V8 would let the heap grow fourfold before it collects, and it does not count the native memory that the small
+    // buffers of the rows hold.
     if (changes.length >= BATCH_SIZE && ++this.#batches % BATCHES_PER_COLLECTION === 0) await collectGarbage('usual')
   }
 
@@ -313,7 +314,7 @@ export class Reprovider implements Startable {
     await this.#sendLane(lane, ['renewal'], isRetry, signal)
   }
 
-  /** @param queues - the most urgent first */
+  /** @param queues - the queues to drain, most urgent first */
   async #sendLane(lane: Region, queues: readonly QueueName[], isRetry: boolean, signal: AbortSignal): Promise<void> {
     const { database, records } = this.#components
     // After a failure, start at a random place, so that one bad region does not block those behind it.
@@ -352,7 +353,7 @@ export class Reprovider implements Startable {
     )
   }
 
-  /** Checked when a record is sent, so that a new rule also stops the queued records. */
+  /** Checks the denylist at send time, so that a new rule also stops the queued records. */
   #isDenied({ multihash, root }: QueuedRecord): boolean {
     return [multihash, root.multihash.bytes].some((each) => this.#components.denylist.deniesMultihash(each))
   }
@@ -371,7 +372,7 @@ function newRenewal(strategy: Strategy, renewedAt = Date.now()): Renewal {
   return { phase: 'scanning', strategy, startedAt: Date.now(), renewedAt, ...progress }
 }
 
-/** @returns undefined if none is stored, or its row is damaged */
+/** @returns undefined if no renewal is stored, or its row is corrupt */
 function readRenewal(database: Database): Renewal | undefined {
   try {
     const stored = JSON.parse(String(database.get(RENEWAL_KEY))) as Record<string, unknown>

@@ -20,26 +20,26 @@ import type { Inventory } from './stored-object.ts'
 import { Uploader } from './uploader.ts'
 
 const DEFAULT_CACHE_SIZE = 1 << 30
-/** Damaged blocks that are tracked until they are readable again. */
+/** Maximum number of damaged blocks that are tracked until they are readable again. */
 const MAX_DAMAGED = 1000
-/** A response lists 1,000 files, and each object has two. */
+/** A response lists 1,000 files, and each object consists of two files. */
 const OBJECTS_PER_PAGE = 500
 
-/** In milliseconds. */
+/** Intervals and timeouts, in milliseconds. */
 const TIMES = {
-  /** Between two checks for segments to upload. */
+  /** Interval between two checks for segments to upload. */
   poll: 250,
   /** Age at which the open segment is uploaded. */
   seal: 30_000,
   /** Age at which a segment that is not uploaded counts as a fault. */
   overdue: 90_000,
-  /** Between two renewals of the lease, and until a failed operation is retried. */
+  /** Interval between two renewals of the lease, and delay before a failed operation is retried. */
   retry: 10_000,
-  /** Between two searches for missing objects, for each request that the listing takes. */
+  /** Interval between two searches for missing objects, per request that the listing takes. */
   audit: 10_000,
-  /** Between two searches for redundant versions. */
+  /** Interval between two searches for redundant versions. */
   prune: 600_000,
-  /** For the last uploads at a shutdown. The peer kills its node after 10 seconds. */
+  /** Timeout for the last uploads at shutdown. The peer kills its node after 10 seconds. */
   flush: 7000
 }
 
@@ -73,7 +73,7 @@ export class BucketStorage implements RemoteStorage {
   #failedRead: { name: string; options: GetOptions; error: unknown } | undefined
   #nextAudit = 0
   #isFlushing = false
-  /** Undefined unless started. */
+  /** The block store; undefined before `start` and after `stop`. */
   #store: BlockStore | undefined
   readonly #tasks: RepeatingTask[] = []
 
@@ -93,8 +93,8 @@ export class BucketStorage implements RemoteStorage {
   /**
    * Takes the lease, and restores the objects that the repo does not list. Call it before the store opens.
    *
-   * @throws StartError if the prefix has another node or an unsupported format, if a new location fails, or if a new or
-   *   emptied one lacks the objects
+   * @throws StartError if the prefix belongs to another node or is in an unsupported format, if a new location fails,
+   *   or if a new or emptied location lacks the objects
    */
   async open(): Promise<void> {
     const { bucket, cache, database, directory } = this.#inventory
@@ -106,7 +106,7 @@ export class BucketStorage implements RemoteStorage {
     const isAttached = previous === location
     const names = new Set(this.objects.values().map(({ name }) => name))
     try {
-      // Also checks the format, without which the listing means nothing.
+      // `exists` also checks the format, without which the listing cannot be interpreted.
       const isKnown = (await this.#track('lease', () => this.#lease.exists())) && isAttached
       if (!isKnown && names.size > 0 && names.isDisjointFrom(await listObjects(bucket))) {
         const source = isAttached ? 'a backup' : (previous ?? 'its previous location')
@@ -140,8 +140,8 @@ export class BucketStorage implements RemoteStorage {
   }
 
   /**
-   * Uploads the backlog before a shutdown, because the disk may be discarded afterward. If the bucket fails or is too slow,
-   * logs the bytes that are left. Call it after the last write, and before {@link stop}.
+   * Uploads the backlog before a shutdown, because the disk may be discarded afterward. If the bucket fails or is too
+   * slow, logs the bytes that are left. Call it after the last write, and before {@link stop}.
    */
   async flush(): Promise<void> {
     this.#isFlushing = true
@@ -155,7 +155,7 @@ export class BucketStorage implements RemoteStorage {
     )
   }
 
-  /** The backlog stays on disk for the next start. */
+  /** Stops all tasks. The backlog stays on disk for the next start. */
   async stop(): Promise<void> {
     this.#store = undefined
     const stopped = this.#tasks.splice(0).map((task) => task.stop())
@@ -181,7 +181,10 @@ export class BucketStorage implements RemoteStorage {
     return [...this.#damaged.values()]
   }
 
-  /** True if further blocks than the {@link damaged} ones may be unreadable, so that the cluster must not rely on any. */
+  /**
+   * True if more blocks than those in {@link damaged} may be unreadable, so that the cluster must not rely on any
+   * block.
+   */
   get isUnreadable(): boolean {
     const faults = (['lease', 'read', 'audit'] as const).map((activity) => this.#faults.get(activity))
     return (
@@ -250,7 +253,7 @@ export class BucketStorage implements RemoteStorage {
     }
   }
 
-  /** A failure only wastes space, so it is no fault of the bucket. */
+  /** Starts the periodic cleanup of versions. A failed cleanup only wastes space, so it does not count as a fault. */
   #startPruning(): void {
     const task = new RepeatingTask({
       name: 'bucket-prune',

@@ -4,18 +4,19 @@ import { checkFormat, FORMAT_NAME } from '../repo/format.ts'
 import type { Bucket } from './interface.ts'
 
 /**
- * Format of a new prefix, and the highest one that this version uses. It covers the lease, the manifests and the names of the
- * objects. To raise the number of a prefix, hold its lease, and first raise that of the repo, which has copies of the manifests.
+ * Format version of a new prefix, and the highest one that this release supports. It covers the lease, the manifests
+ * and the object names. To raise the version of a prefix, hold its lease, and first raise the format version of the
+ * repo, which stores copies of the manifests.
  */
 export const BUCKET_FORMAT = 1
 
-/** Bytes that are read of the number. */
+/** Maximum number of bytes to read from the object with the format version. */
 const MAX_SIZE = 64
 
 /**
- * @param mayBeNewer - is called if the number is missing
- * @returns false if the number is missing, and may be written
- * @throws BucketError with the fault `conflict` if this version must not use the prefix
+ * @param mayBeNewer - called if the format version is missing; returns true if a newer release may have used the prefix
+ * @returns false if the format version is missing and may be written
+ * @throws BucketError with the fault `conflict` if this release must not use the prefix
  */
 export async function checkBucketFormat(
   bucket: Bucket,

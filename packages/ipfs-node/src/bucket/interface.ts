@@ -22,7 +22,7 @@ export interface S3Init {
    */
   cacheSize?: number | undefined
   /**
-   * ID of the lease of a stopped node whose prefix this node takes over. The error of a refused start has the ID.
+   * ID of the lease of a stopped node whose prefix this node takes over. The error of a refused start includes the ID.
    *
    * @default the prefix of another node, or of a copy of this one, is refused
    */
@@ -30,8 +30,8 @@ export interface S3Init {
 }
 
 /**
- * Returns a sample of the pins that are older than `before` (Unix milliseconds), or none unless every pin of the cluster
- * has all its replicas.
+ * Returns a sample of the pins that are older than `before` (Unix milliseconds). The sample is empty while any pin of
+ * the cluster is under-replicated.
  */
 export type SettledPins = (before: number, options: AbortOptions) => Promise<CID[]>
 
@@ -43,13 +43,13 @@ export interface GetOptions extends AbortOptions {
 }
 
 export interface PruneOptions extends AbortOptions {
-  /** Ends the cleanup if it throws. */
+  /** Called before each deletion. If the callback throws, the cleanup ends. */
   beforeDelete: () => Promise<void>
 }
 
-/** The objects below one prefix. All methods have a deadline, and fail with a `BucketError`. */
+/** The objects below one prefix. All methods time out, and fail with a `BucketError`. */
 export interface Bucket {
-  /** Such as `s3://bucket/prefix`. */
+  /** Location of the prefix, such as `s3://bucket/prefix`. */
   readonly url: string
   /** URL of the service; empty for Amazon S3. */
   readonly endpoint: string
@@ -57,7 +57,7 @@ export interface Bucket {
   get(name: string, options: GetOptions): Promise<Buffer | undefined>
   /** @returns false if a versioned bucket has refused to delete the replaced version */
   put(name: string, bytes: Uint8Array, options?: AbortOptions): Promise<boolean>
-  /** Also deletes all versions, if the bucket allows that. */
+  /** Deletes an object, including all its versions if the bucket allows that. */
   delete(name: string, options?: AbortOptions): Promise<void>
   /** Deletes the redundant versions that crashes and retries leave in a versioned bucket. */
   prune(options: PruneOptions): Promise<void>

@@ -11,15 +11,18 @@ import { listObjects } from './restore.ts'
 
 /** Name of the object that holds the lease. */
 export const LEASE_OBJECT = 'owner'
-/** File in the repo with the number of its last renewal. A disk snapshot has a lower number than the bucket. */
+/**
+ * File in the repo that stores the number of the last renewal. In a disk snapshot, the number is lower than in the
+ * bucket.
+ */
 const RENEWAL_FILE = 'lease'
 /** Node ID, fingerprint of the repo, ID of the process, number of the renewal, and `?` if a renewal is requested. */
 const RECORD = /^(\w+) (\w+) ([\da-f-]{36}) (\d+)\??\n$/
-/** Renewals that an owner must miss before a starting node replaces it. */
+/** Number of renewals that the lease holder must miss before a starting node replaces it. */
 const MISSED_RENEWALS = 3
 /**
- * Renewals to skip if the bucket keeps the replaced version: those of an hour. Some services refuse further writes to an
- * object with 10,000 versions, which it would otherwise have after 28 hours.
+ * Number of renewals to skip (one hour's worth) if the bucket keeps the replaced version. Some services refuse further
+ * writes to an object with 10,000 versions, which the lease would otherwise reach after 28 hours.
  */
 const SKIPPED_RENEWALS = 359
 
@@ -44,8 +47,8 @@ interface Owner {
 }
 
 /**
- * Keeps other nodes out of a prefix, without synchronized clocks or conditional writes, and this node out of a prefix with an
- * unsupported format.
+ * Keeps other nodes out of a prefix, without synchronized clocks or conditional writes, and this node out of a prefix
+ * with an unsupported format.
  */
 export class PrefixLease {
   readonly #bucket: Bucket
@@ -56,7 +59,7 @@ export class PrefixLease {
   #renewal: number
   #hasWritten = false
   #lacksFormat = false
-  /** Renewals to skip while the bucket has this record. */
+  /** Number of renewals to skip while the bucket still stores this record. */
   #pause: { record: string; renewals: number } | undefined
 
   constructor(bucket: Bucket, init: PrefixLeaseInit) {
@@ -71,7 +74,8 @@ export class PrefixLease {
    * Takes the lease.
    *
    * @returns true if its last holder was another node, or a copy of this repo
-   * @throws BucketError with the fault `conflict` unless `takeOver` names its lease, and it has stopped
+   * @throws BucketError with the fault `conflict` if another node holds the lease, unless `takeOver` names that lease
+   *   and the node has stopped
    */
   async acquire(options: AbortOptions = {}): Promise<boolean> {
     const { interval, takeOver, log } = this.#init
@@ -87,7 +91,7 @@ export class PrefixLease {
         throw new BucketError('conflict', `${this.#conflict(owner).message}, also for a restore drill. ${advice}`)
       }
       log(`${this.#bucket.url} belongs to ${this.#describe(owner)}: checking whether it is still running`)
-      // An owner that skips renewals resumes them when its record changes.
+      // A holder that skips renewals resumes them when its record changes.
       const request = owner.record.replace(/\??\n$/, '?\n')
       await this.#bucket.put(LEASE_OBJECT, Buffer.from(request), options)
       for (let i = 0; i < MISSED_RENEWALS; i++) {
@@ -96,7 +100,7 @@ export class PrefixLease {
       }
     }
     await this.#write(owner, options)
-    // Of two nodes that start together, the last writer wins.
+    // If two nodes start together, the last writer wins.
     await sleep(interval / 10, undefined, options)
     await this.check(options)
     return owner !== undefined
@@ -121,14 +125,15 @@ export class PrefixLease {
 
   #assertHeld(owner: Owner | undefined): void {
     if (owner === undefined || owner.run === this.#run) return
-    // After a start during an outage, the record is still that of the previous process.
+    // After a start during an outage, the record still belongs to the previous process.
     if (this.#hasWritten || !this.#isThisRepo(owner)) throw this.#conflict(owner)
   }
 
   async #read(options: AbortOptions = {}): Promise<Owner | undefined> {
     const record = (await this.#bucket.get(LEASE_OBJECT, { ...options, length: 256 }))?.toString()
     const owner = parseRecord(record)
-    // Only the holder of the lease can change the format. A newer lease need not be readable, and must not look damaged.
+    // Only the holder of the lease can change the format. A newer lease need not be readable, and must not look
+    // damaged.
     if (owner?.run !== this.#run)
       this.#lacksFormat = !(await checkBucketFormat(this.#bucket, () => this.#isForeign(record, options), options))
     if (record === undefined || owner !== undefined) return owner
@@ -146,7 +151,7 @@ export class PrefixLease {
   }
 
   async #write(previous: Owner | undefined, options: AbortOptions): Promise<void> {
-    // Before the lease, so that a prefix with a lease has a number.
+    // The format version is written first, so that every prefix with a lease also stores a version.
     if (this.#lacksFormat) await writeBucketFormat(this.#bucket, options)
     this.#lacksFormat = false
     // A new process skips a number, which its predecessor may have stored without sending it.

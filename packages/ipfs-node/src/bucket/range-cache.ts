@@ -7,7 +7,9 @@ import type { Bucket } from './interface.ts'
 
 /** Bytes per request. The blocks of a file are adjacent, so the rest of a range serves as read-ahead. */
 const RANGE = 2 << 20
-/** Limits memory, and leaves connections for uploads and the lease. */
+/**
+ * Maximum number of concurrent downloads. The limit bounds memory, and leaves connections for uploads and the lease.
+ */
 const MAX_DOWNLOADS = 16
 
 /** Reads objects through a cache of files, from which the least recently used are evicted. */
@@ -27,7 +29,7 @@ export class RangeCache {
     this.#files = new LRUCache({ maxSize, dispose: discard })
   }
 
-  /** Starts with an empty directory. */
+  /** Empties the cache directory, or creates it. */
   async open(): Promise<void> {
     await rm(this.#directory, { recursive: true, force: true })
     await mkdir(this.#directory)
@@ -59,7 +61,7 @@ export class RangeCache {
     for (const start of rangeStarts(offset, length)) this.#files.delete(rangeKey(name, start))
   }
 
-  /** Evicts at least this many bytes, if the cache has them. */
+  /** Evicts at least this many bytes, or everything if the cache is smaller. */
   evict(bytes: number): void {
     const target = Math.max(0, this.#files.calculatedSize - bytes)
     while (this.#files.calculatedSize > target) this.#files.pop()
@@ -98,7 +100,7 @@ export class RangeCache {
       const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, offset)
       return buffer.subarray(0, bytesRead)
     } catch {
-      // Evicted meanwhile, or unreadable.
+      // The file was evicted meanwhile, or is unreadable.
       return undefined
     }
   }

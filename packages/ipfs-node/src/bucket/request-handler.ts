@@ -12,10 +12,10 @@ const NO_CONNECTION = /^(?:ECONNREFUSED|E(?:HOST|NET)UNREACH|ENOTFOUND|EAI_AGAIN
  * requests for credentials go to other hosts than those for objects.
  */
 export class ProxyAwareHandler extends NodeHttpHandler {
-  /** By the variable that names the proxy. */
+  /** Handlers by the name of the environment variable that configures their proxy. */
   readonly #proxied = new Map<string, NodeHttpHandler>()
 
-  /** @throws ProxyError if the proxy is unsupported or makes no connection */
+  /** @throws ProxyError if the proxy is unsupported or the connection through it fails */
   override async handle(...args: Parameters<NodeHttpHandler['handle']>): ReturnType<NodeHttpHandler['handle']> {
     const [{ protocol, hostname, port }] = args
     const origin = `${protocol}//${hostname}:${port ?? ''}`
@@ -29,7 +29,7 @@ export class ProxyAwareHandler extends NodeHttpHandler {
       const code = codeOf(err) ?? ''
       if (!NO_CONNECTION.test(code)) throw err
       const advice = `Check the proxy ${proxy.url.host} in ${proxy.variable}, or add ${hostname} to NO_PROXY`
-      // The SDK retries by the code.
+      // The SDK uses the error code to decide whether to retry.
       throw Object.assign(new ProxyError(advice), { code })
     }
   }

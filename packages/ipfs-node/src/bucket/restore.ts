@@ -13,7 +13,7 @@ interface RestoreComponents {
   log: (message: string) => void
 }
 
-/** Names of the objects that have both their blocks and their manifest. */
+/** Lists the names of the objects for which both the blocks and the manifest exist. */
 export async function listObjects(bucket: Bucket, options?: AbortOptions): Promise<Set<string>> {
   const files = new Set(await Array.fromAsync(bucket.list(options)))
   const names = [...files].filter((file) => file.endsWith('.idx')).map((file) => file.slice(0, -'.idx'.length))

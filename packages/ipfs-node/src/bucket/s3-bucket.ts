@@ -25,7 +25,7 @@ import type { Version } from './versions.ts'
 const TIMEOUT = 15_000
 /** Lowest transfer rate that meets the deadline, in bytes per millisecond. */
 const MIN_RATE = 200
-/** Bytes that are read of the listing that tests an address. */
+/** Maximum number of bytes to read from the listing that probes a URL. */
 const MAX_PROBE_SIZE = 64 << 10
 
 type Send<T> = (client: S3Client, options: { abortSignal: AbortSignal }) => Promise<T>
@@ -36,7 +36,7 @@ export class S3Bucket implements Bucket {
   readonly endpoint: string
   /** A client for each URL at which a custom endpoint may serve the bucket. */
   readonly #candidates = new Map<string, S3Client>()
-  /** Undefined until a candidate has listed the bucket. */
+  /** The client for the detected URL; undefined until a candidate has listed the bucket. */
   #client: S3Client | undefined
   readonly #versions: Versions
   readonly #bucket: string
@@ -221,13 +221,13 @@ export class S3Bucket implements Bucket {
   }
 }
 
-/** @param url - URL of the bucket. By default, the SDK derives that of Amazon S3 */
+/** @param url - URL of the bucket. By default, the SDK derives the Amazon S3 URL */
 function createClient(region: string | undefined, url?: string): S3Client {
   return new S3Client({
     requestHandler: new ProxyAwareHandler(),
     ...(url !== undefined && { endpointProvider: () => ({ url: new URL(url) }) }),
     region: region || process.env.AWS_REGION || 'us-east-1',
-    // Not every service has the newer checksums. Uploads carry Content-MD5, and the store verifies what it reads.
+    // Not every service supports the newer checksums. Uploads carry Content-MD5, and the store verifies what it reads.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED'
   })

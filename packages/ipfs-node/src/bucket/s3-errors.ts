@@ -37,11 +37,13 @@ const ADVICE_BY_FAULT: Partial<Record<BucketFault, string>> = {
   slow: 'Check the connection to the service'
 }
 
-/** The code of the system or the service. The message of the service is left out, as it can quote credentials. */
+/**
+ * Returns the error code of the system or the service. The service's message is left out, as it can quote credentials.
+ */
 export function errorCode(err: unknown): string {
   const { name } = err as Error
   const status = statusOf(err)
-  // A response to HEAD, or from a proxy, has no code.
+  // A response to HEAD, or from a proxy, carries no error code.
   return codeOf(err) ?? (status !== undefined && /^(Unknown|Error$)/.test(name) ? `HTTP ${status}` : name)
 }
 
@@ -52,7 +54,7 @@ export function statusOf(err: unknown): number | undefined {
 
 export function faultOf(err: unknown): BucketFault {
   const { name, message } = err as Error
-  // The SDK names resets TimeoutError.
+  // The SDK reports a connection reset as a TimeoutError.
   if (['ECONNRESET', 'EPIPE'].includes(codeOf(err) ?? '') || PATH_STYLE_REJECTED.test(name)) return 'unavailable'
   const status = statusOf(err)
   // There is no standard code for a full bucket. Garage responds with AccessDenied.

@@ -61,7 +61,7 @@ export class StoredObject implements RemoteObject {
     this.#inventory.cache.invalidate(`${this.name}.car`, offset, length)
   }
 
-  /** @throws BucketError if neither the disk nor the bucket has the intact manifest */
+  /** @throws BucketError if neither the disk nor the bucket stores an intact manifest */
   async blocks(): Promise<Iterable<ListedBlock>> {
     const path = this.#pathOf(this.#inventory.loose.has(this.name) ? 'loose' : 'live')
     const local = await readFile(path).catch(() => Buffer.alloc(0))
@@ -87,7 +87,7 @@ export class StoredObject implements RemoteObject {
     await cache.import(`${this.name}.car`, file, this.size)
   }
 
-  /** Makes an object live that was found in the bucket. */
+  /** Marks an object that was found in the bucket as live. */
   async restore(): Promise<void> {
     const manifest = await this.#downloadManifest()
     await writeDurably(this.path, manifest)

@@ -7,7 +7,7 @@ import type { PrefixLease } from './prefix-lease.ts'
 import { StoredObject } from './stored-object.ts'
 import type { Inventory } from './stored-object.ts'
 
-/** Objects deleted between two uploads. */
+/** Maximum number of objects to delete between two uploads. */
 const DELETE_BATCH = 32
 
 export interface UploaderComponents {
@@ -29,7 +29,7 @@ export class Uploader {
     const { store, inventory, lease } = this.#components
     // Garbage collection may drop the segment at any time.
     const isDropped = (): boolean => store.segments.get(segment.id) !== segment
-    // First, so that an outage does not produce many small segments.
+    // The lease is checked first, so that an outage does not produce many small segments.
     await lease.check({ signal })
     await store.retire(segment)
     if (isDropped()) return
@@ -57,7 +57,7 @@ export class Uploader {
     }
   }
 
-  /** True if the object has a block whose new location is not uploaded yet. */
+  /** True if the object contains a block whose new location is not uploaded yet. */
   async #isNeeded(object: StoredObject): Promise<boolean> {
     const { store, inventory } = this.#components
     if (store.segments.local().length === 0) return false

@@ -7,7 +7,7 @@ import { LEASE_OBJECT } from './prefix-lease.ts'
 
 /** ID of a version that was written while versioning was off or suspended. The next such write reuses it. */
 export const NULL_VERSION = 'null'
-/** Noncurrent versions at which a listing ends. The next cleanup finds the others. */
+/** Maximum number of noncurrent versions in a listing. The next cleanup finds the rest. */
 const MAX_LISTED = 10_000
 /** Milliseconds until a warning is repeated. */
 const WARNING_INTERVAL = 24 * 3_600_000
@@ -18,7 +18,7 @@ export interface Version {
   name: string
   id: string
   isLatest: boolean
-  /** Absent for a delete marker. */
+  /** Size and ETag of the version; absent for a delete marker. */
   content?: { size: number; etag: string | undefined }
 }
 
@@ -42,7 +42,9 @@ export class Versions {
   readonly #log: (message: string) => void
   /** Times of the last warnings, by subject. */
   readonly #warnedAt = new Map<string, number>()
-  /** Stays set, because old versions remain when versioning is suspended. */
+  /**
+   * True once versioning was detected. The flag stays set, because old versions remain when versioning is suspended.
+   */
   #isVersioned = false
   /** Whether the service deletes only the version that a request names. Undefined until that is tested. */
   #honorsIds: boolean | undefined
@@ -52,7 +54,9 @@ export class Versions {
     this.#log = log
   }
 
-  /** Receives the version ID of each read. That of a write proves nothing: Garage sends one, but has no versions. */
+  /**
+   * Records the version ID of a read. The ID of a write proves nothing: Garage sends one, but does not keep versions.
+   */
   observe(id: string | undefined): void {
     if (id !== undefined && id !== NULL_VERSION) this.#isVersioned = true
   }
@@ -71,13 +75,13 @@ export class Versions {
       this.#warnOfDeletion(err)
       return false
     }
-    // The first overwrite is that of the lease, so this test puts no blocks at risk.
+    // The lease is the first object to be overwritten, so this test puts no blocks at risk.
     this.#honorsIds ??= (await this.#requests.head(name, options)) !== undefined
     if (!this.#honorsIds) await write()
     return true
   }
 
-  /** Deletes an object with all its versions. A delete marker hides those that the service keeps. */
+  /** Deletes an object with all its versions. A delete marker hides the versions that the service keeps. */
   async delete(name: string, options: AbortOptions): Promise<void> {
     // While versioning is suspended, the lease has no version ID, and MinIO does not report a delete marker.
     if (!this.#isVersioned) this.observe(await this.#requests.head(name, options))

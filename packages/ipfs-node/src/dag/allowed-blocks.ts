@@ -4,7 +4,7 @@ import type { CID } from 'multiformats/cid'
 import { DeniedError } from '../errors.ts'
 import type { Blocks } from './blocks.ts'
 
-/** The blocks for a client. Reading a denied block or path fails with a {@link DeniedError}. */
+/** Wraps the blocks for use by a client. Reading a denied block or path fails with a {@link DeniedError}. */
 export function allowedBlocks(blocks: Blocks, denylist: Denylist): DagBlocks {
   const allowed = (cid: CID): CID => {
     if (denylist.denies(cid)) throw new DeniedError(cid)

@@ -16,9 +16,14 @@ export type FetchThroughPeer = (cid: CID, signal: AbortSignal) => Promise<Uint8A
 
 export interface BlocksComponents {
   store: BlockStore
-  /** Blocks that are not fetched. Stored ones stay readable, because garbage collection must follow their links. */
+  /**
+   * Lists the blocks that must not be fetched. Stored blocks stay readable, because garbage collection must follow
+   * their links.
+   */
   denylist?: DenylistFiles
-  /** Supplies blocks that only the list of the cluster denies, so that the pins that contain them keep their replicas. */
+  /**
+   * Supplies blocks that only the cluster's denylist denies, so that the pins that contain them keep their replicas.
+   */
   swarm?: { fetchFromCluster(cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> } | undefined
   /** Fetches missing blocks. Absent in an offline node. */
   blockBroker?: Required<Pick<BlockBroker, 'retrieve' | 'announce'>>
@@ -28,9 +33,12 @@ export interface BlocksComponents {
   makeSpace?: (bytes: number) => Promise<boolean>
 }
 
-/** Blocks that {@link Blocks.getCached} keeps, and their maximum size together and of each, in bytes. */
+/** Limits of the {@link Blocks.getCached} cache: number of blocks, total bytes, and bytes per block. */
 const CACHE = { max: 256, maxSize: 16 << 20, maxEntrySize: 2 << 20 }
-/** Concurrent reads from the disk. Each takes twice the memory of its block, which no request is charged for yet. */
+/**
+ * Maximum number of concurrent disk reads. Each takes twice the memory of its block, before any request is charged for
+ * it.
+ */
 const MAX_DISK_READS = 32
 /** Bytes of fetched blocks that may wait for the disk: the windows of the default number of concurrent pins. */
 const MAX_WRITE_BACKLOG = 160 << 20
@@ -43,13 +51,13 @@ const HEDGE_DELAY = 250
 const EMPTY_DIRECTORY = Uint8Array.of(0x0a, 0x02, 0x08, 0x01)
 const EMPTY_DIRECTORY_HASH = digest(EMPTY_DIRECTORY, SHA2_256).bytes
 
-/** Retries of a refused write for which no space was freed. Concurrent writes can take the space that it was given. */
+/** Maximum number of retries of a refused write when no space was freed. Concurrent writes can take the freed space. */
 const MAX_FUTILE_RETRIES = 3
 
 /** Blocks by CID: from the local blockstore, from CIDs that contain the block itself, and from other nodes. */
 export class Blocks implements DagBlocks {
   readonly store: BlockStore
-  /** Blocks that clients have read since the start: those that were stored, and the others. */
+  /** Numbers of client reads since the start: of stored blocks (hits), and of other blocks (misses). */
   readonly reads = { hits: 0, misses: 0 }
   /** Percentage of the capacity up to which reads store their blocks. */
   readonly #cacheCeiling: number
@@ -66,7 +74,8 @@ export class Blocks implements DagBlocks {
 
   /** @param watermark - percentage of the capacity above which garbage is collected */
   constructor(components: BlocksComponents, watermark: number = DEFAULT_GC_WATERMARK) {
-    // Above the watermark, so that a collection starts. Below the capacity, so that readers leave space for pins.
+    // The ceiling is above the watermark, so that a collection starts, and below the capacity, so that readers leave
+    // space for pins.
     this.#cacheCeiling = (watermark + 100) / 2
     this.store = components.store
     this.#makeSpace = components.makeSpace
@@ -77,9 +86,10 @@ export class Blocks implements DagBlocks {
   }
 
   /**
-   * Reads a block, and checks its checksum, or with `readLeaves` its hash. A fetched block is cached if there is space. With a lease, it is always stored.
+   * Reads a block, and verifies its checksum or, with `readLeaves`, its hash. A fetched block is cached if there is
+   * space. With a lease, it is always stored.
    *
-   * @throws BlockNotFoundError if it is not stored, and the node or the call is offline
+   * @throws BlockNotFoundError if the block is not stored, and the node or the call is offline
    * @throws BucketError if neither the bucket nor another node returns a stored block
    */
   async get(cid: CID, options: ReadOptions & Pick<WalkOptions, 'lease' | 'readLeaves'> = {}): Promise<Uint8Array> {
@@ -101,8 +111,8 @@ export class Blocks implements DagBlocks {
   }
 
   /**
-   * Like {@link get}, with a small cache. Clients that read one file of a directory read the others, too, and reading and
-   * verifying the block of a large directory takes longer than the file. The result must not be modified.
+   * Like {@link get}, with a small cache. Clients that read one file of a directory read the others, too, and reading
+   * and verifying the block of a large directory takes longer than the file. The result must not be modified.
    */
   async getCached(cid: CID, options: ReadOptions = {}): Promise<Uint8Array> {
     const key = cid.toString()
@@ -151,7 +161,7 @@ export class Blocks implements DagBlocks {
     await this.#blockBroker?.announce(cid)
   }
 
-  /** Waits for space outside the write queue of the store, which compaction needs. */
+  /** Stores a block. Waits for disk space outside the store's write queue, because compaction needs that queue. */
   async #write(multihash: Uint8Array, data: Uint8Array): Promise<void> {
     for (let futile = 0; ;) {
       try {
@@ -185,7 +195,10 @@ export class Blocks implements DagBlocks {
     return bytes
   }
 
-  /** The window of a pin is only an estimate. If blocks pile up before a slow disk, further ones are fetched again later. */
+  /**
+   * Fetches and stores a block. The window of a pin is only an estimate, so blocks can pile up in front of a slow disk.
+   * Further blocks are then discarded, and fetched again later.
+   */
   async #fetchAndPut(cid: CID, options: ReadOptions): Promise<Uint8Array> {
     for (;;) {
       const stored = await this.#fetchForPin(cid, options).then((bytes) => this.#putIfSpare(cid, bytes))
@@ -254,7 +267,7 @@ export class Blocks implements DagBlocks {
     this.#checkAllowed(cid)
     fetching?.add(cid)
     const bytes = await this.#blockBroker.retrieve(cid, { signal }).finally(() => fetching?.delete(cid))
-    // A fetch can wait for hours.
+    // The denylist may have changed, as a fetch can wait for hours.
     this.#checkAllowed(cid)
     return bytes
   }

@@ -67,7 +67,9 @@ export function isBlock(multihash: Uint8Array, bytes: Uint8Array): boolean {
   }
 }
 
-/** Like {@link isBlock}, but hashes large SHA-256 blocks in the thread pool, so that a download can use several cores. */
+/**
+ * Like {@link isBlock}, but hashes large SHA-256 blocks in the thread pool, so that a download can use several cores.
+ */
 export async function isBlockAsync(multihash: Uint8Array, bytes: Uint8Array): Promise<boolean> {
   const isSha256 = multihash[0] === SHA2_256 && multihash[1] === SHA256_SIZE
   // The author of a block chooses its hash function, and some take 200 ms.

@@ -7,7 +7,7 @@ export const MIN_SLICE_SIZE = 16 << 10
 const SLICES_PER_SECOND = 50
 
 export interface TakeOptions extends AbortOptions {
-  /** Identifies the calls of one transfer. Flows take turns, however many calls each has. @default a new flow */
+  /** Identifies the calls of one transfer. Flows take turns, however many calls each makes. @default a new flow */
   flow?: object | undefined
 }
 
@@ -16,10 +16,12 @@ interface Waiter {
   readonly grant: () => void
 }
 
-/** Shares a rate of bytes fairly among transfers. Allows a burst of one second, and blocks that are larger than that. */
+/**
+ * Shares a rate of bytes fairly among transfers. Allows a burst of one second, and blocks that are larger than that.
+ */
 export class BandwidthLimiter {
   readonly #rate: number
-  /** The flow whose turn is next comes first. */
+  /** Waiting calls by flow, in round-robin order. */
   readonly #flows = new Map<object, Set<Waiter>>()
   readonly #bucket: TokenBucket
   #timer: NodeJS.Timeout | undefined
@@ -46,7 +48,9 @@ export class BandwidthLimiter {
     await promise.finally(() => signal?.removeEventListener('abort', onAbort))
   }
 
-  /** Takes the bytes of a message in small turns, so that senders get equal shares. Yields each range when it is due. */
+  /**
+   * Takes the bytes of a message in small turns, so that senders get equal shares. Yields each range when it is due.
+   */
   async *slices(bytes: number, options?: AbortOptions): AsyncGenerator<[start: number, end: number]> {
     const size = Math.max(MIN_SLICE_SIZE, Math.floor(this.#rate / SLICES_PER_SECOND))
     for (let start = 0; start < bytes; start += size) {

@@ -22,7 +22,7 @@ export interface RecoveryComponents {
   coded: Pick<CodedBlocks, 'find'>
   /** Fetches a block from other embedded nodes. */
   fetch: FetchFirst
-  /** If absent, only blocks that other embedded nodes have can be recovered. */
+  /** Rebuilds lost blocks. If absent, only blocks that other embedded nodes store can be recovered. */
   rebuild?: RebuildBlock | undefined
   log?: LimitLog
 }
@@ -58,7 +58,7 @@ export class Recovery {
     return this.#components.coded.find(multihash.bytes)
   }
 
-  /** True if blocks of the shard had to be rebuilt recently, as no peer had them. */
+  /** True if blocks of the shard had to be rebuilt recently, as no peer stored them. */
   isLost(place: CodedPlace): boolean {
     return this.#lostShards.has(place)
   }
@@ -76,7 +76,7 @@ export class Recovery {
    * Fetches or rebuilds a block. Never rejects.
    *
    * @param untrusted - peer ID of the node that wants the block, unless it is trusted
-   * @returns undefined if that is not possible now
+   * @returns undefined if the block cannot be recovered now
    */
   async get(cid: CID, place: CodedPlace, untrusted?: string): Promise<Uint8Array | undefined> {
     const key = keyOf(cid.multihash.bytes)
@@ -110,7 +110,7 @@ export class Recovery {
     }
   }
 
-  /** Rebuilds a block that no node has, or whose sources are slow. */
+  /** Rebuilds a block that no node stores, or whose sources are slow. */
   async #fetchOrRebuild(cid: CID, place: CodedPlace, signal: AbortSignal): Promise<Uint8Array | undefined> {
     const slow = Promise.withResolvers<void>()
     const fetching = this.#components.fetch(cid, signal, slow.resolve).then((bytes) => {

@@ -16,7 +16,7 @@ export const BYTE_BUDGET = { bytes: 64 << 20, period: 60_000 } as const
 const UNPROVEN_PER_HEDGE = 16
 const MAX_RECORDS = 4096
 
-/** Times are on the clock `performance.now()`. */
+/** The history of one node. Times are on the clock `performance.now()`. */
 class NodeRecord {
   deliveredAt = -Infinity
   demotions = 0
@@ -30,11 +30,14 @@ class NodeRecord {
 
 const NO_RECORD: Readonly<NodeRecord> = new NodeRecord()
 
-/** How other nodes have performed as sources of blocks, by the peer ID of their connection. Reconnecting resets nothing. */
+/**
+ * Tracks how other nodes have performed as sources of blocks, by the peer ID of their connection. Reconnecting resets
+ * nothing.
+ */
 export class Reputation {
   readonly #members: Pick<Members, 'rankOf'>
   readonly #log: LimitLog
-  /** Evicts the least recently changed record. */
+  /** Records by peer ID. The least recently changed record is evicted first. */
   readonly #records = new LRUCache<string, NodeRecord>({ max: MAX_RECORDS })
 
   constructor({ members, log }: { members: Pick<Members, 'rankOf'>; log: LimitLog }) {
@@ -56,8 +59,8 @@ export class Reputation {
   }
 
   /**
-   * Cost of asking a node in addition to others. Few unproven nodes have the block, so they rarely cause duplicates, and
-   * an attacker can connect any number of them.
+   * Cost of asking a node in addition to others. Few unproven nodes store the block, so they rarely cause duplicates,
+   * and an attacker can connect any number of them.
    */
   hedgeCost(id: string): number {
     return this.isProven(id) ? 1 : 1 / UNPROVEN_PER_HEDGE
@@ -85,7 +88,10 @@ export class Reputation {
     record.spentBytes -= 2 * size
   }
 
-  /** Call when a node stalled, or was overtaken by a source that was asked later. Ignored while it delivers other blocks. */
+  /**
+   * Call when a node stalled, or was overtaken by a source that was asked later. Ignored while it delivers other
+   * blocks.
+   */
   demote(id: string): void {
     const record = this.#change(id)
     const now = performance.now()

@@ -6,7 +6,7 @@ import type { BandwidthLimiter } from './bandwidth-limiter.ts'
 export type Fetch = (cid: CID, signal: AbortSignal) => Promise<Uint8Array>
 
 /**
- * Faster way to fetch a block. Resolves with undefined if no peer has it now.
+ * Faster way to fetch a block. Resolves with undefined if no peer stores it now.
  *
  * @param onSlow - called if the block should also be fetched in another way, while this request continues
  */
@@ -16,7 +16,7 @@ export type FetchFirst = (cid: CID, signal: AbortSignal, onSlow: () => void) => 
 const RETRY_INTERVAL = 15_000
 /** Bytes that a request takes from the download limit until the size of its block is known: the default chunk size. */
 const MIN_EXPECTED_SIZE = 256 << 10
-/** Shared, as a new error with its stack for each block would cost more than the rest of a request. */
+/** A shared abort reason. A new error with a stack trace for each block would cost more than the rest of a request. */
 const NO_WAITERS = new Error('the block is no longer needed')
 
 interface Want {
@@ -25,11 +25,11 @@ interface Want {
   stop: AbortController
 }
 
-/** Shares one request among all callers that want the same block. It ends when the last of them gives up. */
+/** Shares one request among all callers that want the same block. It ends when the last of them aborts. */
 export class SharedWants {
   readonly #fetch: Fetch
   readonly #fetchFirst: FetchFirst | undefined
-  /** By the key of the multihash. */
+  /** Running requests, by the key of the multihash. */
   readonly #wants = new Map<string, Want>()
   readonly #download: BandwidthLimiter | undefined
   #expectedSize = MIN_EXPECTED_SIZE
@@ -73,12 +73,12 @@ export class SharedWants {
     this.#wants.get(key)?.result.resolve(bytes)
   }
 
-  /** @param flow - the same for all blocks of a pin or a read */
+  /** @param flow - the bandwidth limiter's flow, which is the same for all blocks of a pin or a read */
   #start(cid: CID, key: string, flow: object | undefined): Want {
     const result = Promise.withResolvers<Uint8Array>()
     const want: Want = { result, waiters: 0, stop: new AbortController() }
     this.#wants.set(key, want)
-    // All callers may have given up when it fails.
+    // All callers may have aborted by the time the request fails.
     result.promise.catch(() => {})
     const request = (): Promise<void> => this.#request(cid, want).then(result.resolve, result.reject)
     if (this.#download === undefined) void request()

@@ -3,7 +3,7 @@ import type { LimitLog } from '../network/limit-log.ts'
 import { Rank } from '../network/members.ts'
 import type { Members } from '../network/members.ts'
 
-/** Share of the memory for one node: of 64 MiB, enough for the eight concurrent messages of Kubo. */
+/** Maximum share of the memory for one node. Out of 64 MiB, that is enough for Kubo's eight concurrent messages. */
 const QUOTA = 3 / 8
 
 /** A stream, or a message that waits for one. */
@@ -24,7 +24,7 @@ export class StreamMemory {
   readonly #maxBytes: number
   readonly #members: Pick<Members, 'rankOf'>
   readonly #log: LimitLog
-  /** Oldest first. */
+  /** The memory that each stream holds, oldest first. */
   readonly #held = new Map<Holder, { id: string; bytes: number }>()
   readonly #bytesByNode = new Map<string, number>()
   #bytes = 0

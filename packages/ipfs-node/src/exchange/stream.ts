@@ -7,7 +7,7 @@ import type { MemoryAccount } from './stream-memory.ts'
 export interface ReadMessagesInit {
   /** Maximum size of a message in bytes. */
   maxSize: number
-  /** Throws if the message is invalid. */
+  /** Handles a message, and throws if it is invalid. */
   onMessage: (message: Uint8Array) => void
   /** Called with the error of an invalid message before the stream is reset. */
   onInvalid?: (err: Error) => void

@@ -51,12 +51,12 @@ export interface SwarmComponents {
   database: Database
   coded: CodedBlocks
   denylist: DenylistFiles
-  /** Absent: lost blocks of erasure-coded pins stay lost. */
+  /** Rebuilds lost blocks of erasure-coded pins. If absent, they stay lost. */
   rebuildBlock?: RebuildBlock | undefined
   log: (message: string) => void
 }
 
-/** What the node has learned about other nodes. */
+/** The state that the node keeps about other nodes. */
 interface Neighbors {
   members: Members
   reputation: Reputation
@@ -81,7 +81,7 @@ export class Swarm {
   readonly exchange: BitswapExchange
   readonly transfers: Transfers
   readonly #members: Members
-  /** Absent unless the profile is `online`. */
+  /** The client of the public network; absent unless the profile is `online`. */
   readonly publicNetwork: PublicNetwork | undefined
   readonly #libp2p: Libp2p
   readonly #direct: DirectExchange
@@ -102,7 +102,7 @@ export class Swarm {
     const download = init.downloadRate > 0 ? new BandwidthLimiter(init.downloadRate) : undefined
     const onSent = (block: Uint8Array): void => this.exchange.countSent(block)
     const served = { ...servable(store, denylist, onSent), locate: store.locate.bind(store) }
-    // Embedded nodes of trusted peers apply the list of the cluster themselves, and need its blocks for replicas.
+    // Embedded nodes of trusted peers apply the cluster's denylist themselves, and need its blocks for replicas.
     const trustedStore = {
       ...served,
       ...servable(store, { deniesMultihash: (hash) => denylist.deniesLocally(hash) }, onSent)
@@ -156,7 +156,7 @@ export class Swarm {
     ]
   }
 
-  /** @throws StartError if it cannot listen */
+  /** @throws StartError if the host cannot listen */
   static async start(given: SwarmInit, components: SwarmComponents): Promise<Swarm> {
     const init = { ...given, bootstrap: bootstrapPeers(given, components.log) }
     const members = new Members(init.profile === 'online' ? [] : admittedPeers(init, components.log))
@@ -182,13 +182,13 @@ export class Swarm {
    * Fetches a block that may be foreign, without Bitswap or routing. Only embedded nodes of trusted peers are asked,
    * because a follower can store anything.
    *
-   * @returns verified bytes, or undefined if none of them has the block
+   * @returns verified bytes, or undefined if none of them stores the block
    */
   async fetchFromCluster(cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> {
     // A block of a pinned erasure-coded group is not foreign, and may have to be rebuilt.
     if ((await this.#recovery.find(cid)) !== undefined) return this.exchange.retrieve(cid, { signal })
     const bytes = await this.#direct.fetchFromTrusted(cid, signal)
-    // Afterwards, so that requests for foreign blocks take no bandwidth from pins.
+    // The bandwidth is charged after the fetch, so that requests for foreign blocks take none from pins.
     if (bytes !== undefined) await this.#download?.take(bytes.length, { signal, flow: this })
     return bytes
   }
@@ -345,7 +345,9 @@ function bootstrapPeers({ profile, bootstrap }: SwarmInit, log: SwarmComponents[
   })
 }
 
-/** To other nodes, a denied or unreadable block appears to be missing. `onRead` gets each block that is returned. */
+/**
+ * Wraps a store so that a denied or unreadable block appears to be missing. `onRead` gets each block that is returned.
+ */
 function servable(
   store: Pick<BlockStore, 'size' | 'get'>,
   denylist: Pick<Denylist, 'deniesMultihash'>,

@@ -1,5 +1,6 @@
 /**
- * Carries the blocks of an upload from the node of the peer that receives it to the node of a holder, while the upload runs.
+ * Carries the blocks of an upload from the node of the peer that receives it to the node of a holder, while the upload
+ * runs.
  *
  * ## The protocol `/ipfscluster-ts/transfer/1.0.0`
  *
@@ -64,7 +65,7 @@ export class Transfers implements Startable {
    * @throws Error if the node is not connected, or does not accept the transfer
    */
   async receive(sender: string, id: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
-    // The newest connection, as older ones may be stale. Relays allow too few bytes for blocks.
+    // The newest connection is used, as older ones may be stale. Relays allow too few bytes for blocks.
     const connection = this.#libp2p
       .getConnections()
       .findLast(
@@ -92,7 +93,8 @@ export class Transfers implements Startable {
   }
 
   /**
-   * Sends the bytes of a CAR on a transfer that the receiver has opened. Only the receiver can confirm that they are stored.
+   * Sends the bytes of a CAR on a transfer that the receiver has opened. Only the receiver can confirm that they are
+   * stored.
    *
    * @throws Error if there is no such transfer, or it breaks
    */
@@ -105,7 +107,7 @@ export class Transfers implements Startable {
       for await (const bytes of car) await sendAndWait(stream, new Uint8ArrayList(bytes), MAX_UNSENT)
       await stream.close({ signal })
     } catch (err) {
-      // An end would look like that of a complete CAR.
+      // A normal close would look like the end of a complete CAR.
       stream.abort(toError(err))
       throw new KuboError(`the transfer to the node ${receiver} failed: ${messageOf(err)}`, { cause: err })
     }
@@ -125,7 +127,8 @@ export class Transfers implements Startable {
     const onMessage = (id: Uint8Array): void => {
       const name = `${receiver}/${Buffer.from(id).toString()}`
       if (key !== undefined || this.#waiting.has(name)) throw new Error('unexpected message')
-      this.#waiting.set((key = name), stream)
+      key = name
+      this.#waiting.set(name, stream)
       stream.send(ACCEPTED)
     }
     readMessages(stream, { maxSize: MAX_ID_SIZE, onMessage })

@@ -10,7 +10,7 @@ import type { Reply } from './reply.ts'
 import { formatHeaders } from './representation.ts'
 import type { GatewayRequest } from './request.ts'
 
-/** Reply with the blocks that prove a path, followed by the selected ones at its end. */
+/** Builds a reply with the blocks that prove a path, followed by the selected blocks at the end of the path. */
 export function carReply(request: GatewayRequest, content: Content, entry: Entry): Reply {
   const selection = parseSelection(request)
   const name = entry.cid.toString()

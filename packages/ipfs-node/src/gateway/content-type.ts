@@ -4,7 +4,7 @@ import mime from 'mime'
 
 const UNKNOWN = 'application/octet-stream'
 
-/** Content types by file name extension, where `mime` has none or a less common one. */
+/** Content types by file name extension, where `mime` lists no type or a less common one. */
 const OVERRIDES: ReadonlyMap<string, string> = new Map([
   ['car', 'application/vnd.ipld.car'],
   ['ico', 'image/x-icon'],
@@ -12,7 +12,10 @@ const OVERRIDES: ReadonlyMap<string, string> = new Map([
   ['xml', 'text/xml']
 ])
 
-/** Kubo's names of formats that `file-type` names differently. Browsers play media only under the names that they know. */
+/**
+ * Kubo's names of formats that `file-type` names differently. Browsers play media only under the names that they
+ * recognize.
+ */
 const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ['application/rtf', 'text/rtf'],
   ['audio/ogg; codecs=opus', 'audio/ogg'],
@@ -23,10 +26,13 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
 /** Detected formats that can start as text. Prose matches the short signatures of others by chance, such as `BM`. */
 const TEXTUAL = /^text\/|^application\/(pdf|postscript|eps|rtf)$/
 
-/** Control characters that text does not have (https://mimesniff.spec.whatwg.org/#binary-data-byte). */
+/** Control characters that do not occur in text (https://mimesniff.spec.whatwg.org/#binary-data-byte). */
 const BINARY = /[\u0000-\u0008\u000b\u000e-\u001a\u001c-\u001f]/
 
-/** Text formats, which `file-type` does not cover, by their start without white space and comments. The first match applies. */
+/**
+ * Text formats, which `file-type` does not cover, by their start without white space and comments. The first match
+ * applies.
+ */
 const TEXT_FORMATS: readonly (readonly [RegExp, string])[] = [
   [/^<svg\s[^>]*xmlns\s*=\s*["']http:\/\/www\.w3\.org\/2000\/svg["']/, 'image/svg+xml'],
   // Only the root element counts, because feeds and drawings embed other formats.
@@ -75,7 +81,9 @@ function charsetOf(start: Uint8Array, isComplete: boolean): string {
   return ends.some((cut) => isUtf8(start.subarray(0, start.length - cut))) ? 'utf-8' : 'iso-8859-1'
 }
 
-/** HTML gets none, because the header would override the `<meta charset>` of the page. */
+/**
+ * Adds the charset to a text type other than HTML, where the header would override the `<meta charset>` of the page.
+ */
 function withCharset(type: string, charset: string): string {
   return type.startsWith('text/') && type !== 'text/html' ? `${type}; charset=${charset}` : type
 }

@@ -53,7 +53,7 @@ interface ContentInit {
 
 type CachingReader = Required<Pick<BlockReader, 'get' | 'getCached'>>
 
-/** The content of an admitted request, whose names are resolved. It applies the denylist to each path and block. */
+/** The content of an admitted request, whose names are resolved. The denylist is applied to each path and block. */
 export class Content {
   readonly route: Route
   readonly blocks: CachingReader
@@ -92,13 +92,13 @@ export class Content {
     const proof: CID[] = []
     let roots = [path.root]
     const onLink = ({ cid, remainder }: Resolved): void => {
-      // Otherwise, a new parent directory would bypass the rules for paths.
+      // Without this check, a new parent directory would bypass the rules for paths.
       assertAllowed(this.#denylist, { namespace: 'ipfs', cid }, remainder)
       roots = remainder.length >= segments.length ? [cid] : [...roots, cid]
     }
     const recording = observed(this.blocks, (cid) => proof.push(cid))
     const { cid, remainder } = await resolve(recording, path, { ...this.read, onLink })
-    // Many visitors of one file then share its root, which is not read and hashed again for each.
+    // The cache lets many visitors of one file share its root block, instead of reading and hashing it for each.
     const bytes = await this.blocks[cid.code === DAG_PB ? 'getCached' : 'get'](cid, this.read)
     this.read.memory?.charge(bytes.length)
     return { cid, remainder, segments, roots, proof, bytes }
@@ -119,7 +119,7 @@ export class Content {
     for (const origin of this.#origins) assertAllowed(this.#denylist, origin.root, [...origin.segments, ...segments])
   }
 
-  /** Adds the headers that all replies with content have. */
+  /** Adds the headers that are common to all replies with content. */
   describe({ pathname }: GatewayRequest, { roots }: Entry, reply: Reply): Reply {
     const { prefix, segments } = this.route
     const headers = {
@@ -151,7 +151,7 @@ async function admit(
   const { root } = origin
   const { headers, format } = request
   const segments = [...origin.segments, ...route.segments]
-  // First, so that denied content has status 410 even after it is unpinned.
+  // The denylist is checked first, so that denied content gets status 410 even after it is unpinned.
   if (root.namespace === 'ipfs') assertAllowed(node.denylist, root, [])
   assertAllowed(node.denylist, root, segments)
   return init.admit?.({ headers, root, segments, format, via: route.via }, { signal }) ?? {}

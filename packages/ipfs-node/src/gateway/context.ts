@@ -27,13 +27,13 @@ export interface Route {
   isRecord?: boolean
 }
 
-/** A request, and what its handlers need. */
+/** A request, with the state that its handlers need. */
 export interface RequestContext {
   node: GatewayComponents
   init: GatewayInit
   request: GatewayRequest
   /** Aborted when the response ends or stalls. */
   signal: AbortSignal
-  /** Is charged for the bytes that the request keeps in memory. */
+  /** The account that is charged for the bytes that the request keeps in memory. */
   memory: Account
 }

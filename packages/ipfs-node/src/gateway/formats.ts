@@ -49,12 +49,12 @@ export function assertKnownFormat(name: string | null): void {
   throw new GatewayError(400, `unknown format ${JSON.stringify(name)}: choose one of ${NAMES.join(', ')}`)
 }
 
-/** True if UnixFS content is sent as it is. Many HTTP clients ask for JSON by default, and a file may contain it. */
+/** True if UnixFS content is sent unchanged. Many HTTP clients ask for JSON by default, and a file may contain JSON. */
 export function isWebFormat(format: GatewayFormat | undefined): boolean {
   return format === undefined || format === 'json' || format === 'cbor'
 }
 
-/** @returns nothing unless the client accepts the type, and it is HTML or a format */
+/** @returns an empty list unless the client accepts the type, and the type is HTML or a gateway format */
 function parseMediaRange(text: string): (Omit<Negotiated, 'wantsHtml'> & { quality: number })[] {
   const [type, ...pairs] = text.split(';').map((part) => part.trim())
   const format = NAMES.find((each) => FORMATS[each].type === type)

@@ -74,7 +74,7 @@ async function contentReply(context: RequestContext, route: Route): Promise<Repl
     const entry = await content.open(route.segments)
     return content.describe(request, entry, await entryReply(request, content, entry))
   } catch (err) {
-    // Only a site with its own origin can have rules.
+    // Only a site with its own origin can use `_redirects` rules.
     const hasRules = err instanceof NoLinkError && route.via !== 'path' && isWebFormat(request.format)
     const reply = hasRules ? await fallbackReply(request, content) : undefined
     if (reply === undefined) throw err

@@ -13,8 +13,8 @@ export interface GatewayOptions {
    */
   subdomainHosts?: readonly string[] | undefined
   /**
-   * Serves the [DNSLink](https://specs.ipfs.tech/http-gateways/dnslink-gateway/) of the `Host` of a request, if it has
-   * one and the node resolves names.
+   * Serves the [DNSLink](https://specs.ipfs.tech/http-gateways/dnslink-gateway/) of the `Host` of a request, if the
+   * host publishes one and the node resolves names.
    *
    * @default true
    */
@@ -27,8 +27,8 @@ export interface GatewayOptions {
    */
   trustlessOnly?: boolean | undefined
   /**
-   * Keeps content from web pages of other origins: refuses their requests and unknown hosts with status 403, and runs no
-   * scripts on `/ipfs/` and `/ipns/` paths. Does not apply to the sites of `GatewayHooks.site`.
+   * Hides content from web pages of other origins: refuses their requests and unknown hosts with status 403, and runs
+   * no scripts on `/ipfs/` and `/ipns/` paths. Does not apply to the sites of `GatewayHooks.site`.
    *
    * @default false
    */
@@ -46,8 +46,8 @@ export interface GatewayOptions {
    */
   stallTimeout?: number | undefined
   /**
-   * Bytes of memory for all requests. One client can use half. Beyond that, the slowest downloads are ended, and requests
-   * fail with status 429 or 503.
+   * Bytes of memory for all requests. One client can use half. Beyond that, the slowest downloads are ended, and
+   * requests fail with status 429 or 503.
    *
    * @default 256 MiB
    */
@@ -86,7 +86,7 @@ export interface Admission {
 export interface Provider {
   /** Peer ID. */
   id: string
-  /** Announced multiaddrs. Only those of HTTP servers are published. */
+  /** Announced multiaddrs. Only the addresses of HTTP servers are published. */
   addresses: readonly string[]
 }
 

@@ -1,11 +1,14 @@
-/** Decides what web pages can read from the gateway. */
+/** Controls which responses web pages can read from the gateway. */
 import type { OutgoingHttpHeaders } from 'node:http'
 import { isAllowedHost, isCrossOrigin } from '@ipfs-cluster/runtime'
 import type { ConfiguredHost, RequestContext } from './context.ts'
 import { GatewayError } from './errors.ts'
 import type { GatewayOptions } from './interface.ts'
 
-/** Lists have one header line per value, which the conformance suite requires. */
+/**
+ * CORS headers that allow any origin. Lists are sent as one header line per value, which the conformance suite
+ * requires.
+ */
 const ANY_ORIGIN: OutgoingHttpHeaders = {
   'Access-Control-Allow-Origin': '*',
   'Access-Control-Allow-Methods': ['GET', 'HEAD', 'OPTIONS'],
@@ -21,7 +24,7 @@ const ANY_ORIGIN: OutgoingHttpHeaders = {
   ]
 }
 
-/** Prevents embedding also where browsers send no `Sec-Fetch-Site`. */
+/** Headers that prevent embedding, even where browsers send no `Sec-Fetch-Site`. */
 const SAME_ORIGIN: OutgoingHttpHeaders = {
   'Cross-Origin-Resource-Policy': 'same-origin',
   'X-Frame-Options': 'SAMEORIGIN'
@@ -47,7 +50,7 @@ export function originHeaders({ sameOrigin }: GatewayOptions, configured?: Confi
 export function checkOrigin({ init, request }: RequestContext, configured: ConfiguredHost | undefined): void {
   if (init.sameOrigin !== true || configured?.kind === 'site') return
   const { host, headers } = request
-  // Applies to all clients: after DNS rebinding, a page can send a request without any header of a browser.
+  // This check applies to all clients: after DNS rebinding, a page can send a request without any browser header.
   if (configured?.host !== host && host.name !== '' && !isAllowedHost(host.name, init.allowedHosts ?? [])) {
     throw new GatewayError(
       403,
@@ -55,7 +58,7 @@ export function checkOrigin({ init, request }: RequestContext, configured: Confi
         'Add the name to ipfs_node.gateway.allowed_hosts to allow it'
     )
   }
-  // The page with a link cannot read the document that the link opens.
+  // Navigation is allowed, because a page cannot read the document that one of its links opens.
   if (isCrossOrigin(request) && headers['sec-fetch-dest'] !== 'document') {
     throw new GatewayError(
       403,

@@ -60,7 +60,7 @@ function breadcrumbs(route: Route): string {
 function cidLink(route: Route, { cid, name }: DirectoryEntry): string {
   const text = cid.toString()
   const gateway = pathGateway(route)
-  // Encoded twice, as the conformance suite requires.
+  // The name is encoded twice, as the conformance suite requires.
   const filename = encodeURIComponent(encodeURIComponent(name))
   const target =
     gateway === undefined

@@ -1,6 +1,7 @@
 /**
- * Answers `GET /routing/v1/providers/CID` of the [Delegated Routing API](https://specs.ipfs.tech/routing/http-routing-v1/).
- * The only provider is the gateway itself, so a response has nothing that a request for the content would not reveal.
+ * Answers `GET /routing/v1/providers/CID` of the [Delegated Routing
+ * API](https://specs.ipfs.tech/routing/http-routing-v1/). The only provider is the gateway itself, so a response
+ * contains nothing that a request for the content would not reveal.
  */
 import { isIP } from 'node:net'
 import { parsePath } from '@ipfs-cluster/dag/read'
@@ -62,7 +63,10 @@ function requestedAddress(request: GatewayRequest): string[] {
   return [`/${isIP(name) === 0 ? 'dns' : `ip${isIP(name)}`}/${name}/tcp/${port}${isSecure ? '/tls' : ''}/http`]
 }
 
-/** `/https` is another spelling of `/tls/http`, and clients filter by either. A malformed address has no protocols. */
+/**
+ * Lists the protocols of a multiaddr, or none if it is malformed. `/https` is another spelling of `/tls/http`, and
+ * clients filter by either, so both are listed.
+ */
 function protocolsOf(address: string): string[] {
   try {
     const names = multiaddr(address)
@@ -75,7 +79,7 @@ function protocolsOf(address: string): string[] {
   }
 }
 
-/** A filter requires one of its plain terms, and none of those with `!` (IPIP-484). */
+/** True if the names include one of the filter's plain terms, and none of the terms negated with `!` (IPIP-484). */
 function passes(terms: readonly string[], names: readonly string[]): boolean {
   const wanted = terms.filter((term) => !term.startsWith('!'))
   if (names.length === 0 || names.some((name) => terms.includes(`!${name}`))) return false

@@ -5,7 +5,7 @@ import { encodePath } from './request.ts'
 
 /** Maximum number of characters that placeholders add to a target, which can repeat them. */
 const MAX_EXPANSION = 8192
-/** Stands for the origin of the site while a path is parsed as a URL. */
+/** Placeholder for the origin of the site while a path is parsed as a URL. */
 const SITE = 'http://site.invalid'
 
 /** Result of a rule. */
@@ -22,7 +22,7 @@ export function isRedirect(status: number): boolean {
 /**
  * Applies the first rule of a `_redirects` file that matches a path.
  *
- * @param query - parameters of the request, which a redirect keeps; they override those of the rule
+ * @param query - parameters of the request, which a redirect keeps; they override the parameters of the rule
  * @throws GatewayError if that rule cannot be applied
  */
 export function applyRules(
@@ -57,7 +57,7 @@ function isPlaceholder(pattern: string): boolean {
 }
 
 function expand(to: string, values: ReadonlyMap<string, string>): string {
-  // A name has no delimiter, as in `:slug.html`, so the longest one applies.
+  // No delimiter ends a placeholder name, as in `:slug.html`, so the longest matching name applies.
   const names = [...values.keys()].sort((a, b) => b.length - a.length)
   let added = 0
   return to.replace(/:[^:]*/g, (text) => {

@@ -14,7 +14,7 @@ const COMMON_HEADERS: OutgoingHttpHeaders = {
 export interface Reply {
   status: number
   headers: OutgoingHttpHeaders
-  /** A stream is not read for a `HEAD` request. */
+  /** The body. A stream is not read for a `HEAD` request. */
   body?: string | Uint8Array | AsyncIterable<Uint8Array>
 }
 
@@ -36,7 +36,7 @@ export async function sendReply(
   const content = typeof body === 'string' ? Buffer.from(body) : body
   if (content instanceof Uint8Array) head['Content-Length'] = content.length
   if (content !== undefined && response.req.method !== 'HEAD') {
-    // Otherwise, the buffers of a download cause a full garbage collection every 20 MiB.
+    // Without `heapGrowth`, the buffers of a download would cause a full garbage collection every 20 MiB.
     for await (const chunk of content instanceof Uint8Array ? [content] : content) {
       heapGrowth.onBlocks(chunk.length)
       signal?.throwIfAborted()
@@ -51,7 +51,7 @@ export async function sendReply(
   response.end()
 }
 
-/** Holds back the start of a stream until it has `size` bytes, so that an error within them gets its status. */
+/** Holds back the start of a stream until `size` bytes have arrived, so that an error within them gets its status. */
 export async function* withBufferedStart(source: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Uint8Array> {
   const buffered: Uint8Array[] = []
   let total = 0

@@ -1,10 +1,10 @@
 import type { OutgoingHttpHeaders } from 'node:http'
+import { requestedRange } from '@ipfs-cluster/dag/read'
+import type { ByteRange } from '@ipfs-cluster/dag/read'
 import contentDisposition from 'content-disposition'
-import { requestedRange } from './conditions.ts'
 import { GatewayError } from './errors.ts'
 import { FORMATS } from './formats.ts'
 import type { GatewayFormat } from './interface.ts'
-import type { ByteRange } from './range.ts'
 import type { Reply } from './reply.ts'
 import type { GatewayRequest } from './request.ts'
 

@@ -4,9 +4,9 @@ import { negotiate } from './formats.ts'
 import type { Negotiated } from './formats.ts'
 
 export interface Host {
-  /** In lower case, without port and final dot. Empty if an HTTP/1.0 client sent none. */
+  /** Host name in lowercase, without port and final dot. Empty if an HTTP/1.0 client sent no host. */
   name: string
-  /** With its colon, or empty. */
+  /** Port with its leading colon, or an empty string. */
   port: string
 }
 
@@ -17,7 +17,7 @@ export interface GatewayRequest extends Negotiated {
   host: Host
   /** Valid `X-Forwarded-Host`, which any client can send. */
   forwardedHost: Host | undefined
-  /** Percent-encoded path. It has no double slash, after which a browser would expect another host. */
+  /** Percent-encoded path. It contains no double slash, after which a browser would expect another host. */
   pathname: string
   /** Decoded parts of the path. None is empty, `.` or `..`. */
   segments: string[]

@@ -19,7 +19,10 @@ import type { Subdomain } from './subdomains.ts'
 /** Milliseconds to wait for the DNSLink of a `Host`. Without DNS, the path gateway must remain usable. */
 const HOST_LOOKUP_TIMEOUT = 5000
 
-/** `X-Forwarded-Host` can be forged, so it only selects among configured hosts, and never overrides one. */
+/**
+ * Finds the configured host of a request. `X-Forwarded-Host` can be forged, so it only selects among configured hosts,
+ * and never overrides one.
+ */
 export async function findHost(context: RequestContext): Promise<ConfiguredHost | undefined> {
   const { host, forwardedHost } = context.request
   return (await matchHost(context, host)) ?? (forwardedHost && matchHost(context, forwardedHost))
@@ -34,7 +37,11 @@ async function matchHost({ init, signal }: RequestContext, host: Host): Promise<
   return subdomain && { kind: 'subdomain', host, subdomain }
 }
 
-/** Finds the content for the host and path of a request. @returns a reply for redirects, routing and the welcome page */
+/**
+ * Finds the content for the host and path of a request.
+ *
+ * @returns a reply for redirects, routing and the welcome page
+ */
 export async function findRoute(
   context: RequestContext,
   configured: ConfiguredHost | undefined
@@ -52,7 +59,7 @@ export async function findRoute(
 
 function routeSubdomain(request: GatewayRequest, { namespace, label }: Subdomain, authority: string): Route | Reply {
   const root = parseRoot(namespace, label)
-  // One origin for each root, whatever its encoding.
+  // The redirect gives each root a single origin, whatever its encoding.
   if (!isDomain(label) && labelOf(root) !== label) return toSubdomain(request, root, authority, request.pathname)
   const prefix = [namespace, root.namespace === 'ipns' ? root.name : label]
   return { via: 'subdomain', root, prefix, segments: request.segments, authority }
@@ -69,7 +76,7 @@ async function routeDnslink({ init, node: { names }, request, signal }: RequestC
     await withDeadline(HOST_LOOKUP_TIMEOUT, signal, (limited) => names.get(name, { signal: limited }))
   } catch (err) {
     signal.throwIfAborted()
-    // Otherwise, a burst of requests could open the origin of a site to any content.
+    // If a busy resolver counted as no DNSLink, a burst of requests could open the origin of a site to any content.
     if (err instanceof NameError && err.reason === 'busy') throw err
     return undefined
   }
@@ -99,7 +106,7 @@ async function routePath(context: RequestContext, subdomainGateway?: string): Pr
   return { via: 'path', root, prefix: [namespace, text], segments, authority: '' }
 }
 
-/** Routes `/routing/v1/ipns/NAME`. @param segments - those after `/routing/v1` */
+/** Routes `/routing/v1/ipns/NAME`. @param segments - the path segments after `/routing/v1` */
 function routeRecord([kind, name, ...segments]: readonly string[]): Route | undefined {
   if (kind !== 'ipns' || name === undefined) return undefined
   return { via: 'path', root: parseRoot('ipns', name), prefix: ['ipns', name], segments, authority: '', isRecord: true }

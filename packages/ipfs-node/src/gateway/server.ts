@@ -23,7 +23,7 @@ const MAX_MEMORY = 256 << 20
 const REQUEST_BYTES = 64 << 10
 const RETRY_LATER = { 'Retry-After': '5' }
 const NAME_STATUSES = { missing: 404, failed: 502, busy: 503, timeout: 504 }
-/** Shared by all requests, as creating an error takes long. */
+/** An abort reason that all requests share, because creating an error is slow. */
 const CLOSED = new Error('the client has disconnected')
 
 /** Read-only [HTTP gateway](https://specs.ipfs.tech/http-gateways/). See docs/reference/gateway.md. */
@@ -53,7 +53,10 @@ export function gatewayServer(node: GatewayComponents, init: GatewayInit = {}): 
   return server
 }
 
-/** A client can forge the header of a reverse proxy, but gains no more by that than by having many addresses. */
+/**
+ * Identifies the client for the memory budget. A client can forge the header of a reverse proxy, but gains no more by
+ * that than by using many addresses.
+ */
 function clientOf({ socket, headers }: IncomingMessage): string {
   const forwarded = String(headers['x-forwarded-for']).split(',').at(-1)?.trim()
   return `${networkOf(socket.remoteAddress)} ${networkOf(forwarded)}`
@@ -65,7 +68,7 @@ function watch(
   timeout: number
 ): { signal: AbortSignal; onProgress: () => void; abort: (reason: Error) => void } {
   const controller = new AbortController()
-  // Each block that is read ahead adds one.
+  // Each block that is read ahead adds a listener.
   setMaxListeners(0, controller.signal)
   const timer = setTimeout(() => {
     if (response.headersSent) response.destroy()
@@ -106,7 +109,7 @@ function errorReply(request: IncomingMessage, err: unknown): Reply {
     ...(err instanceof GatewayError && err.headers),
     ...(isOverBudget(err) && RETRY_LATER)
   }
-  // The public must not learn the name of the bucket.
+  // The response must not reveal the name of the bucket.
   const message = err instanceof BucketError ? 'the storage of this node is unavailable' : messageOf(err)
   return { status: statusOf(request, err), headers, body: `${message}\n` }
 }

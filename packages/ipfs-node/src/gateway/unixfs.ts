@@ -16,9 +16,9 @@ const TAR_BUFFER_SIZE = 16 * 1024
 
 interface File {
   node: UnixfsNode & { type: 'file' }
-  /** Absent if the file is the root of the path. */
+  /** The file name; absent if the file is the root of the path. */
   name: string | undefined
-  /** CID in the ETag: that of the directory for its index. */
+  /** CID for the ETag. For an index file, this is the CID of the directory. */
   cid: CID
 }
 
@@ -56,7 +56,7 @@ export async function tarReply(request: GatewayRequest, content: Content, entry:
     allowRelativeNames: true,
     onEntry: (path) => content.assertAllowed([...entry.segments, ...path.split('/').slice(1)])
   })
-  // A weak ETag, as files without a modification time get that of the request.
+  // The ETag is weak, because files without a modification time get the time of the request.
   const headers = { ...formatHeaders(request, 'tar', name), ETag: `W/"${name}.x-tar"`, 'Accept-Ranges': 'none' }
   return { status: 200, headers, body: withBufferedStart(archive, TAR_BUFFER_SIZE) }
 }

@@ -20,7 +20,8 @@ export function localCatalog(pins: Pick<Pins, 'find'>): Catalog {
 }
 
 /**
- * The widest scope among both versions of a CID: pins distinguish them, but subdomains allow only version 1.
+ * Returns the widest scope among both versions of a CID: pins distinguish the versions, but subdomains allow only
+ * version 1.
  *
  * @throws GatewayError 503 if the lookup fails
  */

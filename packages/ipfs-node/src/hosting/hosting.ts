@@ -18,7 +18,7 @@ import type { SingleBlocksComponents } from './single-blocks.ts'
 
 export interface HostingComponents extends SingleBlocksComponents, Omit<PinnedLinksComponents, 'catalog'> {
   blocks: SingleBlocksComponents['blocks'] & PinnedLinksComponents['blocks']
-  /** The identity that routing responses have. */
+  /** The identity to report in routing responses. */
   provider: Provider
   pins: Pick<Pins, 'find'>
   log: (message: string) => void
@@ -26,7 +26,9 @@ export interface HostingComponents extends SingleBlocksComponents, Omit<PinnedLi
 
 const ALIAS = 'alias:'
 
-/** Decides which content the gateway serves, and on which hosts. See docs/dev/decisions/0064-gateway-specifications.md. */
+/**
+ * Decides which content the gateway serves, and on which hosts. See docs/dev/decisions/0064-gateway-specifications.md.
+ */
 export class Hosting {
   readonly #components: HostingComponents
   readonly #init: HostingInit
@@ -63,7 +65,10 @@ export class Hosting {
     }
   }
 
-  /** Also logs the hosts without content when they change, because health checks name only the peer. */
+  /**
+   * Returns the current problems. Also logs the hosts without content when they change, because health checks name only
+   * the peer.
+   */
   async problems(): Promise<HostingProblems> {
     const found = await Promise.all(
       Array.from(this.#hosts, async ([host, target]) => {
@@ -100,14 +105,15 @@ export class Hosting {
     if (!this.#isRestricted(request)) return {}
     const { root, via, format, segments } = request
     if (root.namespace === 'ipns') {
-      // Otherwise, clients could cause any number of DNS queries and DHT lookups.
+      // Without this check, clients could cause any number of DNS queries and DHT lookups.
       if (via !== 'site' && !(await this.#publishes(root.name)))
         throw new NotServedError('outside names are not resolved')
       return {}
     }
     const { cid } = root
     if (via === 'site' && this.#aliased.has(cid.toString())) return { blocks: this.#links.below(cid) }
-    // The probe of the trustless gateway specification. Other inline CIDs could contain any page or link.
+    // The empty inline CID is the probe of the trustless gateway specification. Other inline CIDs could contain any
+    // page or link.
     if (cid.multihash.code === IDENTITY && cid.multihash.size === 0) return {}
     const blocks = await this.#pinnedBlocks(cid)
     if (blocks !== undefined) return { blocks }
@@ -120,7 +126,7 @@ export class Hosting {
     return !isDomain(name) && (await this.#catalog.ipnsRecord?.(name).catch(failLookup)) !== undefined
   }
 
-  /** @returns the blocks that pins cover from a CID on; undefined if the CID belongs to no known pin */
+  /** @returns a reader of the pinned blocks at and below a CID; undefined if the CID belongs to no known pin */
   async #pinnedBlocks(cid: CID): Promise<BlockReader | undefined> {
     const scope = await scopeOf(this.#catalog, cid)
     const root = scope === 'dag' ? cid : await this.#links.rootOf(cid)
@@ -128,7 +134,7 @@ export class Hosting {
     return scope === 'block' ? onlyBlock(cid, this.#components.blocks) : undefined
   }
 
-  /** Even an unrestricted gateway advertises only pins, and not what it has cached or could fetch. */
+  /** Even an unrestricted gateway advertises only pins, and not content that it caches or could fetch. */
   async #providerOf(cid: CID): Promise<Provider | undefined> {
     return (await this.#pinnedBlocks(cid)) && this.#components.provider
   }
@@ -154,7 +160,7 @@ function isLoopbackOnly(address: string): boolean {
   try {
     return isLocalAddress(address)
   } catch {
-    // Listening reports the invalid address.
+    // `listen` reports the invalid address later.
     return false
   }
 }

@@ -11,9 +11,12 @@ export type PinScope = 'dag' | 'block' | 'none'
 export interface Catalog {
   /** Looks up exactly these CIDs. @returns their scopes, in the same order */
   pinScopes(cids: readonly CID[]): Promise<PinScope[]>
-  /** @returns the current CID; undefined if the alias has none */
+  /** @returns the current CID; undefined if the alias does not point to one */
   resolveAlias(name: string): Promise<CID | undefined>
-  /** The signed record of an IPNS name in base36; undefined unless the catalog publishes that name. Absent: it has none. */
+  /**
+   * Returns the signed record of an IPNS name in base36, or undefined unless the catalog publishes that name. A catalog
+   * without this method publishes no names.
+   */
   ipnsRecord?(name: string): Promise<Uint8Array | undefined>
 }
 
@@ -21,7 +24,8 @@ export interface Catalog {
 export interface HostingInit extends GatewayOptions {
   /**
    * `pinned` serves only the content of the catalog, and `any` fetches any CID. `auto` means `pinned` if the gateway
-   * listens beyond loopback, if there are `hosts`, or if a request has the header `Forwarded` or `X-Forwarded-For`.
+   * listens beyond loopback, if there are `hosts`, or if a request includes the header `Forwarded` or
+   * `X-Forwarded-For`.
    *
    * @default 'auto'
    */

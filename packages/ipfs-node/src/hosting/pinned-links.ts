@@ -14,17 +14,19 @@ export interface PinnedLinksComponents {
   catalog: Catalog
 }
 
-/** Memory for remembered links, and the approximate overhead of each, in bytes. */
+/** Memory for cached links, and the approximate overhead of each link, in bytes. */
 const LINKS_SIZE = 16 << 20
 const LINK_OVERHEAD = 200
-/** Links that are remembered of one block, so that a huge directory does not evict all others. */
+/** Maximum number of cached links per block, so that a huge directory does not evict all others. */
 const MAX_LINKS = 8192
-/** Pins that are remembered for one link. The versions of a site share most of their files. */
+/** Maximum number of cached pins per link. The versions of a site share most of their files. */
 const MAX_ROOTS = 4
 /** Milliseconds for which the links of a block are not decoded again. */
 const REFRESH_INTERVAL = 5000
 
-/** Finds the pin that a CID belongs to, without an index: it remembers the links of the blocks that it has read from a pin. */
+/**
+ * Finds the pin that a CID belongs to, without an index: it caches the links of the blocks that it has read from a pin.
+ */
 export class PinnedLinks {
   readonly #components: PinnedLinksComponents
   /** Roots of pins by link, the most recent first. */
@@ -64,7 +66,7 @@ export class PinnedLinks {
     const key = linkKey(root) + linkKey(cid)
     let decoded = this.#decoded.get(key)
     if (decoded === undefined) {
-      // Fails for codecs that only the client knows.
+      // Decoding fails for codecs that only the client supports.
       decoded = decoding(cid, bytes, () => this.#add(linksOf(cid, bytes), root)).catch(() => {})
       this.#decoded.set(key, decoded)
     }
@@ -82,7 +84,10 @@ export class PinnedLinks {
   }
 }
 
-/** Includes the codec: with another one, the same bytes could link to blocks outside of the pin. */
+/**
+ * Returns the cache key of a link. The key includes the codec: under another codec, the same bytes could link to blocks
+ * outside of the pin.
+ */
 function linkKey(cid: CID): string {
   return keyOf(cid.toV1().bytes)
 }

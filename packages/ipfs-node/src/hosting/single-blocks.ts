@@ -13,11 +13,16 @@ export interface SingleBlocksComponents {
   swarm?: Pick<Swarm, 'fetchFromCluster'> | undefined
 }
 
-/** Maximum number of blocks of unknown origin that are requested from other nodes at once, and milliseconds for each. */
+/**
+ * Maximum number of blocks of unknown origin that are requested from other nodes at once, and milliseconds for each.
+ */
 const MAX_SEARCHES = 64
 const SEARCH_TIMEOUT = 10_000
 
-/** Reads blocks that belong to no known pin, for clients that walk a DAG themselves. Only the nodes of the cluster are asked. */
+/**
+ * Reads blocks that belong to no known pin, for clients that walk a DAG themselves. Only the nodes of the cluster are
+ * asked.
+ */
 export class SingleBlocks implements BlockReader {
   readonly #components: SingleBlocksComponents
   #searches = 0
@@ -26,10 +31,12 @@ export class SingleBlocks implements BlockReader {
     this.#components = components
   }
 
-  /** Does not store the block: it may be garbage, which nodes would otherwise keep alive for each other. */
+  /**
+   * Reads a block without storing it. The block may be garbage, which nodes would otherwise keep alive for each other.
+   */
   async get(cid: CID, options: ReadOptions = {}): Promise<Uint8Array> {
     const { blocks } = this.#components
-    // Every node has an inline block, so a link could offer any download under the domain of the gateway.
+    // Every node can serve an inline block, so a link could offer any download under the domain of the gateway.
     if (cid.multihash.code === IDENTITY) throw new NotServedError(`${cid.toString()} is not pinned`)
     if (options.offline === true || (await blocks.has(cid))) {
       try {

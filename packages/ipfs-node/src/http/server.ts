@@ -8,7 +8,10 @@ import { codeOf, messageOf, StartError } from '../errors.ts'
 
 /** Milliseconds that a stopping server waits for running requests. */
 const CLOSE_GRACE_MS = 1000
-/** Milliseconds until an idle connection is closed: longer than most clients keep one, so that they never use a closed one. */
+/**
+ * Milliseconds until an idle connection is closed: longer than most clients keep one, so that they never use a closed
+ * one.
+ */
 const KEEP_ALIVE_MS = 72_000
 
 /** Responds to a request. It reads the body as a stream. */
@@ -38,7 +41,7 @@ export function httpServer(handle: RequestHandler, maxHeaderSize: number = 1 << 
  * Listens on a multiaddr such as `/ip4/127.0.0.1/tcp/5001`.
  *
  * @param flag - option of the address, for error messages
- * @returns the port, also if the one in the address is 0
+ * @returns the port, which the system chooses if the address specifies port 0
  * @throws StartError if the address is invalid or in use
  */
 export async function listen(server: Server, address: string, flag: string): Promise<number> {
@@ -79,7 +82,7 @@ function hostAndPort(address: string, flag: string): TcpAddress {
     const tcp = httpAddress(address)
     if (tcp !== undefined) return tcp
   } catch {
-    // Throws the error below.
+    // The error below also covers an address that cannot be parsed.
   }
   throw new StartError(`${flag}: ${JSON.stringify(address)} is not an address such as /ip4/127.0.0.1/tcp/5001`)
 }

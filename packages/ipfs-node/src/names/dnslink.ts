@@ -4,13 +4,13 @@ import { parsePath } from '@ipfs-cluster/dag/read'
 import { codeOf, messageOf } from '../errors.ts'
 import { NameError } from './errors.ts'
 
-/** Reads the TXT records of a domain; none if it does not exist. */
+/** Reads the TXT records of a domain. The list is empty if the domain does not exist. */
 export type ResolveTxt = (domain: string, options: AbortOptions) => Promise<string[]>
 
 /**
  * Resolves a domain by its [DNSLink](https://dnslink.dev/), a TXT record of `_dnslink.DOMAIN`.
  *
- * @throws NameError with Kubo's message if there is none, or more than one
+ * @throws NameError with Kubo's message if the domain publishes no DNSLink, or more than one
  */
 export async function resolveDnslink(
   domain: string,
@@ -31,7 +31,11 @@ export async function resolveDnslink(
   return path
 }
 
-/** As in Kubo, `dnslink=` and `/ipfs/` are optional. @returns no path for an unrelated or malformed record */
+/**
+ * Parses a TXT record. As in Kubo, `dnslink=` and `/ipfs/` are optional.
+ *
+ * @returns no path for an unrelated or malformed record
+ */
 function parseRecord(record: string): string[] {
   const value = record.replace(/^dnslink=/, '')
   if (/^\/ipns\/[^/]/.test(value)) return [value]
@@ -47,7 +51,7 @@ function parseRecord(record: string): string[] {
 /** Codes of DNS errors that mean that there are no records. */
 const NO_RECORDS = ['ENODATA', 'ENOTFOUND']
 
-/** @param servers - addresses of DNS servers, such as `1.2.3.4` or `1.2.3.4:53`; by default those of the system */
+/** @param servers - addresses of DNS servers, such as `1.2.3.4` or `1.2.3.4:53`; by default, the system's servers */
 export function txtResolver(servers?: readonly string[]): ResolveTxt {
   return async (domain, { signal }) => {
     const resolver = new Resolver()

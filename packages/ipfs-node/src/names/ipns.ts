@@ -48,7 +48,7 @@ export async function readIpnsRecord(name: string, get: GetRecord, options: Abor
   }
 }
 
-/** True for the name of a DNSLink, false for that of an IPNS record. */
+/** True for a DNSLink domain, false for an IPNS name. */
 export function isDomain(name: string): boolean {
   return name.includes('.')
 }
@@ -61,7 +61,7 @@ export function isBase58Name(name: string): boolean {
 /**
  * Normalizes a name: a domain to lower case without the final dot, a key to a CID in base36.
  *
- * @throws KuboError if it is neither
+ * @throws KuboError if the name is neither a domain nor a key
  */
 export function canonicalName(name: string): string {
   if (name.length > MAX_NAME_LENGTH) throw invalidName(name, new Error('the name is too long'))
@@ -70,7 +70,7 @@ export function canonicalName(name: string): string {
   return name.toLowerCase().replace(/\.$/, '')
 }
 
-/** @throws KuboError if the name is no key */
+/** @throws KuboError if the name is not a valid key */
 export function parseKey(name: string): PeerId {
   try {
     return isBase58Name(name) ? peerIdFromString(name) : peerIdFromMultihash(parseCid(name).multihash)

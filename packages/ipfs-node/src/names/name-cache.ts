@@ -14,7 +14,7 @@ export class NameCache {
   readonly #running = new Map<string, Promise<NameValue>>()
   readonly #settled = new LRUCache<string, Promise<NameValue>>({ max: MAX_NAMES, ttl: FAILURE_TTL })
 
-  /** @param read - must have a deadline, as no caller can abort a shared lookup */
+  /** @param read - must time out by itself, as no caller can abort a shared lookup */
   constructor(read: (name: string) => Promise<NameValue>) {
     this.#read = read
   }
@@ -30,7 +30,7 @@ export class NameCache {
     this.#running.set(name, lookup)
     const { ttl } = await lookup.catch(() => ({ ttl: FAILURE_TTL }))
     this.#running.delete(name)
-    // For the cache, 0 means no expiry.
+    // The cache would treat a TTL of 0 as no expiry.
     if (ttl > 0) this.#settled.set(name, lookup, { ttl: Math.min(ttl, MAX_TTL) })
     return lookup
   }

@@ -9,9 +9,9 @@ import { NameCache } from './name-cache.ts'
 import type { StaticNames } from './static-names.ts'
 
 export interface NamesComponents {
-  /** Absent unless the node is online. */
+  /** Resolves DNS TXT records; absent unless the node is online. */
   resolveTxt?: ResolveTxt
-  /** Absent unless the node is online. */
+  /** Reads DHT records; absent unless the node is online. */
   getRecord?: GetRecord
   /** See `Catalog.ipnsRecord`. */
   ownRecord?: ((name: string) => Promise<Uint8Array | undefined>) | undefined
@@ -39,7 +39,7 @@ export class Names {
   }
 
   /**
-   * Resolves a path under `/ipns/` to one under `/ipfs/`, without the cache. Other paths are returned as they are.
+   * Resolves a path under `/ipns/` to one under `/ipfs/`, without the cache. Other paths are returned unchanged.
    *
    * @throws KuboError
    */
@@ -63,7 +63,7 @@ export class Names {
 
   /** Reads a name that the cluster publishes. It bypasses the cache, so that a deployment takes effect at once. */
   async #readOwn(name: string): Promise<NameValue | undefined> {
-    // Other names must not depend on the peer.
+    // Errors are ignored, because names that the cluster does not publish must not depend on the peer.
     const record = isDomain(name) ? undefined : await this.#components.ownRecord?.(name).catch(() => undefined)
     return record && readIpnsRecord(name, async () => record)
   }

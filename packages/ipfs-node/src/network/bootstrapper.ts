@@ -4,9 +4,9 @@ import { messageOf } from '../errors.ts'
 import { BOOTSTRAP_BACKOFF, CHECK_INTERVAL } from './defaults.ts'
 
 export interface BootstrapperComponents {
-  /** Multiaddrs to dial now; empty while the node has enough connections. */
+  /** Multiaddrs to dial now; empty while the node is sufficiently connected. */
   missing(): readonly string[]
-  /** Resolves at once for a node that is connected already. */
+  /** Dials a node. Resolves at once if the node is already connected. */
   dial(address: string, signal: AbortSignal): Promise<unknown>
   log(message: string): void
 }

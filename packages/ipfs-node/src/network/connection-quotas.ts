@@ -4,8 +4,9 @@ import type { LimitLog } from './limit-log.ts'
 import type { Members } from './members.ts'
 
 /**
- * Call for each new connection. Closes the oldest inbound connection of a node, or of the nodes of its rank, beyond their
- * quota. So libp2p's own limit, at which it refuses everyone alike, is left to trusted nodes and outbound connections.
+ * Call for each new connection. Closes the oldest inbound connection of a node, or of the nodes of its rank, beyond
+ * their quota. So libp2p's own limit, at which it refuses everyone alike, is left to trusted nodes and outbound
+ * connections.
  *
  * @param all - all connections, including the new one
  */

@@ -11,7 +11,10 @@ export const PUBLIC_BOOTSTRAP = [
 /** Connection limits as in Kubo. libp2p alone would stay at its maximum, and refuse inbound connections there. */
 export const WATERMARKS = { highWater: 96, lowWater: 32, gracePeriod: 20_000 } as const
 export const MAX_CONNECTIONS = 1024
-/** Inbound connections of all strangers, of all untrusted members, and of all trusted members; and of one node. */
+/**
+ * Maximum numbers of inbound connections by rank: from all unknown nodes, all untrusted members, and all trusted
+ * members. `MAX_CONNECTIONS_PER_PEER` is the limit for one node.
+ */
 export const MAX_INBOUND_CONNECTIONS = [256, 512, Infinity] as const
 export const MAX_CONNECTIONS_PER_PEER = 8
 /** Inbound connections in their handshake. libp2p accepts five per second from one IP address, for ten seconds each. */
@@ -23,7 +26,7 @@ export const DIAL_TIMEOUT = { address: 5000, total: 30_000 } as const
 /** Milliseconds between two checks of the connections. */
 export const CHECK_INTERVAL = 5000
 
-/** Milliseconds for which a node counts as a member after the cluster peer last named it. */
+/** Milliseconds for which a node counts as a member after the cluster peer last registered it. */
 export const MEMBER_TTL = 30 * 60_000
 export const MAX_MEMBERS = 10_000
 
@@ -37,11 +40,13 @@ export const BACKUP_INTERVAL = 60 * 60_000
 
 /** Milliseconds without a DHT server until the node counts as isolated. */
 export const ISOLATED_AFTER = 15_000
-/** Milliseconds on the public network without an inbound connection until the node uses a relay. */
+/** Milliseconds on the public network without an inbound connection, after which the node uses a relay. */
 export const RELAY_AFTER = 5000
 /** Relays that are asked for a slot in one check. Many are full. */
 export const RELAYS_PER_CHECK = 3
-/** Milliseconds for which an inbound connection proves that the node is public. AutoNAT asks for one every 10 minutes. */
+/**
+ * Milliseconds for which an inbound connection proves that the node is public. AutoNAT asks for one every 10 minutes.
+ */
 export const PUBLIC_TTL = 30 * 60_000
 /** Milliseconds on the public network until a node without a working address counts as unreachable. */
 export const UNREACHABLE_AFTER = 45_000

@@ -35,12 +35,17 @@ export interface GatewaysInit {
   hedgeDelay?: number
 }
 
-/** Fetches blocks from providers that are [trustless gateways](https://specs.ipfs.tech/http-gateways/trustless-gateway/). */
+/**
+ * Fetches blocks from providers that are [trustless
+ * gateways](https://specs.ipfs.tech/http-gateways/trustless-gateway/).
+ */
 export class Gateways {
   readonly #logger: ComponentLogger
   readonly #reputation: Reputation
   readonly #init: GatewaysInit
-  /** Separate queues, as anyone can publish provider records for silent gateways. */
+  /**
+   * Proven and unproven gateways use separate queues, as anyone can publish provider records for unresponsive gateways.
+   */
   readonly #provenRequests = new Queue<Uint8Array>({ concurrency: MAX_GATEWAY_REQUESTS })
   readonly #unprovenRequests = new Queue<Uint8Array>({ concurrency: MAX_UNPROVEN_REQUESTS })
   /** Keys of the unproven gateways, once for each request. */
@@ -132,7 +137,7 @@ export class Gateways {
 
   async #request({ id, multiaddrs }: PeerInfo, cid: CID, signal: AbortSignal): Promise<Uint8Array> {
     const { trustlessGatewayBlockBroker } = await import('@helia/trustless-gateway-client')
-    // The broker would search for providers of every block.
+    // Without this stub, the broker would search for providers of every block.
     const routing: Pick<Routing, 'findProviders'> = {
       async *findProviders() {
         yield { id: id.toCID(), multiaddrs, router: 'search', fallback: false }

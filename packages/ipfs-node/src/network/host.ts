@@ -33,7 +33,7 @@ export type ProfileOptions = Pick<
 /** Addresses of a host, as multiaddrs. */
 export interface HostAddresses {
   listen: readonly string[]
-  /** Replace the listen addresses in what other nodes learn, unless there are none. */
+  /** Addresses to advertise instead of the listen addresses. If empty, the listen addresses are advertised. */
   announce: readonly string[]
 }
 
@@ -53,9 +53,9 @@ const LISTEN_CAUSES: readonly [RegExp, string][] = [
 ]
 
 /**
- * Creates and starts the libp2p host of a node. Skips and logs listen addresses for which it has no transport.
+ * Creates and starts the libp2p host of a node. Skips and logs listen addresses that no transport supports.
  *
- * @throws StartError if it cannot listen on an address, or has a transport for none
+ * @throws StartError if the host cannot listen on an address, or no address is supported
  */
 export async function startHost({ privateKey, log }: HostComponents, options: ProfileOptions): Promise<Libp2p> {
   const listen = options.addresses?.listen ?? []
@@ -104,14 +104,14 @@ export async function startHost({ privateKey, log }: HostComponents, options: Pr
 /** Options of a node that connects only to nodes on the same machine. */
 export function loopbackOptions(addresses: HostAddresses, swarmKey?: Uint8Array): ProfileOptions {
   const connectionGater: ConnectionGater = {
-    // For a bare peer ID, libp2p asks again with each address of the peer.
+    // For a bare peer ID, libp2p calls the gater again with each address of the peer.
     denyDialMultiaddr: (address) => !isLoopback(address) && address.getComponents()[0]?.name !== 'p2p',
     denyInboundConnection: ({ remoteAddr }) => !isLoopback(remoteAddr)
   }
   return { ...withoutRouting(addresses, swarmKey), connectionGater }
 }
 
-/** Options of a node that connects only to members or, with a swarm key, to all nodes that have that key. */
+/** Options of a node that connects only to members or, with a swarm key, to all nodes that share that key. */
 export function privateOptions(addresses: HostAddresses, members: Members, swarmKey?: Uint8Array): ProfileOptions {
   const isDenied = (peer: PeerId): boolean => swarmKey === undefined && !members.has(peer.toString())
   const connectionGater: ConnectionGater = {
@@ -133,7 +133,10 @@ function withoutRouting({ listen, announce }: HostAddresses, secret: Uint8Array 
   }
 }
 
-/** libp2p has the cause for each address only in its message, as lines of the form `  ADDRESS: STACK`. */
+/**
+ * Converts a listen error to a `StartError`. libp2p reports the cause for each address only in the message, as lines of
+ * the form `  ADDRESS: STACK`.
+ */
 function startFailure(err: unknown): unknown {
   if (!(err instanceof Error) || err.name !== 'UnsupportedListenAddressesError') return err
   const failures = Array.from(messageOf(err).matchAll(/^ {2}(\/\S+): (.*)$/gm), ([, address, text = '']) => {

@@ -35,17 +35,15 @@ export class IpnsRecords {
     const key = routingKey(name)
     const found = [] as Uint8Array[]
     const add = async (record: Uint8Array): Promise<void> => {
-      if (
-        await ipnsValidator(key, record).then(
-          () => true,
-          () => false
-        )
+      const isValid = await ipnsValidator(key, record).then(
+        () => true,
+        () => false
       )
-        found.push(record)
+      if (isValid) found.push(record)
     }
     await Promise.allSettled([
       this.#query(signal, async (limited) => {
-        // The result of the query would be lost at the timeout.
+        // Each response is collected, because the final result of the query would be lost at the timeout.
         for await (const event of dht.get(key, { signal: limited }))
           if (event.name === 'PEER_RESPONSE' && event.record !== undefined) await add(event.record.value)
       }),
@@ -56,9 +54,10 @@ export class IpnsRecords {
   }
 
   /**
-   * Only logs the failure of a router, because many accept no records.
+   * Stores a record in the DHT and at the routers. The failure of a router is only logged, because many accept no
+   * records.
    *
-   * @throws KuboError if no DHT server has stored the record, and Error if it is invalid
+   * @throws KuboError if no DHT server has stored the record, and Error if the record is invalid
    */
   async put(name: string, record: Uint8Array, signal: AbortSignal): Promise<void> {
     const { dht } = this.#components
@@ -102,7 +101,11 @@ function routingKey(name: string): Uint8Array {
   return multihashToIPNSRoutingKey(parseKey(name).toMultihash())
 }
 
-/** Sends a request to a [delegated router](https://specs.ipfs.tech/routing/http-routing-v1/#ipns-api). @returns the body */
+/**
+ * Sends a request to a [delegated router](https://specs.ipfs.tech/routing/http-routing-v1/#ipns-api).
+ *
+ * @returns the body
+ */
 function send(url: string, name: string, init: RequestInit, signal: AbortSignal): Promise<Uint8Array> {
   return withDeadline(IPNS_TIMEOUT.router, signal, async (limited) => {
     const response = await fetch(`${url.replace(/\/$/, '')}/routing/v1/ipns/${name}`, { ...init, signal: limited })

@@ -6,7 +6,7 @@ const QUIET_PERIOD = 10 * 60_000
 /** Logs an event that another node caused. @param kind - groups events; there must be few kinds */
 export type LimitLog = (kind: string, message: string) => void
 
-/** Logs the first event of each kind, and at most one more every ten minutes, with the number of those in between. */
+/** Logs the first event of each kind, and at most one more every ten minutes, with the number of omitted events. */
 export function limitLog(log: (message: string) => void): LimitLog {
   const kinds = new Map<string, { loggedAt: number; omitted: number }>()
   return (kind, message) => {

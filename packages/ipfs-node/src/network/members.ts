@@ -1,16 +1,19 @@
 import { LRUCache } from 'lru-cache'
 import { MAX_MEMBERS, MEMBER_TTL } from './defaults.ts'
 
-/** Priority of a node when capacity is scarce: unknown, of any cluster peer, or of a trusted cluster peer. */
+/**
+ * Priority of a node when capacity is scarce: an unknown node, the node of any cluster peer, or the node of a trusted
+ * peer.
+ */
 export const Rank = { STRANGER: 0, MEMBER: 1, TRUSTED: 2 } as const
 export type Rank = (typeof Rank)[keyof typeof Rank]
 
-/** The IPFS nodes of the cluster, by peer ID. The cluster peer names them periodically, and they expire otherwise. */
+/** The IPFS nodes of the cluster, by peer ID. An entry expires unless the cluster peer renews it periodically. */
 export class Members {
   readonly #permanent: ReadonlySet<string>
   /** Expiry times on the clock `performance.now()`. */
   readonly #members = new LRUCache<string, number>({ max: MAX_MEMBERS })
-  /** Separate, so that followers can neither evict a trusted node, nor demote it by claiming its ID. */
+  /** Trusted nodes are stored separately, so that followers can neither evict one, nor demote it by claiming its ID. */
   readonly #trusted = new LRUCache<string, number>({ max: MAX_MEMBERS })
 
   /** @param permanent - nodes that never expire */

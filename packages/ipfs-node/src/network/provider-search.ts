@@ -17,7 +17,7 @@ export interface ProviderSearchComponents {
 
 /** Progress of one search. */
 interface Outcome {
-  /** By peer ID. */
+  /** The providers that were found, by peer ID. */
   readonly providers: Map<string, { readonly id: PeerId; error?: string }>
   readonly routerErrors: string[]
 }
@@ -25,11 +25,11 @@ interface Outcome {
 /** The searches for a block that is wanted. */
 interface Wanted {
   isSearching: boolean
-  /** Of the last search that has ended, or of the first one once it has found a provider. */
+  /** Outcome of the last finished search, or of the first search as soon as it finds a provider. */
   outcome?: Outcome
 }
 
-/** Finds the providers of blocks on the public network, connects to them, and remembers why that failed. */
+/** Finds the providers of blocks on the public network, connects to them, and records why that failed. */
 export class ProviderSearch {
   readonly #components: ProviderSearchComponents
   readonly #queue = new Queue({ concurrency: MAX_SEARCHES })
@@ -87,7 +87,9 @@ export class ProviderSearch {
       const entry = outcome.providers.get(provider.id.toString()) ?? { id: provider.id }
       outcome.providers.set(provider.id.toString(), entry)
       wanted.outcome ??= outcome
-      const onError = (err: unknown): void => void (entry.error = dialReason(err))
+      const onError = (err: unknown): void => {
+        entry.error = dialReason(err)
+      }
       attempts.push(this.#use(provider, cid, signal, onBlock).catch(onError))
     }
     const ask = async (router: Router): Promise<void> => {
@@ -112,7 +114,7 @@ export class ProviderSearch {
     const dialable = multiaddrs.filter((address) => !isHttp(address))
     const hasGateway = dialable.length < multiaddrs.length
     const attempts: Promise<unknown>[] = hasGateway ? [gateways.fetch(provider, cid, signal).then(onBlock)] : []
-    // libp2p looks up the addresses of a provider whose record has none.
+    // libp2p looks up the addresses of a provider whose record lists none.
     if (dialable.length > 0 || !hasGateway) {
       attempts.push(libp2p.peerStore.merge(id, { multiaddrs: dialable }).then(() => libp2p.dial(id, { signal })))
     }

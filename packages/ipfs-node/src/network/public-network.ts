@@ -56,7 +56,10 @@ export interface PublicNetworkComponents {
 
 type Host = Libp2p<{ dht: SingleKadDHT; reachability: Reachability }>
 
-/** The libp2p host of a node with the profile `online`, and what it needs to take part in the public network. */
+/**
+ * The libp2p host of a node with the profile `online`, and the services that it needs to take part in the public
+ * network.
+ */
 export class PublicNetwork implements Startable {
   readonly libp2p: Host
   readonly search: ProviderSearch
@@ -66,9 +69,12 @@ export class PublicNetwork implements Startable {
   readonly #isAnnounceSet: boolean
   readonly #servers = new WeakSet<Connection>()
   readonly #task: RepeatingTask
-  /** On the clock `performance.now()`; undefined while no DHT server is connected. */
+  /**
+   * Time at which the node joined the DHT, on the clock `performance.now()`; undefined while no DHT server is
+   * connected.
+   */
   #joinedAt: number | undefined
-  /** Last time at which one was connected, or the start. */
+  /** Last time at which a DHT server was connected, or the start time. */
   #connectedAt = performance.now()
   #savedAt = -Infinity
   /** Names of the problems that were logged. */
@@ -109,7 +115,7 @@ export class PublicNetwork implements Startable {
     })
   }
 
-  /** Starts the host. @throws StartError if it cannot listen */
+  /** Starts the host. @throws StartError if the host cannot listen */
   static async open(components: PublicNetworkComponents, init: PublicNetworkInit): Promise<PublicNetwork> {
     const self = `/p2p/${peerIdFromPrivateKey(components.privateKey).toString()}`
     const announce = init.announce.map((address) => multiaddr(address.endsWith(self) ? address : address + self))
@@ -167,14 +173,14 @@ export class PublicNetwork implements Startable {
     return this.#connectedServers().length > 0 && this.#publicAddresses().length > 0
   }
 
-  /** The given bootstrap peers and the saved ones; none while enough DHT servers are connected. */
+  /** Returns the configured and the saved bootstrap peers, or an empty list while enough DHT servers are connected. */
   bootstrapPeers(configured: readonly string[]): string[] {
     if (this.#connectedServers().length >= MIN_DHT_SERVERS) return []
     const saved = this.#components.database.get(BACKUP_PEERS_KEY)?.toString().split(' ', MAX_BACKUP_PEERS)
     return [...new Set([...configured, ...(saved ?? [])])]
   }
 
-  /** True for a relay on which this node has an address. */
+  /** True for a relay through which this node is reachable. */
   isRelay(peer: string): boolean {
     return this.libp2p.getMultiaddrs().some((address) => address.toString().includes(`/p2p/${peer}/p2p-circuit`))
   }
@@ -215,7 +221,7 @@ export class PublicNetwork implements Startable {
     this.#logged = Object.keys(problems)
     if (this.#joinedFor < RELAY_AFTER) return
     await this.libp2p.services.reachability.updateRelay()
-    // The servers that have been connected longest are the most likely to be there at the next start.
+    // The servers that have been connected longest are the most likely to be reachable at the next start.
     const dialed = servers.filter(({ direction }) => direction === 'outbound').slice(0, MAX_BACKUP_PEERS)
     if (dialed.length < MIN_DHT_SERVERS || performance.now() - this.#savedAt < BACKUP_INTERVAL) return
     this.#savedAt = performance.now()
@@ -225,12 +231,14 @@ export class PublicNetwork implements Startable {
   }
 }
 
-/** Flow control windows in bytes. The library does not pause a stream, so its defaults allow 15 MB for each connection. */
+/**
+ * Flow control windows in bytes. The library does not pause a stream, so its defaults allow 15 MB for each connection.
+ */
 const QUIC_OPTIONS = { maxStreamData: 2 << 20, maxConnectionData: 4 << 20, maxIdleTimeout: 30_000 }
 
 /**
- * Makes a service rely on the nodes that the DHT connects to anyway. Its own search never pauses while it finds nobody
- * suitable, which takes a whole CPU core in a small network.
+ * Makes a service rely on the nodes that the DHT connects to anyway. Its random walk never pauses while it finds no
+ * suitable node, which takes a whole CPU core in a small network.
  */
 function withoutRandomWalk<Components extends { randomWalk: RandomWalk }, Service>(
   create: (components: Components) => Service

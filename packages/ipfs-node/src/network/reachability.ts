@@ -15,8 +15,8 @@ export interface ReachabilityComponents {
 }
 
 /**
- * Finds out whether the public network can dial this node, and at which addresses. It offers candidates to AutoNAT. A recent
- * inbound connection from a public address, such as a dial-back of AutoNAT, proves that no relay is needed.
+ * Finds out whether the public network can dial this node, and at which addresses. It offers candidates to AutoNAT. A
+ * recent inbound connection from a public address, such as a dial-back of AutoNAT, proves that no relay is needed.
  */
 export class Reachability {
   readonly #components: ReachabilityComponents
@@ -61,7 +61,7 @@ export class Reachability {
     return `the node announces ${hosts.join(', ')}, but other nodes see it at ${[...this.#observed].at(-1)}`
   }
 
-  /** Selects the addresses that other nodes learn, of those that libp2p has confirmed. */
+  /** Selects the addresses to advertise from the ones that libp2p has confirmed. */
   select(confirmed: readonly Multiaddr[]): Multiaddr[] {
     const direct = this.#announce.length > 0 ? this.#announce : confirmed.filter((address) => !isRelayed(address))
     return [...direct, ...(this.isPublic ? [] : confirmed.filter(isRelayed))]
@@ -98,13 +98,16 @@ export class Reachability {
     if (observedAddr?.getComponents()[0]?.name === 'ip4') this.#map(host)
   }
 
-  /** The source port of an outbound connection is temporary, so the candidate has the listen port instead. */
+  /**
+   * Offers a public host to AutoNAT. The source port of an outbound connection is temporary, so the candidate address
+   * uses the listen port instead.
+   */
   #map(host: string): void {
     const { addressManager, transportManager } = this.#components
     const direct = transportManager.getAddrs().filter((address) => !isRelayed(address) && !isLoopback(address))
     if (this.#mapped.has(host) || direct.some((address) => publicHostOf(address) === host)) return
     const sockets = direct.map(getNetConfig).filter(({ type }) => type === 'ip4')
-    // Other nodes may lie, so a confirmed host is kept.
+    // Other nodes may report false addresses, so a confirmed host is kept.
     const confirmed = addressManager.getAddressesWithMetadata().filter(({ verified }) => verified)
     const stale = [...this.#mapped].find((each) => !confirmed.some(({ multiaddr }) => publicHostOf(multiaddr) === each))
     if (this.#mapped.size >= MAX_MAPPED_HOSTS) {
@@ -121,7 +124,7 @@ export class Reachability {
   }
 }
 
-/** The IP address in a multiaddr; undefined if it has none, or a private one. */
+/** The IP address in a multiaddr; undefined if the multiaddr contains no public IP address. */
 function publicHostOf(address: Multiaddr): string | undefined {
   if (!isNetworkAddress(address) || isPrivate(address)) return undefined
   const { type, host } = getNetConfig(address)

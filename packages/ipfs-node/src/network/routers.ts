@@ -9,7 +9,7 @@ const NOT_FOUND = 'HTTP status 404: either it has no record, or its URL in ipfs_
 
 /** Finds the providers of a block. */
 export interface Router {
-  /** For messages. */
+  /** Name of the router in messages. */
   readonly name: string
   findProviders(cid: CID, options: { signal: AbortSignal }): AsyncIterable<PeerInfo>
 }
@@ -20,10 +20,10 @@ export function dhtRouter({ contentRouting }: Libp2p): Router {
 }
 
 /**
- * A [delegated router](https://specs.ipfs.tech/routing/http-routing-v1/). Helia's client is not used: it crashes the process
- * if a search ends during a streamed response, and reads responses of any size.
+ * A [delegated router](https://specs.ipfs.tech/routing/http-routing-v1/). Helia's client is not used: it crashes the
+ * process if a search ends during a streamed response, and reads responses of any size.
  *
- * @param url - without `/routing/v1`
+ * @param url - URL of the router, without `/routing/v1`
  * @param log - receives one message if the first response suggests a wrong URL
  */
 export function delegatedRouter(url: string, log: (message: string) => void = () => {}): Router {
@@ -39,7 +39,7 @@ export function delegatedRouter(url: string, log: (message: string) => void = ()
       })
       if (!response.ok) await response.body?.cancel()
       if (response.status === 404) {
-        // Older routers return 404 if they have no record, but so does any server for a wrong URL.
+        // Older routers return 404 if they find no record, but so does any server for a wrong URL.
         if (hasSucceeded) return
         if (!hasLogged) log(`the router ${url} has returned only ${NOT_FOUND}`)
         hasLogged = true

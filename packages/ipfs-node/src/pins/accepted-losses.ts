@@ -9,14 +9,14 @@ import { ACCEPTED_LOSS_PREFIX, acceptedLossKey, multihashOfKey } from '../store/
 /** Milliseconds for which a pin requests a lost block from other nodes, in case it has returned. */
 const FETCH_TIMEOUT = 2000
 
-/** Reports that the accepted losses have changed since its creation. */
+/** A signal that aborts when the accepted losses change after the watch was created. */
 export interface LossWatch extends Disposable {
   readonly signal: AbortSignal
 }
 
 /**
- * The blocks whose loss the administrator of the cluster has accepted. Pins and garbage collection continue without them. The
- * peer supplies the list, and the node stores it, because a collection can run before the peer has started.
+ * The blocks whose loss the administrator of the cluster has accepted. Pins and garbage collection continue without
+ * them. The peer supplies the list, and the node stores it, because a collection can run before the peer has started.
  */
 export class AcceptedLosses {
   readonly #database: Database
@@ -48,7 +48,9 @@ export class AcceptedLosses {
     return !(await this.#blocks.has(cid)) || this.#blocks.store.isDamaged(cid.multihash.bytes)
   }
 
-  /** Returns {@link isLost} for one pin. It first tries to fetch each block, until that fails once. */
+  /**
+   * Returns a variant of {@link isLost} for one pin, which first tries to fetch each lost block, until one fetch fails.
+   */
   skipper(options: AbortOptions & { offline?: boolean | undefined }): (cid: CID) => Promise<boolean> {
     let fetches = true
     return async (cid) => {
@@ -84,7 +86,10 @@ export class AcceptedLosses {
     await this.#dropDamaged(cids)
   }
 
-  /** The index keeps the damaged blocks of a bucket, because they might return. Their bucket would stay faulty. */
+  /**
+   * Drops the damaged blocks among the accepted losses. The index otherwise keeps the damaged blocks of a bucket,
+   * because they might become readable again, and the bucket would stay faulty.
+   */
   async #dropDamaged(cids: readonly CID[]): Promise<void> {
     const { store } = this.#blocks
     for (const { multihash } of cids) await store.dropIfDamaged(multihash.bytes)

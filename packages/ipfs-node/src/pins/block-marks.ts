@@ -6,8 +6,8 @@ const WALKED_AS_RAW = 2
 const WALKED_AS_DAG_PB = 3
 
 /**
- * The blocks that a garbage collection keeps, and the CIDs that it has walked. For a UnixFS block, one entry of 22 bytes
- * records both.
+ * The blocks that a garbage collection keeps, and the CIDs that it has walked. For a UnixFS block, one entry of 22
+ * bytes records both.
  */
 export class BlockMarks {
   readonly #byMultihash: FingerprintSet
@@ -33,7 +33,7 @@ export class BlockMarks {
     return entry === undefined ? this.#otherCids.has(cid) : this.#byMultihash.get(entry.multihash) >= entry.mark
   }
 
-  /** Records the walk of a binary CID, and returns true if it is the first. */
+  /** Records the walk of a binary CID, and returns true if the CID was not walked before. */
   add(cid: Uint8Array): boolean {
     if (this.has(cid)) return false
     const entry = entryOf(cid)

@@ -27,8 +27,8 @@ export interface BlockRepairComponents {
 }
 
 /**
- * Fetches blocks that were lost on disk from other nodes. If that fails, marks their pins as incomplete, so that they are not
- * listed any more and the cluster pins them again.
+ * Fetches blocks that were lost on disk from other nodes. If that fails, marks their pins as incomplete, so that they
+ * are not listed any more and the cluster pins them again.
  */
 export class BlockRepair {
   readonly #components: BlockRepairComponents
@@ -43,7 +43,7 @@ export class BlockRepair {
     this.#fetchTimeout = init.fetchTimeout ?? 5000
   }
 
-  /** Repairs blocks that were lost before or are lost from now on. */
+  /** Starts to repair lost blocks, including the ones that were lost earlier. */
   start(): void {
     this.#stats.start()
     this.#components.blocks.store.onLost(() => this.#wake())
@@ -95,7 +95,7 @@ export class BlockRepair {
         log(`blocks lost on disk: ${cids.length}, fetched from other nodes: ${fetched.length} (${summarize(cids)})`)
       }
       await blocks.store.clearLost(fetched.map(({ multihash }) => multihash.bytes))
-      // No peer has the others.
+      // If no block of this batch was fetched, peers are unlikely to store the remaining ones.
       if (fetched.length === 0) return
     }
   }
@@ -115,7 +115,7 @@ export class BlockRepair {
   async #markPins(): Promise<void> {
     const { store } = this.#components.blocks
     let isMarked = false
-    // A snapshot: blocks lost from now on are handled in the next round.
+    // The list is a snapshot: blocks lost from now on are handled in the next round.
     for await (const lost of store.lost()) {
       if (!isMarked) await this.#markIncomplete()
       isMarked = true

@@ -26,8 +26,8 @@ const MAX_BLOCKS = 300_000
 const MAX_SHARDS = 256
 
 /**
- * Index of the blocks of erasure-coded groups whose index shard is pinned here. Most of these blocks are on other nodes. Its
- * rows are written and deleted with the pin.
+ * Index of the blocks of erasure-coded groups whose index shard is pinned here. Most of these blocks are on other
+ * nodes. Its rows are written and deleted with the pin.
  */
 export class CodedBlocks {
   readonly #database: Database
@@ -48,7 +48,10 @@ export class CodedBlocks {
   }
 }
 
-/** Rows of {@link CodedBlocks} for a pin. There are none unless it is an index shard whose shard nodes are stored. */
+/**
+ * Returns the rows of {@link CodedBlocks} for a pin. The list is empty unless the pin is an index shard whose shard
+ * nodes are stored.
+ */
 export async function codedRows(blocks: BlockReader, root: CID): Promise<{ key: Buffer; value: Buffer }[]> {
   const { shards = [] } = (await readIndex(blocks, root)) ?? {}
   const rows: { key: Buffer; value: Buffer }[] = []
@@ -62,8 +65,8 @@ export async function codedRows(blocks: BlockReader, root: CID): Promise<{ key: 
 }
 
 /**
- * CIDs to announce as a provider of a pin: its root and, for an index shard, the root of the content. That is the last block of
- * an added DAG, or the first one of an imported CAR.
+ * CIDs to announce as a provider of a pin: its root and, for an index shard, the root of the content. That is the last
+ * block of an added DAG, or the first one of an imported CAR.
  */
 export async function cidsToProvide(blocks: BlockReader, root: CID): Promise<CID[]> {
   const { inner = [] } = (await readIndex(blocks, root)) ?? {}

@@ -14,8 +14,8 @@ export interface FinishRestoreComponents {
 }
 
 /**
- * Resumes garbage collection when all pins are back. An empty, unrelated or equally old pinset has all its replicas too, so
- * one pin must predate the restore and have its root among the blocks that the index lacked.
+ * Resumes garbage collection when all pins are back. An empty, unrelated or equally old pinset is fully replicated too,
+ * so at least one pin must predate the restore, and its root must be among the blocks that the index lacked.
  */
 export async function finishRestore(
   { repo, store, pins, settledPins, log }: FinishRestoreComponents,
@@ -29,7 +29,7 @@ export async function finishRestore(
     return location !== undefined && location.offset >= (restore.unknown.get(location.segment) ?? Infinity)
   })
   if (!isRelated) return
-  // An older index has pins that were removed and collected since. They would abort every collection.
+  // An older index lists pins that were removed and collected since. They would abort every collection.
   for (const mode of ['recursive', 'direct'] as const) {
     for await (const { cid, isIncomplete } of pins.list(mode)) {
       if (!isIncomplete || (await pins.find(cid, mode))?.isIncomplete !== true) continue

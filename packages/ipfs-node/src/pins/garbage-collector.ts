@@ -12,10 +12,10 @@ import { BlockMarks } from './block-marks.ts'
 import type { Leases } from './leases.ts'
 import type { Pins } from './pins.ts'
 
-/** Blocks removed with one sync of the disk. */
+/** Number of blocks that are removed with one disk sync. */
 const BATCH = 2048
 
-/** Missing blocks that a collection reports. */
+/** Maximum number of missing blocks that a collection reports. */
 const MAX_OBSTACLES = 1000
 
 /** A removed block, or an error that prevents the collection. */
@@ -48,8 +48,8 @@ interface Obstacle {
 }
 
 /**
- * Marks the blocks of all pins, removes the others, and frees their disk space. Reads, adds and pins continue meanwhile.
- * Nothing is removed if a pinned DAG lacks a block that may have links, unless its loss is accepted.
+ * Marks the blocks of all pins, removes the others, and frees their disk space. Reads, adds and pins continue
+ * meanwhile. Nothing is removed if a pinned DAG lacks a block that may have links, unless its loss is accepted.
  */
 export class GarbageCollector {
   readonly #components: GarbageCollectorComponents
@@ -89,7 +89,7 @@ export class GarbageCollector {
     return undefined
   }
 
-  /** Also rewrites segments with little waste, until all take at most `targetSize` bytes. */
+  /** Compacts even segments with little waste, until all segments take at most `targetSize` bytes. */
   async shrink(targetSize: number, options: AbortOptions): Promise<void> {
     using _lock = await this.#removal.lock()
     await compact(this.#components.blocks.store, { ...options, targetSize })
@@ -178,7 +178,7 @@ class Collection {
   }
 
   async #markUnpinned(): Promise<void> {
-    // Every collection takes them, because a later upload of the same blocks needs its grace period.
+    // Every collection takes the removed pins, because a later upload of the same blocks needs its grace period.
     const roots = this.#components.pins.takeRemoved()
     if (this.#spares === undefined) return
     for (const root of roots) await this.#markDag(root, () => {}, this.#unpinned)

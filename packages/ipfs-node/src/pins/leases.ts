@@ -38,16 +38,17 @@ export class Lease implements BlockLease {
 }
 
 /**
- * Protects the blocks of running operations from garbage collection, without making either wait for the other: a pin may
- * wait for hours for a block that no peer has.
+ * Protects the blocks of running operations from garbage collection, without making either wait for the other: a pin
+ * may wait for hours for a block that no peer stores.
  *
- * The garbage collector checks {@link protects} when it removes a block. Blocks protected during a collection stay so until
- * its end, even if their lease is released before, as the collector may have listed the pins before they were pinned.
+ * The garbage collector checks {@link protects} when it removes a block. Blocks protected during a collection stay so
+ * until its end, even if their lease is released before, as the collector may have listed the pins before they were
+ * pinned.
  */
 export class Leases {
   /** Active leases, with the roots of their DAGs. */
   readonly #active = new Map<Lease, CID[]>()
-  /** During a collection: blocks of all leases that were active since its start. */
+  /** The blocks of all leases that were active since the collection started; undefined outside of a collection. */
   #protected: FingerprintSet | undefined
   /** Roots of protected DAGs that the running collection has not marked yet. */
   #newRoots: CID[] = []
@@ -75,7 +76,7 @@ export class Leases {
     return this.#newRoots.length > 0
   }
 
-  /** Starts a collection. There can be one at a time. */
+  /** Starts a collection. Only one collection can run at a time. */
   async beginCollection(): Promise<void> {
     const blocks = new FingerprintSet()
     this.#protected = blocks

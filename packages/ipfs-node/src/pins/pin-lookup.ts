@@ -62,7 +62,7 @@ export class PinLookup {
   }
 }
 
-/** Describes how a CID is pinned, in the words of Kubo. */
+/** Describes how a CID is pinned, in Kubo's wording. */
 export function describePin(status: PinStatus, encode: (cid: CID) => string): string {
   return status.mode === 'indirect' ? `indirect through ${encode(status.through)}` : status.mode
 }

@@ -27,19 +27,26 @@ export interface PinEntry {
   name: string
   /** True if blocks were lost. The remaining ones are kept, and the pin is not listed until it is added again. */
   isIncomplete: boolean
-  /** True if it was added without blocks whose loss is accepted. */
+  /** True if the pin was added without blocks whose loss is accepted. */
   hasAcceptedLoss: boolean
 }
 
 export interface PinOptions extends ReadOptions {
   name?: string
-  /** A recursive pin whose subtrees need not be checked again. @default that of an earlier {@link Pins.compare} */
+  /**
+   * A recursive pin whose subtrees need not be checked again.
+   *
+   * @default the base of an earlier {@link Pins.compare} of the same root
+   */
   base?: CID | undefined
-  /** Called for each block that was found, with the bytes that were found since the previous call. A base hides those. */
+  /**
+   * Called for each block that was found, with the bytes that were found since the previous call. With a base, the
+   * number of bytes is undefined.
+   */
   onProgress?: ((bytes: number | undefined) => void) | undefined
   /** Called if the pin visits its blocks again, because the accepted losses have changed. */
   onRestart?: (() => void) | undefined
-  /** Called for each block that the pin omits because its loss is accepted. Absent: the pin needs all blocks. */
+  /** Called for each block that the pin omits because its loss is accepted. If absent, the pin needs all blocks. */
   onAcceptedLoss?: ((cid: CID) => void) | undefined
 }
 
@@ -47,18 +54,21 @@ export interface PinsComponents {
   database: Database
   blocks: Blocks
   leases: Leases
-  /** Absent: pins are not announced. */
+  /** Announces pins to the DHT. If absent, pins are not announced. */
   reprovider?: Pick<Reprovider, 'rowsOf' | 'onPinned'> | undefined
 }
 
-/** First bytes of the stored names of pins that lack blocks. Names are UTF-8, which never contains them. */
+/** First bytes of the stored names of pins that lack blocks. Names are UTF-8, which never contains these bytes. */
 const INCOMPLETE = 0xff
 const ACCEPTED_LOSS = 0xfe
 
 /** Inline leaves that count toward the progress of a pin. A hostile DAG can have millions. */
 const MAX_INLINE_LEAVES = 100_000
 
-/** Removed pins that are remembered, at about 150 bytes each. The blocks of earlier ones keep their grace period. */
+/**
+ * Maximum number of removed pins that are tracked, at about 150 bytes each. The blocks of earlier ones keep their grace
+ * period.
+ */
 const MAX_REMOVED = 100_000
 
 /** Roots whose base is cached until their pin arrives. */
@@ -74,10 +84,13 @@ export class Pins {
   /** Keys of pins that changed since {@link markIncomplete} started; undefined while it does not run. */
   #changed: FingerprintSet | undefined
   #marking: Promise<void> = Promise.resolve()
-  /** Without this order, a removal would find nothing while an earlier pin waits for the disk, and the pin would stay. */
+  /**
+   * Serializes the changes of each root. Otherwise, a removal would find nothing while an earlier pin waits for the
+   * disk, and the pin would stay.
+   */
   readonly #changes = new KeyedQueue<string>()
   readonly #removed = new LRUCache<string, true>({ maxSize: MAX_REMOVED, sizeCalculation: () => 1 })
-  /** By the root. */
+  /** The base for the next pin of each root, by root. */
   readonly #bases = new LRUCache<string, CID>({ max: MAX_BASES })
 
   constructor(components: PinsComponents) {
@@ -95,7 +108,7 @@ export class Pins {
     const hasLoss = await (mode === 'direct'
       ? this.#fetchRoot(root, lease, options)
       : this.#fetchDag(root, lease, options))
-    // The caller may have unpinned the root since it gave up.
+    // The caller may have unpinned the root since it aborted the call.
     options.signal?.throwIfAborted()
     const value = Buffer.concat([hasLoss ? Buffer.of(ACCEPTED_LOSS) : Buffer.of(), Buffer.from(options.name ?? '')])
     await this.#changes.run(keyOf(root.bytes), () => this.#record(root, mode, value))
@@ -129,8 +142,9 @@ export class Pins {
   /**
    * Compares a stored DAG with an earlier version, which also becomes the `base` of its next pin.
    *
-   * @returns `isComplete` is true if that version is a pin without known damage, which proves that all blocks are stored
-   * @throws if a block is missing that only the later version has
+   * @returns `isComplete` is true if that version is a pin without known damage, which proves that all blocks are
+   *   stored
+   * @throws if a block is missing that only the later version contains
    */
   async compare(
     root: CID,
@@ -184,14 +198,18 @@ export class Pins {
     return this.#removed.size > 0
   }
 
-  /** Roots of the pins that were removed since the previous call. Those of direct pins have the codec `raw`. */
+  /** Roots of the pins that were removed since the previous call. The roots of direct pins use the codec `raw`. */
   takeRemoved(): Iterable<CID> {
     const keys = [...this.#removed.keys()]
     this.#removed.clear()
     return keys.values().map((key) => CID.decode(Buffer.from(key, 'latin1')))
   }
 
-  /** Pins `to` with the name of `from`, and skips what both share. @param options.unpin - also removes the pin of `from` */
+  /**
+   * Pins `to` with the name of `from`, and skips the subtrees that both share.
+   *
+   * @param options.unpin - also removes the pin of `from`
+   */
   async update(from: CID, to: CID, options: ReadOptions & { unpin: boolean }): Promise<void> {
     const old = await this.find(from, 'recursive')
     if (old === undefined) throw new KuboError("'from' cid was not recursively pinned already")
@@ -214,7 +232,8 @@ export class Pins {
 
   /** Marks pins with missing blocks as incomplete, and yields them. Must not run concurrently with itself. */
   async *markIncomplete(options: AbortOptions = {}): AsyncGenerator<CID> {
-    const changed = (this.#changed = new FingerprintSet())
+    const changed = new FingerprintSet()
+    this.#changed = changed
     try {
       for await (const { cid, mode, name } of this.#findIncomplete(options)) {
         const key = pinKey(cid, mode)
@@ -232,7 +251,7 @@ export class Pins {
   }
 
   async #isComplete(root: CID | undefined): Promise<boolean> {
-    // In this order, because a loss is cleared after its pins are marked.
+    // Lost blocks are checked before the pin, because a loss is cleared only after its pins are marked.
     if (root === undefined || (await this.#blocks.store.hasLost())) return false
     const pin = await this.find(root, 'recursive')
     return pin !== undefined && !pin.isIncomplete && !pin.hasAcceptedLoss
@@ -254,7 +273,7 @@ export class Pins {
     for await (const pin of this.list('direct')) {
       if (!pin.isIncomplete && !(await this.#blocks.has(pin.cid)) && !this.#isAccepted(pin, pin.cid)) yield pin
     }
-    // Blocks of complete pins, which need not be checked again where other pins share them.
+    // The set contains the blocks of complete pins, which need not be checked again where other pins share them.
     let seen = new FingerprintSet()
     for await (const pin of this.list('recursive')) {
       if (pin.isIncomplete) continue
@@ -272,12 +291,15 @@ export class Pins {
     }
   }
 
-  /** Any other pin that lacks such a block has to be added again, because it could serve as a base. */
+  /**
+   * True if the pin was added with accepted losses, and the block is one. Any other pin that lacks such a block must be
+   * added again, because it could serve as a base.
+   */
   #isAccepted(pin: PinEntry, block: CID): boolean {
     return pin.hasAcceptedLoss && this.acceptedLosses.has(block)
   }
 
-  /** Starts again if the accepted losses change, because the walk may be waiting for one of them. */
+  /** Walks the DAG, and starts again if the accepted losses change, because the walk may be waiting for one of them. */
   async #fetch(root: CID, lease: Lease, options: PinOptions): Promise<boolean> {
     if (options.onAcceptedLoss === undefined) return this.#walk(root, lease, options)
     for (;;) {

@@ -10,13 +10,15 @@ const CHECK_INTERVAL = 5000
 /** Pause after a collection, as a multiple of its duration: a node that is full of pins would collect all the time. */
 const PAUSE_FACTOR = 20
 
-/** Highest percentage of the capacity that stays used after a refused write, so that the next writes need no collection. */
+/**
+ * Highest percentage of the capacity that stays used after a refused write, so that the next writes need no collection.
+ */
 const MAX_USAGE_AFTER_REFUSAL = 95
 
-/** Evictions of trash in one run. */
+/** Maximum number of trash evictions in one run. */
 const MAX_ROUNDS = 32
 
-/** Unpins about this many bytes of trash, and resolves afterwards. @returns false if there is none */
+/** Unpins about this many bytes of trash, and resolves afterwards. @returns false if there is no trash */
 export type EvictTrash = (bytes: number, options: AbortOptions) => Promise<boolean>
 
 export interface WatermarkCollectorComponents {
@@ -28,15 +30,15 @@ export interface WatermarkCollectorComponents {
 }
 
 export interface WatermarkCollectorInit {
-  /** Percentage of the capacity. */
+  /** Percentage of the capacity above which garbage is collected. */
   watermark: number
   /** Milliseconds between two checks. @default 5000 */
   interval?: number | undefined
 }
 
 /**
- * Collects garbage while the blocks take more than a share of the capacity. Blocks that were written lately are kept, and
- * so are those that were read lately, if removing the others is enough. Trash goes last, and only for a refused write.
+ * Collects garbage while the blocks take more than a share of the capacity. Recently written blocks are kept. Recently
+ * read blocks are kept if removing the others is enough. Trash is evicted last, and only for a refused write.
  */
 export class WatermarkCollector implements Startable {
   readonly #components: WatermarkCollectorComponents
@@ -66,7 +68,7 @@ export class WatermarkCollector implements Startable {
     })
   }
 
-  /** Number of blocks that it has removed since the start. */
+  /** Number of blocks that the collector has removed since the start. */
   get evictions(): number {
     return this.#evictions
   }
@@ -133,7 +135,10 @@ export class WatermarkCollector implements Startable {
     }
   }
 
-  /** Each round doubles the request, because trash that shares blocks frees less than its size. */
+  /**
+   * Asks the peer to unpin trash. Each round doubles the requested bytes, because trash that shares blocks frees less
+   * than its size.
+   */
   async #evictTrash(refused: number, round: number, signal: AbortSignal): Promise<boolean> {
     const { store, evictTrash } = this.#components
     if (refused === 0) return false
@@ -142,7 +147,10 @@ export class WatermarkCollector implements Startable {
     return bytes > 0 && (await evictTrash?.(bytes, { signal })) === true
   }
 
-  /** An ordinary compaction leaves some waste, which must not cause a refused write. */
+  /**
+   * Makes space for a refused write by compacting further. An ordinary compaction leaves some waste, which must not
+   * cause a refusal.
+   */
   async #shrink(refused: number, signal: AbortSignal): Promise<void> {
     const { store, collector } = this.#components
     if (refused === 0) return
@@ -153,7 +161,8 @@ export class WatermarkCollector implements Startable {
   async #collectUnpinned(refused: number, signal: AbortSignal): Promise<number> {
     const { store, log } = this.#components
     const { recent } = store
-    // A collection sees only indexed blocks, and reads do not flush the blocks that they cache. A full disk must not stop it.
+    // A collection sees only indexed blocks, and reads do not flush the blocks that they cache. A full disk must not
+    // stop the collection.
     await store.flush().catch(() => {})
     let hasSparedRead = false
     const isUsed: CollectOptions['spares'] = (multihash, location) => {

@@ -1,8 +1,8 @@
 import { DEFAULT_API, DEFAULT_GATEWAY, DEFAULT_SWARM, DEFAULT_SWARM_LOOPBACK } from '../defaults.ts'
 
 /**
- * Networks that a node connects to: `offline` for none, `loopback` for nodes on this machine, `private` for the nodes of
- * its cluster or of a swarm with its `swarm.key`, and `online` for the public IPFS network.
+ * Networks that a node connects to: `offline` for none, `loopback` for nodes on this machine, `private` for the nodes
+ * of its cluster or of a swarm with its `swarm.key`, and `online` for the public IPFS network.
  */
 export type Profile = 'offline' | 'loopback' | 'private' | 'online'
 
@@ -16,7 +16,7 @@ export type AnnounceStrategy = 'auto' | 'pinned' | 'roots' | 'none'
 
 export const ANNOUNCE_STRATEGIES: readonly AnnounceStrategy[] = ['auto', 'pinned', 'roots', 'none']
 
-/** Contents of the file `config`. Keys that Kubo has, too, have the same meaning. */
+/** Contents of the file `config`. Keys that also exist in Kubo mean the same as there. */
 export interface NodeConfig {
   Identity: { PeerID: string; PrivKey: string }
   /** See `IpfsNodeInit.owner`. */
@@ -24,7 +24,10 @@ export interface NodeConfig {
   /** The first peer ID, if the key was renewed since. */
   StorageID?: string
   Addresses: { API: string; Gateway: string; Swarm: string[] }
-  /** Multiaddrs of the first nodes to connect to. With the profile `online`, `auto` stands for those of the public network. */
+  /**
+   * Multiaddrs of the first nodes to connect to. With the profile `online`, `auto` stands for the public bootstrap
+   * peers.
+   */
   Bootstrap: string[] | null
   Profile: Profile
 }

@@ -6,15 +6,15 @@ import { describeNewerFormat, VERSION } from '@ipfs-cluster/api/version'
 /** Format of a new repo, and the highest one that this version opens. A start never changes the number of a repo. */
 export const REPO_FORMAT = 1
 
-/** Name of the file in a repo, and of the object in a bucket, that has the format number as a line of text. */
+/** Name of the file in a repo, and of the object in a bucket, that stores the format number as a line of text. */
 export const FORMAT_NAME = 'format'
 
-/** Starts each problem with a format number. */
+/** Prefix of each message about an unsupported format number. */
 export const UNSUPPORTED_FORMAT = 'unsupported format: '
 
-/** Why storage must not be opened. */
+/** The reason why storage must not be opened. */
 export interface Refusal {
-  /** Without a final period. */
+  /** Description of the problem, without a final period. */
   problem: string
   advice: string
 }
@@ -42,7 +42,11 @@ export function checkFormat(subject: string, text: string | undefined, supported
   }
 }
 
-/** Only reads. @returns undefined if this version can open the repo, or the repo is new */
+/**
+ * Checks the format without modifying the repo.
+ *
+ * @returns undefined if this version can open the repo, or the repo is new
+ */
 export function checkRepoFormat(path: string): Refusal | undefined {
   const file = join(path, FORMAT_NAME)
   // The number is written before the index. In this order, a concurrent first start does not look like a lost number.

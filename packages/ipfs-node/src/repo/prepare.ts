@@ -7,7 +7,8 @@ import { FORMAT_NAME, REPO_FORMAT } from './format.ts'
 import { checkRepo, REFUSAL } from './refusal.ts'
 
 /**
- * Checks the format of a repo, or creates its directory and its format number. Call it before anything else uses the directory.
+ * Checks the format of a repo, or creates its directory and its format number. Call it before anything else uses the
+ * directory.
  *
  * @param mode - permissions of a new directory
  * @throws StartError if this version cannot open the repo, which then is unchanged

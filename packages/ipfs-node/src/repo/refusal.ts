@@ -8,10 +8,14 @@ export { UNSUPPORTED_FORMAT } from './format.ts'
 
 /** Start of the message of a failed start that a retry cannot fix. The message includes the next step. */
 export const REFUSAL = 'refusing to start: '
-/** Starts a log line of the node that a peer logs as a warning. */
+/** Prefix of the node's log lines that the peer logs as warnings. */
 export const WARNING = 'warning: '
 
-/** Only reads. @returns undefined unless the directory is a Kubo repository, or has an unsupported format */
+/**
+ * Checks a repo without modifying it.
+ *
+ * @returns undefined unless the directory is a Kubo repository, or is in an unsupported format
+ */
 export function checkRepo(path: string): Refusal | undefined {
   if (!existsSync(join(path, 'datastore_spec'))) return checkRepoFormat(path)
   return {

@@ -63,7 +63,7 @@ export class Repo {
   /** Opens a repo, which is created if missing. @throws StartError */
   static async open(path: string, { profile, owner, log }: RepoInit): Promise<Repo> {
     await prepareRepo(path, 0o700)
-    // Must precede the constructor, as a ClassicLevel starts to open as soon as it is created.
+    // The recovery must precede the constructor, as a ClassicLevel starts to open as soon as it is created.
     const aside = join(path, DAMAGED_INDEX + new Date().toISOString().replaceAll(':', '-'))
     const onDamage = async (): Promise<void> => {
       const sizes = [...(await segmentSizes(join(path, BLOCKS))), ...(await objectSizes(join(path, OBJECTS)))]
@@ -89,7 +89,10 @@ export class Repo {
     return this.#config
   }
 
-  /** Identifies the node in its stamp and on its bucket. It outlives the key, so that a renewal is a single write. */
+  /**
+   * Identifies the node in its stamp and on its bucket. The ID outlives the key, so that replacing the key takes a
+   * single write.
+   */
   get storageId(): string {
     return this.#config.StorageID ?? this.#config.Identity.PeerID
   }

@@ -17,7 +17,7 @@ export interface ResetIndexComponents {
 /** Deletes the block locations, so that the store indexes all segments again when it opens. Keeps the pins. */
 export async function resetIndex({ database, restored, blocksPath, objectsPath }: ResetIndexComponents): Promise<void> {
   const objects = await objectSizes(objectsPath)
-  // The store would take such a file for the remains of an upload, and delete it.
+  // A file with the ID of an object is renamed. The store would take it for the remains of an upload, and delete it.
   let lastId = await lastSegmentId(database, blocksPath, objects.keys())
   for (const id of (await segmentSizes(blocksPath)).keys()) {
     if (objects.has(id)) await rename(join(blocksPath, segmentName(id)), join(blocksPath, segmentName(++lastId)))
@@ -32,14 +32,17 @@ export async function resetIndex({ database, restored, blocksPath, objectsPath }
     const indexed = rows.get(id)?.size ?? 0
     if (size > indexed) unknown.set(id, indexed)
   }
-  // Without new blocks, there may still be new pins of old ones.
+  // Without new blocks, there may still be new pins of old blocks.
   await restored.add(unknown.size > 0 ? unknown : new Map(sizes.map(([id]) => [id, 0])))
   if (rows.size > 0) await database.write([{ type: 'put', key: UNKNOWN_LOST_KEY, value: Buffer.alloc(0) }])
   await database.clear(SEGMENT_PREFIX)
   await database.clear(BLOCK_PREFIX)
 }
 
-/** Sizes of the segments in a bucket, in bytes, by ID. They are in the names of the local manifests. */
+/**
+ * Returns the sizes of the segments in a bucket, in bytes, by ID. The sizes are read from the names of the local
+ * manifests.
+ */
 export async function objectSizes(directory: string): Promise<Map<number, number>> {
   const sizes = new Map<number, number>()
   for (const name of await namesIn(directory)) {

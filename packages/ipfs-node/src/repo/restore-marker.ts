@@ -20,14 +20,14 @@ export class RestoreMarker {
     return existsSync(this.#file)
   }
 
-  /** Does nothing if there are no such blocks. */
+  /** Adds blocks whose pins are unknown to the marker. Does nothing if the map is empty. */
   async add(unknown: UnknownBlocks): Promise<void> {
     if (unknown.size === 0) return
     const all = new Map([...((await this.read())?.unknown ?? []), ...unknown])
     await writeDurably(this.#file, JSON.stringify([...all]))
   }
 
-  /** @returns the time of the restore in Unix milliseconds, and its blocks; undefined if there is none */
+  /** @returns the time of the restore in Unix milliseconds, and its blocks; undefined if the marker is not set */
   async read(): Promise<{ at: number; unknown: UnknownBlocks } | undefined> {
     if (!this.isSet) return undefined
     const unknown = JSON.parse((await readFile(this.#file, 'utf8')) || '[]') as [number, number][]

@@ -9,12 +9,15 @@ import { STAMP_KEY } from '../store/rows.ts'
 import { segmentSizes } from '../store/segments.ts'
 import { quote, REFUSAL } from './refusal.ts'
 
-/** Stands for a missing file. An empty file is the operator's consent to use the directory as it is. */
+/**
+ * The stamp value that stands for a missing file. An empty file is the operator's consent to use the directory as it
+ * is.
+ */
 const MISSING = 'missing'
 
 /**
- * The node ID and a random value, stored in both the index and the directory of the blocks, and replaced from time to time.
- * The two differ if either store was lost, rolled back or swapped.
+ * The node ID and a random value, stored in both the index and the directory of the blocks, and replaced from time to
+ * time. The two differ if either store was lost, rolled back or swapped.
  */
 export class Stamp {
   readonly #database: Database

@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * Commands of the RPC API that read content ({@link READ_COMMANDS}) over any source of blocks. Proxies use
- * them to restrict access, and for content that their IPFS node does not have.
+ * them to restrict access, and for content that their IPFS node does not store.
  *
  * @example
  * const paths = contentPaths(request.url)
@@ -75,7 +75,7 @@ export async function answerContent(blocksOf: (path: string) => BlockReader, exc
   )
 }
 
-/** Adds the methods that a source with whole blocks only does not have. */
+/** Adapts a source that can only read whole blocks to `DagBlocks`. */
 function dagBlocks(blocks: BlockReader): DagBlocks {
   return {
     get: (cid, options) => blocks.get(cid, options),

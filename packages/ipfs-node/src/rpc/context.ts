@@ -51,7 +51,7 @@ export const GLOBAL_OPTIONS: OptionSpecs = {
   encoding: 'string',
   enc: '=encoding',
   offline: 'bool',
-  // Deprecated names of `offline`.
+  // `local` and `L` are deprecated names of `offline`.
   local: 'bool',
   L: '=local',
   timeout: 'string',

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http'
 
 /**
- * True if a request may come from a web page of another origin, which must not control the node. As in Kubo, pages on this
- * machine with the port of the RPC API are allowed, and browsers that send neither `Origin` nor `Referer` are not.
+ * True if a request may come from a web page of another origin, which must not control the node. As in Kubo, pages on
+ * this machine with the port of the RPC API are allowed, and browsers that send neither `Origin` nor `Referer` are not.
  */
 export function isCrossOrigin(request: IncomingMessage, allowedOrigins: ReadonlySet<string>): boolean {
   const { origin, referer, 'user-agent': agent = '' } = request.headers

@@ -11,7 +11,12 @@ export interface PartInfo extends FileMetadata {
   type: 'file' | 'directory' | 'symlink'
 }
 
-/** Boundary in a `Content-Type` header. @returns undefined for other types than `multipart/form-data`. @throws KuboError */
+/**
+ * Boundary in a `Content-Type` header.
+ *
+ * @returns undefined for other types than `multipart/form-data`.
+ * @throws KuboError
+ */
 export function boundaryOf(contentType: string | undefined): string | undefined {
   if (!/^multipart\/form-data\s*(;|$)/i.test(contentType ?? '')) return undefined
   const match = /;\s*boundary=(?:"([^"]+)"|([^;\s]+))/i.exec(contentType ?? '')

@@ -4,15 +4,15 @@ import { unsupported } from './unsupported.ts'
 export type OptionType = 'bool' | 'int' | 'string'
 
 /**
- * Types of the options of a command by name. An alias has the full name, as in `{ r: '=recursive' }`. An option with
- * `refused`, which is the cause and the next step, may only be false.
+ * Types of the options of a command, by name. An alias maps to the full name, as in `{ r: '=recursive' }`. An option
+ * with `refused`, which gives the cause and the next step, may only be false.
  */
 export type OptionSpecs = Record<string, OptionType | `=${string}` | { refused: string }>
 
 const TRUE = /^(?:1|t|true)?$/i
 const FALSE = /^(?:0|f|false)$/i
 
-/** Parsed options of a request. Those that Kubo does not have are ignored, as in Kubo. */
+/** Parsed options of a request. Unknown options are ignored, as in Kubo. */
 export class Options {
   /** Error for the first option that the node refuses. */
   readonly refusal: KuboError | undefined

@@ -8,8 +8,9 @@ const EXPOSED_HEADERS = 'X-Stream-Output, X-Chunked-Output, X-Content-Length'
 const MAX_PENDING_CHARS = 16 << 10
 
 /**
- * Response to a request, in a format of Kubo's HTTP API: a JSON document, JSON lines, or bytes. An error before the first
- * byte has the status 500 and a JSON body; a later one is in the trailer `X-Stream-Error`. All writes apply backpressure.
+ * Response to a request, in a format of Kubo's HTTP API: a JSON document, JSON lines, or bytes. An error before the
+ * first byte results in status 500 and a JSON body; a later one is sent in the trailer `X-Stream-Error`. All writes
+ * apply backpressure.
  */
 export class Reply {
   readonly #response: ServerResponse
@@ -40,7 +41,7 @@ export class Reply {
     if (this.#response.writableNeedDrain) await drained(this.#response)
     const isFirst = this.#lines === ''
     this.#lines += `${JSON.stringify(value)}\n`
-    // Coalesces all lines of the same turn of the event loop.
+    // Lines of the same turn of the event loop are coalesced into one write.
     if (this.#lines.length > MAX_PENDING_CHARS) await this.#flushLines()
     else if (isFirst) setImmediate(() => void this.#flushLines().catch(() => {}))
   }
@@ -74,7 +75,7 @@ export class Reply {
     this.#head(200, headers)
   }
 
-  /** Ends the response. If nothing was written, it has no lines. */
+  /** Ends the response. If nothing was written, the body is an empty stream of JSON lines. */
   async end(): Promise<void> {
     if (!this.#response.headersSent) this.#beginLines()
     await this.#flushLines()

@@ -15,7 +15,7 @@ import { findRefusal, unsupported } from './unsupported.ts'
 /** Prefix of the paths of all commands. */
 export const PREFIX = '/api/v0/'
 
-/** Shared, as every response ends with it, and a stack costs as much as a small command. */
+/** A shared abort reason, because every response ends with it, and a stack trace costs as much as a small command. */
 const CANCELED = new KuboError('context canceled')
 
 /** Maximum size of the arguments in a request body, in bytes: about 100,000 CIDs. */
@@ -30,7 +30,7 @@ export interface RpcExchange {
   response: ServerResponse
   /** Aborts the command. */
   signal?: AbortSignal
-  /** Is charged for the bytes that the command keeps in memory. */
+  /** The account that is charged for the bytes that the command keeps in memory. */
   memory?: Account | undefined
   /** Accepts arguments in the body, where Kubo's CLI sends its standard input after the first line. @default false */
   allowsBodyArgs?: boolean
@@ -59,8 +59,8 @@ export async function runCommand<C extends RequestContext>(
 }
 
 /**
- * Finds the command of a URL. The path may contain the first argument: `cat/CID` is the same as `cat?arg=CID`. For the other
- * commands of Kubo, the result is a command that fails with the reason.
+ * Finds the command of a URL. The path may contain the first argument: `cat/CID` is the same as `cat?arg=CID`. For the
+ * other commands of Kubo, the result is a command that fails with the reason.
  */
 export function findCommand<C>(commands: Commands<C>, url: URL): Command<C> | undefined {
   const path = url.pathname.slice(PREFIX.length).replace(/\/$/, '')
@@ -168,7 +168,7 @@ function makeContext(
 }
 
 async function discardBody(request: IncomingMessage, body: AsyncIterator<Uint8Array>): Promise<void> {
-  // Ends the iterator, which the command may have left at any point: until then, it receives all data.
+  // The command may have left the iterator at any point. Until the iterator is ended, it receives all data.
   body.return?.().catch(() => {})
   await drainBody(request)
 }

@@ -29,7 +29,7 @@ export function rpcServer(node: NodeComponents, authSecret = ''): Server {
   const server = httpServer(async (request, response) => {
     if (request.url?.startsWith(PREFIX) !== true) return refuse(response, 404, '404 page not found')
     if (isAuthorized(request)) {
-      // Apart from the clients of the gateway, who can have the same address.
+      // The prefix separates RPC callers from gateway clients, which can connect from the same address.
       await continueAs(`rpc ${String(request.headers[CALLER_HEADER] ?? '')}`, { signal: closeSignal(response) })
       if (response.closed) return
       return handle(node, request, response, { origins, budget })

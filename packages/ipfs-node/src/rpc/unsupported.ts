@@ -20,8 +20,8 @@ const CLIENT_SIDE = 'the command needs no node. Run it with the ipfs program, wi
 const MANAGED = 'the cluster peer creates, starts and stops it. Use "ipfs-cluster-service daemon"'
 
 /**
- * Kubo's commands that the node lacks, each with the reason and an alternative. An entry also covers the subcommands that
- * the node does not implement. A test compares the table with `ipfs commands`.
+ * Kubo's commands that the node lacks, each with the reason and an alternative. An entry also covers the subcommands
+ * that the node does not implement. A test compares the table with `ipfs commands`.
  */
 const UNSUPPORTED: Readonly<Record<string, string>> = {
   'bitswap/ledger': NO_PEER_STATS,
@@ -89,7 +89,7 @@ export function noMfs(subject: string): KuboError {
  * Explains why a command cannot run.
  *
  * @param path - path below `/api/v0/` that is not among `supported`
- * @returns undefined if Kubo has no such command either
+ * @returns undefined if the command does not exist in Kubo either
  */
 export function findRefusal(path: string, supported: readonly string[]): KuboError | undefined {
   const name = `"${path.replaceAll('/', ' ')}"`

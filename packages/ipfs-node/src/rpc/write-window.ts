@@ -1,4 +1,4 @@
-/** Writes that run concurrently. */
+/** Maximum number of concurrent writes. */
 const SIZE = 16
 
 interface Write {

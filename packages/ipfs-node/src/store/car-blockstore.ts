@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * The blockstore of the embedded node, for Helia and other programs that take an `interface-blockstore`. Blocks are in CAR
- * files of 64 MiB, with an index in LevelDB; damaged blocks count as missing.
+ * The blockstore of the embedded node, for Helia and other programs that take an `interface-blockstore`. Blocks are in
+ * CAR files of 64 MiB, with an index in LevelDB; damaged blocks count as missing.
  *
  * @example
  * ```ts
@@ -67,7 +67,7 @@ export class CarBlockstore extends BaseBlockstore {
   /**
    * Opens the blockstore in a directory, which is created if missing.
    *
-   * @throws StartError if another process has it open, or it has a newer format
+   * @throws StartError if another process holds the lock, or the directory is in a newer format
    */
   static async open(directory: string, init: CarBlockstoreInit = {}): Promise<CarBlockstore> {
     await prepareRepo(directory)
@@ -153,7 +153,7 @@ export class CarBlockstore extends BaseBlockstore {
     signal?.throwIfAborted()
     using _lock = await this.#removal.lock()
     await this.#store.flush()
-    // Several CIDs may have the same multihash.
+    // Several CIDs may share the same multihash.
     const multihashes = new Map(cids.map(({ multihash: { bytes } }) => [keyOf(bytes), bytes]))
     const entries = [...multihashes.values()].flatMap((multihash) => {
       const location = this.#store.locate(multihash)

@@ -10,7 +10,7 @@ export const CID_PREFIX: Uint8Array = Uint8Array.of(0x01, 0x55)
 /** Size of the longest section header, in bytes: a varint, the CID prefix and a multihash. */
 export const MAX_SECTION_HEADER = 9 + CID_PREFIX.length + 160
 
-/** Encodes what precedes a block in a segment. */
+/** Encodes the section header that precedes a block in a segment. */
 export function encodeSectionHeader(multihash: Uint8Array, blockSize: number): Uint8Array {
   return encodeWithCid(Buffer.concat([CID_PREFIX, multihash]), blockSize)
 }
@@ -23,7 +23,7 @@ export interface SectionHeader {
   blockSize: number
 }
 
-/** Decodes the section header at `offset`. @returns undefined if there is none, or only a part of it */
+/** Decodes the section header at `offset`. @returns undefined if the header is missing or incomplete */
 export function decodeSectionHeader(bytes: Uint8Array, offset: number): SectionHeader | undefined {
   try {
     const [sectionSize, lengthSize] = varint.decode(bytes, offset)

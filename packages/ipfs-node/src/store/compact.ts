@@ -68,7 +68,7 @@ async function moveBlocks(store: BlockStore, segment: Segment): Promise<void> {
   if (segment.row.count > 0) await moveAll(store, remainingBlocks(store, segment))
 }
 
-/** The store writes the blocks that it gets in one turn together. */
+/** Moves blocks in batches, because the store coalesces the blocks that it gets in one turn into one write. */
 async function moveAll(store: BlockStore, blocks: AsyncIterable<LiveBlock>): Promise<void> {
   const weightOf = ({ bytes }: LiveBlock): number => Math.max(bytes.length, MOVE_BYTES / MOVE_BLOCKS)
   for await (const batch of inBatches(blocks, MOVE_BYTES, weightOf))
@@ -83,7 +83,7 @@ async function* scannedBlocks(store: BlockStore, segment: Segment): AsyncGenerat
   }
 }
 
-/** The blocks that the scan missed as their section headers are damaged. The index still has their location. */
+/** The blocks that the scan missed as their section headers are damaged. The index still stores their locations. */
 async function* remainingBlocks(store: BlockStore, segment: Segment): AsyncGenerator<LiveBlock> {
   for await (const entry of store.entries()) {
     if (entry.location.segment !== segment.id) continue

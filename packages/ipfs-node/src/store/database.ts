@@ -16,7 +16,7 @@ export class Database {
   /** Number of calls of {@link write}. */
   writes = 0
   readonly #level: ClassicLevel<Buffer, Buffer>
-  /** Error of a write since which LevelDB was not reopened. It rejects all others until then. */
+  /** Error of a failed write, until LevelDB is reopened. LevelDB rejects all other writes until then. */
   #failure: unknown
   #reopening: Promise<void> | undefined
 
@@ -25,7 +25,7 @@ export class Database {
     this.#level = new ClassicLevel(path, { keyEncoding: 'buffer', valueEncoding: 'buffer', compression: false })
   }
 
-  /** @throws StartError if another process has it open, or it cannot be read */
+  /** @throws StartError if another process holds the lock, or the database cannot be read */
   async open(): Promise<void> {
     try {
       await this.#level.open()
@@ -40,9 +40,11 @@ export class Database {
     await this.#level.close()
   }
 
-  /** Reads a value synchronously: most are cached in memory, and a switch to a worker thread costs many times the read. */
+  /**
+   * Reads a value synchronously: most are cached in memory, and a switch to a worker thread costs many times the read.
+   */
   get(key: Buffer): Buffer | undefined {
-    // If a reopen has failed, no write may follow to retry it: most of them read first.
+    // A failed reopen is retried here, because most writes read first and would never get to retry it.
     if (this.#level.status === 'closed') this.#recover()?.catch(() => {})
     return this.#level.getSync(key)
   }
@@ -64,7 +66,10 @@ export class Database {
     return (this.#reopening ??= this.#reopen().finally(() => (this.#reopening = undefined)))
   }
 
-  /** On a full disk, LevelDB stays open for reads, as it could not be opened again. */
+  /**
+   * Reopens LevelDB after a failed write. On a full disk, LevelDB stays open for reads, as it could not be opened
+   * again.
+   */
   async #reopen(): Promise<void> {
     const { bavail, bsize } = await statfs(this.path)
     if (bavail * bsize < MIN_FREE_BYTES) throw this.#failure

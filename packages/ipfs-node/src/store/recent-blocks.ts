@@ -6,7 +6,10 @@ import type { Segment } from './segment.ts'
 /** Number of spans into which the period is divided. Blocks count as recent for up to one span longer. */
 const SPANS = 60
 
-/** Read blocks, and cached blocks, that are remembered, at about 20 bytes each. Half of them are forgotten at once. */
+/**
+ * Maximum number of read blocks, and of cached blocks, that are tracked, at about 20 bytes each. Half of the entries
+ * are evicted at once.
+ */
 const MAX_READ = 1_000_000
 
 /** Value of a rewritten block until a new pin includes it. */
@@ -21,12 +24,12 @@ interface Span extends Position {
 }
 
 /**
- * Tracks which blocks were written or read lately. Segments only grow at their end, so the position of a block shows when
- * it was written, without memory for each block.
+ * Tracks which blocks were written or read lately. Segments only grow at their end, so the position of a block shows
+ * when it was written, without memory for each block.
  */
 export class RecentBlocks {
   readonly #period: number
-  /** The oldest first. */
+  /** The spans of the current period, oldest first. */
   #spans: Span[] = []
   /** Blocks that were put although they were stored or cached before. */
   readonly #rewritten: Generations

@@ -32,14 +32,15 @@ export interface RecoverDatabaseInit {
 }
 
 /**
- * Verifies the files of the database, which must not be open yet. A damaged database is moved aside and replaced by a copy
- * of its intact entries. Missing blocks are indexed again when the store opens; missing pins must be added by the cluster.
+ * Verifies the files of the database, which must not be open yet. A damaged database is moved aside and replaced by a
+ * copy of its intact entries. Missing blocks are indexed again when the store opens; missing pins must be added by the
+ * cluster.
  *
- * @throws StartError if another process has the database open, or it cannot be read at all
+ * @throws StartError if another process holds the lock of the database, or it cannot be read at all
  */
 export async function recoverDatabase({ path, aside, blocks, onDamage, log }: RecoverDatabaseInit): Promise<void> {
   const intact = `${path}.intact`
-  // The last process ended between the two renames below.
+  // This state means that the last process ended between the two renames below.
   if (!existsSync(path) && existsSync(intact)) await rename(intact, path)
   const damage = await damageIn(path)
   if (damage === '') return
@@ -83,7 +84,7 @@ async function copyDatabase(from: string, to: string, blocks: string): Promise<v
   }
 }
 
-/** Deletes the totals of segments that may have blocks without a location, so that the store indexes them again. */
+/** Deletes the totals of segments that may contain blocks without a location, so that the store indexes them again. */
 async function invalidateSegments(database: Database, directory: string): Promise<void> {
   const sizes = await segmentSizes(directory)
   const sums = new Map([...sizes.keys()].map((id) => [id, { live: 0, count: 0 }]))

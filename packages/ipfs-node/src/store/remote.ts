@@ -6,15 +6,19 @@ export interface ListedBlock extends Omit<Location, 'segment'> {
 }
 
 export interface StoreReadOptions {
-  /** Reads from the file or the bucket, to prove that they still have the bytes. @default false */
+  /** Reads from the file or the bucket, to prove that they still store the bytes. @default false */
   uncached?: boolean
-  /** Checks the CRC of a block on the local disk, instead of its hash. That detects damage, but proves no content. @default false */
+  /**
+   * Checks the CRC of a block on the local disk, instead of its hash. That detects damage, but proves no content.
+   *
+   * @default false
+   */
   acceptsChecksum?: boolean
 }
 
 /** The object in a bucket that has replaced the file of a segment. */
 export interface RemoteObject {
-  /** In bytes. */
+  /** Size of the object, in bytes. */
   readonly size: number
   /** A local file that was written at the time of the upload. */
   readonly path: string
@@ -29,7 +33,7 @@ export interface RemoteObject {
 
 /** Takes over the segments of a store. */
 export interface RemoteStorage {
-  /** By segment ID. */
+  /** The uploaded objects, by segment ID. */
   readonly objects: ReadonlyMap<number, RemoteObject>
   /** Waits until the upload backlog has space. @throws Error with code `ENOSPC` if uploads are failing */
   admit(): Promise<void>

@@ -9,7 +9,7 @@ export interface Location {
   offset: number
   /** Size of the block, in bytes. */
   length: number
-  /** True if the block has no links as dag-pb, so that a walk need not read it. */
+  /** True if the block is a dag-pb leaf, so that a walk need not read it. */
   isLeaf: boolean
   /** See {@link checksumOf}. Absent for a block that was indexed from the manifest of a bucket. */
   checksum?: number | undefined
@@ -55,7 +55,7 @@ export const BLOCK_PREFIX: Buffer = Buffer.of(BLOCK)
 export const SEGMENT_PREFIX: Buffer = Buffer.of(SEGMENT)
 /** Key prefix of blocks that are lost on disk and neither fetched again nor reported yet. */
 export const LOST_PREFIX: Buffer = Buffer.of(LOST)
-/** Key prefix of lost blocks that had no links, which garbage collection can therefore do without. */
+/** Key prefix of lost blocks without links, which garbage collection can therefore do without. */
 export const LOST_LEAF_PREFIX: Buffer = Buffer.from('f')
 /** Key prefix of blocks whose loss is accepted, by multihash. */
 export const ACCEPTED_LOSS_PREFIX: Buffer = Buffer.from('x')
@@ -91,7 +91,7 @@ export const BACKUP_PEERS_KEY: Buffer = Buffer.from('n')
 /** Key of the location of the bucket whose objects are indexed. */
 export const BUCKET_KEY: Buffer = Buffer.from('ou')
 
-/** Key of the values that the stamp beside the segments may have. */
+/** Key of the values that the stamp beside the segments may contain. */
 export const STAMP_KEY: Buffer = Buffer.from('t')
 
 export function blockKey(multihash: Uint8Array): Buffer {
@@ -110,7 +110,7 @@ export function acceptedLossKey(multihash: Uint8Array): Buffer {
   return Buffer.concat([ACCEPTED_LOSS_PREFIX, multihash])
 }
 
-/** Multihash in a key that has a prefix of one byte, such as {@link BLOCK_PREFIX}. */
+/** Multihash in a key with a one-byte prefix, such as {@link BLOCK_PREFIX}. */
 export function multihashOfKey(key: Buffer): Uint8Array {
   return key.subarray(1)
 }
@@ -119,7 +119,7 @@ export function pinKey({ bytes }: CID, mode: PinMode): Buffer {
   return Buffer.concat([PIN_PREFIXES[mode], bytes])
 }
 
-/** Key prefix of a block of erasure-coded pins. It has one key for each group that contains it. */
+/** Key prefix of a block of erasure-coded pins. There is one key for each group that contains the block. */
 export function codedPrefix(multihash: Uint8Array): Buffer {
   return Buffer.concat([CODED, multihash])
 }

@@ -8,8 +8,8 @@ const WINDOW = 1 << 20
 /** Size of the longest varint that precedes a section, in bytes. */
 const MAX_LENGTH_SIZE = 5
 /**
- * Bytes of one segment that are hashed without finding a block before the rest of it is skipped: content that looks like
- * sections would otherwise keep the scan busy for hours.
+ * Bytes of one segment that are hashed without finding a block before the rest of it is skipped: content that looks
+ * like sections would otherwise keep the scan busy for hours.
  */
 const MAX_FAILED_BYTES = 1 << 30
 
@@ -22,8 +22,8 @@ export interface ScannedBlock {
 }
 
 /**
- * Reads the intact blocks of a segment in order, starting at `from`. Damage affects only the blocks that it hit: the next
- * section is found by the length of the damaged one or, if that is damaged too, by searching for a CID.
+ * Reads the intact blocks of a segment in order, starting at `from`. Damage affects only the blocks that it hit: the
+ * next section is found by the length of the damaged one or, if that is damaged too, by searching for a CID.
  */
 export async function* scanSegment(segment: Segment, from: number = CAR_HEADER.length): AsyncGenerator<ScannedBlock> {
   const scan = new Scan(segment)
@@ -55,7 +55,7 @@ class Scan {
     return decodeSectionHeader(await this.#read(position, MAX_SECTION_HEADER), 0)
   }
 
-  /** Reads the block of the section at `position`. @returns undefined if it does not match its multihash */
+  /** Reads the block of the section at `position`. @returns undefined if the block does not match its multihash */
   async blockAt(
     position: number,
     { multihash, headerSize, blockSize }: SectionHeader

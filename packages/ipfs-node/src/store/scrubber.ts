@@ -35,8 +35,8 @@ export interface ScrubberComponents {
 }
 
 /**
- * Reads every block once a month, at low intensity, and segment by segment, so that a hard disk need not seek. The sooner
- * damage is detected, the more likely another node still has the block. Progress survives a restart.
+ * Reads every block once a month, at low intensity, and segment by segment, so that a hard disk need not seek. The
+ * sooner damage is detected, the more likely another node still stores the block. Progress survives a restart.
  */
 export class Scrubber {
   readonly #components: ScrubberComponents
@@ -106,14 +106,12 @@ export class Scrubber {
     if (this.#round.after === undefined) this.#round = { startedAt: Date.now(), after: 0 }
     const damaged = new Set<number>()
     let segment = store.segments.after(this.#round.after ?? 0)
-    for (
-      ;
-      segment !== undefined && !(await this.#isIntact(segment, signal));
-      segment = store.segments.after(segment.id)
-    ) {
+    while (segment !== undefined && !(await this.#isIntact(segment, signal))) {
       damaged.add(segment.id)
+      segment = store.segments.after(segment.id)
     }
-    // The damage may have hit the CIDs in a file, so only the index has them. A read makes the store mark a block as lost.
+    // The damage may have hit the CIDs in a file, so they are taken from the index. A read makes the store mark a block
+    // as lost.
     for await (const { multihash, location } of damaged.size === 0 ? [] : store.entries()) {
       signal.throwIfAborted()
       if (damaged.has(location.segment)) await store.get(multihash, { uncached: true })
@@ -121,7 +119,7 @@ export class Scrubber {
     this.#round.after = segment?.id
   }
 
-  /** True if the file has all blocks that the index lists for it. */
+  /** True if the file contains all blocks that the index lists for it. */
   async #isIntact(segment: Segment, signal: AbortSignal): Promise<boolean> {
     const { count } = segment.row
     let intact = 0

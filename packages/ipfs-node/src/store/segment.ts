@@ -33,9 +33,12 @@ export function wasteOf({ size, live, count }: SegmentRow, segments = 1): number
 export class Segment {
   readonly id: number
   readonly path: string
-  /** Set once the segment is in a bucket. It is then read-only, and has no file. */
+  /** The object that replaces the file once the segment is in a bucket. The segment is then read-only. */
   object: RemoteObject | undefined
-  /** Set if the file was missing, short or unreadable. That may be temporary, so it is kept, and the next start scans it. */
+  /**
+   * True if the file was missing, short or unreadable. That may be temporary, so the segment is kept, and the next
+   * start scans it.
+   */
   needsRescan: boolean
   readonly #owner: SegmentOwner
   readonly #createdAt = performance.now()

@@ -35,7 +35,7 @@ export class Segments {
   readonly remote: RemoteStorage | undefined
   readonly #init: SegmentsInit
   readonly #segments = new Map<number, Segment>()
-  /** Segments that had a file at the last call of {@link local}, or were added since. */
+  /** Segments that were stored in a local file at the last call of {@link local}, or were added since. */
   readonly #local = new Set<Segment>()
   /** Segments whose file may be open, the least recently used first. */
   readonly #open = new Set<Segment>()
@@ -81,7 +81,7 @@ export class Segments {
       const segment = new Segment(this.#owner, id, rows.get(id))
       this.#add(segment)
       segment.object = this.remote?.objects.get(id)
-      // The last process ended right after the upload.
+      // Both exist if the last process ended right after the upload.
       if (segment.object !== undefined && files.has(id)) await segment.remove()
       const size = sizes.get(id) ?? 0
       const isFile = segment.object === undefined
@@ -107,7 +107,9 @@ export class Segments {
 
   /** The oldest segment with a higher ID. */
   after(id: number): Segment | undefined {
-    while (id < this.#lastId) if (this.#segments.has(++id)) return this.#segments.get(id)
+    for (let next = id + 1; next <= this.#lastId; next++) {
+      if (this.#segments.has(next)) return this.#segments.get(next)
+    }
     return undefined
   }
 
@@ -115,7 +117,7 @@ export class Segments {
     return [...this.#segments.values()]
   }
 
-  /** Segments that have a file, the oldest first. */
+  /** Segments that are stored in a local file, oldest first. */
   local(): Segment[] {
     for (const segment of this.#local) if (segment.object !== undefined) this.#local.delete(segment)
     return [...this.#local].filter(({ size }) => size > 0)
@@ -148,7 +150,7 @@ export class Segments {
     if (this.#active === segment) this.#active = undefined
   }
 
-  /** Syncs the directory if it has new files, so that they survive a power failure. */
+  /** Syncs the directory if it contains new files, so that they survive a power failure. */
   async syncDirectory(): Promise<void> {
     if (!this.#directoryChanged) return
     this.#directoryChanged = false
@@ -178,7 +180,9 @@ export class Segments {
     return wasteOf(this.#totals, this.#segments.size)
   }
 
-  /** Bytes that the segments can take: what they have and what the file system has left, or the limit if that is lower. */
+  /**
+   * Bytes that the segments can take: their current size plus the available disk space, or the limit if that is lower.
+   */
   async capacity(): Promise<number> {
     if (this.remote !== undefined) return this.#init.limit || Infinity
     return Math.min(this.totals().size + (await this.available()), this.#init.limit || Infinity)
@@ -261,7 +265,7 @@ export async function segmentSizes(directory: string): Promise<Map<number, numbe
   const sizes = new Map<number, number>()
   for (const name of await namesIn(directory)) {
     const id = segmentId(name)
-    // Only a starting node calls this, and a switch to a worker thread costs many times the call.
+    // The call is synchronous: only a starting node makes it, and a switch to a worker thread costs many times as much.
     if (id !== undefined) sizes.set(id, statSync(join(directory, name)).size)
   }
   return sizes

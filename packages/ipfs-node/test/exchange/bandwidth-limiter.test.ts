@@ -16,7 +16,9 @@ afterEach(() => void jest.useRealTimers())
 async function secondsFor(work: Promise<unknown>, step = 1000): Promise<number> {
   const startedAt = performance.now()
   let endedAt: number | undefined
-  const onEnd = (): void => void (endedAt = performance.now())
+  const onEnd = (): void => {
+    endedAt = performance.now()
+  }
   work.then(onEnd, onEnd)
   while (endedAt === undefined) await jest.advanceTimersByTimeAsync(step)
   await work

@@ -94,7 +94,10 @@ describe('the gateway', () => {
     let signal: AbortSignal | undefined
     const { open } = await startGateway(dag, {
       stallTimeout: 300,
-      admit: (_, options) => ((signal = options.signal), {})
+      admit: (_, options) => {
+        signal = options.signal
+        return {}
+      }
     })
     const endless = await open(ipfs(exponential, '?format=car&car-dups=y'))
     await until(async () => signal?.aborted === true)

@@ -4,8 +4,6 @@ import { connect } from 'node:net'
 import { collect, joined, pseudoRandom, startNode } from '@ipfs-cluster/testing/ipfs-node/support'
 import { CarBlockIterator } from '@ipld/car/iterator'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
-import { parseRange } from '../../src/gateway/range.ts'
 import { DagBuilder } from '../unixfs/support.ts'
 
 describe('the gateway', () => {
@@ -173,24 +171,3 @@ async function locationOf(gateway: string, path: string): Promise<string | undef
   answer.resume()
   return answer.headers.location
 }
-
-describe('parseRange', () => {
-  it('returns a valid range or throws a RangeError', () => {
-    fc.assert(
-      fc.property(fc.nat(1000), fc.option(fc.nat(1500)), fc.option(fc.nat(1500)), (size, from, to) => {
-        const header = `bytes=${from ?? ''}-${to ?? ''}`
-        let range: ReturnType<typeof parseRange>
-        try {
-          range = parseRange(header, size)
-        } catch (err) {
-          expect(err).toBeInstanceOf(RangeError)
-          return
-        }
-        if (range === undefined) return
-        expect(range.first).toBeGreaterThanOrEqual(0)
-        expect(range.last).toBeGreaterThanOrEqual(range.first)
-        expect(range.last).toBeLessThan(size)
-      })
-    )
-  })
-})

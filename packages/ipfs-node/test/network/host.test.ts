@@ -159,7 +159,8 @@ describe('reachability', () => {
         if (detail.direction === 'outbound' || isRelayed(detail.remoteAddr)) return
         Object.assign(detail, { remoteAddr: multiaddr('/ip4/41.0.0.1/tcp/1') })
       })
-      return (reachability = new Reachability(components, []))
+      reachability = new Reachability(components, [])
+      return reachability
     }
     const host = await openHost({
       addresses: { listen: [TCP], announceFilter: (confirmed) => reachability.select(confirmed) },

@@ -28,9 +28,11 @@ class Setup {
       retrieve: (cid) => setup.retrieve(cid),
       announce: async () => {}
     }
-    const blocks = (setup.blocks = new Blocks({ store, blockBroker }))
+    const blocks = new Blocks({ store, blockBroker })
+    setup.blocks = blocks
     const leases = new Leases()
-    const pins = (setup.pins = new Pins({ database, blocks, leases }))
+    const pins = new Pins({ database, blocks, leases })
+    setup.pins = pins
     setup.collector = new GarbageCollector({ blocks, pins, leases })
     return setup
   }

@@ -32,11 +32,11 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
   static override hidden: boolean = false
   /** False if the command takes any number of arguments. */
   static override strict: boolean = true
-  /** True if its further arguments are files or names, which may equal the name of a flag. */
+  /** True if the additional arguments of the command are files or names, which may equal the name of a flag. */
   static takesNames: boolean = false
 
   readonly context: CommandContext<G>
-  /** True if the Go release does not have this command. */
+  /** True if the Go release lacks this command. */
   protected readonly isAddition: boolean
   readonly #goFlags: readonly string[] | undefined
   #input: Parsed | undefined
@@ -48,7 +48,10 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
     this.#goFlags = config.goFlags
   }
 
-  /** True if the command line has a command or a flag that the Go release lacks. No script for that release depends on it. */
+  /**
+   * True if the command line contains a command or a flag that the Go release lacks. No script for that release depends
+   * on such a command line.
+   */
   protected get usesAddition(): boolean {
     return this.isAddition || [...(this.#input?.given ?? [])].some((name) => this.#goFlags?.includes(name) === false)
   }

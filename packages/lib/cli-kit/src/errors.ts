@@ -3,7 +3,7 @@ export class FlagValueError extends Error {
   override name = 'FlagValueError'
 }
 
-/** Invalid command line. The message is that of Go's flag package. */
+/** Invalid command line. The message matches Go's flag package. */
 export class UsageError extends Error {
   override name = 'UsageError'
   /** True if a flag was given under two of its names, which is reported without a heading for global options. */
@@ -15,12 +15,12 @@ export class UsageError extends Error {
   }
 }
 
-/** A flag that the command does not have. */
+/** A flag that the command does not define. */
 export class UnknownFlagError extends UsageError {
   override name = 'UnknownFlagError'
   /** Name without dashes. */
   readonly flag: string
-  /** True if the Go release would take the flag for an argument, and so has no output for this error. */
+  /** True if the Go release would treat the flag as an argument, and so defines no output for this error. */
   readonly followsArgument: boolean
 
   constructor(flag: string, followsArgument = false) {

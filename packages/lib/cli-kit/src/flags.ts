@@ -123,7 +123,7 @@ function valueFlag<T>({ default: _, ...options }: ValueFlagOptions<T>, go: GoVal
   return { ...options, name: '', type: 'option', input: [], parse, defaultHelp: async () => go.shown, go }
 }
 
-/** Wraps a parser, and converts its errors to those of Go's flag package. */
+/** Wraps a parser, and converts its errors to the errors of Go's flag package. */
 function reading<T>(parse: (text: string) => T): (text: string) => T {
   return (text) => {
     try {

@@ -146,7 +146,9 @@ function table(rows: readonly Row[], left = labelWidth(rows)): string[] {
   })
 }
 
-/** Wraps the paragraphs and list items of a description. Other indented paragraphs are examples, which stay as they are. */
+/**
+ * Wraps the paragraphs and list items of a description. Other indented paragraphs are examples, which stay as they are.
+ */
 function reflow(description: string): string[] {
   if (description === '') return []
   const paragraphs = description.trim().split(/\n{2,}/)
@@ -178,7 +180,7 @@ function wrap(text: string, width: number): string[] {
   return [...lines, line]
 }
 
-/** Formats titles with indented lines; leaves out those without lines. */
+/** Formats titles with indented lines, and omits titles without lines. */
 function sections(parts: readonly (readonly [title: string, lines: readonly string[]])[]): string {
   return parts
     .filter(([, lines]) => lines.length > 0)

@@ -34,8 +34,16 @@ export class LiveLine {
   }
 }
 
-/** Keeps text on one line, since a wrapped line cannot be cleared. Assumes that all characters beyond ASCII are wide. */
+/**
+ * Keeps text on one line, since a wrapped line cannot be cleared. Assumes that all characters beyond ASCII are wide.
+ */
 function clip(text: string, columns: number): string {
   let used = 0
-  return [...text].filter((character) => (used += character > '~' ? 2 : 1) < columns).join('')
+  let clipped = ''
+  for (const character of text) {
+    used += character > '~' ? 2 : 1
+    if (used >= columns) break
+    clipped += character
+  }
+  return clipped
 }

@@ -63,7 +63,7 @@ function prose(text: string): string[] {
   })
 }
 
-/** Escapes characters that mean something to the formatter. */
+/** Escapes characters that are special to the man page formatter. */
 function escape(text: string): string {
   return text.replaceAll('\\', '\\e').replaceAll('-', '\\-').replace(/^[.']/, '\\&$&')
 }

@@ -4,10 +4,10 @@ import { isGroup, walk } from './program.ts'
 import type { FlagMap } from './flags.ts'
 import type { CommandNode } from './program.ts'
 
-/** Most suggestions in a hint. */
+/** Maximum number of suggestions in a hint. */
 const MAX_SUGGESTIONS = 3
 
-/** Most flags that a hint lists. */
+/** Maximum number of flags that a hint lists. */
 const MAX_LISTED_FLAGS = 8
 
 /**
@@ -57,7 +57,10 @@ export async function commandHint<G extends FlagMap>(
   return { text: `the commands of '${group}' are: ${listed}`, isGuess: false }
 }
 
-/** Suggests flags that are similar to an unknown one. If there are none, lists those of a command that has only a few. */
+/**
+ * Suggests flags that are similar to an unknown one. If there are none, lists the flags of the command, if it defines
+ * only a few.
+ */
 export function flagHint(word: string, own: FlagMap, globals: FlagMap): Hint | undefined {
   const visible = (flags: FlagMap) => Object.entries(flags).filter(([, { hidden }]) => hidden !== true)
   const names = [...visible(own), ...visible(globals)].flatMap(([key, flag]) => flagNames(key, flag))
@@ -69,7 +72,10 @@ export function flagHint(word: string, own: FlagMap, globals: FlagMap): Hint | u
   return { text: `the flags of this command are: ${listed.join(', ')}`, isGuess: false }
 }
 
-/** Allows one typing error per three letters. Never suggests `trust` for `untrust`, or `--wait` for `--no-wait`. */
+/**
+ * Suggests the nearest candidates, allowing one typing error per three letters. Never suggests `trust` for `untrust`,
+ * or `--wait` for `--no-wait`.
+ */
 function suggestion(word: string, candidates: readonly (readonly [shown: string, name: string])[]): Hint | undefined {
   const limit = Math.max(1, word.length / 3)
   const near = candidates

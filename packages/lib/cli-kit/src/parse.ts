@@ -51,7 +51,7 @@ interface Named {
  * Normalizes Go's flag syntax: one or two dashes for every name, `-f v` or `-f=v`, no separate values for booleans, no
  * combined short flags, `--` ends the flags, the last occurrence counts.
  *
- * An unknown flag is an error at any position. The Go programs take it for an argument if it follows one, and so run a
+ * An unknown flag is an error at any position. The Go programs treat it as an argument if it follows one, and so run a
  * command without an option that the user relies on.
  *
  * @throws UsageError with Go's message for the first error in the line
@@ -95,9 +95,9 @@ export function normalizeGo(
 }
 
 /**
- * Value of a flag that is not on the command line: of the environment, the user's defaults, or the declaration.
+ * Value of a flag that is not on the command line, taken from the environment, the user's defaults, or the declaration.
  *
- * @throws UsageError if it is invalid
+ * @throws UsageError if the value is invalid
  */
 export function fallbackValue(key: string, flag: GoFlag, { env, defaults }: ParseOptions): unknown {
   const text = flag.env === undefined ? undefined : env[flag.env]

@@ -41,15 +41,15 @@ interface Named {
   /** Names of earlier releases, which work but are not shown in the help. */
   readonly hiddenAliases?: readonly string[]
   /**
-   * True if the Go release does not have this command. Such a command rejects surplus arguments, and reports
-   * an invalid command line like any other error.
+   * True if the Go release lacks this command. Such a command rejects surplus arguments, and reports an invalid command
+   * line like any other error.
    */
   readonly isAddition?: boolean
 }
 
 /** A command, which is loaded on demand. */
 export interface Leaf<G extends FlagMap = FlagMap> extends Named {
-  /** For a command of the Go release: the flags that it has there, by their first names. @default all flags */
+  /** The flags that this command accepts in the Go release, by their first names. @default all flags */
   readonly goFlags?: readonly string[]
   load(): Promise<CommandClass<G>>
 }

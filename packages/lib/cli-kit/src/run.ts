@@ -47,10 +47,10 @@ export async function runProgram<G extends FlagMap>(
   try {
     return await run.start(argv)
   } catch (cause) {
-    // A failure with a code is no bug, so it needs no stack trace.
+    // A ClusterError is not a bug, so it needs no stack trace.
     const err = cause instanceof ClusterError ? new ExitError(`error : ${cause.message}`, 1) : cause
     if (!(err instanceof ExitError)) throw err
-    // Our commands share steps with those of the Go release, but no script expects Go's format from them.
+    // Added commands share steps with the commands of the Go release, but no script expects Go's format from them.
     const text = run.isAddition ? err.message.replace(/^error (?!:)/, 'error : ') : err.message
     const message = program.hasOneLineErrors === true ? escapeControls(text) : sanitize(text)
     if (message !== '') io.stderr.write(`${message}\n`)
@@ -143,7 +143,7 @@ class Run<G extends FlagMap> {
     }
   }
 
-  /** `help`, `help pin`, `help pin add`. */
+  /** Prints the help for `help`, `help pin` or `help pin add`. */
   async #topic([name, ...rest]: string[], place?: Place<G>): Promise<number> {
     if (name === undefined || (place !== undefined && !isGroup(place.node))) return this.#help(0, place)
     const child = find(this.#commandsIn(place), name, place?.id)

@@ -14,8 +14,8 @@ export interface SplitLine {
 /**
  * Separates the global flags from the rest of a command line, without validating either part.
  *
- * Every flag before the first command name is global, as in the Go release. After that name, only long names are global,
- * because commands reuse the letters. A command's own flag wins over a global flag of the same name.
+ * Every flag before the first command name is global, as in the Go release. After that name, only long names are
+ * global, because commands reuse the letters. A command's own flag wins over a global flag of the same name.
  */
 export async function splitGlobals<G extends FlagMap>(
   program: Pick<Program<G>, 'globals' | 'commands'>,
@@ -30,7 +30,8 @@ export async function splitGlobals<G extends FlagMap>(
     const endsFlags = argv[i] === '--'
     if (endsFlags && !isLeading) return { globals, words: [...words, ...argv.slice(i)] }
     // A leading `--` only protects the next word, such as a cluster name that begins with a dash.
-    const word = argv[endsFlags ? ++i : i]
+    if (endsFlags) i++
+    const word = argv[i]
     if (word === undefined) break
     if (endsFlags || !isFlag(word)) {
       words.push(word)
@@ -43,9 +44,15 @@ export async function splitGlobals<G extends FlagMap>(
     const own = findFlag(ownFlags, name)
     const global = findFlag(program.globals, name)
     const isMovable = name.length > 1 && global !== undefined && global.hidden !== true
-    const [target, flag] = isLeading || (isMovable && own === undefined) ? [globals, global] : [words, own]
+    const isGlobal = isLeading || (isMovable && own === undefined)
+    const target = isGlobal ? globals : words
+    const flag = isGlobal ? global : own
     target.push(word)
-    if (flag?.type === 'option' && !word.includes('=')) target.push(...argv.slice(++i, i + 1))
+    if (flag?.type === 'option' && !word.includes('=')) {
+      i++
+      const value = argv[i]
+      if (value !== undefined) target.push(value)
+    }
   }
   return { globals, words }
 }

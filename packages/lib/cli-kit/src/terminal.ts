@@ -7,8 +7,8 @@ const CONTROL = /(?![\n\t])[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
 const COLOR_OR_CONTROL = new RegExp(String.raw`(\u001b\[(?:0|1|31|32|33)m)|${CONTROL.source}`, 'gu')
 
 /**
- * Replaces control characters other than newlines and tabs. Text from servers and other users could otherwise hide lines
- * of a terminal, write to the clipboard or type into the shell.
+ * Replaces control characters other than newlines and tabs. Text from servers and other users could otherwise hide
+ * lines of a terminal, write to the clipboard or type into the shell.
  */
 export function sanitize(text: string): string {
   return text.replace(CONTROL, '\uFFFD')

@@ -11,13 +11,13 @@ export interface Block {
   readonly data: Uint8Array
   /** The same bytes in several buffers. Prefer it to `data`, which may have to be concatenated first. */
   readonly parts?: readonly Uint8Array[]
-  /** If true, the IPFS node that stores this block pins it recursively once it has all blocks of the same upload. */
+  /** If true, the IPFS node that stores this block pins it recursively once it stores all blocks of the same upload. */
   pin?: boolean
 }
 
 /**
  * A block in several buffers. V8 would keep the getter of an object literal, and with it the buffers, until it collects
- * the whole heap; those of a class are freed with the young objects.
+ * the whole heap; the buffers of a class instance are freed with the young objects.
  */
 class BlockOfParts implements Block {
   readonly cid: CID

@@ -6,13 +6,16 @@ import { sortByName } from './unixfs/directory.ts'
 import type { FileMetadata } from './metadata.ts'
 import type { DagNode, NamedNode } from './unixfs/nodes.ts'
 
-/** Approximate bytes of memory, without names: for an entry, for a directory, and for a link while its directory is built. */
+/**
+ * Approximate bytes of memory, without names: for an entry, for a directory, and for a link while its directory is
+ * built.
+ */
 const COSTS = { entry: 128, directory: 512, link: 1024 }
 
 /** The size and the CID of a node, as Latin-1. As objects, they would take five times the memory. */
 type PackedNode = string
 
-/** A directory that is not complete. Holds its subdirectories, and of files and symlinks their links only. */
+/** A directory that is not built yet. Stores its subdirectories, but only the links of its files and symlinks. */
 class Directory {
   readonly children = new Map<string, PackedNode | Directory>()
   metadata: FileMetadata = {}
@@ -22,7 +25,7 @@ class Directory {
 export class DirectoryTree {
   readonly root = new Directory()
   readonly #memory: Hold
-  /** The most children of one directory. Directories are built one at a time. */
+  /** The highest number of children in one directory. Directories are built one at a time. */
   #widest = 0
 
   /** @param memory - grows with each entry */
@@ -39,7 +42,7 @@ export class DirectoryTree {
     let directory = this.root
     let pathLength = 0
     for (const name of path) {
-      // The output of each directory has its whole path.
+      // The output of each directory contains its whole path.
       pathLength += name.length + 1
       const child =
         directory.children.get(name) ?? this.#add(directory, name, new Directory(), COSTS.directory + pathLength)
@@ -52,7 +55,7 @@ export class DirectoryTree {
   /**
    * Adds a file or symlink. Replaces one with the same name, as in the Go release.
    *
-   * @throws ClusterError `ERR_BAD_REQUEST` if a directory has that name
+   * @throws ClusterError `ERR_BAD_REQUEST` if a directory with that name exists
    */
   put(path: readonly string[], node: DagNode): void {
     const directory = this.directory(path.slice(0, -1))
@@ -87,7 +90,7 @@ function unpack(node: PackedNode): DagNode {
 export interface CompleteDirectory {
   /** Name in the outputs. */
   readonly path: string
-  /** Sorted by name. Can be read once. */
+  /** The children, sorted by name. The iterable can be read only once. */
   readonly children: Iterable<NamedNode>
   readonly metadata: FileMetadata
 }
@@ -104,8 +107,8 @@ interface OpenDirectory {
 }
 
 /**
- * Yields the directories of a tree, subdirectories first, sorted by name. The caller passes the node of each directory to `next`.
- * Not recursive, since a path can have thousands of segments.
+ * Yields the directories of a tree, subdirectories first, sorted by name. The caller passes the node of each directory
+ * to `next`. Not recursive, since a path can have thousands of segments.
  *
  * @param path - name of the root in the outputs
  * @param emptyDirs - false omits subdirectories that had no entries, but like Kubo not their parents
@@ -147,7 +150,7 @@ function nextDirectory({ path, rest, directory }: OpenDirectory, emptyDirs: bool
   return undefined
 }
 
-/** Skips the subdirectories that were not built. */
+/** Yields the built children of a directory, and skips the subdirectories that were not built. */
 function* nodesOf({ names, directory }: OpenDirectory): Generator<NamedNode> {
   for (const name of names) {
     const child = directory.children.get(name)

@@ -8,7 +8,7 @@ const EXPECTED_LOAD = 0.55
 const MAX_LOAD = 0.6
 /** Slots copied per step of {@link FingerprintSet.addAll}. */
 const STEP = 1 << 16
-/** Shared by all sets of the process, so that fingerprints can be copied between them. */
+/** The seed that all sets of the process share, so that fingerprints can be copied between them. */
 const SEED: Fingerprint = [randomInt(2 ** 32), randomInt(2 ** 32), randomInt(2 ** 32)]
 
 /** Hash and value of an entry; all 0 in an empty slot. */
@@ -39,7 +39,7 @@ export class FingerprintSet {
     return this.#size
   }
 
-  /** Bytes of memory. */
+  /** Memory usage in bytes. */
   get byteLength(): number {
     return this.#slots.byteLength
   }
@@ -48,7 +48,7 @@ export class FingerprintSet {
    * Adds an entry.
    *
    * @param value - positive, at most 3 by default; the greater one is kept if an entry is added twice
-   * @returns whether it was new
+   * @returns whether the entry was new
    */
   add(entry: Uint8Array | string, value = 1): boolean {
     const words = fingerprint(entry)
@@ -79,7 +79,7 @@ export class FingerprintSet {
     return this.get(entry) !== 0
   }
 
-  /** Value of an entry; 0 if it is not in the set. */
+  /** Value of an entry; 0 if the entry is not in the set. */
   get(entry: Uint8Array | string): number {
     return (this.#slots[this.#find(fingerprint(entry))] ?? 0) & this.#valueMask
   }

@@ -8,7 +8,9 @@ import { HASH_CODES, IDENTITY } from './multicodec.ts'
 export interface Hasher {
   /** Multihash code. */
   readonly code: number
-  /** @param length - bytes that are needed. Only BLAKE3 extends its output, up to 128 bytes; none truncates it. */
+  /**
+   * @param length - bytes that are needed. Only BLAKE3 extends its output, up to 128 bytes; no function truncates it.
+   */
   digest(data: Uint8Array, length?: number): Uint8Array
   /** Digest of the concatenated parts. */
   digestOf(parts: readonly Uint8Array[]): Uint8Array
@@ -32,7 +34,7 @@ const NODE_ALGORITHMS: Readonly<Record<string, { algorithm: string; outputLength
   md5: { algorithm: 'md5' }
 }
 
-/** Hash functions that Node does not have. */
+/** Hash functions that Node does not provide. */
 const DIGESTS: Readonly<Record<string, Digest>> = {
   'keccak-224': (data) => keccak_224(data),
   'keccak-256': (data) => keccak_256(data),
@@ -45,7 +47,7 @@ const DIGESTS: Readonly<Record<string, Digest>> = {
 /**
  * Returns the hash function with a name from `ipfs cid hashes`.
  *
- * @returns undefined if there is none, or none for files
+ * @returns undefined if the name is unknown, or the function cannot be used for files
  */
 export function hasherOf(name: string): Hasher | undefined {
   const code = HASH_CODES.get(name)

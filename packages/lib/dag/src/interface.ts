@@ -10,14 +10,14 @@ export interface AddEntry extends FileMetadata {
   kind: 'file' | 'directory' | 'symlink' | 'dag'
   /**
    * Content of a file, or target of a symlink. It is read once, as fast as the destinations accept blocks. Pieces that
-   * are there at once should be yielded together: each item of the iteration takes some steps.
+   * are available together should be yielded as one array, because each iteration step adds overhead.
    */
   content?: AsyncIterable<Uint8Array | readonly Uint8Array[]>
   /** Path or URL from which a file can be read again; required with `noCopy`. */
   source?: string
   /** All blocks of a DAG, the root last. */
   blocks?: AsyncIterable<Block>
-  /** In place of `blocks`: the root and the cumulative size of a DAG that the target has already. */
+  /** In place of `blocks`: the root and the cumulative size of a DAG that the target already stores. */
   link?: { cid: CID; size: number }
 }
 

@@ -12,7 +12,7 @@ const LONG_JSON_LINK = /\{\s*"(?:\\?\/|\\u002[fF])"\s*:\s*"(?!b)[^"]{256}/
  * Applies Kubo's size limit to the digest of a CID. Inline (identity) CIDs could otherwise be nested to any depth, and
  * printing a long CIDv0 takes quadratic time.
  *
- * @throws ClusterError `ERR_BAD_CID` with Kubo's message if the digest has more than 128 bytes
+ * @throws ClusterError `ERR_BAD_CID` with Kubo's message if the digest is longer than 128 bytes
  */
 export function assertDigestLimit(cid: CID): void {
   const { length } = cid.multihash.digest

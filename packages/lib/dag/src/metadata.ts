@@ -41,7 +41,8 @@ export function metadataFields(unixfs: Uint8Array): number[] {
   const afterVarint = (start: number): number => start + unixfs.subarray(start).findIndex((byte) => byte < 0x80) + 1
   const fields = new Map<number, number[]>()
   for (let start = 0; start < unixfs.length;) {
-    const [tag = 0, value] = [unixfs[start], afterVarint(start)]
+    const tag = unixfs[start] ?? 0
+    const value = afterVarint(start)
     const hasLength = (tag & 7) === 2
     const end = Math.max(start + 1, afterVarint(value) + (hasLength ? readVarint(unixfs, value) : 0))
     if (tag === TAGS.mode || tag === TAGS.mtime) fields.set(tag, Array.from(unixfs.subarray(start, end)))

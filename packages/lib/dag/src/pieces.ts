@@ -1,4 +1,4 @@
-/** The pieces of what the content of an entry yields. */
+/** Normalizes an item of an entry's content to a list of pieces. */
 export function piecesOf(item: Uint8Array | readonly Uint8Array[]): readonly Uint8Array[] {
   return item instanceof Uint8Array ? [item] : item
 }

@@ -27,7 +27,11 @@ export interface UnixfsSessionInit {
   progress: boolean
   signal: AbortSignal
   profile: ImportProfile
-  /** Is charged for the bytes that the entries take until their root is complete. @default no limit */
+  /**
+   * The account that is charged for the bytes that the entries take until their root is complete.
+   *
+   * @default no limit
+   */
   memory?: Account | undefined
 }
 
@@ -50,7 +54,7 @@ export class UnixfsSession {
     return this.#roots
   }
 
-  /** Adds an entry. One outside of the open directory completes that directory first. */
+  /** Adds an entry. An entry outside of the open directory completes that directory first. */
   async *add(entry: AddEntry): AsyncGenerator<AddedOutput, void, undefined> {
     await yieldIfDue()
     const path = splitEntryPath(entry.path, this.#init.wrap)
@@ -85,7 +89,7 @@ export class UnixfsSession {
     if (this.#open !== undefined) this.#open.tree.directory(below).metadata = { mode, mtime }
   }
 
-  /** As in Kubo, fixed values win over the preserve options. */
+  /** Encodes the metadata of an entry. As in Kubo, fixed values take precedence over the preserve options. */
   #metadata(own: FileMetadata, kind: 'file' | 'directory' | 'symlink'): number[] {
     const { preserveMode, preserveMtime, metadata } = this.#init.profile
     return encodeMetadata(
@@ -165,7 +169,10 @@ export class UnixfsSession {
     while (next.done !== true) {
       const metadata = this.#metadata(next.value.metadata, 'directory')
       const links: NamedNode[] = []
-      for (const link of next.value.children) if (links.push(link) % 1024 === 0) await yieldIfDue()
+      for (const link of next.value.children) {
+        links.push(link)
+        if (links.length % 1024 === 0) await yieldIfDue()
+      }
       const node = await this.#store(directoryBlocks(this.#nodes, links, profile, metadata))
       yield this.#output(next.value.path, node)
       next = directories.next(node)

@@ -74,7 +74,7 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
 
   override async open(options: AbortOptions & { defersOldTables?: boolean } = {}): Promise<void> {
     await this.#requireIntact(options, options.defersOldTables)
-    // Accessible to its owner only, as in the Go release; LevelDB would make it world-readable.
+    // The directory is accessible to its owner only, as in the Go release; LevelDB would make it world-readable.
     await this.read(options, () => mkdir(this.location, { recursive: true, mode: 0o700 }))
     await super.open(options)
     if (this.#maxTableSize !== undefined) await this.#compactLargeTables(this.#maxTableSize)
@@ -105,7 +105,7 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
       await work()
       this.#failure = undefined
     } finally {
-      // After a failure, too: a damaged store is better than none.
+      // The store is reopened after a failure too, because a damaged store is better than none.
       await this.db.open().finally(() => {
         this.replacing = undefined
         resolve()
@@ -143,8 +143,8 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
   }
 
   /**
-   * LevelDB reads damaged bytes as data, drops damaged log records silently, or aborts the process. Without CURRENT it
-   * creates a new database and deletes the files of the old one.
+   * Throws if a file is damaged. LevelDB reads damaged bytes as data, drops damaged log records silently, or aborts the
+   * process. Without CURRENT it creates a new database and deletes the files of the old one.
    */
   async #requireIntact(options: AbortOptions = {}, defersOldTables = false): Promise<void> {
     const damage = await this.read(options, () =>
@@ -157,13 +157,13 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
   }
 
   /**
-   * An import leaves tables of 25 MiB whose keys overlap. LevelDB would compact them after some reads, which is during the
-   * first lists, and takes a core from these.
+   * An import leaves tables of 25 MiB whose keys overlap. LevelDB would compact them after some reads, which is during
+   * the first listings, and would take a CPU core from those listings.
    */
   async #compactLargeTables(maxTableSize: number): Promise<void> {
     const freeBytes = await this.#freeBytes().catch(() => 0)
     if (!shouldCompact(this.db.getProperty('leveldb.stats'), { maxTableSize, freeBytes })) return
-    // Each of them has keys on both sides of this one. The next write reports a failure.
+    // Each imported table contains keys on both sides of this key. If the compaction fails, the next write reports it.
     this.db.compactRange(OWN_PREFIX, OWN_PREFIX).catch(() => {})
   }
 

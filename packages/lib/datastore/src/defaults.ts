@@ -6,7 +6,8 @@ export const DEFAULT_WRITE_BUFFER_SIZE = 8 * 1024 * 1024
 
 /**
  * Files that LevelDB keeps open and maps into memory: 64 tables of 2 MiB, the fewest that it accepts. With its default
- * of 1000, up to 65 MiB more were resident after reads from a store of a million pins, and they took the same time.
+ * of 1000, up to 65 MiB more were resident after reads from a store of a million pins, and the reads took the same
+ * time.
  */
 export const MAX_OPEN_FILES = 74
 
@@ -31,7 +32,7 @@ export const CHUNK_BYTES = 256 * 1024
 /** Milliseconds between a failed write and the attempt to reopen the store. */
 export const DEFAULT_REOPEN_DELAY = 1000
 
-/** Free disk space in bytes that such an attempt requires. */
+/** Free disk space in bytes that reopening the store requires. */
 export const MIN_FREE_BYTES = 16 * 1024 * 1024
 
 /** Bytes of discarded iterators and batches that trigger a garbage collection: once in some 200 listings. */

@@ -39,15 +39,15 @@ export function isClosedBatch(error: unknown): boolean {
   return codesOf(error).includes('LEVEL_BATCH_NOT_OPEN')
 }
 
-/** A referenced file is missing. For the lock file it means that the directory cannot be created. */
+/** Matches the error for a missing file. A missing lock file instead means that the directory cannot be created. */
 const FILE_GONE = /^(?!.*\/LOCK:).*no such file or directory/is
 
-/** A truncated table, or one on bad sectors. */
+/** Matches the error for a table that is truncated or on bad sectors. */
 const TABLE_UNREADABLE = /\.(ldb|sst): (invalid argument|input\/output error)/i
 
 /**
- * An error and its causes, down to the system error. Detected by shape: native errors belong to the main realm of the
- * process, so `instanceof` fails in tests, which run in another one.
+ * An error and its causes, down to the system error. Errors are detected by their shape: native errors belong to the
+ * main realm of the process, so `instanceof` fails in tests, which run in another one.
  */
 function* causes(error: unknown): Generator<{ code?: unknown; name?: unknown; message?: unknown }> {
   for (let at = error; typeof at === 'object' && at !== null; at = (at as Error).cause) yield at

@@ -27,7 +27,7 @@ export class FileMark implements HighWaterMark {
     }
   }
 
-  /** Not synced, so it takes only microseconds. */
+  /** Writes the mark without syncing, so it takes only microseconds. */
   write(text: string): void {
     try {
       this.#file ??= openSync(this.#path, constants.O_WRONLY | constants.O_CREAT, 0o600)

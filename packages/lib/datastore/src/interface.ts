@@ -15,7 +15,7 @@ export type Write =
 export interface KeyRange {
   /** Keys that start with this ASCII text. */
   prefix?: string
-  /** Keys that end with this text. Others are read and skipped, and count towards `limit`. */
+  /** Keys that end with this text. Other keys are read and skipped, and count towards `limit`. */
   suffix?: string
   /** Exclusive lower bound. */
   gt?: string
@@ -41,8 +41,8 @@ export interface ForwardRange extends KeyRange {
 
 export interface WriteOptions extends AbortOptions {
   /**
-   * Resolves only when the write is synced to disk and thus survives a power failure. Otherwise it survives a killed
-   * process, but a power failure may lose the newest writes.
+   * If true, the call resolves only when the write is synced to disk and thus survives a power failure. If false, the
+   * write survives a killed process, but a power failure may lose the newest writes.
    *
    * @default false
    */
@@ -77,7 +77,7 @@ export interface DatastoreSnapshot extends DatastoreReader, AsyncDisposable {
  * only an external record reveals.
  */
 export interface HighWaterMark {
-  /** @returns undefined if there is none or it is damaged */
+  /** @returns undefined if the mark is missing or damaged */
   read(): string | undefined
   /** @param text - ASCII. The mark of a datastore holds up to 200 characters */
   write(text: string): void
@@ -91,9 +91,9 @@ export interface HighWaterMark {
  * writes again as soon as there is disk space.
  */
 export interface Datastore extends DatastoreReader, Startable {
-  /** True if all finished writes are known to be on disk. Absent: that is unknown. */
+  /** True if all finished writes are on disk. Absent if the store does not track this. */
   readonly isSynced?: boolean
-  /** Absent for a store in memory. */
+  /** The high-water mark; absent for a store in memory. */
   readonly highWaterMark?: HighWaterMark | undefined
   /**
    * Opens the store, as `start` does.
@@ -113,8 +113,8 @@ export interface Datastore extends DatastoreReader, Startable {
   deleteRange(range: ForwardRange, options?: AbortOptions): Promise<void>
   snapshot(): DatastoreSnapshot
   /**
-   * Frees the memory of a value that was read, if it was a copy. Otherwise it waits for the garbage collector, which
-   * large buffers do not trigger: reading many of them would occupy a hundred megabytes unnecessarily.
+   * Frees the memory of a value that was read, if it was a copy. Without this call, the memory waits for the garbage
+   * collector, which large buffers do not trigger: reading many of them would occupy a hundred megabytes unnecessarily.
    *
    * @param value - must not be used any more; it may be empty afterwards
    */
@@ -176,15 +176,15 @@ export interface LevelDatastoreInit {
   writeBufferSize?: number
   /**
    * Bytes of written batches and closed iterators after which a full garbage collection is requested. Up to twice that
-   * may stay in memory, but only of those that were in use for long: V8 frees the others by itself. A process that does
-   * nothing but write is faster with 128 MiB.
+   * may stay in memory, but only for objects that were in use for long: V8 frees the others by itself. A process that
+   * does nothing but write is faster with 128 MiB.
    *
    * @default 16_777_216
    */
   maxNativeGarbage?: number
   /**
-   * Compacts the tables that a larger write buffer has left, in the background once the store is open, if the disk has
-   * disk space. Closing the store waits for that, so it is for a peer, not for a short command.
+   * Compacts the tables that a larger write buffer has left, in the background once the store is open, if there is
+   * enough disk space. Closing the store waits for that, so the option is for a peer, not for a short command.
    *
    * @default false
    */

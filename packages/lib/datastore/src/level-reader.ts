@@ -63,7 +63,7 @@ const LISTING_OPTIONS = { fillCache: false, highWaterMarkBytes: CHUNK_BYTES }
 
 /** Reads from a store, or from a snapshot of it. */
 export abstract class LevelReader implements DatastoreReader {
-  /** Shown in error messages. */
+  /** The location that error messages show. */
   protected readonly location: string
   protected readonly garbage: NativeGarbage
   protected readonly onDamage: DamageListener | undefined
@@ -215,7 +215,7 @@ export class LevelSnapshot extends LevelReader implements DatastoreSnapshot {
   }
 }
 
-/** True if the chunk may have ended by its size: a character of a key has up to three bytes. */
+/** True if the size limit may have ended the chunk. A character of a key takes up to three bytes. */
 function mayBeCut(chunk: Chunk): boolean {
   return bytesOf(chunk) > CHUNK_BYTES / 3
 }

@@ -10,14 +10,14 @@ export interface Collector {
 
 const V8_COLLECTOR: Collector = { collect: () => void collectGarbage('usual'), count: countFullCollections }
 
-/** Share of the limit from which on collections are observed. Short commands stay below it, and need no observer. */
+/** Share of the limit above which collections are observed. Short commands stay below it, and need no observer. */
 const OBSERVED_SHARE = 1 / 16
 
 /**
  * Counts memory of discarded native objects. classic-level frees the last chunk of an iterator and the bytes of a batch
  * together with their JavaScript object, which looks tiny to V8, so gigabytes could accumulate. Therefore a garbage
  * collection is requested, unless V8 collects often enough by itself: a requested one stops the program for a
- * millisecond per megabyte of the heap, while those of V8 are concurrent.
+ * millisecond per megabyte of the heap, while V8's own collections are concurrent.
  */
 export class NativeGarbage {
   readonly #limit: number

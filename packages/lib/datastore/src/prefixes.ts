@@ -1,8 +1,8 @@
 /**
- * Layout of the keys. One store holds all persistent data of a peer, and the first segment of a key identifies its
- * owner.
+ * Layout of the keys. One store holds all persistent data of a peer, and the first segment of a key identifies the
+ * program that defines its format.
  *
- * | Prefix | Owner | Content |
+ * | Prefix | Defined by | Content |
  * |---|---|---|
  * | `/c` | Go release | CRDT consensus: set, heads, delta blocks (`merkle-crdt/set/keys.ts`); the prefix is configurable |
  * | `/dht` | Go release | DHT records |
@@ -21,5 +21,5 @@
  */
 export const DHT_PREFIX = '/dht'
 
-/** Prefix of all entries that Go peers do not know. Deleting them loses no pin that is part of a delta. */
+/** Prefix of all entries that Go peers ignore. Deleting them loses no pin that is part of a delta. */
 export const OWN_PREFIX = '/ts'

@@ -10,7 +10,7 @@ interface Table {
   readonly name: string
   readonly size: number
   readonly inode: bigint
-  /** Its line in the list of verified tables, which differs for a rewritten or truncated file. */
+  /** The table's line in the list of verified tables, which differs for a rewritten or truncated file. */
   readonly identity: string
 }
 
@@ -75,7 +75,7 @@ export class Verification {
     try {
       return await findDamage(this.#location, { ...options, skippedTables, onIntact })
     } finally {
-      // Also at a shutdown, because the next start would otherwise wait for these tables again.
+      // The list is also written at a shutdown, because the next start would otherwise wait for these tables again.
       await this.#record((await Promise.all(intact.map((name) => this.#describe(name)))).flat())
     }
   }
@@ -89,7 +89,7 @@ export class Verification {
     await writeFile(this.#path(VERIFIED_FILE), text, { mode: 0o600 }).catch(() => {})
   }
 
-  /** @returns false if the file system is full or has no hard links */
+  /** @returns false if the file system is full or does not support hard links */
   async #link(names: readonly string[]): Promise<boolean> {
     const results = await Promise.allSettled(
       names.map((name) => link(this.#path(name), this.#path(UNVERIFIED_PREFIX + name)))

@@ -3,7 +3,7 @@ import type { Write } from './interface.ts'
 /** Maximum number of changes in a shared batch. */
 const MAX_GROUP_WRITES = 20_000
 
-/** Number of changes that get a batch of their own, since sharing one would not save anything. */
+/** Minimum number of changes that get a batch of their own, since sharing one would not save anything. */
 const LARGE_WRITE = 500
 
 /** Writes batches. */

@@ -28,14 +28,14 @@ export class DenyFile {
     return this.#parser.rules
   }
 
-  /** Why the file, or some of its lines, has no effect. */
+  /** The reason why the file, or some of its lines, is ignored. */
   get problem(): string | undefined {
     if (this.#failure !== undefined) return `cannot load ${this.#path}: ${this.#failure}`
     const { malformed, examples } = this.#parser
     return malformed === 0 ? undefined : `${this.#path}: malformed lines skipped: ${malformed} (${examples.join('; ')})`
   }
 
-  /** Reads the file if it has changed, and returns true in that case. A missing file has no rules. */
+  /** Reads the file if it has changed, and returns true in that case. A missing file counts as empty. */
   async refresh(signal: AbortSignal): Promise<boolean> {
     try {
       const stats = await stat(this.#path)
@@ -86,7 +86,7 @@ class Parser {
   /** Number of bytes so far, and their CRC-32. */
   offset = 0
   checksum = 0
-  /** False if the last line had no newline, so that appended bytes would change its rule. */
+  /** False if the last line ended without a newline, so that appended bytes would change its rule. */
   isResumable = true
   #line = 0
   #partial: Buffer[] = []
@@ -152,7 +152,7 @@ async function checksumOf(source: AsyncIterable<Buffer>): Promise<number> {
   return checksum
 }
 
-/** Estimates the number of rules from above. */
+/** Estimates an upper bound on the number of rules. */
 async function countRules(source: AsyncIterable<Buffer>): Promise<number> {
   let rules = 0
   for await (const chunk of source) {

@@ -17,7 +17,7 @@ export class DenylistFiles implements Denylist, Startable {
   readonly #independent: DenyFile | undefined
   readonly #task: RepeatingTask
   readonly #watchers = new Map<string, FSWatcher>()
-  /** By path, in the order of precedence. */
+  /** The files by path, in the order of precedence. */
   #files = new Map<string, DenyFile>()
   #problems: string[] = []
 
@@ -45,12 +45,14 @@ export class DenylistFiles implements Denylist, Startable {
     return size
   }
 
-  /** One message for each file or directory that is unreadable or has malformed lines. */
+  /** One message for each file or directory that is unreadable or contains malformed lines. */
   get problems(): readonly string[] {
     return this.#problems
   }
 
-  /** Resolves when the rules of all files are in force. Reports unusable files in {@link problems} instead of failing. */
+  /**
+   * Resolves when the rules of all files are in force. Reports unusable files in {@link problems} instead of failing.
+   */
   async start(): Promise<void> {
     if (this.#init.directories.length === 0 && this.#independent === undefined) return
     await this.#refresh(new AbortController().signal)
@@ -105,7 +107,7 @@ export class DenylistFiles implements Denylist, Startable {
       if ((await file?.refresh(signal)) === true) isChanged = true
       if (file?.problem !== undefined) problems.push(file.problem)
     }
-    // Only now, so that the rules of a renamed file apply throughout.
+    // The map is replaced only now, so that the rules of a renamed file apply throughout.
     this.#files = files
     for (const problem of problems) if (!this.#problems.includes(problem)) onProblem?.(problem)
     this.#problems = problems
@@ -122,12 +124,12 @@ export class DenylistFiles implements Denylist, Startable {
     const paths: string[] = []
     const problems: string[] = []
     for (const directory of this.#init.directories) {
-      // Also skips the home directory of another user, which a service often inherits.
+      // This check also skips the home directory of another user, which a service often inherits.
       if (!existsSync(directory)) continue
       this.#watch(directory)
       try {
         const names = await readdir(directory, { recursive: true })
-        // A Kubernetes volume has each file again in directories that start with two dots.
+        // A Kubernetes volume repeats each file in directories that start with two dots.
         const lists = names.filter((name) => name.endsWith('.deny') && !name.startsWith('..'))
         paths.push(...lists.sort().map((name) => join(directory, name)))
       } catch (err) {

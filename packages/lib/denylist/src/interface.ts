@@ -3,8 +3,8 @@ import type { CID } from 'multiformats/cid'
 /** Decides from memory which content is denied. A path is relative to its CID or name, and is not percent-encoded. */
 export interface Denylist {
   /**
-   * True if the block is denied or, with a path, that path below it. A rule for a block does not match the paths below or
-   * to the block, so also check each block that you read.
+   * True if the block is denied or, with a path, that path below it. A rule for a block does not match the paths below
+   * or to the block, so also check each block that you read.
    */
   denies(cid: CID, path?: string): boolean
   /** Like {@link denies} for a block whose codec is unknown, or is chosen by the requester. */
@@ -14,7 +14,9 @@ export interface Denylist {
 }
 
 export interface DenylistFilesInit {
-  /** Directories to search for `*.deny` files. They need not exist. Later directories and files override earlier ones. */
+  /**
+   * Directories to search for `*.deny` files. They need not exist. Later directories and files override earlier ones.
+   */
   directories: readonly string[]
   /** Path of a further list, which need not exist. It neither overrides the other files nor is overridden by them. */
   independentFile?: string

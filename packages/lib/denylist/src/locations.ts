@@ -3,7 +3,7 @@ import { join } from 'node:path'
 /**
  * The directories in which Kubo searches for lists, from the lowest precedence to the highest.
  *
- * @param repo - repository of the IPFS node. The default is that of Kubo: `IPFS_PATH` or `~/.ipfs`
+ * @param repo - repository of the IPFS node. The default is Kubo's: `IPFS_PATH` or `~/.ipfs`
  */
 export function denylistDirectories(env: Readonly<Record<string, string | undefined>>, repo?: string): string[] {
   const { HOME: home = '', XDG_CONFIG_HOME: config = '', IPFS_PATH: kubo = '' } = env

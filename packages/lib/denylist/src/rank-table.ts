@@ -6,9 +6,9 @@ const MAX_LOAD = 0.85
 const MIN_ENTRIES = 1024
 
 /**
- * Map from keys to positive 32-bit numbers that takes 14 bytes per entry. It stores randomly seeded fingerprints, so a lookup
- * finds a wrong key with a probability of about 1e-17. It grows by adding segments, because rehashing would block the event
- * loop and need the memory twice.
+ * Map from keys to positive 32-bit numbers that takes 14 bytes per entry. It stores randomly seeded fingerprints, so a
+ * lookup finds a wrong key with a probability of about 1e-17. It grows by adding segments, because rehashing would
+ * block the event loop and need the memory twice.
  */
 export class RankTable {
   /** Hash tables with linear probing, newest first. */

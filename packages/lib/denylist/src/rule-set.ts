@@ -14,10 +14,10 @@ import {
 import type { Root } from './subject.ts'
 
 const LEGACY_HASH = /^[0-9a-f]{64}$/i
-/** Only a SHA-256 multihash has this form. Nearly all do, which saves decoding them. */
+/** Matches only SHA-256 multihashes. Nearly all rules use SHA-256, so the pattern saves decoding them. */
 const SHA256_MULTIHASH = /^Qm[P-Za-e][1-9A-HJ-NP-Za-km-z]{43}$/
 const SHA256 = { code: 0x12, size: 32 }
-/** Each hash function of a list slows down every lookup. */
+/** Maximum number of hash functions in a list. Each one slows down every lookup. */
 const MAX_HASH_FUNCTIONS = 16
 
 export type Verdict = 'deny' | 'allow'
@@ -31,7 +31,7 @@ export class RuleSet {
   #hasLegacyHashes = false
   #size = 0
 
-  /** Number of rules, including those that later rules override. */
+  /** Number of rules, including rules that later rules override. */
   get size(): number {
     return this.#size
   }
@@ -52,7 +52,7 @@ export class RuleSet {
     // Kubo also accepts the signs of earlier drafts.
     const isNegated = '!+-'.includes(item.charAt(0))
     const rule = isNegated ? item.slice(1) : item
-    const rank = (this.#size + 1) * 2 + Number(isNegated)
+    const rank = (this.#size + 1) * 2 + (isNegated ? 1 : 0)
     const problem = rule.startsWith('//') ? this.#addDoubleHash(rule.slice(2), rank) : this.#addPath(rule, rank)
     if (problem === undefined) this.#size++
     return problem
@@ -99,7 +99,7 @@ export class RuleSet {
     if (!LEGACY_HASH.test(text)) return this.#addModernHash(text, rank)
     this.#hasLegacyHashes = true
     this.#ranks.set(text.toLowerCase(), rank)
-    // Text that is valid in both forms counts as both. Base58 has no 0.
+    // Text that is valid in both forms counts as both. The base58 alphabet lacks the digit 0.
     if (!text.includes('0')) this.#addModernHash(text, rank)
     return undefined
   }

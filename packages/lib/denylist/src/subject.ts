@@ -8,14 +8,14 @@ import { decode as decodeDigest } from 'multiformats/hashes/digest'
 /** The codecs `raw`, `dag-pb`, `dag-cbor` and `dag-json`. */
 export const COMMON_CODECS: readonly number[] = [0x55, 0x70, 0x71, 0x0129]
 
-/** Decoding takes quadratic time in some bases. */
+/** Maximum length of a root, because decoding takes quadratic time in some bases. */
 const MAX_ROOT_LENGTH = 2048
 const LIBP2P_KEY = 0x72
 const BASES = new Map(Object.values(bases).map((base) => [base.prefix as string, base]))
 
 /** The start of a content path, in the forms that rules use. */
 export interface Root {
-  /** The same for all spellings. Its characters are bytes. */
+  /** Lookup key, which is the same for all spellings. Its characters are bytes. */
   key: string
   /** Input of the modern double hash. */
   modern(): string
@@ -54,8 +54,8 @@ export function keyOfMultihash(multihash: Uint8Array, namespace = 'ipfs'): strin
 }
 
 /**
- * Returns the multihash of a CID in any base, or of a multihash in base58btc, or undefined for other text. Avoids `CID.parse`,
- * whose cache dominates the time and memory for a large list.
+ * Returns the multihash of a CID in any base, or of a multihash in base58btc, or undefined for other text. Avoids
+ * `CID.parse`, whose cache dominates the time and memory for a large list.
  */
 export function parseMultihash(text: string): Uint8Array | undefined {
   return multihashOfCidV1(text) ?? parseBase58Multihash(text)?.bytes

@@ -44,7 +44,7 @@ export class GroupEncoder {
    * Adds a block, whose bytes must not change afterwards.
    *
    * @param isRoot - true to store the block in replicas
-   * @returns the blocks to store, none if the group has the block already; undefined if the group is full
+   * @returns the blocks to store, none if the group already contains the block; undefined if the group is full
    */
   put(block: Block, isRoot: boolean): ShardBlock[] | undefined {
     const key = blockKey(block.cid)
@@ -75,7 +75,7 @@ export class GroupEncoder {
     const shards: CID[] = []
     for (const [index, list] of this.#lists.entries()) {
       const node = shardNode({ code: this.#code, group, index }, list)
-      // The index shard has the nodes of all others.
+      // The index shard includes the nodes of all other shards.
       if (index < last) yield this.#place(last, node)
       yield { shard: index, block: withPin(node, true) }
       shards.push(node.cid)
@@ -130,7 +130,7 @@ export class GroupEncoder {
   }
 }
 
-/** True if the block may have links. */
+/** True if the block may contain links. */
 function hasLinks(block: Block): boolean {
   const { code } = block.cid
   // A dag-pb node starts with its links.

@@ -7,28 +7,31 @@ import type { ShardList } from './shard-list.ts'
 
 /** A block with its place in a group. */
 export interface PlacedBlock {
-  /** Has the raw codec. */
+  /** CID of the block, with the raw codec. */
   readonly cid: CID
   readonly shard: number
   /** Index of the block in the list of its shard. */
   readonly position: number
 }
 
-/** Tells which blocks a group cannot have, in 4 bytes for each of its blocks. */
+/** Rules out blocks that are not in a group. Takes 4 bytes for each block of the group. */
 export class GroupFilter {
-  /** In ascending order. */
+  /** The keys of the blocks, in ascending order. */
   readonly keys: Uint32Array
 
   constructor(keys: Uint32Array) {
     this.keys = keys
   }
 
-  /** The key of a block. It has the random seed of this process, so the author of a group cannot choose collisions. */
+  /**
+   * The key of a block. It depends on the random seed of this process, so the author of a group cannot choose
+   * collisions.
+   */
   static keyOf(multihash: Uint8Array): number {
     return fingerprint(multihash)[1]
   }
 
-  /** False if the group lacks the block. With 16,384 blocks, it is true for one in 260,000 of the others. */
+  /** Returns false only if the group lacks the block. With 16,384 blocks, the false positive rate is one in 260,000. */
   mayHave(key: number): boolean {
     return this.keys[countUpTo(this.keys, key) - 1] === key
   }
@@ -37,7 +40,8 @@ export class GroupFilter {
 /**
  * Finds the blocks of a group by their CIDs, in about 70 bytes for each. It is immutable, so all readers can share it.
  *
- * Each block has a *rank*: first the data blocks in the order of the add, then the parity blocks, and last those of the index shard.
+ * Each block has a *rank*: first the data blocks in the order of the add, then the parity blocks, and last the blocks
+ * of the index shard.
  */
 export class GroupLayout {
   /** The lists of the data and parity shards. */
@@ -83,12 +87,15 @@ export class GroupLayout {
     this.filter = new GroupFilter(this.#ranks.map((rank) => keys[rank] ?? 0))
   }
 
-  /** Bytes of memory, approximately. */
+  /** Approximate memory usage, in bytes. */
   get byteLength(): number {
     return this.#allLists.reduce((sum, list) => sum + list.byteLength + 14 * list.length, 0)
   }
 
-  /** @returns the highest rank of the block, so that of the index shard if it has a copy; undefined if the group lacks it */
+  /**
+   * @returns the highest rank of the block, which is its rank in the index shard if that shard stores a copy; undefined
+   *   if the group lacks the block
+   */
   rankOf({ multihash: { bytes } }: CID): number | undefined {
     const key = GroupFilter.keyOf(bytes)
     const { keys } = this.filter
@@ -99,13 +106,13 @@ export class GroupLayout {
     return undefined
   }
 
-  /** @throws RangeError if no block has the rank */
+  /** @throws RangeError if the rank is out of range */
   blockAt(rank: number): PlacedBlock {
     const position = this.#positions[rank] ?? 0
     return { cid: this.#listAt(rank).cidAt(position), shard: this.#shards[rank] ?? 0, position }
   }
 
-  /** Bytes of a block. @throws RangeError if no block has the rank */
+  /** Size of a block in bytes. @throws RangeError if the rank is out of range */
   sizeAt(rank: number): number {
     return this.#listAt(rank).sizeOf(this.#positions[rank] ?? 0)
   }

@@ -27,7 +27,7 @@ export interface GroupIndex {
  * Reads the index shard of a group.
  *
  * @param indexShard - the last shard of the group in the manifest, to which the pins of the others refer
- * @throws ClusterError `ERR_BAD_ENCODING` if it is no index shard, and errors of `getBlock`
+ * @throws ClusterError `ERR_BAD_ENCODING` if the node is not an index shard, and errors of `getBlock`
  */
 export async function readIndex(indexShard: CID, getBlock: GetBlock, options: AbortOptions = {}): Promise<GroupIndex> {
   const { code, group, index, list } = await readShard(indexShard, getBlock, options)

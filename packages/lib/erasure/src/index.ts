@@ -1,9 +1,9 @@
 /**
  * @packageDocumentation
  *
- * Reed-Solomon codes for DAGs. Content survives the loss of some peers, and takes less space than replicas of it. The DAG
- * stays the same: its blocks are distributed over data shards, from which parity shards are computed. A shard is a node
- * that links to its blocks, so that any IPFS node can pin it, and a manifest links to the shards
+ * Reed-Solomon codes for DAGs. Content survives the loss of some peers, and takes less space than replicas of it. The
+ * DAG stays the same: its blocks are distributed over data shards, from which parity shards are computed. A shard is a
+ * node that links to its blocks, so that any IPFS node can pin it, and a manifest links to the shards
  * (docs/dev/decisions/0025-erasure-coding.md).
  *
  * This package does no I/O. Callers store the blocks that an encoder yields, and pass functions that read blocks.
@@ -11,7 +11,9 @@
  * @example
  * const code = { data: 4, parity: 2 }
  * const encoder = new ErasureEncoder({ code })
- * for (const block of blocks) for (const { group, shard, block: stored } of encoder.put(block)) store(group, shard, stored)
+ * for (const block of blocks) {
+ *   for (const { group, shard, block: stored } of encoder.put(block)) store(group, shard, stored)
+ * }
  * for (const { group, shard, block } of encoder.finish()) store(group, shard, block)
  * const { groups } = decodeManifest(encoder.manifest().data)
  *
@@ -20,7 +22,9 @@
  * const lists = await readLists(index, getBlock)
  * const { rebuild, read: sources } = planRepair(code, ['healthy', 'lost', 'healthy', 'healthy', 'healthy', 'healthy'])
  * const wanted = rebuild.map((shard) => ({ shard, first: 0, end: lists[shard].length }))
- * for await (const { shard, block } of rebuildBlocks({ code, lists, wanted, sources, readBlock })) store(0, shard, block)
+ * for await (const { shard, block } of rebuildBlocks({ code, lists, wanted, sources, readBlock })) {
+ *   store(0, shard, block)
+ * }
  */
 export { DEFAULT_SHARD_SIZE, ERASURE_FORMAT, MAX_SHARDS } from './defaults.ts'
 export { ErasureEncoder } from './erasure-encoder.ts'

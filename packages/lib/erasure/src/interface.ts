@@ -6,7 +6,7 @@ export type { ErasureCode } from '@ipfs-cluster/api'
 export interface ShardBlock {
   /** Index of the shard in its group: data shards, then parity shards, then the index shard. */
   readonly shard: number
-  /** The last block of a shard is its node, which has `pin` set. */
+  /** The block. The last block of a shard is the shard's node, with `pin` set. */
   readonly block: Block
 }
 

@@ -134,7 +134,7 @@ function gap(from: number, to: number): Section[] {
   }))
 }
 
-/** Empty blocks, such as that of an empty file, are rebuilt without reading other shards. */
+/** Rebuilds the empty blocks of a range, such as the block of an empty file, without reading other shards. */
 function emptyBlocks(range: OpenRange): ShardBlock[] {
   const empty = positions(range.first, range.end).filter((position) => range.list.sizeOf(position) === 0)
   return empty.map((position) => rebuiltBlock(range, position, new Uint8Array()))

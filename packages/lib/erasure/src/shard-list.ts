@@ -3,8 +3,8 @@ import * as raw from 'multiformats/codecs/raw'
 import * as Digest from 'multiformats/hashes/digest'
 
 /**
- * The blocks of a shard. The content of the shard is the concatenation of their bytes. The list packs their multihashes into one
- * buffer, because CID objects take ten times as much memory.
+ * The blocks of a shard. The content of the shard is the concatenation of their bytes. The list packs their multihashes
+ * into one buffer, because CID objects take ten times as much memory.
  */
 export class ShardList {
   #hashes: Uint8Array
@@ -28,7 +28,7 @@ export class ShardList {
     return this.#ends.at(-1) ?? 0
   }
 
-  /** Bytes of memory, approximately. */
+  /** Approximate memory usage, in bytes. */
   get byteLength(): number {
     return this.#hashes.length + 20 * this.length
   }

@@ -10,8 +10,8 @@ import { ShardList } from './shard-list.ts'
 export interface ShardPosition {
   readonly code: ErasureCode
   /**
-   * Salted digest of the content of the group. Shards with the same blocks, such as data and parity of zeros, need different
-   * CIDs, since a CID has one pin and so one set of peers.
+   * Salted digest of the content of the group. Shards with the same blocks, such as data and parity of zeros, need
+   * different CIDs, since each CID maps to one pin and so to one set of peers.
    */
   readonly group: Uint8Array
   /** Index of the shard in the group: data shards, then parity shards, then the index shard. */
@@ -36,7 +36,7 @@ export function shardNode({ code, group, index }: ShardPosition, list: ShardList
  * @throws ClusterError `ERR_BAD_ENCODING`, `ERR_ERASURE_FORMAT` for a newer version
  */
 export function parseShardNode(data: Uint8Array): ShardPosition & { list: ShardList } {
-  // A peer repairs a shard without the manifest. Only the shards of later formats have a number.
+  // A peer repairs a shard without the manifest. Only the shards of later formats store a version number.
   const { version = 1, code: values, group, index, blocks, sizes } = decodeMap(data)
   checkVersion(version)
   const code = isMap(values) ? { data: values.data, parity: values.parity } : undefined

@@ -16,7 +16,7 @@ export class DataFile implements Disposable {
   #window: Buffer = Buffer.alloc(0)
   #start = 0
 
-  /** @throws UnreadableDatastoreError if it is missing */
+  /** @throws UnreadableDatastoreError if the file is missing */
   constructor(path: string) {
     this.name = basename(path)
     try {

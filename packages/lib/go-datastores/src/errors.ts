@@ -1,5 +1,6 @@
 /**
- * A datastore cannot be read completely, so none of its data may be used. The message names the file and the problem.
+ * Thrown if a datastore cannot be read completely, so none of its data may be used. The message names the file and the
+ * problem.
  */
 export class UnreadableDatastoreError extends Error {
   override readonly name = 'UnreadableDatastoreError'
@@ -25,9 +26,7 @@ export function unsupported(file: string, feature: string): never {
   throw new UnreadableDatastoreError('unsupported', `${file}: unsupported: ${feature}`)
 }
 
-/**
- * Runs a decoder, and converts its RangeErrors, which it throws at the end of the bytes, to those of a damaged file.
- */
+/** Runs a decoder. Converts the RangeError that it throws at the end of the bytes to the error for a damaged file. */
 export function decoding<T>(file: string, decode: () => T): T {
   try {
     return decode()

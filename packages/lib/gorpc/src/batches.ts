@@ -26,7 +26,7 @@ export async function* batches(source: AsyncIterable<Uint8Array>): AsyncGenerato
       if (next?.done === true) return
     }
   } finally {
-    // Not awaited, since the source may hang; it ends with its next item.
+    // The return is not awaited, since the source may hang. The source ends with its next item.
     void Promise.resolve(iterator.return?.()).catch(() => {})
   }
 }

@@ -23,7 +23,7 @@ export interface RpcClientComponents {
   network: RpcNetwork
   /** Handlers for calls of this peer to itself. */
   services?: Iterable<ServedService>
-  /** Absent: calls do not tell other peers which trace they belong to. */
+  /** If absent, calls do not propagate their trace to other peers. */
   tracer?: Tracer | undefined
 }
 
@@ -194,7 +194,7 @@ export class StreamRpcClient implements RpcClient {
   }
 }
 
-/** Checks the headers of a response. Those without an error are all identical, so only the first one is decoded. */
+/** Checks the headers of a response. Headers without an error are all identical, so only the first one is decoded. */
 class SuccessHeaders {
   #known: Uint8Array | undefined
 

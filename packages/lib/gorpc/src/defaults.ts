@@ -5,7 +5,7 @@ import type { MethodName } from './service.ts'
  */
 export const RPC_PROTOCOL = '/ipfscluster/1.0/rpc'
 
-/** The same for methods that the Go release does not have, used only with peers that support it. */
+/** Protocol for the methods that the Go release lacks, used only with peers that support it. */
 export const EXTENSION_PROTOCOL = '/ipfscluster-ts/rpc/1.0.0'
 
 /** Limits of the server. Times are in milliseconds. */
@@ -31,13 +31,14 @@ export interface RpcServerInit {
    */
   maxCallsPerUntrustedPeer?: number
   /**
-   * Concurrent calls of all untrusted peers together. Beyond, the peer with the most calls loses its oldest.
+   * Concurrent calls of all untrusted peers together. Above the limit, the peer with the most calls loses its oldest
+   * call.
    *
    * @default 256
    */
   maxUntrustedCalls?: number
   /**
-   * Largest argument in bytes. Blocks may have 2 MiB.
+   * Largest argument in bytes. A block can be 2 MiB.
    *
    * @default 16_777_216
    */
@@ -93,13 +94,13 @@ export interface RpcClientInit {
   /** @default RPC_PROTOCOL */
   protocol?: string
   /**
-   * Largest reply in bytes. The longest ones list what a garbage collection removed.
+   * Largest reply in bytes. The longest replies list the blocks that a garbage collection removed.
    *
    * @default 67_108_864
    */
   maxReplyBytes?: number
   /**
-   * Returns the bytes that all replies of a streaming call may have together. Called for each call.
+   * Returns the maximum total bytes of the replies of a streaming call. Called for each call.
    *
    * @default no limit
    */

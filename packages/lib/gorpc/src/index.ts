@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * Calls between libp2p peers, compatible with go-libp2p-gorpc: one stream per call, msgpack encoding, and a policy for
- * each method that says who may call it. A method is declared once, for client and server.
+ * each method that defines who may call it. A method is declared once, for client and server.
  *
  * @example
  * const Clock = defineService('Clock', { Now: unary(empty, text, 'open') })
@@ -46,8 +46,8 @@ export function rpcServer(init: RpcServerInit = {}): (components: RpcServerCompo
 }
 
 /**
- * A network whose streams are kept open from one call to the next, with peers that support it. Give it to client and
- * server in place of the other one.
+ * A network whose streams are kept open from one call to the next, with peers that support it. Pass it to client and
+ * server in place of the network that it wraps.
  */
 export function persistentNetwork(components: PersistentNetworkComponents): RpcNetwork {
   return new PersistentNetwork(components)

@@ -20,7 +20,7 @@ export interface RpcNetwork {
    */
   handle(protocol: string, handler: (stream: ByteStream, peer: PeerId) => void): Promise<() => Promise<void>>
 
-  /** True if a peer is known to be of this implementation. Absent: unknown for all peers. */
+  /** True if a peer is known to run this implementation. If the method is absent, no peer is assumed to. */
   isExtended?(peer: PeerId): boolean
 }
 
@@ -29,7 +29,7 @@ export interface RpcNetwork {
  * network, codec and policy.
  *
  * All calls throw ClusterError: `ERR_PEER_UNREACHABLE` if the peer cannot be reached, `ERR_NOT_TRUSTED` if it refuses
- * the call, `ERR_RPC_REMOTE` with the peer's message if the method failed, `ERR_RPC_SERVER` if the peer does not know
+ * the call, `ERR_RPC_REMOTE` with the peer's message if the method failed, `ERR_RPC_SERVER` if the peer does not serve
  * the method or cannot decode the argument, and `ERR_STREAM` or `ERR_BAD_ENCODING` if the response is incomplete or
  * malformed. Aborting throws the signal's reason and cancels the remote handler.
  */

@@ -13,7 +13,7 @@ import { ErrorType, MAX_REQUEST_HEADER_BYTES, requestHeaderMsgpack } from './hea
 import type { RpcMethod } from './service.ts'
 import { decodeValue, ValueReader } from './value-reader.ts'
 
-/** Shared by all calls of a server. */
+/** The components that all calls of a server share. */
 export interface ServerCallComponents {
   log: Logger
   endpoints: Endpoints
@@ -93,7 +93,7 @@ export class ServerCall {
       this.#id = id
       this.#traceparent = traceparent
     } catch (err) {
-      // Like the Go release, which continues with an empty header and thus sends a second error.
+      // The call continues with an empty header and thus sends a second error, as in the Go release.
       const isMalformed = err instanceof ClusterError && err.code === 'ERR_BAD_ENCODING'
       const error = `error reading service ID: ${isMalformed ? NO_HEADER : messageOf(err)}`
       await this.#respond(encodeError({ id: this.#id, error, errorType: ErrorType.SERVER }))
@@ -110,7 +110,10 @@ export class ServerCall {
     return endpoint
   }
 
-  /** Repeated for each argument and batch of replies: the caller may be revoked during the call. */
+  /**
+   * Throws unless the caller may call the method. Runs again for each argument and batch of replies, because the caller
+   * may be revoked during the call.
+   */
   #authorize(method: RpcMethod): void {
     if (this.#components.isAllowed(method, this.#caller)) return
     const name = `${method.service}.${method.method}`

@@ -18,7 +18,7 @@ export interface RpcServerComponents {
   services: Iterable<ServedService>
   /** True if that peer may call methods for trusted peers. */
   isTrusted(peer: PeerId): boolean
-  /** Absent: calls are not traced. */
+  /** If absent, calls are not traced. */
   tracer?: Tracer | undefined
 }
 

@@ -5,7 +5,7 @@ import * as msgpack from './msgpack/index.ts'
 /** An encoded value. */
 export interface RawValue {
   bytes: Uint8Array
-  /** Its offset in the stream. */
+  /** The offset of the value in the stream. */
   position: number
 }
 
@@ -16,7 +16,7 @@ export class ValueReader {
   readonly #maxTotal: number
   #position = 0
 
-  /** @param maxTotal - bytes of all values together */
+  /** @param maxTotal - maximum bytes of all values together */
   constructor(stream: ByteStream, maxTotal = Infinity) {
     this.#maxTotal = maxTotal
     this.#chunks = stream[Symbol.asyncIterator]()
@@ -55,7 +55,11 @@ export class ValueReader {
     return { bytes, position }
   }
 
-  /** Reads raw bytes between two values, in chunks. @throws ClusterError `ERR_STREAM` if the stream has fewer */
+  /**
+   * Reads raw bytes between two values, in chunks.
+   *
+   * @throws ClusterError `ERR_STREAM` if the stream ends before `size` bytes
+   */
   async *take(size: number): AsyncGenerator<Uint8Array, void, undefined> {
     let left = size
     let chunk = this.#framer.rest()

@@ -68,7 +68,8 @@ beforeAll(async () => {
           let size = 0
           for await (const block of blocks) {
             await gate
-            stored = size += block.length
+            size += block.length
+            stored = size
           }
           yield size
         }

@@ -12,7 +12,7 @@ const Kind = { DELETE: 0, PUT: 1 } as const
 /** One change of a database. */
 export interface Entry {
   readonly key: Uint8Array
-  /** Absent: the key was deleted. */
+  /** Absent if the key was deleted. */
   readonly value?: Uint8Array
   /** The change with the highest number is the current one. */
   readonly sequence: bigint

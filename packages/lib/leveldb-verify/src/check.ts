@@ -10,7 +10,7 @@ import { checkTable } from './table.ts'
 
 /** Result for one file. */
 export interface CheckedFile {
-  /** Its name in the directory. */
+  /** The name of the file in the directory. */
   readonly name: string
   /** Bytes that were read. */
   readonly size: number
@@ -31,8 +31,8 @@ const DATA_FILE = /^(\d+\.(ldb|sst|log)|MANIFEST-\d+)$/
 
 /**
  * Verifies the checksums of the files that the manifest of a LevelDB directory names. Two files at a time are held in memory:
- * tables have some 2 MiB, logs the size of the write buffer. The database may be open; pause between two files to limit
- * the load.
+ * a table takes about 2 MiB, and a log up to the size of the write buffer. The database may be open; pause between two
+ * files to limit the load.
  *
  * A partial record at the end of a log and tables that the manifest does not name are left by a killed process, and are no
  * damage.
@@ -49,7 +49,7 @@ export async function* checkDirectory(location: string, options: CheckOptions = 
   }
   for await (const file of readFiles(location, filesOf(version, found, options))) {
     const damage = file.damage ?? damageIn(file, version)
-    // A compaction may have deleted it since.
+    // A compaction may have deleted the file since the manifest was read.
     if (damage !== undefined && !(await isInUse(location, file.name, options))) continue
     yield { name: file.name, size: file.bytes.length, ...(damage !== undefined && { damage }) }
   }
@@ -57,7 +57,7 @@ export async function* checkDirectory(location: string, options: CheckOptions = 
 
 interface ReadFile {
   name: string
-  /** Valid until the next file but one is read. Empty if the file cannot be read. */
+  /** The content, valid until the second file after this one is read. Empty if the file cannot be read. */
   bytes: Uint8Array
   damage?: string
 }

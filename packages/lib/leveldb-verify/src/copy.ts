@@ -38,7 +38,7 @@ async function copyTable(path: string, to: string, options: CopyOptions): Promis
     const copy = join(to, basename(path))
     await link(path, copy)
       .catch(async () => writeFile(copy, await readFile(path), { flush: true }))
-      // An open database may have deleted it.
+      // An open database may have deleted the table.
       .catch(damageOf)
     return
   }
@@ -58,7 +58,7 @@ async function copyLog(path: string, to: string, options: CopyOptions): Promise<
   await writeFile(join(to, basename(path)), makeLog([...records, ...proven]))
 }
 
-/** With the lowest sequence number: any intact change of the same key is preferred. */
+/** Encodes the proven entries with the lowest sequence number, so that any intact change of the same key wins. */
 function* provenBatches(entries: Iterable<Entry>, options: CopyOptions): Generator<Uint8Array> {
   for (const { key, value } of entries) {
     if (value !== undefined && options.isProven?.(key, value) === true) yield batchOf({ key, value, sequence: 1n })

@@ -16,7 +16,7 @@ export class FileBuffer {
     const file = openSync(path, 'r')
     try {
       const { size } = fstatSync(file)
-      // Leaves space for the other tables, whose sizes differ by a block.
+      // The margin leaves space for the other tables, whose sizes differ by a block.
       if (size > this.#memory.length) this.#memory = Buffer.allocUnsafeSlow(Math.ceil(size * 1.25))
       let length = 0
       while (length < size) {

@@ -67,7 +67,7 @@ function* fragmentsOf(bytes: Uint8Array): Generator<Fragment> {
     const next = nextFragment(bytes, at)
     if (next === undefined && isTornEnd(bytes, at)) return
     const end = next ?? bytes.length
-    // Its length is intact if another fragment, or the end of the log, follows.
+    // The length of the fragment is intact if another fragment, or the end of the log, follows.
     const isKnown = fragment !== undefined && skipPadding(fragment.end) === end
     yield isKnown ? fragment : { kind: Kind.UNKNOWN, payload: bytes.subarray(at, end), end, isIntact: false }
     at = end

@@ -30,7 +30,7 @@ export function readManifest(bytes: Uint8Array): Version {
   const { records, damaged } = readLog(bytes)
   if (damaged > 0) throw new Error(`${damaged} bytes do not match their checksums`)
   if (records.length === 0) throw new Error('the manifest is empty')
-  /** Keyed by `level/number`: one edit deletes and adds a table that moves to another level. */
+  /** Table sizes by `level/number`, because one edit deletes and adds a table that moves to another level. */
   const tables = new Map<string, number>()
   let log = 0
   for (const record of records) {
@@ -40,7 +40,7 @@ export function readManifest(bytes: Uint8Array): Version {
   return { tables: new Map(Array.from(tables, ([place, size]) => [Number(place.split('/')[1]), size])), log }
 }
 
-/** @returns the log number, if the field has it */
+/** @returns the log number, if the field contains one */
 function applyField(reader: ByteReader, tables: Map<string, number>): number | undefined {
   const tag = reader.varint()
   switch (tag) {

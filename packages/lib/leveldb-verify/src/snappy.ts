@@ -7,7 +7,7 @@ const MAX_SIZE = 256 * 1024 * 1024
 const LITERAL = 0
 const NEAR_COPY = 1
 
-/** Length from which on that of a literal follows its tag, in one to four bytes. */
+/** A length field of this value or more means that the length of the literal follows its tag, in one to four bytes. */
 const LONG_LITERAL = 60
 
 /**
@@ -19,7 +19,7 @@ export function unsnappy(compressed: Uint8Array): Uint8Array {
   const out = new Uint8Array(Math.min(reader.varint(), MAX_SIZE))
   let from = reader.at
   let to = 0
-  // Makes no objects for the elements, of which a block has thousands: that would take as long again.
+  // The loop creates no objects for the elements. A block contains thousands, and objects would double the time.
   while (from < compressed.length) {
     const tag = compressed[from++] ?? 0
     const width = operandWidth(tag)

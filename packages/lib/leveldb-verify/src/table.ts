@@ -138,14 +138,14 @@ function endOfEntries(block: Uint8Array): number {
   return end
 }
 
-/** Values of a block that refers to others. Its keys, which take most of the time, are skipped. */
+/** Reads the handles in an index block. Skips the keys, which would take most of the time. */
 function handlesOf(block: Uint8Array): Handle[] {
   const handles: Handle[] = []
   const reader = new ByteReader(block.subarray(0, endOfEntries(block)))
   while (!reader.isAtEnd) {
     reader.varint()
     const own = reader.varint()
-    // The length of the value, which is a handle.
+    // Skip the length of the value, which is a handle.
     reader.varint()
     reader.skip(own)
     handles.push(nextHandle(reader))

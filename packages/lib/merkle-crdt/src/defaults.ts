@@ -2,8 +2,8 @@
 export const DEFAULT_NAMESPACE = '/c'
 
 /**
- * Milliseconds between rebroadcasts of heads that no replica has announced meanwhile. Shorter brings new replicas up
- * sooner.
+ * Milliseconds between rebroadcasts of heads that no replica has announced meanwhile. A shorter interval brings new
+ * replicas up to date sooner.
  */
 export const DEFAULT_REBROADCAST_INTERVAL = 60_000
 
@@ -28,19 +28,19 @@ export const MAX_LOADED_DELTA_SIZE = MAX_DELTA_SIZE / 4
 /** Bytes of changes in one commit. Its writes may occupy several times as much memory. */
 export const MAX_GROUP_SIZE = MAX_DELTA_SIZE
 
-/** Changes that wait for the current commit; callers with more wait as well. */
+/** Maximum number of changes that wait for the current commit. Further callers wait for capacity. */
 export const MAX_WAITING_CHANGES = 10_000
 
 /**
- * Milliseconds that a commit waits at most for changes of clients whose last ones were just committed, if they are many. Every
- * other replica merges each commit: with 32 clients, fewer and larger ones save a sixth of the CPU time of all.
+ * Maximum milliseconds that a commit waits for the clients of the previous commit, if they are many. Every other
+ * replica merges each commit: with 32 clients, fewer and larger commits save a sixth of the CPU time of all replicas.
  */
 export const MAX_COALESCE_TIME = 5
 
 /** Milliseconds to fetch a block before it counts as missing. */
 export const FETCH_TIMEOUT = 120_000
 
-/** The same, in milliseconds, while other blocks wait for a slot. */
+/** Milliseconds to fetch a block while other blocks wait for a slot. */
 export const CONTENDED_FETCH_TIMEOUT = 10_000
 
 /** Concurrent fetches: of announced heads, of blocks below them, and retries. Each may hold up to 2 MiB. */
@@ -49,7 +49,10 @@ export const MAX_FETCHES = { head: 24, link: 48, retry: 8 } as const
 /** Concurrent fetches of heads announced by one peer, and of blocks below them. */
 export const MAX_FETCHES_PER_PEER = { head: 8, link: 16 } as const
 
-/** CIDs of either kind in the request for a range, and heads in a response. There are as many heads as writers. */
+/**
+ * Maximum number of wanted CIDs and of known CIDs in a range request, and of heads in a response. There are as many
+ * heads as writers.
+ */
 export const MAX_CIDS = 512
 
 /** Milliseconds without progress after which blocks of a range are also requested from other peers. */
@@ -58,39 +61,45 @@ export const RANGE_STALL_TIMEOUT = 2000
 /** Milliseconds for which a peer is not asked for a range after a failure, or a response without new blocks. */
 export const PROVIDER_COOLDOWN = 30_000
 
-/** Maximum number of single blocks by which a peer ends that pause early. */
+/** Maximum number of single blocks that a peer must provide to end its {@link PROVIDER_COOLDOWN} early. */
 export const MAX_SINGLE_BLOCKS = 64
 
-/** Milliseconds between attempts to get missing blocks that no peer has. */
+/** Milliseconds between attempts to get missing blocks that no peer provides. */
 export const RETRY_PAUSE = { initial: 10_000, max: 600_000 } as const
 
-/** Blocks, and bytes of them, that are merged in one write at most. */
+/** Maximum number of blocks, and of their bytes, that are merged in one write. */
 export const MAX_MERGED_BLOCKS = 256
 export const MAX_MERGED_SIZE = MAX_DELTA_SIZE
 
 /**
- * Changes of keys that are merged in one write, unless a single block has more. A change of this replica waits for that
- * write, some 0.05 ms for each.
+ * Maximum number of key changes that are merged in one write, unless a single block contains more. A change of this
+ * replica waits for that write, about 0.05 ms per merged change.
  */
 export const MAX_MERGED_CHANGES = 1000
 
 /**
  * Changes that are processed before other tasks get a turn of the event loop, since a delta of another replica may
- * have tens of thousands: the limit for each call of the hooks, and for a commit without breaks.
+ * contain tens of thousands: the limit for each call of the hooks, and for a commit without breaks.
  */
 export const MAX_CHANGES_PER_TURN = 500
 
 /**
- * Received blocks, and bytes of them, that may wait to be merged: enough for the next write while one is running. Beyond,
- * ranges are not read, and pushed blocks are fetched later.
+ * Received blocks, and bytes of them, that may wait to be merged: enough for the next write while one is running. Above
+ * the limit, ranges are not read, and pushed blocks are fetched later.
  */
 export const MAX_BUFFERED_BLOCKS = 2 * MAX_MERGED_BLOCKS
 export const MAX_BUFFERED_SIZE = 2 * MAX_MERGED_SIZE
 
-/** Announced heads that wait to be fetched. Beyond, the oldest are dropped: they are rebroadcast. */
+/**
+ * Maximum number of announced heads that wait to be fetched. Above it the oldest are dropped, since peers rebroadcast
+ * them.
+ */
 export const MAX_WAITING_HEADS = 1024
 
-/** Heads that are remembered as announced between two rebroadcasts. Beyond, some are sent redundantly. */
+/**
+ * Maximum number of heads that are tracked as announced between two rebroadcasts. Above it, some heads are sent
+ * redundantly.
+ */
 export const MAX_SEEN_HEADS = 4096
 
 /** Milliseconds between progress lines of a long sync, and the fewest changes for which its end is logged. */
@@ -100,7 +109,7 @@ export const MIN_LOGGED_CHANGES = 100
 /** Milliseconds that a starting replica waits for another one to announce its heads. */
 export const FIRST_HEADS_TIMEOUT = 5000
 
-/** Damaged blocks in the repair queue. Further ones are found again by the next check. */
+/** Maximum number of damaged blocks in the repair queue. The next check finds further ones again. */
 export const MAX_DAMAGED = 4096
 
 /** Concurrent repairs of damaged blocks, and milliseconds for each. */
@@ -137,18 +146,18 @@ export const NEW_SUBSCRIBER_INTERVAL = 1500
 export const NEW_SUBSCRIBER_REBROADCASTS = 2
 
 /**
- * Links in a delta block: one for each head at the time. Missing links are kept in memory, so a block of invented links
- * must be refused. There are as many heads as replicas that write concurrently.
+ * Maximum number of links in a delta block: one for each head at the time. Missing links are kept in memory, so a block
+ * of invented links must be refused. There are as many heads as replicas that write concurrently.
  */
 export const MAX_LINKS = 4096
 
 /**
- * Greatest height. Greater ones are read as this one, so that a peer that claims an absurd height cannot make all later
- * changes impossible.
+ * Maximum height. A greater height is read as this one, so that a peer that claims an absurd height cannot make all
+ * later changes impossible.
  */
 export const MAX_HEIGHT = 2 ** 52
 
-/** Log lines a minute about invalid messages of other peers, who may send any number of them. */
+/** Maximum log lines per minute about invalid messages of other peers, which may send any number of them. */
 export const MAX_WARNINGS_PER_MINUTE = 20
 
 /** Bytes of missing blocks that an untrusted peer has to send per {@link RANGE_STALL_TIMEOUT}, or its range is hedged. */

@@ -22,7 +22,7 @@
  * const [a, b] = [await startReplica(), await startReplica()]
  * await a.set.put('greeting', Buffer.from('hello'))
  * await b.set.put('name', Buffer.from('world'))
- * // Both have both entries soon after.
+ * // Soon after the dial, both replicas contain both entries.
  * await a.libp2p.dial(b.libp2p.getMultiaddrs())
  */
 import { PeerDeltaExchange } from './exchange/delta-exchange.ts'

@@ -41,8 +41,8 @@ export interface SetHooks {
 /** Options of a change. */
 export interface ChangeOptions extends AbortOptions {
   /**
-   * Resolve only when the change is synced to disk. Otherwise it survives a killed process, but a power failure may lose
-   * it until the next synced change.
+   * If true, the call resolves only when the change is synced to disk. If false, the change survives a killed process,
+   * but a power failure may lose it until the next synced change.
    *
    * @default true
    */
@@ -58,7 +58,7 @@ export interface MerkleCrdtInit {
    */
   namespace?: string
   /**
-   * True if the peer may change the set of this replica. Heads that others announce are ignored.
+   * True if the peer may change the set of this replica. Heads that untrusted peers announce are ignored.
    *
    * @default every peer
    */
@@ -85,14 +85,14 @@ export interface MerkleCrdtInit {
    */
   history?: number
   /**
-   * Set if other replicas do not depend on this one. It then deletes old blocks even if no archive has them.
+   * Set if other replicas do not depend on this one. It then deletes old blocks even if no archive stores them.
    *
    * @default false
    */
   isFollower?: boolean
   /**
    * True if a peer is expected to return after it disconnects. While a Go replica or an archive is connected or a member,
-   * blocks are deleted only if an archive has them.
+   * blocks are deleted only if an archive stores them.
    *
    * @default every peer
    */
@@ -112,11 +112,11 @@ export interface MerkleCrdtComponents {
   /** Must be open while the replica runs. */
   datastore: Datastore
   logger: ComponentLogger
-  /** Absent: heads are neither announced nor received by broadcast. */
+  /** If absent, heads are neither announced nor received by broadcast. */
   broadcaster?: Broadcaster
-  /** Absent: blocks of other peers are unavailable. */
+  /** If absent, blocks of other peers are unavailable. */
   deltas?: DeltaSource
-  /** Absent: the entries are only counted. */
+  /** If absent, the entries are only counted. */
   index?: SetIndex
   hooks?: SetHooks
 }

@@ -7,13 +7,13 @@ export interface LogTexts {
    */
   readonly entries: string
   /**
-   * Instructions for getting back what no other replica has, as the end of a sentence.
+   * Instructions for recovering entries that no other replica stores, as the end of a sentence.
    *
    * @default 'restore a backup'
    */
   readonly restore: string
   /**
-   * Sentence about what an operator can do while changes are missing that no connected peer has.
+   * Advice for the operator, as a sentence, while changes are missing that no connected peer stores.
    *
    * @default ''
    */

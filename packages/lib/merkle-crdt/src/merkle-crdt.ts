@@ -37,7 +37,7 @@ import { ProgressMeter } from './sync/progress.ts'
 import type { SyncProgress } from './sync/progress.ts'
 import { Replication } from './sync/replication.ts'
 
-/** A replica of the set, which merges its changes with those of the others. */
+/** A replica of the set, which merges its changes with the changes of the other replicas. */
 export class MerkleCrdt implements LocalDag, Startable {
   /** Delta blocks of this replica, which it serves to all others. A damaged one is reported as absent and repaired. */
   readonly blocks: BlockReader
@@ -88,7 +88,7 @@ export class MerkleCrdt implements LocalDag, Startable {
     return this.#replica.keys
   }
 
-  /** Number of entries, or of those that the index includes. */
+  /** Number of entries. With an index, only the entries that it includes count. */
   get size(): number {
     return this.#replica.size
   }
@@ -117,7 +117,7 @@ export class MerkleCrdt implements LocalDag, Startable {
     return this.#replica.isDirty
   }
 
-  /** Sets or clears that mark. A replica that starts with it checks its whole store. */
+  /** Sets or clears the dirty flag. A replica that starts with the flag checks its whole store. */
   setDirty(isDirty: boolean): Promise<void> {
     return this.#replica.setDirty(isDirty)
   }
@@ -203,7 +203,7 @@ export class MerkleCrdt implements LocalDag, Startable {
     return this.#components.datastore.get(this.keys.value(key), options)
   }
 
-  /** Height of the change that wrote the current value of a key; undefined if it has none. */
+  /** Height of the change that wrote the current value of a key; undefined if the key is absent. */
   heightOf(key: string): Promise<number | undefined> {
     return this.#replica.heightOf(key)
   }
@@ -261,7 +261,8 @@ export class MerkleCrdt implements LocalDag, Startable {
   }
 
   /**
-   * Syncs from heads that another replica sent outside of a broadcast. Those of an untrusted replica are only compared.
+   * Syncs from heads that another replica sent outside of a broadcast. The heads of an untrusted replica are only
+   * compared.
    *
    * @param timeout - milliseconds to wait for the merge, which continues afterwards
    * @returns true if the heads are merged. Changes below them may still be missing, see {@link progress}
@@ -277,8 +278,8 @@ export class MerkleCrdt implements LocalDag, Startable {
   }
 
   /**
-   * Stops retrying changes that no peer has, {@link SyncProgress.unavailable}. One that a peer announces later is still
-   * merged.
+   * Stops retrying the changes that no peer provides, {@link SyncProgress.unavailable}. A change that a peer announces
+   * later is still merged.
    */
   async giveUpUnavailable(): Promise<void> {
     this.#lossDetector.accept()
@@ -310,7 +311,7 @@ export class MerkleCrdt implements LocalDag, Startable {
 
   /**
    * Replaces the whole set: by all entries or, if `entries` fails, not at all. Works only before the start. Other
-   * replicas learn of the change when this one runs.
+   * replicas receive the change when this one runs.
    */
   async replaceAll(entries: AsyncIterable<readonly Element[]>, options: ReplaceOptions = {}): Promise<void> {
     await this.#withoutHooks(() => this.#replica.replaceAll(deltaGroups(entries), options))
@@ -412,7 +413,7 @@ export class MerkleCrdt implements LocalDag, Startable {
   }
 }
 
-/** Reports a damaged block as absent, which is all that other peers need to know. */
+/** Reports a damaged block as absent to other peers, and passes its ID to `onDamaged`. */
 function repairingBlockReader(blocks: BlockReader, onDamaged: (id: BlockId) => void): BlockReader {
   return {
     has: (cid, options) => blocks.has(cid, options),

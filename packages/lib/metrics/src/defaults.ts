@@ -5,8 +5,8 @@ export const MAX_SERIES = 1000
 export const MAX_VALUE_LENGTH = 256
 
 /**
- * Milliseconds between two measurements of the delay of the event loop. A delay may be longer by that than its
- * measurement, but each wakes the process: 10, the default of Node, takes 0.6 % of a core.
+ * Milliseconds between two measurements of the delay of the event loop. A delay may exceed its measurement by this
+ * much, but each measurement wakes the process: Node's default of 10 takes 0.6 % of a core.
  */
 export const EVENT_LOOP_RESOLUTION = 300
 

@@ -33,7 +33,7 @@ export class MetricsEndpoint implements Startable {
     this.#server = createServer((request, response) => void this.#serve(request, response))
   }
 
-  /** The port, also if the system chose it. Undefined while it does not listen. */
+  /** The bound port, which the system may have chosen. Undefined while the endpoint is not listening. */
   get port(): number | undefined {
     const address = this.#server.address()
     return typeof address === 'object' ? address?.port : undefined
@@ -69,7 +69,7 @@ export class MetricsEndpoint implements Startable {
     await closed
   }
 
-  /** Scrapes at the same time share their result. */
+  /** Serves one request. Concurrent scrapes share their result. */
   async #serve({ url = '', headers }: IncomingMessage, response: ServerResponse): Promise<void> {
     const refusal = checkBrowserHost({ headers }, 'observations.metrics', this.#allowedHosts)
     if (refusal !== undefined) {

@@ -7,19 +7,19 @@ export interface Family {
   readonly labels?: readonly string[]
   /** Upper bounds of the buckets of a histogram. */
   readonly buckets?: readonly number[]
-  /** The consensus that it is about. @default any */
+  /** The consensus type that the family applies to. @default any */
   readonly consensus?: 'crdt' | 'raft'
 }
 
-/** Seconds, for work that takes between a millisecond and a minute. */
+/** Bucket bounds in seconds, for work that takes between a millisecond and a minute. */
 const DURATIONS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60]
 
-/** Seconds, for content that may have to be fetched from distant providers. */
+/** Bucket bounds in seconds, for content that may have to be fetched from distant providers. */
 const LONG_DURATIONS = [0.1, 1, 10, 60, 600, 3600, 86_400]
 
 /**
- * All families of a peer by the question that they answer. The names that the Go release exports too, which have no
- * `_total`, are a contract.
+ * All families of a peer, grouped by topic. The names that the Go release also exports, which lack `_total`, are a
+ * contract.
  */
 export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Family>>>> = {
   Replication: {

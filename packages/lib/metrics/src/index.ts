@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * Metrics of a peer for Prometheus: the declarations of all families, a registry for the parts that count, and the
- * endpoint. Load it only if metrics are wanted; parts take the registry as an optional component.
+ * Metrics of a peer for Prometheus: the declarations of all families, a registry for the instrumented components, and
+ * the endpoint. Load it only if metrics are wanted; components take the registry as an optional component.
  *
  * @example
  * const metrics = new PrometheusMetrics()

@@ -16,8 +16,8 @@ const GC_KINDS: ReadonlyMap<unknown, string> = new Map([
 const UNLIMITED = 2 ** 64
 
 /**
- * Metrics of this process, with the names and meanings that client libraries for Prometheus share. Those that are read
- * from `/proc` exist on Linux only.
+ * Metrics of this process, with the names and meanings that client libraries for Prometheus share. Metrics that are
+ * read from `/proc` exist on Linux only.
  */
 export class ProcessMetrics implements Startable {
   readonly #delay = monitorEventLoopDelay({ resolution: EVENT_LOOP_RESOLUTION })
@@ -60,8 +60,8 @@ export class ProcessMetrics implements Startable {
   }
 
   /**
-   * Node measures the time between two timers, which includes their interval. Delays outlast a scrape, since a blocked event
-   * loop answers one only after its timeout.
+   * Node measures the time between two timers, which includes their interval. A scrape does not reset the delays, since
+   * a blocked event loop responds to a scrape only after it has timed out.
    */
   #readDelay(): number {
     const delay = this.#delay.percentile(99) / 1e9 - EVENT_LOOP_RESOLUTION / 1000
@@ -80,7 +80,7 @@ function read(file: string, pattern: RegExp): number {
   return value === 'unlimited' ? UNLIMITED : Number(value)
 }
 
-/** Reads a counter of all IP packets. A line with the names stands above the one with the values. */
+/** Reads a counter of all IP packets. The line with the names precedes the line with the values. */
 function readTraffic(name: string): number {
   const lines = readFileSync('/proc/self/net/netstat', 'utf8').split('\n')
   const [names = [], values = []] = lines.filter((line) => line.startsWith('IpExt:')).map((line) => line.split(' '))

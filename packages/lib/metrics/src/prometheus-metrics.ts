@@ -21,7 +21,7 @@ interface Options<T> {
 
 const nothing = (): void => {}
 
-/** Metrics of one peer in the text format of Prometheus. Its parts share the families that they register. */
+/** Metrics of one peer in the text format of Prometheus. Its components share the families that they register. */
 export class PrometheusMetrics implements Metrics {
   /**
    * Writes the text format 0.0.4. OpenMetrics would append `_total` to the counters of the Go release, which queries use
@@ -73,7 +73,7 @@ export class PrometheusMetrics implements Metrics {
   }
 }
 
-/** The declaration, or what libp2p says about a family of its own. */
+/** Returns the declared family, or builds one from the options for a family of libp2p. */
 function familyOf(type: Family['type'], name: string, { help = name, label, buckets }: Options<Values>): Family {
   const declared = FAMILIES.get(name)
   if (declared !== undefined) return declared
@@ -81,7 +81,7 @@ function familyOf(type: Family['type'], name: string, { help = name, label, buck
   return { type, help, ...(label !== undefined && { labels: [label] }), ...(buckets && { buckets }) }
 }
 
-/** Options of a family without labels as those of a group with one series. */
+/** Converts the options of a family without labels to the options of a group with one series. */
 function withKey({ help, buckets, calculate }: Options<number>): Options<Values> {
   return {
     ...(help !== undefined && { help }),

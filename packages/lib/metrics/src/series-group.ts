@@ -12,7 +12,7 @@ type Labels = Record<string, string>
 /** A metric of `prom-client` behind the group interfaces of libp2p, which name each series by one key. */
 export class SeriesGroup {
   readonly family: Family
-  /** If there are any, they replace all series at each scrape. */
+  /** Functions that calculate the values. If there are any, their results replace all series at each scrape. */
   readonly calculations: CalculateMetric<Values>[] = []
   readonly #metric: Counter | Gauge | Histogram
   readonly #labels = new Map<string, Labels>()
@@ -74,7 +74,7 @@ export class SeriesGroup {
   #forEach(values: Values, apply: (labels: Labels, value: number) => void): void {
     for (const [key, given] of Object.entries(values)) {
       const value = typeof given === 'number' ? given : 1
-      // prom-client throws for these, which must not fail the operation that is measured.
+      // prom-client throws for negative and non-finite values, which must not fail the measured operation.
       const isValid = this.family.type === 'gauge' || (Number.isFinite(value) && value >= 0)
       const labels = isValid ? this.#labelsOf(key) : undefined
       if (labels !== undefined) apply(labels, value)
@@ -82,7 +82,7 @@ export class SeriesGroup {
   }
 
   /**
-   * A key has the values of all labels, separated by spaces; only the last value may contain spaces.
+   * A key lists the values of all labels, separated by spaces; only the last value may contain spaces.
    *
    * @returns undefined if the family has too many series for another one
    */

@@ -1,6 +1,8 @@
-/** A part to encode. `T` is what its body yields: bytes, or whatever the consumer accepts in their place. */
+/**
+ * A part to encode. `T` is the type that its body yields: bytes, or any value that the consumer accepts in their place.
+ */
 export interface PartToEncode<T = Uint8Array> {
-  /** Written as they are, in this order. Values must not contain line ends. */
+  /** Headers, which are written unchanged and in this order. Values must not contain line ends. */
   readonly headers: Readonly<Record<string, string>>
   readonly body: AsyncIterable<T> | Iterable<T>
 }

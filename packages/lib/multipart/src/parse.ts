@@ -7,8 +7,8 @@ export interface Part {
   /** First value of each header, by names in lower case; values are decoded as `latin1`. */
   readonly headers: ReadonlyMap<string, string>
   /**
-   * Content of the part in pieces, of which all that have arrived are yielded together. Must be read before the next part
-   * is requested; the rest is skipped.
+   * Content of the part. All pieces that have arrived are yielded together. The content must be read before the next
+   * part is requested; the rest is skipped.
    */
   readonly body: AsyncIterable<readonly Uint8Array[]>
 }

@@ -2,7 +2,7 @@ const LF = 0x0a
 const DASH = 0x2d
 const SPACES = new Set([0x20, 0x09])
 
-/** Most bytes of a line, and of the headers of a part. Real clients send a few hundred. */
+/** Maximum bytes of a line, and of the headers of a part. Real clients send a few hundred. */
 const MAX_LINE = 16 * 1024
 
 /** Finds lines and boundaries in a stream of bytes. */
@@ -13,7 +13,7 @@ export class Scanner {
   readonly #failure: (message: string) => Error
   /** The boundary with its two dashes. */
   readonly #marker: Buffer
-  /** CRLF or LF, as after the first boundary. */
+  /** The line end, CRLF or LF, that followed the first boundary. */
   #lineEnd = '\r\n'
   /** Line end and marker. */
   #delimiter: Buffer
@@ -86,7 +86,7 @@ export class Scanner {
     }
   }
 
-  /** Takes what has arrived of the current body. */
+  /** Takes the bytes of the current body that have arrived. */
   #takeBody(): Buffer[] {
     const pieces: Buffer[] = []
     do {

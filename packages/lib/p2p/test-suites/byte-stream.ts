@@ -22,7 +22,9 @@ const turn = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 2
 /** Resolves when the promise has stayed pending for long enough that something must hold it. */
 async function staysPending(promise: Promise<unknown>): Promise<void> {
   let isSettled = false
-  const settle = (): void => void (isSettled = true)
+  const settle = (): void => {
+    isSettled = true
+  }
   promise.then(settle, settle)
   for (let i = 0; i < 10; i++) await turn()
   expect(isSettled).toBe(false)

@@ -11,10 +11,10 @@ const MAX_PEERS = 64
 export interface AdmissionInit {
   peerId: PeerId
   server: () => Pick<RaftServer, 'core' | 'outage'>
-  /** Absent: no other peer can confirm a member. */
+  /** Requests the member list of another peer. If absent, no other peer can confirm a member. */
   ask: AskMembers | undefined
   bootstrapPeers: readonly PeerId[]
-  /** Milliseconds to wait for other peers' members, and for which their responses are reused. */
+  /** Milliseconds to wait for the member lists of other peers. Their responses are reused for the same time. */
   timeout: number
   log: Logger
 }
@@ -22,13 +22,14 @@ export interface AdmissionInit {
 /** Members according to other peers. */
 interface Poll {
   readonly startedAt: number
-  /** One for each peer; empty if it does not respond. */
+  /** One member list for each polled peer; empty if the peer does not respond. */
   readonly responses: readonly Promise<readonly PeerId[]>[]
 }
 
 /**
- * Decides whose Raft requests count: those of members. A new or lagging server may not know its leader as a member, so
- * it admits others on evidence, while it has no leader (docs/dev/decisions/0023-raft-membership.md).
+ * Decides which peers' Raft requests count: only requests of members do. The configuration of a new or lagging server
+ * may lack its leader, so while the server has no leader, it admits other peers on evidence
+ * (docs/dev/decisions/0023-raft-membership.md).
  */
 export class Admission {
   readonly #init: AdmissionInit
@@ -63,7 +64,7 @@ export class Admission {
     return false
   }
 
-  /** Call it when the log is current, and so names all members. */
+  /** Discards the evidence. Call it when the log is current, and so lists all members. */
   reset(): void {
     this.#admitted.clear()
     this.#poll = undefined
@@ -71,7 +72,8 @@ export class Admission {
 
   async #hasEvidence(peer: PeerId, { cluster }: Request): Promise<boolean> {
     const { core, outage } = this.#init.server()
-    // All members that this server knows may have been replaced. Only servers that had the log know the cluster ID.
+    // All members in the local configuration may have been replaced. Only servers that stored the log can send the
+    // cluster ID.
     if (outage !== undefined && cluster !== undefined && cluster === core.ballot.cluster) return true
     const { responses } = this.#currentPoll()
     const confirmations = responses.map(async (members) => {
@@ -84,7 +86,7 @@ export class Admission {
     return core.last.index === 0 && (await Promise.all(responses)).every(({ length }) => length === 0)
   }
 
-  /** Shared by all senders, so that their number does not multiply the calls. */
+  /** Returns the current poll. All senders share it, so that their number does not multiply the calls. */
   #currentPoll(): Poll {
     const { peerId, server, ask, bootstrapPeers, timeout } = this.#init
     const startedAt = performance.now()

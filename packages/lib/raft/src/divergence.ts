@@ -7,7 +7,7 @@ const EXPIRY = 30_000
 /** Maximum number of peers that are logged. */
 const MAX_LOGGED = 64
 
-/** Tracks the peers whose requests were refused because they have the log of another cluster. */
+/** Tracks the peers whose requests were refused because they store the log of another cluster. */
 export class Divergence {
   readonly #log: Logger
   readonly #logged = new Set<PeerId>()

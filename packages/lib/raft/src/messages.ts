@@ -12,10 +12,10 @@ const REQUEST_TYPES = ['append', 'vote', 'snapshot', 'timeoutNow', 'preVote'] as
 /** Protocol versions that current Go peers accept; they send the last one. */
 const VERSIONS = [2, 3]
 
-/** Characters of a cluster ID. */
+/** Maximum length of a cluster ID in characters. */
 const MAX_CLUSTER_ID = 64
 
-/** Members of every message. */
+/** Fields of every message. */
 interface Header {
   Addr: string
   /** Extension of requests that Go peers ignore; empty if the cluster ID is unknown. */
@@ -74,7 +74,7 @@ interface SnapshotFields extends Header {
 const position = { LastLogIndex: field('LastLogIndex', uint), LastLogTerm: field('LastLogTerm', uint) }
 const term = { Term: field('Term', uint) }
 
-/** Go encodes the members of all messages in alphabetical order. */
+/** Declares a message. Go encodes the fields of all messages in alphabetical order. */
 function message<T extends object>(fields: Fields<T>): Codec<T> {
   return struct<T>(Object.fromEntries(Object.entries(fields).sort(([a], [b]) => (a < b ? -1 : 1))) as Fields<T>)
 }
@@ -197,7 +197,7 @@ function encodeBody(head: Header, request: Request, size: number): Uint8Array {
 /**
  * Decodes a request.
  *
- * @param type - the byte before it
+ * @param type - the byte that precedes the request
  * @throws ClusterError `ERR_BAD_ENCODING` if it is malformed or not supported
  */
 export function decodeRequest(type: number, bytes: Uint8Array): ReceivedRequest {

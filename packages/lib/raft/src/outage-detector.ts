@@ -31,7 +31,7 @@ export class OutageDetector {
     this.setLeader(undefined)
   }
 
-  /** Absent while no more time has passed than an election takes. */
+  /** The current outage; undefined until the leader has been missing for longer than an election takes. */
   get outage(): Outage | undefined {
     if (this.#lost === undefined || performance.now() - this.#lost.at < this.#timeout) return undefined
     return { since: this.#lost.since, missing: this.#missing() }
@@ -41,7 +41,7 @@ export class OutageDetector {
   get mayEnd(): boolean {
     const voters = this.#voters
     if (voters.length === 0) return true
-    // A removed server hears from no leader.
+    // No leader contacts a removed server.
     return voters.includes(this.#init.peerId) && voters.length - this.#missing().length > voters.length / 2
   }
 

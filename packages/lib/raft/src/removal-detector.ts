@@ -8,13 +8,13 @@ const MAX_ASKED = 64
 /** Milliseconds for a peer to respond, so that a silent one cannot block the check. */
 const ASK_TIMEOUT = 15_000
 
-/** Members of the cluster as another peer knows them. */
+/** Requests the member list of another peer. */
 export type AskMembers = (peer: PeerId, options: AbortOptions) => Promise<readonly PeerId[]>
 
 export interface RemovalDetectorInit {
   peerId: PeerId
   ask: AskMembers
-  /** True if a peer has reported that its cluster was forced from that of this peer. */
+  /** True if a peer has reported that its cluster was forced from this peer's cluster. */
   isInNewerCluster: (peer: PeerId) => boolean
   /** Milliseconds for which the responses must not change. */
   settleTime: number
@@ -23,12 +23,12 @@ export interface RemovalDetectorInit {
 /**
  * Detects that this peer was removed while it was offline, since the current leader does not contact it.
  *
- * A configuration without this peer is accepted if most of its own members have it as their latest one, and still do
+ * A configuration without this peer is accepted if most of its own members report it as their latest one, and still do
  * after several elections: later changes would reach one of them, and a reachable majority commits its entries. So
- * neither a lagging nor a partitioned member can make a voter believe that it was removed.
+ * neither a lagging nor a partitioned member can cause a false detection.
  *
- * A member with a wiped disk may have founded a cluster of its own, of which it is all members. Therefore there must
- * also be as many members as were needed to remove this peer, unless they report that their cluster was forced.
+ * A member with a wiped disk may have founded a cluster of its own, in which it is the only member. Therefore there
+ * must also be as many members as were needed to remove this peer, unless they report that their cluster was forced.
  */
 export class RemovalDetector {
   readonly #init: RemovalDetectorInit
@@ -47,7 +47,7 @@ export class RemovalDetector {
     return this.#found !== undefined && performance.now() - this.#found.at >= this.#init.settleTime
   }
 
-  /** Asks the known members, then those that they report. */
+  /** Asks the known members, then the members that they report. */
   async #askAll(members: readonly PeerId[], options: AbortOptions): Promise<ReadonlyMap<PeerId, readonly PeerId[]>> {
     const { peerId, ask } = this.#init
     const answers = new Map<PeerId, readonly PeerId[]>()
@@ -68,7 +68,7 @@ export class RemovalDetector {
 /**
  * Finds the members of a cluster that has removed a peer.
  *
- * @param known - the peer, and the members that it knows
+ * @param known - the peer, and the members in its configuration
  * @param answers - members reported by each peer; empty if it did not respond
  * @returns the members, if enough of them report exactly these
  */

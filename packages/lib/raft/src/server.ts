@@ -70,7 +70,7 @@ export class RaftServer {
   readonly #incoming = new Map<RequestId, IncomingSnapshot>()
   readonly #proposals = new Set<Proposal>()
   readonly #outageDetector: OutageDetector
-  /** Servers whose cluster was forced from that of this server. */
+  /** Servers whose cluster was forced from this server's cluster. */
   readonly newerClusters = new Set<PeerId>()
   readonly #divergence: Divergence
   readonly #joining = new Map<PeerId, Promise<void>>()
@@ -132,12 +132,15 @@ export class RaftServer {
     return this.#halted === undefined && this.#outageDetector.mayEnd
   }
 
-  /** Why there is no leader, and what to do about it. */
+  /** Describes why there is no leader, and how to fix that. */
   get reason(): string {
     return this.#outageDetector.reason
   }
 
-  /** Why the state of this server must not be served: it has halted, or is not in the cluster that counts on it. */
+  /**
+   * The reason why the state of this server must not be served: the server has halted, or its log has diverged from the
+   * cluster that lists it as a member.
+   */
   get fault(): string | undefined {
     if (this.#halted !== undefined) return this.#halted.reason
     const { peer } = this.#divergence
@@ -204,14 +207,14 @@ export class RaftServer {
     return this.#propose({ type: 'removeServer', server })
   }
 
-  /** Transfers the leadership, if this server has it. Does not wait. */
+  /** Transfers the leadership, if this server is the leader. Does not wait. */
   handOver(): void {
     if (this.#core.role === 'leader') this.#step({ type: 'transfer' })
   }
 
   /**
-   * Stops taking part until the next start, after which it may not vote before it has caught up: another process has
-   * the same identity, so other servers mix up the votes and logs of both.
+   * Stops taking part until the next start, after which this server may not vote before it has caught up: another
+   * process has the same identity, so other servers mix up the votes and logs of both.
    */
   async withdraw(): Promise<void> {
     if (this.#isStopped) return
@@ -280,7 +283,7 @@ export class RaftServer {
     const effects = this.#step(event)
     const refused = effects.find((effect) => effect.type === 'refused')
     if (refused !== undefined) {
-      // The other refusals are temporary, or another peer can do it.
+      // The other refusals are temporary, or another peer can make the change.
       const code = refused.reason === 'lastVoter' ? 'ERR_NOT_SUPPORTED' : 'ERR_NO_LEADER'
       throw new ClusterError(code, REFUSALS[refused.reason])
     }
@@ -379,7 +382,7 @@ export class RaftServer {
     try {
       if (writes.length > 0) await store.write(writes)
     } catch (err) {
-      // Nothing is sent, so nothing unwritten is acknowledged, and the others continue without this server.
+      // Nothing is sent, so nothing unwritten is acknowledged, and the other servers continue without this server.
       return this.#halt(`could not write the log: ${messageOf(err)}`)
     }
     for (const effect of effects) {
@@ -482,7 +485,10 @@ export class RaftServer {
     this.#step({ type: 'snapshotReceived', id, snapshot: position })
   }
 
-  /** A failed write may be on disk in part. Only a restart, which reads the disk again, can safely continue. */
+  /**
+   * Halts the server. A failed write may be partly on disk. Only a restart, which reads the disk again, can safely
+   * continue.
+   */
   #halt(problem: string): void {
     const reason = `${problem}. Free disk space or replace the disk, then start the peer again`
     this.#suspend(reason)
@@ -518,12 +524,15 @@ export class RaftServer {
   }
 }
 
-/** True if a request failed because the cluster of its receiver was forced from that of the sender. */
+/** True if a request failed because the cluster of its receiver was forced from the sender's cluster. */
 export function isFromNewerCluster(err: unknown): boolean {
   return messageOf(err).includes(IN_NEWER_CLUSTER)
 }
 
-/** Can be repeated, because the snapshot stays on disk until there is a newer one. */
+/**
+ * Restores the state from the newest snapshot. This can be repeated, because the snapshot stays on disk until there is
+ * a newer one.
+ */
 async function restoreState(position: SnapshotPosition, { state, snapshots }: RaftServerInit): Promise<void> {
   const file = await snapshots.newest()
   if (file === undefined || file.position.last.index < position.last.index) {

@@ -9,7 +9,7 @@ export interface StateMachine {
   readonly size: number
   /** Applies entries in order, skipping those that are applied already. */
   apply(entries: readonly Entry[]): Promise<void>
-  /** Replaces the state by that of a snapshot. Must be repeatable after a crash. */
+  /** Replaces the state with the content of a snapshot. Must be repeatable after a crash. */
   restore(file: SnapshotFile): Promise<void>
   /** Writes a snapshot of the current state. */
   save(snapshots: SnapshotFiles): Promise<SnapshotFile>

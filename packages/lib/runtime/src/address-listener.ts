@@ -5,7 +5,7 @@ import type { Startable } from './startable.ts'
 
 const RETRY_INTERVAL = 10_000
 
-/** Error codes for an address that no network interface has. */
+/** Error codes for an address that is not assigned to any network interface. */
 const MISSING: ReadonlySet<unknown> = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])
 
 export interface AddressListenerInit {
@@ -22,7 +22,7 @@ export interface AddressListenerInit {
 }
 
 /**
- * Listens on several addresses. One without a network interface, for example that of a VPN that is not up yet, is
+ * Listens on several addresses. An address without a network interface, for example of a VPN that is not up yet, is
  * skipped as long as there are others, and retried until its interface appears.
  */
 export class AddressListener implements Startable {
@@ -42,7 +42,7 @@ export class AddressListener implements Startable {
     })
   }
 
-  /** @throws the error of `listen` for an address with an interface, or if no address has one */
+  /** @throws the error of `listen` for an address with an interface, or if all addresses lack an interface */
   async start(): Promise<void> {
     const { addresses, log } = this.#init
     const skipped = new Map<string, unknown>()
@@ -80,7 +80,7 @@ export class AddressListener implements Startable {
       }
       this.#missing.delete(address)
     }
-    // Not awaited, because stop() waits for this run.
+    // Awaiting stop() would deadlock, because it waits for this run.
     if (this.#missing.size === 0) void this.#retry.stop()
   }
 }

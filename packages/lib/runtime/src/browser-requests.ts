@@ -49,7 +49,7 @@ export function isCrossOrigin({ headers }: Pick<IncomingMessage, 'headers'>): bo
 }
 
 function isBrowser({ origin, 'sec-fetch-site': site, 'user-agent': agent = '' }: IncomingMessage['headers']): boolean {
-  // PowerShell's HTTP client also calls itself Mozilla.
+  // The user agent of PowerShell's HTTP client also starts with Mozilla.
   return origin !== undefined || site !== undefined || (agent.startsWith('Mozilla') && !agent.includes('PowerShell/'))
 }
 

@@ -4,7 +4,9 @@ const SMALL_CHUNK = 1024
 /** Size of a buffer in which small chunks are coalesced. */
 const COALESCED_CHUNK = 16 * 1024
 
-/** Queued chunks from which on small ones are coalesced: the few of a short call or file are not worth a buffer. */
+/**
+ * Queue length at which small chunks start to be coalesced. A short call or file needs no buffer for its few chunks.
+ */
 const MIN_QUEUED = 8
 
 /**

@@ -3,7 +3,7 @@ const INITIAL_SIZE = 256
 /** Longest text whose length is a varint of one byte. */
 const MAX_SHORT_TEXT = 0x7f
 
-/** Growing buffer for the encoders of this directory. */
+/** A growing buffer for binary encoders. */
 export class BytesBuilder {
   #buffer = Buffer.allocUnsafe(INITIAL_SIZE)
   #length = 0
@@ -63,7 +63,7 @@ export class BytesBuilder {
   /**
    * Fast path for short ASCII texts, which most are: writes the length as a varint, and the text.
    *
-   * @returns false for any other text, of which nothing is written
+   * @returns false for any other text, without writing anything
    */
   shortText(value: string): boolean {
     const { length } = value

@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { AbortOptions } from './startable.ts'
 
 /**
- * Milliseconds after which a peer is pinged while a call waits for it, and that it has to respond. Together they are the
- * time for which a peer that hangs holds up a listing.
+ * Milliseconds that a call waits before the peer is pinged, and the timeout of the ping. Their sum is the time for
+ * which a hanging peer delays a listing.
  */
 const PING_AFTER = 500
 const PING_TIMEOUT = 1500
@@ -11,7 +11,7 @@ const PING_TIMEOUT = 1500
 /** Timeout for a ping of a peer that did not respond to the last one, and for which users have waited already. */
 const SUSPECT_PING_TIMEOUT = 500
 
-/** Milliseconds after which a ping ends. Until then a late response ends the suspicion. */
+/** Milliseconds after which a ping is aborted. Until then, a late response removes the peer from the suspects. */
 const MAX_PING_TIME = 15_000
 
 /** Options of a {@link DeadPeerDetection}. */
@@ -24,13 +24,13 @@ export interface DeadPeerDetectionInit extends AbortOptions {
   suspects: Set<string>
   /** Milliseconds to wait for the peer before a ping. @default 500 */
   pingAfter?: number
-  /** Milliseconds for its response. @default 1500 */
+  /** Timeout of the ping in milliseconds. @default 1500 */
   pingTimeout?: number
 }
 
 /**
  * Dead-peer detection for a call that may take any time: while the call waits, the peer is pinged, and the call ends if
- * there is no response. So a peer that hangs holds nobody up, and one that waits for its IPFS node can take its time.
+ * there is no response. So a hanging peer blocks no caller, and a peer that waits for its IPFS node can take its time.
  *
  * @example
  * using detection = new DeadPeerDetection({ ping, signal })
@@ -55,13 +55,13 @@ export class DeadPeerDetection implements Disposable {
     return this.#end.signal
   }
 
-  /** The call waits for the peer. */
+  /** Starts the timer, because the call is waiting for the peer. */
   resume(): void {
     const { peer, suspects, pingAfter = PING_AFTER } = this.#init
     this.#timer = setTimeout(() => void this.#check(), suspects.has(peer) ? 0 : pingAfter).unref()
   }
 
-  /** The peer has sent something, which now has to be processed. */
+  /** Stops the timer while the caller processes data from the peer. */
   pause(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
@@ -78,13 +78,16 @@ export class DeadPeerDetection implements Disposable {
     const timeout = suspects.has(peer) ? Math.min(SUSPECT_PING_TIMEOUT, pingTimeout) : pingTimeout
     const isLate = await Promise.race([this.#ping(), sleep(timeout, true, { ref: false })])
     if (isLate) suspects.add(peer)
-    // Something may have come meanwhile.
+    // Data may have arrived during the ping.
     if (timer !== this.#timer) return
     if (isLate) this.#end.abort(new DOMException('not responding', 'TimeoutError'))
     else this.resume()
   }
 
-  /** A late response ends the suspicion as well, so that a slow connection is no reason for it. */
+  /**
+   * Pings the peer. A late response also removes it from the suspects, so that a slow connection alone does not keep it
+   * there.
+   */
   async #ping(): Promise<false> {
     const { peer, ping, suspects } = this.#init
     try {
@@ -98,7 +101,7 @@ export class DeadPeerDetection implements Disposable {
   }
 }
 
-/** Passes through what a peer sends, and ends if the peer does not respond any more. */
+/** Yields the items that a peer sends, and ends if the peer stops responding. */
 export async function* endIfDead<T>(
   init: DeadPeerDetectionInit,
   receive: (options: Required<AbortOptions>) => AsyncIterable<T>

@@ -1,4 +1,4 @@
-/** Message of any thrown value. Includes the cause for the network errors of Node whose own message has none. */
+/** Message of any thrown value. Includes the cause for the network errors of Node whose own message omits it. */
 export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   if (error instanceof AggregateError && error.message === '') return error.errors.map(messageOf).join('; ')

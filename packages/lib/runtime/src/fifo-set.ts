@@ -4,13 +4,13 @@ import { PrefixSums } from './prefix-sums.ts'
 const MIN_NUMBERS = 1024
 
 /**
- * A queue without duplicates that deletes any item in constant time, and knows the position of each. A million items
+ * A queue without duplicates that deletes any item in constant time, and reports the position of each. A million items
  * need the memory of a Map, and 8 to 16 bytes more each.
  */
 export class FifoSet<T> implements Iterable<T> {
-  /** Each with its ascending sequence number. */
+  /** The items, each with its ascending sequence number. */
   readonly #items = new Map<T, number>()
-  // Kept, because a new iterator would skip all deleted entries of the Map again for each item.
+  // The iterator is reused, because a new one would skip all deleted entries of the Map again for each item.
   #front = this.#items.keys()
   #nextNumber = 0
   /** 1 for each sequence number whose item is queued. */
@@ -30,7 +30,7 @@ export class FifoSet<T> implements Iterable<T> {
     return number === undefined ? 0 : this.#waiting.before(number) + 1
   }
 
-  /** Appends an item; one that is queued already keeps its position. */
+  /** Appends an item. An item that is already queued keeps its position. */
   push(item: T): void {
     if (this.#items.has(item)) return
     if (this.#nextNumber === this.#waiting.size) this.#renumber()
@@ -62,7 +62,7 @@ export class FifoSet<T> implements Iterable<T> {
     return this.#items.keys()
   }
 
-  /** Rare: leaves at least as many free sequence numbers as there are items. */
+  /** Renumbers the items. This is rare, because it leaves at least as many free sequence numbers as there are items. */
   #renumber(): void {
     const { size } = this.#items
     // A suspended iterator keeps deleted entries of the Map in memory.

@@ -41,7 +41,7 @@ export class FreePorts implements AsyncDisposable {
     return address.replace(/\/(tcp|udp)\/\d+/, `/$1/${port}`)
   }
 
-  /** Replaces those TCP ports of the addresses that are in use. */
+  /** Replaces the TCP port of each address whose port is in use. */
   async replaceBusy(addresses: readonly Multiaddr[]): Promise<Multiaddr[]> {
     const replaced: Multiaddr[] = []
     for (const address of addresses) {

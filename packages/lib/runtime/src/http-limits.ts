@@ -49,7 +49,7 @@ export function responseAccount(
   return account
 }
 
-/** Bounds the connections of a server. Those that have had no request for longest are closed first. */
+/** Bounds the connections of a server. The connections that have been idle for longest are closed first. */
 export function limitConnections(server: Server, limits = CONNECTIONS): void {
   const budget = new Budget({ ...limits, describe: (count) => `${count} connections` })
   const states = new WeakMap<Socket, { requests: number; since: number }>()
@@ -76,7 +76,10 @@ export function limitConnections(server: Server, limits = CONNECTIONS): void {
   })
 }
 
-/** Groups the addresses that one client gets for free, which are those of an IPv6 /64 network. Undefined unless it is IP. */
+/**
+ * Returns the network of a client: its IPv4 address, or its IPv6 /64 network, because one client gets all addresses of
+ * a /64 for free. Returns undefined for anything but an IP address.
+ */
 export function networkOf(remoteAddress = ''): string | undefined {
   const address = remoteAddress.replace(/^::ffff:(?=.*\.)/, '')
   if (!isIPv6(address)) return isIPv4(address) ? address : undefined

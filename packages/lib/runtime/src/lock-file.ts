@@ -25,16 +25,16 @@ export interface LockFileInit {
  * lock. Nothing in this process may open the file meanwhile, because closing any descriptor releases the lock.
  *
  * @returns the database; close it to release the lock
- * @throws the error of the database if another process holds the lock (see {@link isLockedError}); otherwise, that of
- *   the first attempt
+ * @throws the error of the database if another process holds the lock (see {@link isLockedError}); otherwise, the error
+ * of the first attempt
  */
 export async function lockFile(file: string, { scratch, createDatabase }: LockFileInit): Promise<LockingDatabase> {
   // All attempts lock the same file, so processes exclude each other even if they succeed with different ones.
   const attempts = [
     [scratch, symlink],
-    // The file system is full, or has no links at all, like exFAT.
+    // This attempt is for a file system that is full, or that supports no links at all, like exFAT.
     [tmpdir(), symlink],
-    // This process cannot create symbolic links anywhere.
+    // This attempt is for a process that cannot create symbolic links anywhere.
     [scratch, hardLink]
   ] as const
   let failure: unknown

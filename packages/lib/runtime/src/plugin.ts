@@ -9,7 +9,7 @@ import type { AbortOptions } from './startable.ts'
 /** Milliseconds to load a plugin, and for each call. */
 export const PLUGIN_TIMEOUT = 5000
 
-/** For callers without a signal. */
+/** A signal that never aborts, for callers that pass none. */
 const NEVER = new AbortController().signal
 
 /** A user-provided module that replaces a component. */
@@ -73,7 +73,7 @@ async function lineOfSyntaxError(path: string): Promise<number | undefined> {
 /** Options of a plugin call. */
 export interface PluginCallOptions extends AbortOptions {
   /**
-   * Milliseconds.
+   * Timeout of the call in milliseconds.
    *
    * @default 5000
    */
@@ -83,7 +83,7 @@ export interface PluginCallOptions extends AbortOptions {
 /**
  * Calls a plugin, which may throw or hang.
  *
- * @param call - receives a signal that aborts at the timeout, or with that of the caller
+ * @param call - receives a signal that aborts at the timeout, or with the caller's signal
  * @throws the error of the plugin, the reason of the caller's signal, or an Error at the timeout
  */
 export async function callPlugin<T>(

@@ -11,7 +11,10 @@ export async function processName(pid: string): Promise<string> {
   return `process ${pid} (${plainLine(command.replace(/\0+/g, ' ')).trim()})`
 }
 
-/** Replaces the name and command line of Node with those of a native program, for `ps`, `pgrep`, `pidof` and `killall`. */
+/**
+ * Replaces the name and command line of Node so that the process looks like a native program to `ps`, `pgrep`, `pidof`
+ * and `killall`.
+ */
 export function setCommandLine(program: string, args: readonly string[]): void {
   // An executable that Bun has compiled has its own name.
   if (process.versions['bun'] !== undefined) return

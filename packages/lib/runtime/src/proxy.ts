@@ -10,9 +10,9 @@ type Environment = Readonly<Record<string, string | undefined>>
 
 /** An HTTP proxy. */
 export interface HttpProxy {
-  /** The environment variable that names it. */
+  /** The environment variable that names the proxy. */
   readonly variable: string
-  /** Can contain credentials, so log only its `host`. */
+  /** The URL can contain credentials, so log only its `host`. */
   readonly url: URL
   /** Value of the `Proxy-Authorization` header, if the URL has credentials. */
   readonly authorization?: string
@@ -66,13 +66,13 @@ function variableFor(isSecure: boolean, env: Environment): string | undefined {
 
 /** Unlike Go, includes the unspecified addresses, which a proxy would take for its own machine. */
 function isThisMachine(host: string): boolean {
-  // A URL has the IPv4-mapped loopback addresses in hexadecimal.
+  // `URL` formats IPv4-mapped loopback addresses in hexadecimal.
   return isLoopback(host) || /^::ffff:7f\w\w:\w+$/.test(host) || host === '0.0.0.0' || host === '::'
 }
 
 /** Entries are `*`, CIDR blocks, and addresses or domains with an optional port. */
 function isExcepted(host: string, port: number, entry: string): boolean {
-  // Loaded on demand, which shortens the start of ipfs-cluster-ctl.
+  // The module is loaded on demand, which shortens the start of ipfs-cluster-ctl.
   const { BlockList, isIP } = process.getBuiltinModule('node:net')
   if (entry === '*') return true
   const [, name = '', entryPort] = isIP(entry) === 0 ? (/^(.*?)(?::(\d+))?$/s.exec(entry) ?? []) : ['', entry]

@@ -13,7 +13,7 @@ export interface Startable {
   stop?(): Promise<void> | void
 }
 
-/** Accepted by every method that may wait. */
+/** Options of every method that may wait. */
 export interface AbortOptions {
   /** Aborting rejects the call with the signal's reason. */
   signal?: AbortSignal

@@ -19,7 +19,7 @@ The exit status is 1 if a check fails.
   async run(): Promise<number> {
     const { flags } = this.input(Doctor)
     if (flags.enc !== 'text' && flags.enc !== 'json') throw new ExitError('error : --enc must be one of text, json')
-    // Loads libp2p, which the help of the program does not need.
+    // This import loads libp2p, which the help of the program does not need.
     const { runChecks } = await import('../doctor/run-checks.ts')
     const findings: Finding[] = []
     for await (const finding of runChecks(this.directory, this.context.env)) {
@@ -28,14 +28,14 @@ The exit status is 1 if a check fails.
     }
     if (flags.enc === 'text') this.context.stdout.write(summaryOf(findings))
     const failed = findings.filter(({ level }) => level === 'fail')
-    // A script may discard the findings.
+    // A script may discard the findings, so failures also go to standard error.
     if (this.context.stdout.isTTY !== true)
       for (const finding of failed) this.context.stderr.write(`error : ${escapeControls(finding.message)}\n`)
     return failed.length > 0 ? 1 : 0
   }
 }
 
-/** The number of problems, which may be many lines above. */
+/** Summarizes the number of problems, because the findings themselves may be many lines above. */
 function summaryOf(findings: readonly Finding[]): string {
   const count = (level: Finding['level']): number => findings.filter((finding) => finding.level === level).length
   const failures = count('fail')

@@ -39,7 +39,7 @@ const DATASTORES = ['leveldb', 'badger', 'badger3', 'pebble'] as const
 /** Flags for the settings that an invitation provides. */
 const CLUSTER_FLAGS = ['production', 'consensus', 'datastore', 'custom-secret']
 
-/** Flags whose settings a remote configuration has no place for, with the variable that replaces each. */
+/** The flags that cannot be used with a remote configuration, with the variable that replaces each. */
 const LOCAL_FLAGS: Readonly<Record<string, string>> = {
   join: '',
   production: '',
@@ -136,7 +136,7 @@ generate a new identity, delete identity.json first.
         return
       }
       await this.#create(kind, flags, source, prompt, existed.identity)
-      // Containers pass the flag whenever service.json is missing, which is no decision to switch.
+      // Containers pass the flag whenever service.json is missing, which is not a decision to switch.
       if (given.has('consensus') && source === '' && (existed.config || flags.force)) await this.#choose(kind)
     } finally {
       await lock?.release()
@@ -187,7 +187,7 @@ generate a new identity, delete identity.json first.
     })
     this.#logNotices(config, log)
     await this.#savePeerstore(addresses.map(readPeerAddress))
-    // Last, because a join can be repeated until this file exists.
+    // service.json is written last, because a join can be repeated until this file exists.
     await during('saving the configuration', () => this.#saveConfig(config, '', log))
     this.#describe(config, flags, requiresCredentials)
     this.#print('the cluster has accepted this peer. Start the daemon.')
@@ -301,7 +301,7 @@ function checkCombination(given: ReadonlySet<string>, source: string): void {
   const provided = given.has('join') ? CLUSTER_FLAGS.find((name) => given.has(name)) : undefined
   if (provided !== undefined)
     throw new ExitError(`error : --${provided} cannot be used with --join, which copies the settings of the cluster`)
-  // Otherwise, service.json would name the token as a URL.
+  // Without this check, service.json would store the token as a URL.
   if (source.startsWith(INVITATION_PREFIX)) throw new ExitError('error : pass the invitation with --join')
   for (const [name, variable] of source === '' ? [] : Object.entries(LOCAL_FLAGS)) {
     const next = variable && `. Set ${variable} when you start the daemon`

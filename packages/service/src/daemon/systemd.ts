@@ -6,7 +6,7 @@ import type { Logger } from '@ipfs-cluster/runtime'
 
 type Env = Readonly<Record<string, string | undefined>>
 
-/** Milliseconds after which a program of systemd is given up. */
+/** Milliseconds after which a call to a systemd program times out. */
 const TIMEOUT = 10_000
 
 const FIX = 'add NotifyAccess=all to the [Service] section of the unit'
@@ -35,7 +35,7 @@ export async function notifySystemd(env: Env, log: Logger, group = ownControlGro
   }
 }
 
-/** Empty if unknown. */
+/** Returns the `NotifyAccess` setting of the unit; empty if unknown. */
 async function notifyAccessOf(group: string, env: Env): Promise<string> {
   const unit = group.split('/').findLast((name) => name.endsWith('.service'))
   if (unit === undefined) return ''
@@ -43,7 +43,7 @@ async function notifyAccessOf(group: string, env: Env): Promise<string> {
   const access = await run('systemctl', [manager, 'show', '--property=NotifyAccess', '--value', '--', unit], env).catch(
     () => ''
   )
-  // Such a unit has no notification socket, so the peer runs under another supervisor within it.
+  // A unit with `none` has no notification socket, so the peer runs under another supervisor within that unit.
   return access === 'none' ? '' : access
 }
 

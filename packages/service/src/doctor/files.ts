@@ -7,7 +7,7 @@ import type { Finding, CheckContext } from './finding.ts'
 
 const MIB = 1024 * 1024
 
-/** Free bytes below which the peer cannot store pins any more. */
+/** The free bytes below which the peer can no longer store pins. */
 const NO_SPACE = 64 * MIB
 
 /** Permissions of group and others. */
@@ -47,7 +47,8 @@ export async function checkDatastore({ loaded }: CheckContext): Promise<Finding[
     const found = await findDatastore(loaded)
     const { location, named, mustMigrate } = found
     await checkCurrent(loaded, found)
-    await (await StoreGuard.open(loaded)).check(await hasOtherWriters(loaded))
+    const guard = await StoreGuard.open(loaded)
+    await guard.check(await hasOtherWriters(loaded))
     if (!mustMigrate || named === undefined) return [ok('datastore', `LevelDB in ${location}`)]
     return [ok('datastore', `${named.engine} in ${named.location} (will be migrated to LevelDB when the peer starts)`)]
   } catch (err) {

@@ -1,7 +1,7 @@
 import type { PeerConfig, PeerDirectory } from '@ipfs-cluster/config'
 import type { ClusterFacts, PeerId } from '@ipfs-cluster/api'
 
-/** Severity of a finding: all is well, a likely mistake, or a problem that keeps the peer from working. */
+/** The severity of a finding: no problem, a likely mistake, or a problem that keeps the peer from working. */
 export type Level = 'ok' | 'warn' | 'fail'
 
 /** Result of a check. */
@@ -26,9 +26,9 @@ export interface CheckContext {
 
 /** The report of a running peer. */
 export interface PeerHealth {
-  /** Its health checks that do not pass. */
+  /** The health checks of the peer that do not pass. */
   readonly problems: readonly Finding[]
-  /** The peers that it expects, without followers. Absent if there is no report. */
+  /** The members that the peer expects, without followers. Absent if there is no report. */
   readonly members?: ReadonlySet<PeerId>
 }
 

@@ -22,7 +22,8 @@ export async function readHealth(loaded: PeerConfig): Promise<PeerHealth> {
     const problems = checks.flatMap(({ name, state, text, advice }): Finding[] => {
       if (state === 'ok') return []
       const next = plainLine(advice) || 'No action is needed. The cluster recovers automatically.'
-      return [(state === 'critical' ? fail : warn)(plainLine(name), plainLine(text), next)]
+      const toFinding = state === 'critical' ? fail : warn
+      return [toFinding(plainLine(name), plainLine(text), next)]
     })
     return { problems, members: new Set(peers.flatMap(({ id, trust }) => (trust === 'follower' ? [] : id))) }
   } catch (err) {

@@ -18,7 +18,7 @@ import { trustFindings } from './trust.ts'
 /** Milliseconds after which a call to a peer fails. */
 const TIMEOUT = 5000
 
-/** Most peers that are called, all at the same time. */
+/** The maximum number of peers to call. All calls are concurrent. */
 const MAX_PEERS = 32
 
 /** Result of calling a peer. */
@@ -78,7 +78,7 @@ function isExpected(context: CheckContext, peer: PeerId): boolean {
   const { loaded, facts, health } = context
   if (facts.revoked.includes(peer)) return false
   if (loaded.config.cluster.peerAddresses.some((address) => address.endsWith(peer))) return true
-  // A peer that has reached no other one cannot tell which of them are members.
+  // A peer that has reached no other peer cannot determine which peers are members.
   const { members } = health
   return members !== undefined && members.size > 1 ? members.has(peer) : isTrusted(context, peer)
 }
@@ -90,7 +90,7 @@ function isTrusted({ loaded: { config }, facts }: CheckContext, peer: PeerId): b
   return facts.trusted.includes(peer) || (listed === '*' ? !facts.requiresInvitation : listed.includes(peer))
 }
 
-/** Peers of the configuration and the peerstore, and those at further addresses. */
+/** Returns the peers in the configuration and the peerstore, and the peers at the addresses in `seen`. */
 async function knownPeers({ loaded }: CheckContext, seen: readonly Multiaddr[]): Promise<KnownPeer[]> {
   const addresses = [await knownAddresses(loaded), ...seen].join('\n')
   return parsePeerstore(addresses).filter(({ peer }) => peer !== loaded.identity.id)

@@ -3,7 +3,7 @@ import type { PeerConfig } from '@ipfs-cluster/config'
 import { fail, ok, warn } from './finding.ts'
 import type { Finding } from './finding.ts'
 
-/** Configuration and responses that show which members of a Raft cluster run. */
+/** The configuration and responses that show which members of a Raft cluster are running. */
 export interface QuorumSources {
   readonly loaded: Pick<PeerConfig, 'config' | 'identity'>
   /** The ID document of this peer; undefined if it is not running. */
@@ -49,7 +49,7 @@ export function quorumFindings({ loaded: { config, identity }, self, ids }: Quor
   return [warn('quorum', message, advice)]
 }
 
-/** The member list that most peers agree on: a peer that was down may have an old one. */
+/** Returns the member list that most peers agree on. A peer that was down may report an outdated list. */
 function mostNamed(ids: readonly Id[]): readonly PeerId[] | undefined {
   const lists = ids.flatMap(({ clusterPeers }) =>
     clusterPeers === null || clusterPeers.length === 0 ? [] : [clusterPeers]

@@ -29,7 +29,7 @@ const CHECKS: readonly Check[] = [
   checkPeers
 ]
 
-/** Checks that both the doctor and a running peer make. A problem is reported once, whichever finds it. */
+/** The checks that both the doctor and a running peer make. A problem is reported once, whichever of them finds it. */
 const SHARED_CHECKS: ReadonlySet<string> = new Set(['quorum', 'ipfs', 'disk', 'gateway', 'clock'])
 
 /** Runs all checks, one after the other. */
@@ -79,7 +79,7 @@ function checkSecret({ config: { cluster, consensus }, identity }: PeerConfig, f
   return [identified, ok('secret', `a secret is set; ${access}`)]
 }
 
-/** Repair that is off is no fault: it is the default of the Go release. */
+/** Reports the repair setting. Disabled repair is not a fault, because it is the default of the Go release. */
 function checkRepair({ config: { cluster } }: PeerConfig): Finding[] {
   if (cluster.followerMode) return []
   const { after = 0 } = cluster.repair

@@ -11,7 +11,7 @@ export interface TrustSources {
   readonly isTrusted: (peer: PeerId) => boolean
   /** The ID documents of the other peers that responded. */
   readonly ids: readonly Id[]
-  /** Peers that refuse calls of this one. */
+  /** The peers that refuse calls from this peer. */
   readonly refusing: readonly PeerId[]
 }
 

@@ -9,13 +9,13 @@ import { listenOnIpv6, protectNode, refuseOtherOrigins } from './presets.ts'
 
 const STEP = 'joining the cluster'
 
-/** Entries of a peer directory that an interrupted join does not leave. */
+/** The entries that show that a directory contains a peer. An interrupted join leaves none of them. */
 const TRACES = new Set(['service.json', 'stores.json', 'leveldb', 'raft', 'records', ...GO_ENGINES])
 
 export interface JoinInit {
   readonly directory: PeerDirectory
   readonly io: Io
-  /** Undefined: the same kind of IPFS node as the inviting peer. */
+  /** True for the embedded IPFS node. If undefined, the peer uses the same kind of node as the inviting peer. */
   readonly isEmbedded: boolean | undefined
   /** The value of `--peers`. */
   readonly peers: string
@@ -24,7 +24,7 @@ export interface JoinInit {
 }
 
 /**
- * Redeems an invitation. Checks everything that it can beforehand, so that a mistake does not use up the invitation.
+ * Redeems an invitation. Makes all possible checks beforehand, so that a mistake does not use up the invitation.
  *
  * @param given - see `findInvitation`
  * @returns the configuration of the new peer, the addresses of the others, and whether the cluster has users

@@ -48,10 +48,10 @@ export async function configureMachine(
   if (restapi === undefined) return config
   if (flags['api-address'] !== '') {
     const addresses = [readAddress(flags['api-address'])]
-    // An IPv6 address is often public, so an API without credentials gets only what the operator has asked for.
+    // An IPv6 address is often public, so an API without credentials listens only where the operator has requested.
     restapi.httpListenMultiaddress = requiresCredentials ? withIpv6(addresses) : addresses
   }
-  if (flags['tls-cert'] + flags['tls-key'] !== '') Object.assign(restapi, await checkedTlsFiles(flags))
+  if (flags['tls-cert'] !== '' || flags['tls-key'] !== '') Object.assign(restapi, await checkedTlsFiles(flags))
   return config
 }
 
@@ -75,7 +75,8 @@ function readStorage(text: string): number {
 /** Accepts a multiaddress, or an IP address with a port. */
 function readAddress(text: string): Multiaddr {
   const [, ip4, ip6, port] = /^(?:([\d.]+)|\[([\da-f:]+)\]):(\d+)$/i.exec(text) ?? []
-  const address = port === undefined ? text : `/${ip4 === undefined ? `ip6/${ip6}` : `ip4/${ip4}`}/tcp/${port}`
+  const host = ip4 === undefined ? `ip6/${ip6}` : `ip4/${ip4}`
+  const address = port === undefined ? text : `/${host}/tcp/${port}`
   if (tcpAddress(address) !== undefined) return address
   throw new ExitError(`error : --api-address ${JSON.stringify(text)} is not an address such as 0.0.0.0:9094`)
 }

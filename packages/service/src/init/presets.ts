@@ -4,9 +4,9 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import { createAuthSecret, defaultAccess, withIpv6 } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 
-/** Milliseconds: longer than a reboot. */
+/** Milliseconds that a peer can be down before repair starts. This is longer than a reboot. */
 const REPAIR_GRACE_PERIOD = 10 * 60_000
-/** Milliseconds. */
+/** Milliseconds for which the trash keeps removed content. */
 const TRASH_RETENTION = 24 * 3_600_000
 
 export function enableRepairAndTrash({ cluster }: ServiceConfig): void {
@@ -15,7 +15,7 @@ export function enableRepairAndTrash({ cluster }: ServiceConfig): void {
   cluster.trashRetention = TRASH_RETENTION
 }
 
-/** An empty list would allow every origin. No browser sends this one. */
+/** Refuses cross-origin requests. An empty list would allow every origin, and no browser sends the origin `none`. */
 export function refuseOtherOrigins({ api }: ServiceConfig): void {
   for (const section of [api.restapi, api.pinsvcapi]) if (section !== undefined) section.corsAllowedOrigins = ['none']
 }
@@ -32,7 +32,7 @@ export function protectNode({ ipfsNode, ipfsConnector: { ipfshttp } }: ServiceCo
 /**
  * Makes a peer the first one of a production cluster.
  *
- * @throws ExitError if it has no secret
+ * @throws ExitError if the configuration has no cluster secret
  */
 export function requireInvitations(config: ServiceConfig, self: PeerId): void {
   const { cluster, consensus, ipfsNode } = config
@@ -47,6 +47,6 @@ export function requireInvitations(config: ServiceConfig, self: PeerId): void {
   if (consensus.crdt === undefined) return
   const { trustedPeers } = consensus.crdt
   consensus.crdt.trustedPeers = [...new Set([self, ...(trustedPeers === '*' ? [] : trustedPeers)])]
-  // Anyone who has seen an invitation can connect, and must not get the replicas that count.
+  // Anyone who has seen an invitation can connect, so untrusted peers must not be allocated replicas.
   cluster.pinOnlyOnTrustedPeers = !cluster.pinOnlyOnUntrustedPeers
 }

@@ -1,7 +1,7 @@
 import type { StoredChange } from '@ipfs-cluster/core/consensus/crdt'
 import type { CID } from 'multiformats/cid'
 
-/** Last characters of a CID that are shown in the label of its node. */
+/** The number of trailing characters of a CID that the label of its node shows. */
 const SHORT = 4
 
 /** The DAG of changes in the DOT language, in the format of the Go release. */

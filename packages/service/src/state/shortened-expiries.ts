@@ -4,7 +4,7 @@ import type { PinState, StoredPin } from '@ipfs-cluster/core/internal-do-not-imp
 
 const MAX_WARNINGS = 10
 
-/** Passes through the pins of an import. At the end, warns about those that expire sooner than the pins they replace. */
+/** Passes through the pins of an import. At the end, warns about pins that expire sooner than the pins they replace. */
 export async function* warnOfShortenedExpiries(
   pins: AsyncIterable<readonly StoredPin[]>,
   state: PinState,
@@ -20,7 +20,9 @@ export async function* warnOfShortenedExpiries(
     const imported = new Map(batch.map(({ key, value }) => [key, value]))
     for (const { key, value } of await state.getStored([...imported.keys()])) {
       const warning = warningFor(value, imported.get(key) ?? value)
-      if (warning !== undefined && ++count <= MAX_WARNINGS) warnings.push(warning)
+      if (warning === undefined) continue
+      count++
+      if (count <= MAX_WARNINGS) warnings.push(warning)
     }
     yield batch
   }

@@ -36,7 +36,10 @@ export interface StoppedPeerOptions {
 
 const MIB = 1024 * 1024
 
-/** Options of the datastore for `isBulkWrite`. The batches of an import are short-lived, so few wait for a full collection. */
+/**
+ * Options of the datastore for `isBulkWrite`. The batches of an import are short-lived, so few wait for a full
+ * collection.
+ */
 const BULK_WRITE = { writeBufferSize: 64 * MIB, maxNativeGarbage: 128 * MIB }
 
 const UNFINISHED_JOIN =
@@ -93,7 +96,7 @@ export async function openStoppedRaft(
   logger: ComponentLogger,
   options?: StoppedPeerOptions
 ): Promise<StoppedPeer & { readonly consensus: RaftConsensus }> {
-  // Few peers need it, and it would take a tenth of the start of a short command.
+  // Few peers use Raft, and loading it would take a tenth of the startup time of a short command.
   const { raft, raftInitFromConfig } = await import('@ipfs-cluster/core/consensus/raft')
   const { parsePeerstore } = await import('@ipfs-cluster/core/network')
   const { config, identity, directory } = loaded

@@ -32,7 +32,7 @@ export interface BatchOptions extends RunnerInit, AbortOptions, Pick<RunOptions,
 }
 
 /**
- * Runs a plan. If the signal aborts, discards the active runs and returns those that have ended.
+ * Runs a plan. If the signal aborts, discards the active runs and returns the finished runs.
  *
  * @returns the outcomes in the order of the plan. To bound memory, only the runs of the first seed keep their samples,
  * and only the first failure keeps its timeline.

@@ -10,7 +10,7 @@ import type { Scenario } from '../scenario/scenario.ts'
 import { merge } from '../scenario/service-config.ts'
 import { parseWith, ScenarioError, validate } from '../scenario/validate.ts'
 
-/** Most combinations of variants, swept values and chosen values. */
+/** The maximum number of combinations of variants, swept values and chosen values. */
 const MAX_COMBINATIONS = 1000
 
 /** One seed with one combination of settings. */
@@ -29,7 +29,7 @@ export interface Plan {
   overrides: Settings
   description: string
   plots: PlotSpec[]
-  /** Sorted by seed, so that an interrupted batch covers all groups. */
+  /** The runs, sorted by seed so that an interrupted batch covers all groups. */
   runs: Run[]
 }
 
@@ -46,7 +46,8 @@ export interface PlanOptions {
  * Reads a YAML or JSON scenario file and expands it into runs.
  *
  * @param file - undefined for the default settings
- * @param overrides - keys of a file, such as `{ seeds: 50, duration: '2m' }`. They also replace chosen and swept values.
+ * @param overrides - keys of a file, such as `{ seeds: 50, duration: '2m' }`. They also replace chosen and swept
+ * values.
  * @throws ScenarioError if the file is unreadable or any run is invalid
  */
 export async function loadPlan(
@@ -73,7 +74,7 @@ export async function loadPlan(
   const runOf = (group: Settings, seed: number): Run => {
     const fixed = [variants[String(group.variant)] ?? {}, group]
     const overridden = [...fixed, overrides].flatMap((layer) => Object.keys(layer)).flatMap(aliasesOf)
-    // An overridden key keeps its digit, so that the other choices of a seed stay the same.
+    // An overridden key keeps its digit in the mixed-radix index, so that the other choices of a seed stay the same.
     const chosen = without(combinationAt(Object.entries(choose), seed), overridden)
     const layers = [document, chosen, ...fixed].map((layer) => normalize(layer, dirname(file ?? '.')))
     const { expect, ...scenario } = parseWith(SETTINGS, merge(...layers, normalize(overrides, '.')))
@@ -161,7 +162,7 @@ async function readDocument(file: string): Promise<Settings> {
   try {
     const document: unknown = parse(await readFile(file, 'utf8')) ?? {}
     if (typeof document !== 'object' || Array.isArray(document)) throw new Error('expected keys and values')
-    // Throws if an alias refers to its own parent, which could not be merged.
+    // This throws if a YAML alias refers to its own parent. Such a cycle could not be merged.
     JSON.stringify(document)
     return document as Settings
   } catch (error) {

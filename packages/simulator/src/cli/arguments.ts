@@ -44,7 +44,7 @@ export interface Field {
   key: string
   /** The type in JSON Schema. */
   type: string
-  /** Includes the allowed values and the default. */
+  /** The description, including the allowed values and the default. */
   description: string
 }
 

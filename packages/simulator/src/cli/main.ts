@@ -18,7 +18,7 @@ import { formatSeconds, Progress } from './progress.ts'
 
 const EXIT = { passed: 0, failed: 1, invalid: 2, interrupted: 130 }
 
-/** Measurements of each group that fit on a line of a terminal. */
+/** The number of measurements per group that fit on one line of a terminal. */
 const MAX_COLUMNS = 2
 
 type Output = Pick<Io, 'stdout' | 'stderr'>
@@ -92,7 +92,7 @@ function lineOf({ run, hash, violation, checks }: Outcome): string {
   return `${violation === undefined ? 'ok  ' : 'FAIL'}  seed ${run.scenario.seed}  ${hash || 'no hash'}  ${counts}  ${label}`.trimEnd()
 }
 
-/** Prefers the measurements that the file plots. */
+/** Selects the measurements for the table, and prefers the ones that the file plots. */
 function columnsOf({ plots }: Plan): typeof MEASUREMENT_KEYS {
   const plotted = plots.flatMap(({ y }) => MEASUREMENT_KEYS.filter((key) => key === y))
   return [...new Set([...plotted, 'failedRequests', 'recoveryTime'] as const)].slice(0, MAX_COLUMNS)

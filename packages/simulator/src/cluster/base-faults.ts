@@ -6,7 +6,7 @@ const KINDS = ['power-loss', 'power-loss', 'disk-full', 'disk-full', 'kill', 'st
 /** Approximate milliseconds in which a peer stores and applies a small base. */
 const APPLY_TIME = 12
 
-/** Milliseconds. */
+/** The range of a fault's duration in milliseconds. */
 const FAULT_LENGTH = { min: 100, max: 10_000 }
 
 /** Aims faults at peers that join a history base. A join takes milliseconds, so faults at random times miss it. */

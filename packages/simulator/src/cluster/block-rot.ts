@@ -3,8 +3,8 @@ import type { Machine } from './machine.ts'
 import type { World } from './world.ts'
 
 /**
- * Corrupts one block of each pin of the cluster on the IPFS node of a machine. The node first caches the blocks that it lacks,
- * as after a read through its gateway. Every block keeps an intact, pinned copy on another node.
+ * Corrupts one block of each pin of the cluster on the IPFS node of a machine. The node first caches the blocks that it
+ * lacks, as after a read through its gateway. Every block keeps an intact, pinned copy on another node.
  */
 export function corruptBlocks({ members, timeline }: World, { name, node }: Machine, random: Random): void {
   const { repository } = node
@@ -27,7 +27,8 @@ export function corruptBlocks({ members, timeline }: World, { name, node }: Mach
 }
 
 /**
- * Corrupts one block of each pin on the IPFS node of a machine, of which no other node has a copy. Half of the time, the node notices that.
+ * Corrupts one block of each pin on the IPFS node of a machine, choosing a block that no other node stores. Half of the
+ * time, the node detects the corruption.
  *
  * @returns a function that supplies the blocks again, as an upload of the source would
  */

@@ -42,7 +42,7 @@ export class Faults {
     end()
   }
 
-  /** @returns a function that ends the fault, if it has an end */
+  /** @returns a function that ends the fault, unless the fault is instantaneous or permanent */
   #begin(fault: Fault, machine: Machine): (() => void) | void {
     const machines = this.#world.all
     switch (fault.do) {
@@ -142,7 +142,7 @@ export class Faults {
       async ({ repair }) => (drainedAt = (await repair.drain(machine.id)).at)
     )
     const uncordon = async ({ repair }: Cluster): Promise<void> => {
-      // Timestamps order the commands of peers that have not heard from each other.
+      // Timestamps order the commands of peers that have not yet synchronized.
       if (Date.now() <= drainedAt && repair.schedulingStates().every(({ at }) => at !== drainedAt)) {
         throw new Error('postponed, because the clock of this peer has not passed the time of the drain')
       }
@@ -150,7 +150,7 @@ export class Faults {
     }
     const end = async (): Promise<void> => {
       const contacted = await this.#retry('uncordon', uncordon)
-      // That peer may not have reached the others before it lost its disk.
+      // The contacted peer may lose its disk before the uncordon has reached the other peers.
       const unsubscribe = this.#world.events.on('directory:erased', (erased) => {
         if (erased !== contacted) return
         unsubscribe()
@@ -210,11 +210,15 @@ export class Faults {
     machine.isDestroyed = true
     this.#loseDisk(machine)
     const remove = (): void => void this.#retry('peers rm', ({ members }) => members.remove(machine.id))
-    // Until then, the member counts for majorities. With CRDT, that delays only automatic removals.
+    // Until its removal, the member counts toward majorities. With CRDT, that delays only automatic removals.
     return this.#world.scenario.consensus === 'raft' ? remove() : remove
   }
 
-  /** Repeats a command of the operator on one peer after another until it succeeds. @returns that peer */
+  /**
+   * Repeats a command of the operator on one peer after another until it succeeds.
+   *
+   * @returns the machine on which the command succeeded
+   */
   async #retry(name: string, task: (cluster: Cluster) => Promise<unknown>): Promise<Machine> {
     for (let attempt = 0; ; attempt++) {
       const machine = this.#world.runningFrom(attempt % this.#world.all.length)
@@ -237,5 +241,7 @@ export class Faults {
 
 function increase<Key extends string>(target: Record<NoInfer<Key>, number>, key: Key, amount: number): () => void {
   target[key] += amount
-  return () => void (target[key] -= amount)
+  return () => {
+    target[key] -= amount
+  }
 }

@@ -39,7 +39,9 @@ export interface MachineInit {
   onRollback(since: number): void
 }
 
-/** A host with a disk, an IPFS node and a service manager that keeps a peer running. Control it from the kernel process. */
+/**
+ * A host with a disk, an IPFS node and a service manager that keeps a peer running. Control it from the kernel process.
+ */
 export class Machine {
   readonly name: string
   readonly id: PeerId
@@ -56,7 +58,7 @@ export class Machine {
   readonly #random: Random
   readonly #conditions: Condition[] = []
   #process: Process | undefined
-  /** Set from the end of the start to the beginning of the stop. */
+  /** The running peer, from the end of its start to the beginning of its stop. */
   #peer: Peer | undefined
   /** True if the disk has been full during the life of the process, which excuses a failure. */
   #wasDiskFull = false
@@ -67,8 +69,10 @@ export class Machine {
     this.id = init.id
     this.host = init.host
     this.node = init.node
-    const scheduler = (this.#scheduler = init.host.fabric.scheduler)
-    const random = (this.#random = scheduler.random(`disk of ${init.name}`))
+    const { scheduler } = init.host.fabric
+    const random = scheduler.random(`disk of ${init.name}`)
+    this.#scheduler = scheduler
+    this.#random = random
     this.disk = {
       isFull: false,
       now: () => scheduler.now,
@@ -98,7 +102,8 @@ export class Machine {
   /** Starts the peer, unless it is running or has to stay down. */
   start(): void {
     if (this.#process !== undefined || !this.host.hasPower || this.#conditions.includes('stopped')) return
-    const process = (this.#process = this.#scheduler.spawn(this.name, this.clock))
+    const process = this.#scheduler.spawn(this.name, this.clock)
+    this.#process = process
     this.#wasDiskFull = this.disk.isFull
     attachSystem(process, { files: this.files, network: socketsOf(this.host) })
     const started = this.#scheduler.call(process, async () => {
@@ -145,7 +150,8 @@ export class Machine {
   kill(): void {
     if (this.#process === undefined) return
     this.#scheduler.kill(this.#process)
-    this.#process = this.#peer = undefined
+    this.#peer = undefined
+    this.#process = undefined
     this.host.closeAll()
     this.node.onClientExit()
     this.database.onProcessExit(this.#random)

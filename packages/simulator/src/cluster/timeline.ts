@@ -26,7 +26,8 @@ export class Timeline {
   }
 
   record(source: string, kind: TimelineEntry['kind'], text: string): void {
-    if (this.#entries.push({ time: this.#scheduler.now, source, kind, text }) > MAX_ENTRIES) {
+    this.#entries.push({ time: this.#scheduler.now, source, kind, text })
+    if (this.#entries.length > MAX_ENTRIES) {
       this.#entries.splice(0, MAX_ENTRIES / 2)
     }
   }

@@ -24,11 +24,11 @@ import { Timeline } from './timeline.ts'
 /** Number of peers in `peer_addresses`. Raft members list all others. */
 const BOOTSTRAP_PEERS = 3
 
-/** Listeners run in the process that causes the event, so they must not wait for anything. */
+/** The events of a run. Listeners run in the process that causes the event, so they must not wait for anything. */
 export interface WorldEvents {
   /** A restore may have brought back this content of a backup. */
   'backup:restored': { cid: string; content: BackupContent; origin: Machine; hasFailed: boolean }
-  /** A peer has kept this pin when it gave up missing changes, because one of these may have pinned it. */
+  /** A peer kept this pin when it gave up on missing changes, because one of those changes may have pinned it. */
   'loss:accepted': { cid: string; origin: Machine }
   added: Machine
   started: Machine
@@ -58,22 +58,27 @@ export class World {
   readonly timeline: Timeline
   readonly fabric: Fabric
   readonly events = new EventBus<WorldEvents>((error) => void Promise.reject(toError(error)))
-  /** Separate from {@link events}, because the cluster must not depend on the disks of followers. */
+  /**
+   * The events of followers. They are separate from {@link events}, because the cluster must not depend on the disks of
+   * followers.
+   */
   readonly followerEvents = new EventBus<WorldEvents>((error) => void Promise.reject(toError(error)))
   /** All machines that have ever existed, by their number. */
   readonly all: Machine[] = []
-  /** Those of trusted peers. */
+  /** The machines of trusted peers. */
   readonly machines: Machine[] = []
   readonly followers: Machine[] = []
   /** Blocks that a node outside the cluster provides, by `blockKey`. */
   readonly externalBlocks = new Map<string, SizedBlock>()
-  /** The checks of events. */
+  /** The checks that run when an event occurs. */
   readonly checks = new Checks()
-  /** The checks of the final state. They are repeated until the cluster has recovered, and only the last round counts. */
+  /**
+   * The checks of the final state. They are repeated until the cluster has recovered, and only the last round counts.
+   */
   finalChecks = new Checks()
   readonly #plugins: PeerOverrides
   readonly #hosts = new Map<PeerId, Host>()
-  /** Empty if there are no followers. */
+  /** The IDs of the trusted peers. Empty if there are no followers. */
   readonly #trusted: PeerId[] = []
 
   constructor(scenario: Scenario, config: ServiceConfig, plugins: PeerOverrides) {
@@ -95,7 +100,7 @@ export class World {
     return this.machines.filter(({ isUp }) => isUp)
   }
 
-  /** The machine with this number if its peer is up, or else the next one that is. */
+  /** Returns the machine with this number if its peer is up, or else the next running machine. */
   runningFrom(index: number): Machine | undefined {
     return this.all.find(({ isUp }, i) => isUp && i >= index && !isFollower(this.scenario, i)) ?? this.running[0]
   }

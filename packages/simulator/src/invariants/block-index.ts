@@ -20,12 +20,12 @@ interface Group {
 
 /** Decides whether content is readable from the blocks that IPFS nodes have pinned. It uses no report of a peer. */
 export class BlockIndex {
-  /** Describes the content, and never counts as a replica. */
+  /** The inner blocks of all DAGs. They describe the structure of the content, and never count as a replica. */
   readonly #innerBlocks = new Map<string, Uint8Array>()
   readonly #groups = new Map<string, Group>()
   readonly #groupsByBlock = new Map<string, Set<Group>>()
 
-  /** Call this for every block that a node stores. */
+  /** Indexes a block. Call this for every block that a node stores. */
   learn({ cid, data }: Block): void {
     const root = blockKey(cid)
     if (data.length <= MAX_INNER_BLOCK) this.#innerBlocks.set(root, data)
@@ -55,7 +55,7 @@ export class BlockIndex {
     return blocks.every((key) => nodes.some((node) => node.isPinned(key)) || this.isRebuildable(key, nodes))
   }
 
-  /** True if the block belongs to a group of which the nodes have the block lists and enough shards. */
+  /** True if the nodes pin all block lists and enough shards of a group that includes the block. */
   isRebuildable(block: string, nodes: readonly Repository[]): boolean {
     const has = (key: string): boolean => nodes.some((node) => node.isPinned(key))
     return this.#groupsOf([block]).some(({ data, parity, shards }) => {
@@ -76,8 +76,8 @@ export class BlockIndex {
   }
 
   /**
-   * Number of losses that the disk of a node counts for. It is more than 1 if the node has several shards of a group,
-   * which happens in a repair with too few peers.
+   * Returns the number of losses that the disk of a node counts for. The number exceeds 1 if the node stores several
+   * shards of a group, which happens in a repair with too few peers.
    */
   lossesOf(blocks: readonly string[], node: Repository): number {
     const counts = this.#groupsOf(blocks).map(

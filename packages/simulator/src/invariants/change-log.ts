@@ -11,24 +11,33 @@ type RevivalReason = 'restored-backup' | 'accepted-loss'
 
 /** A request to change a pin. Times are in virtual milliseconds. */
 export interface Change {
-  /** An `update` changes only a pin that exists, and a `conversion` also keeps its name. A `replacement` removes it later. */
+  /**
+   * An `update` changes only an existing pin, and a `conversion` also keeps the pin's name. A `replacement` removes the
+   * pin later.
+   */
   kind: 'pin' | 'update' | 'conversion' | 'unpin' | 'replacement'
   /** The machine that received the request. */
   readonly origin: Machine
-  /** Unique. The request gives this name to the pin, which shows where the change has arrived. */
+  /** A unique name. The request gives it to the pin, which shows where the change has arrived. */
   readonly name: string
   readonly startedAt: number
   /** The earlier changes to the pin that this one must override. All others are concurrent. */
   readonly overrides: ReadonlySet<Change>
   /** The machines that have applied the change. */
   readonly appliedOn: Set<Machine>
-  /** Absent: the request is pending or has failed, so the change may or may not take effect. */
+  /**
+   * The time of the acknowledgment. Absent if the request is pending or has failed, so that the change may or may not
+   * take effect.
+   */
   acknowledgedAt?: number | undefined
-  /** Set if the change was acknowledged, and all disks that had it were lost. */
+  /** True if the change was acknowledged, and all disks that stored it were lost. */
   isLost?: boolean
-  /** Absent while the request can still write, as a failed one that was forwarded to a Raft leader can. */
+  /**
+   * The time at which the request ended. Absent while it can still write, like a failed request that was forwarded to a
+   * Raft leader.
+   */
   endedAt?: number
-  /** Set for an `update` that was requested as a pin. */
+  /** True for an `update` that was requested as a pin. */
   isRepin?: boolean
   /** For a replacement, the CID of the new pin. */
   successor?: string
@@ -36,7 +45,7 @@ export interface Change {
   unseen?: readonly Change[]
   /** For a replacement, true if its peer was still fetching older changes. */
   isOnPartialHistory?: boolean
-  /** For a conversion that has ended, the cluster DAG that its peer then had. */
+  /** For a finished conversion, the cluster DAG that its peer listed at the end. */
   clusterDag?: string | undefined
 }
 
@@ -50,21 +59,24 @@ export class ChangeLog {
   readonly #world: World
   /** The operations that may have pinned a CID again, each with the changes of that CID that certainly follow it. */
   readonly #revivals: { cid: string; reason: RevivalReason; revival: Revival; later: Change[] }[] = []
-  /** By the number of the pin. */
+  /** The changes by the number of their pin. */
   readonly #changes = new Map<number, Change[]>()
   readonly #byName = new Map<string, Change>()
-  /** The CIDs that have had their minimum of replicas. */
+  /** The CIDs that have reached their minimum of replicas at some time. */
   readonly #confirmed = new Set<string>()
   /** The cluster DAG of a sharded pin on each machine, by the changes of the pin. */
   readonly #clusterDags = new Map<Change[], Map<Machine, string | undefined>>()
   /** The pending replacements on each machine: the successor by the old CID. */
   readonly #successors = new Map<Machine, Map<string, string>>()
-  /** By CID, a request that has kept a pin by unpinning its successor, with the changes of the pin that it had seen. */
+  /**
+   * The requests that have kept a pin by unpinning its successor, by CID. `seen` lists the changes of the pin that the
+   * origin had applied.
+   */
   readonly #kept = new Map<string, { origin: Machine; seen: Change[] }>()
   /** The running machines that lack each acknowledged change. */
   readonly #propagating = new Map<Change, Set<Machine>>()
   readonly #catchingUp = new Map<Machine, { since: number; missing: Set<Change> }>()
-  /** The machine that received each request. It must sync the change before it responds. */
+  /** The machine that received each request. That machine must sync the change before it responds. */
   readonly #origins = new Map<Change, Machine>()
   /** The changes that each machine has merged recently, and so may not have synced. */
   readonly #merged = new Map<Machine, { time: number; change: Change }[]>()
@@ -126,7 +138,7 @@ export class ChangeLog {
     return change
   }
 
-  /** Records the CID of a pin. For an upload, it is known only at the end. */
+  /** Records the CID of a pin. The CID of an upload is known only at its end. */
   identify(pin: number, cid: string): void {
     this.byCid.set(cid, this.#changesOf(pin))
   }
@@ -163,7 +175,7 @@ export class ChangeLog {
     return lastingPin(this.#effective(this.#changesOf(pin))) !== undefined
   }
 
-  /** The time at which a wanted pin was pinned again after a removal; undefined if it had none. */
+  /** Returns the time at which a wanted pin was pinned again after a removal, or undefined if it was never removed. */
   repinnedAt(pin: number): number | undefined {
     const changes = this.#effective(this.#changesOf(pin))
     return changes.some(isRemoval) ? lastingPin(changes)?.acknowledgedAt : undefined
@@ -190,7 +202,7 @@ export class ChangeLog {
       const isDefeated = (each: Change): boolean =>
         each.kind === 'replacement' ||
         (each.kind === 'unpin' && each.origin !== kept?.origin && !kept?.seen.includes(each))
-      // The pin survives a concurrent removal, in the version of the peer that has kept it.
+      // The pin survives a concurrent removal, with the version of the peer that kept it.
       const name = pinset.get(cid)?.name
       let binding = this.#effective(changes)
       if (kept && !checks.applies('acknowledged', { 'canceled-replacement': binding.some(isDefeated) }))
@@ -213,7 +225,7 @@ export class ChangeLog {
     }
   }
 
-  /** Omits the replacements that must not remove anything, because no successor has had its replicas. */
+  /** Omits the replacements that must not remove anything, because no successor has reached its minimum of replicas. */
   #effective(changes: readonly Change[], visited: readonly string[] = []): Change[] {
     const isConfirmed = (cid: string): boolean =>
       this.#confirmed.has(cid) ||
@@ -328,7 +340,7 @@ export function checkPin(
   }
   const winner = changes.find((change) => change.name === name)
   if (winner === undefined) return `has the name "${name}", which no request has set`
-  // A conversion writes the version that its peer has, which can undo a concurrent change.
+  // A conversion writes its peer's version of the pin, which can undo a concurrent change.
   const mayBeUndone = (change: Change): boolean =>
     changes.some((each) => each.kind === 'conversion' && !each.overrides.has(change) && !change.overrides.has(each))
   // An unpin also defeats concurrent updates. Otherwise, they would restore a pin whose content has been deleted.

@@ -4,7 +4,11 @@ import type { CheckCounts, Exemption, Violation } from '../result.ts'
 export class Checks {
   readonly counts: CheckCounts = { made: {}, exempted: {} }
 
-  /** Counts one check as made, or as exempted for the first reason that holds. @returns true if the check must be made */
+  /**
+   * Counts one check as made, or as exempted for the first reason that holds.
+   *
+   * @returns true if the check must be made
+   */
   applies(invariant: Violation['invariant'], reasons: Partial<Record<Exemption, boolean>> = {}): boolean {
     const { made, exempted } = this.counts
     const reason = (Object.keys(reasons) as Exemption[]).find((each) => reasons[each])

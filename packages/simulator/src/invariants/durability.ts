@@ -16,29 +16,38 @@ export interface Content {
   readonly pin: number
   readonly root: CID
   readonly blocks: readonly string[]
-  /** Lost disks that the weakest of its requested forms tolerates. {@link Minimums} checks the current one. */
+  /**
+   * The number of lost disks that the weakest requested redundancy tolerates. {@link Minimums} checks the current
+   * redundancy.
+   */
   tolerance: number
-  /** Disks that were lost since it last had that redundancy. Undefined before it has, and Infinity after an unpin. */
+  /**
+   * The number of disks lost since the content last had that redundancy. Undefined until it first reaches the
+   * redundancy, and Infinity after an unpin.
+   */
   losses?: number
   lastLossAt: number
-  /** True if the disks have it, including those of nodes that are down. */
+  /** True if the content is readable from the disks, including the disks of nodes that are down. */
   isStored: boolean
-  /** Absent until it is first stored. */
+  /** The time at which the content was first stored. */
   storedAt?: number
-  /** Set while the running nodes have too little redundancy. */
+  /** The time since which the running nodes have provided too little redundancy, if they do. */
   degradedSince?: number | undefined
-  /** Set while the running nodes cannot serve it. */
+  /** The time since which the running nodes have been unable to serve the content, if they are. */
   unavailableSince?: number | undefined
 }
 
-/** Follows all content on the IPFS nodes, and checks that it is lost only with too many disks. */
+/** Tracks all content on the IPFS nodes, and checks that content is lost only when too many disks are lost. */
 export class Durability {
   readonly index = new BlockIndex()
-  /** By the number of the pin. */
+  /** The content by the number of its pin. */
   readonly contents = new Map<number, Content>()
   /** Milliseconds from each loss of redundancy until it was restored. */
   readonly repairTimes: number[] = []
-  /** The CIDs that have ever been in the pinset of a peer, with the machines that have seen them allocated to themselves. */
+  /**
+   * The CIDs that have ever been in the pinset of a peer, with the machines that have seen them allocated to
+   * themselves.
+   */
   readonly everPinned = new Map<string, Set<Machine>>()
   readonly uploads: Uploads
   readonly #minimums: Minimums
@@ -47,7 +56,7 @@ export class Durability {
   readonly #world: World
   readonly #changes: ChangeLog
   readonly #byBlock = new Map<string, Content>()
-  /** The root block of the content of each cluster DAG, by the CID of that. */
+  /** The root block of each sharded content, by the CID of its cluster DAG. */
   readonly #clusterDags = new Map<string, string>()
   /** Sum of the milliseconds for which each content was unavailable, without outages that are in progress. */
   #downtime = 0
@@ -73,7 +82,7 @@ export class Durability {
       if (pin !== undefined && operationFor(pin, machine.id) === 'pin') holders.add(machine)
       this.everPinned.set(cid, holders)
       if (pin?.type === 'clusterdag-pin' && pin.reference !== null) this.#clusterDags.set(cid, blockKey(pin.reference))
-      // An update copies the replication factors that its peer has for the source.
+      // An update copies the replication factors of the source pin as its peer lists them.
       const updated = pin?.type === 'pin' && pin.pinUpdate && this.#byBlock.get(blockKey(pin.cid))
       if (updated) this.limitTolerance(updated, Math.max(0, pin.replicationFactorMin - 1))
     })
@@ -103,7 +112,7 @@ export class Durability {
     return lifetime === 0 ? 0 : Math.min(1, downtime / lifetime)
   }
 
-  /** Starts to follow the content of a pin. */
+  /** Starts to track the content of a pin. */
   async track(pin: number, root: CID, tolerance: number): Promise<Content> {
     const content = {
       pin,
@@ -121,14 +130,16 @@ export class Durability {
     return content
   }
 
-  /** Records a request for a form that tolerates this number of lost disks. */
+  /** Records a request for a redundancy that tolerates this number of lost disks. */
   limitTolerance(content: Content, tolerance: number): void {
     if (tolerance >= content.tolerance) return
     content.tolerance = tolerance
     this.#update(content)
   }
 
-  /** True if the content must be readable: it has had its redundancy, and has not lost more disks than that tolerates. */
+  /**
+   * True if the content must be readable: it has reached its redundancy, and has lost no more disks than it tolerates.
+   */
   isGuaranteed(content: Content): boolean {
     this.#forgetLosses(content)
     return (content.losses ?? Infinity) <= content.tolerance && this.#changes.isWanted(content.pin)
@@ -213,7 +224,7 @@ export class Durability {
       content.lastLossAt = this.#world.scheduler.now
       if (content.losses !== undefined) content.losses += this.index.lossesOf(content.blocks, repository)
     }
-    // Sharded content has no redundancy until another node has the list of its shards.
+    // Sharded content is not redundant until another node stores the list of its shards.
     for (const content of this.#withoutShardList(this.repositories.filter((each) => each !== repository)))
       content.losses = Infinity
     return affected

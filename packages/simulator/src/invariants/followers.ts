@@ -10,8 +10,8 @@ import { keysBelow } from './revival.ts'
 const { missing: MISSING } = new CrdtKeys(DEFAULT_NAMESPACE)
 
 /**
- * Checks that the followers have the pinset of the trusted peers. No peer accepts the heads or the base of a follower, so
- * its pinset may differ if it has a change that the trusted peers have lost with a disk.
+ * Checks that the followers have the pinset of the trusted peers. No peer accepts the heads or the base of a follower,
+ * so its pinset may differ if it has a change that the trusted peers have lost with a disk.
  */
 export class Followers {
   readonly #world: World
@@ -23,12 +23,12 @@ export class Followers {
     world.events.on('directory:erased', () => (this.#hasLostDisk = true))
   }
 
-  /** Call it before a trusted peer skips its missing changes. */
+  /** Records the missing changes of a trusted peer. Call this before the peer skips them. */
   onAcceptLoss(machine: Machine): void {
     for (const id of keysBelow(machine, MISSING)) this.#skipped.add(id)
   }
 
-  /** @param pinset - that of `trusted` */
+  /** @param pinset - the pinset of `trusted` */
   async check(trusted: Machine, pinset: Pinset): Promise<string | undefined> {
     for (const follower of this.#world.followers.filter(({ isDestroyed }) => !isDestroyed)) {
       if (!follower.isUp) return `${follower.name} is down`

@@ -1,4 +1,7 @@
-/** Checks that a recovered cluster has finished its moves and replacements. Each returns the first problem, or undefined. */
+/**
+ * Checks that a recovered cluster has finished its moves and replacements. Each returns the first problem, or
+ * undefined.
+ */
 import { cidToText, controlOf } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { describePin } from '../cluster/world.ts'
@@ -25,7 +28,9 @@ export function checkAllocations(world: World, pinset: Pinset): string | undefin
   return undefined
 }
 
-/** Checks that acknowledged replacements have removed their old pins. {@link ChangeLog} checks which old pins must stay. */
+/**
+ * Checks that acknowledged replacements have removed their old pins. {@link ChangeLog} checks which old pins must stay.
+ */
 export function checkReplaced(world: World, log: ChangeLog, pinset: Pinset): string | undefined {
   for (const [cid, changes] of log.byCid) {
     for (const change of changes) {
@@ -71,7 +76,10 @@ function lastSuccessor(log: ChangeLog, { successor = '', endedAt = Infinity, ori
   return isChain && isAcknowledged(next) && !pinset.has(successor) ? lastSuccessor(log, next, pinset) : successor
 }
 
-/** A peer that has only the later one of two pin requests cannot tell the other from a concurrent re-pin. */
+/**
+ * True if a change certainly follows an earlier one. A peer that has merged only the later of two pin requests cannot
+ * distinguish the earlier request from a concurrent re-pin.
+ */
 function hasSeen({ overrides, isOnPartialHistory = false }: Change, earlier: Change): boolean {
   if (overrides.has(earlier)) return true
   const later = [...overrides].filter((each) => each.overrides.has(earlier))

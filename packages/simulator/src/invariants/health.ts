@@ -18,7 +18,10 @@ export class Health {
   /** For each CID, the time until which each machine has served it. */
   readonly #servedUntil = new Map<string, Map<Machine, number>>()
   readonly #pinsetChangedAt = new Map<Machine, number>()
-  /** The CIDs that were removed before their content had been unavailable for long. Until a node stores one again, its pin is a new request. */
+  /**
+   * The CIDs that were removed before their content had been unavailable for long. Until a node stores such a CID
+   * again, its pin counts as a new request.
+   */
   readonly #givenUp = new Set<string>()
 
   constructor(world: World, durability: Durability) {

@@ -2,8 +2,8 @@ import type { Machine } from '../cluster/machine.ts'
 import type { World, WorldEvents } from '../cluster/world.ts'
 
 /**
- * Milliseconds within which a release can overtake the news of a lost disk or a changed pin: the confirmation was true when
- * it was sent. This covers the longest random delays of the network and the IPFS node.
+ * Milliseconds within which a release can overtake the notification of a lost disk or a changed pin, although its
+ * confirmation was true when it was sent. This covers the longest random delays of the network and the IPFS node.
  */
 export const CONFIRMATION_WINDOW = 45_000
 
@@ -32,7 +32,7 @@ export class Minimums {
     })
   }
 
-  /** True if a peer has the CID in its pinset. */
+  /** True if the pinset of any peer contains the CID. */
   isPinned(cid: string): boolean {
     return this.#historyOf(cid)
       .current.values()
@@ -49,7 +49,7 @@ export class Minimums {
     return Math.max(1, this.#lowest(cid))
   }
 
-  /** Call it after the IPFS node of a machine has unpinned the CID. */
+  /** Checks that enough replicas remain. Call this after the IPFS node of a machine has unpinned the CID. */
   checkRelease(machine: Machine, cid: string): void {
     const { members, scheduler, checks, timeline } = this.#world
     const { current, lostAt } = this.#historyOf(cid)

@@ -14,33 +14,33 @@ import type { Write } from './promises.ts'
 import { Revival } from './revival.ts'
 import type { RevivalSource } from './revival.ts'
 
-/** Milliseconds for which all peers must have had an owner, so that no earlier removal is still in progress. */
+/** Milliseconds for which all peers must have listed an owner, so that no earlier removal is still in progress. */
 const SETTLE_TIME = 5000
 
 /** A restore from a backup or from the trash. */
 interface Restore {
   readonly reason: 'restored-backup' | 'restored-trash'
-  /** The owners that it may have brought back: {@link OPERATOR}, and the names of requests. */
+  /** The owners that the restore may have brought back: {@link OPERATOR}, and the names of pin requests. */
   readonly names: readonly string[]
   readonly revival: Revival
-  /** The writes that certainly follow it. */
+  /** The writes that certainly follow the restore. */
   readonly later: Write[]
 }
 
 /**
- * Checks one shared CID against the promises to its owners: the IPFS nodes keep the bytes while an owner lives and for the
- * retention of the trash, and free them afterward.
+ * Checks one shared CID against the promises to its owners: the IPFS nodes keep the bytes while an owner lives and for
+ * the retention of the trash, and free them afterward.
  */
 export class OwnedContent {
   readonly root: CID
   readonly blocks: readonly string[]
   readonly writes: Write[] = []
-  /** True if the disks have the bytes. */
+  /** True if the disks store the bytes. */
   isStored = false
   readonly #world: World
   readonly #durability: Durability
   readonly #pins = new Map<Machine, Pin | undefined>()
-  /** The cuts at the start of each write. */
+  /** The network partitions that were active at the start of each write. */
   readonly #cuts = new Map<Write, Cut[]>()
   /** The restores that have ended. A pending one belongs to an unfinished run, which is not checked. */
   readonly #restores: Restore[] = []
@@ -48,7 +48,7 @@ export class OwnedContent {
   #guarantee: { until: number; gap: Exemption } = { until: -Infinity, gap: 'late-owner' }
   /** The last time at which a disk with some of the bytes was lost. */
   #lostAt = -Infinity
-  /** True if the bytes have been able to survive a lost disk, since that time and within the guarantee. */
+  /** True if the bytes have been able to survive a lost disk at some time after `#lostAt` and within the guarantee. */
   #wasRedundant = false
 
   constructor(world: World, durability: Durability, root: CID, blocks: readonly string[]) {
@@ -85,7 +85,7 @@ export class OwnedContent {
     const { owner, kind, origin } = fields
     const overrides = this.writes.filter((each) => each.owner === owner && each.seenAt.has(origin))
     const write: Write = { ...fields, startedAt: this.#now, overrides, seenAt: new Map() }
-    // An explicit unpin does not wait for other peers, so it respects only the owners that its peer has.
+    // An explicit unpin does not wait for other peers, so it respects only the owners that its peer lists.
     const isBlind = !this.live().some(
       (each) => each.owner !== OPERATOR && each.kind !== 'restore' && each.seenAt.has(origin)
     )
@@ -97,7 +97,7 @@ export class OwnedContent {
     return write
   }
 
-  /** A `rejected` write has had no effect. A `failed` one may have. */
+  /** Records the outcome of a write. A `rejected` write had no effect, and a `failed` write may have taken effect. */
   end(write: Write, outcome: 'acknowledged' | 'rejected' | 'failed'): void {
     const { scenario, fabric } = this.#world
     const { origin } = write
@@ -117,7 +117,7 @@ export class OwnedContent {
     this.#update()
   }
 
-  /** Records which writes a machine has, from the pin and the requests that it lists for the CID. */
+  /** Records which writes have reached a machine, from the pin and the pin requests that it lists for the CID. */
   observe(machine: Machine, pin: Pin | undefined, requests: readonly PinRequest[]): void {
     const names = new Set([pin, ...requests].map((each) => each?.name))
     this.#pins.set(machine, pin)
@@ -258,7 +258,11 @@ export class OwnedContent {
     if (this.#guarantee.until > this.#now) this.#guarantee = { until: this.#now, gap }
   }
 
-  /** @param since - start of the unsynced writes; undefined if synced ones are lost too */
+  /**
+   * Records that a machine has lost writes.
+   *
+   * @param since - the time of the first unsynced write, or undefined if synced writes are lost too
+   */
   #forget(machine: Machine, since?: number): void {
     for (const write of this.writes) {
       const { seenAt, origin, owner } = write

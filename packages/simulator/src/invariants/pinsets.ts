@@ -18,7 +18,7 @@ export async function pinsetOf({ state }: Cluster): Promise<Pinset> {
   return new Map(await Array.fromAsync(state.list(), (pin) => [cidToText(pin.cid), pin] as const))
 }
 
-/** Checks that every member is ready, and has the metrics of all others. */
+/** Checks that every member is ready, and has received the metrics of all others. */
 export async function checkMembership({ members, config }: World): Promise<string | undefined> {
   const names = ['ping', ...(config.informer.disk ? [config.informer.disk.metricType] : [])]
   const check = (cluster: Cluster): string | undefined => {
@@ -38,7 +38,7 @@ export async function checkMembership({ members, config }: World): Promise<strin
   return undefined
 }
 
-/** Checks that all machines have the pinset of the first. */
+/** Checks that the pinset of every machine equals the pinset of the first. */
 export async function checkConvergence(
   [first, ...others]: readonly Machine[],
   expected: Pinset
@@ -55,7 +55,7 @@ export async function checkConvergence(
   return undefined
 }
 
-/** Checks that the IPFS nodes have each pin that can still be fetched or rebuilt, and nothing else. */
+/** Checks that the IPFS nodes store each pin that can still be fetched or rebuilt, and nothing else. */
 export function checkReplication(
   world: World,
   { index, repositories, everPinned, uploads }: Durability,
@@ -123,7 +123,11 @@ export async function checkReadable(
   return undefined
 }
 
-/** Reads all blocks of a DAG through a peer. @returns the message of the error, if any */
+/**
+ * Reads all blocks of a DAG through a peer.
+ *
+ * @returns the message of the error, if any
+ */
 export function tryRead(machine: Machine, root: CID): Promise<string | undefined> {
   const read = async (cluster: Cluster): Promise<undefined> => {
     const source = cluster.content.open(root)

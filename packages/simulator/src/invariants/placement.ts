@@ -33,9 +33,9 @@ export class Placement {
   readonly transitions: TransitionBudget
   readonly #world: World
   readonly #durability: Durability
-  /** The policies that each peer had when it was last up. */
+  /** The policies that each peer listed when it was last up. */
   readonly #views = new Map<Machine, Policy[]>()
-  /** All versions by their text, with the last time at which a peer had them. */
+  /** All policy versions by their text, with the last time at which a peer listed each. */
   readonly #versions = new Map<string, { policy: Policy; seenAt: number }>()
   readonly #pins = new Map<string, PinHistory>()
   #changedAt = 0
@@ -64,7 +64,10 @@ export class Placement {
       for (const policy of scenario.policies) await policies.set(policy)
       await policies.setDefault(scenario.defaultPolicy ?? '')
     })
-    for (; this.#views.size < members.length; await this.#poll()) await scheduler.sleep(POLL_INTERVAL)
+    while (this.#views.size < members.length) {
+      await scheduler.sleep(POLL_INTERVAL)
+      await this.#poll()
+    }
     const isEdited = scenario.policyChanges > 0 || scenario.steps.some((step) => step.do === 'set-policy')
     setInterval(() => void this.#poll(), isEdited ? POLL_INTERVAL : COMMIT_WINDOW / 2)
   }
@@ -79,17 +82,9 @@ export class Placement {
     const { members, timeline, scheduler } = this.#world
     const [first] = members
     if (first === undefined) return undefined
-    if (
-      new Set(
-        members.map((each) =>
-          this.#views
-            .get(each)
-            ?.map((policy) => Policy.toText(policy))
-            .join()
-        )
-      ).size > 1
-    )
-      return 'the peers have different policies'
+    const views = members.map((each) => this.#views.get(each))
+    const texts = views.map((view) => view?.map((policy) => Policy.toText(policy)).join())
+    if (new Set(texts).size > 1) return 'the peers have different policies'
     for (const machine of members) {
       const { state } = await machine.call(({ repair }) => repair.rebalanceProgress())
       if (state !== 'idle') return `${machine.name} is still rebalancing`
@@ -253,7 +248,7 @@ export class Placement {
     const holders = this.#holdersOf(cidToText(pin.cid))
     const problem = `violates its policy on [${holders.join(' ')}] after rebalancing`
     if (!isCodedShard(pin)) return satisfies(policy, holders.map(this.#tagsOf)) ? undefined : problem
-    // A shard stays if every eligible peer has a shard of its group, because a move would reduce the redundancy.
+    // A shard stays if every eligible peer stores a shard of its group, because a move would reduce the redundancy.
     const group = [pin, ...pinset.values().filter(({ reference }) => reference?.equals(pin.reference))]
     const eligible = this.#eligiblePeers(policy)
     const free = eligible.filter((peer) => !group.some(({ allocations }) => allocations?.includes(peer)))

@@ -34,7 +34,7 @@ export function fitsCode({ redundancy = 'standard' }: Policy, peers: readonly Ta
   )
 }
 
-/** The policy that old pins get. Transitions that lead into a cycle are suspended. */
+/** Returns the policy to which old pins transition. Transitions that lead into a cycle are suspended. */
 export function successorOf(policy: Policy, policies: ReadonlyMap<string, Policy>): Policy | undefined {
   const next = (each: Policy | undefined): Policy | undefined => policies.get(each?.after?.policy ?? '')
   let last: Policy | undefined = policy
@@ -42,7 +42,7 @@ export function successorOf(policy: Policy, policies: ReadonlyMap<string, Policy
   return last === undefined ? next(policy) : undefined
 }
 
-/** The allocations without those that only hand over their content. */
+/** Returns the allocations without the leaving peers, which only hand over their content. */
 export function stayingPeers({ allocations, metadata }: Pin): string[] {
   return (allocations ?? []).filter((peer) => metadata?.[controlKey('leaving')]?.includes(peer) !== true)
 }

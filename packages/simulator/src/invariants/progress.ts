@@ -10,10 +10,13 @@ import { HEALTH_DELAY } from './health.ts'
 /** Milliseconds between two checks. */
 const INTERVAL = 1000
 
-/** Least milliseconds for which peers tolerate a sick node before they move the pins that it lacks. */
+/** The minimum time in milliseconds for which peers tolerate a sick node before they move the pins that it lacks. */
 const MIN_GRACE_PERIOD = 120_000
 
-/** Checks that health names each sick IPFS node, and that each available pin gets its minimum of replicas in time. */
+/**
+ * Checks that the health checks name each sick IPFS node, and that each available pin gets its minimum of replicas in
+ * time.
+ */
 export class Progress {
   /** Milliseconds from each acknowledgment until the pin had its minimum. */
   readonly pinTimes: number[] = []
@@ -24,7 +27,7 @@ export class Progress {
   /** Time at which a node has last fallen sick or recovered. */
   #changedAt = -Infinity
 
-  /** The bound holds only without other faults, and without requests that change pins. */
+  /** True if the time bound applies, which it does only without other faults and without requests that change pins. */
   static appliesTo({ unavailablePins }: Scenario, steps: readonly Step[]): boolean {
     const others = new Set(steps.map((step) => step.do)).difference(new Set(['pin']))
     return others.isSubsetOf(new Set(SICK_NODE_FAULTS)) && unavailablePins + others.size > 0
@@ -37,14 +40,20 @@ export class Progress {
 
   async watch(): Promise<never> {
     const { scheduler, members } = this.#world
-    for (let isHealthChecked = true; ; await scheduler.sleep(INTERVAL)) {
+    let isHealthChecked = true
+    for (;;) {
       const sick = members.filter(({ node }) => node.fault !== undefined)
-      if (namesOf(sick) !== namesOf(this.#sick))
-        [this.#sick, this.#changedAt, isHealthChecked] = [sick, scheduler.now, false]
+      if (namesOf(sick) !== namesOf(this.#sick)) {
+        this.#sick = sick
+        this.#changedAt = scheduler.now
+        isHealthChecked = false
+      }
       for (const [pin, acknowledgedAt] of this.#waiting) this.#checkPin(pin, acknowledgedAt)
-      if (isHealthChecked || scheduler.now < this.#changedAt + HEALTH_DELAY) continue
-      isHealthChecked = true
-      void this.#checkHealth()
+      if (!isHealthChecked && scheduler.now >= this.#changedAt + HEALTH_DELAY) {
+        isHealthChecked = true
+        void this.#checkHealth()
+      }
+      await scheduler.sleep(INTERVAL)
     }
   }
 
@@ -64,7 +73,7 @@ export class Progress {
     this.pinTimes.push(age)
   }
 
-  /** A pin that came before the peers knew of a fault also waits for repair. */
+  /** Returns the deadline of a pin. A pin that was created before the peers detected a fault also waits for repair. */
   #deadlineOf(acknowledgedAt: number): number {
     const { config, scenario } = this.#world
     const knownAt = this.#changedAt + HEALTH_DELAY

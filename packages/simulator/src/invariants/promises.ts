@@ -6,24 +6,27 @@ export const OPERATOR = 'operator'
 export interface Write {
   /** {@link OPERATOR}, or the name of the write that created the pin request or alias version. */
   readonly owner: string
-  /** A `prune` permits the removal of an alias version or a replaced request. A `restore` brings back any of the earlier owners. */
+  /**
+   * A `prune` permits the removal of an alias version or a replaced request. A `restore` brings back any of the earlier
+   * owners.
+   */
   readonly kind: 'create' | 'edit' | 'remove' | 'prune' | 'restore'
-  /** Unique. The client gives this name to the pin or request, which shows where the write has arrived. */
+  /** A unique name. The client gives it to the pin or pin request, which shows where the write has arrived. */
   readonly name: string
   readonly origin: Machine
   readonly startedAt: number
   /** The expiry, or the time of a removal. */
   readonly until: number
-  /** The writes of the same owner that the origin certainly had. */
+  /** The writes of the same owner that had certainly reached the origin. */
   readonly overrides: readonly Write[]
-  /** The time at which each machine was first seen to have the write. */
+  /** The time at which the write was first observed on each machine. */
   readonly seenAt: Map<Machine, number>
   /** The writes of the same owner that a partition has kept from the origin. */
   unseen?: readonly Write[]
-  /** Absent while the write can still take effect. */
+  /** The time at which the write ended. Absent while it can still take effect. */
   endedAt?: number
   isAcknowledged?: boolean
-  /** Set if no remaining disk is known to have the write. */
+  /** True if no remaining disk is known to store the write. */
   isLost?: boolean
 }
 
@@ -32,7 +35,10 @@ export function isBinding({ isAcknowledged, isLost }: Write): boolean {
   return isAcknowledged === true && isLost !== true
 }
 
-/** The time until which a write keeps its content, whatever the order of concurrent writes and the effect of failed ones. */
+/**
+ * The time until which a write keeps its content, whatever the order of concurrent writes and the effect of failed
+ * ones.
+ */
 export function keptUntil(write: Write, all: readonly Write[]): number {
   if (isRemoval(write) || !isBinding(write)) return -Infinity
   const creation = write.kind === 'create' ? write : write.overrides.findLast(({ kind }) => kind === 'create')
@@ -43,7 +49,7 @@ export function keptUntil(write: Write, all: readonly Write[]): number {
     // A removal defeats concurrent edits.
     if (isRemoval(other)) return precedes(other, creation)
     if (write.overrides.includes(other)) return true
-    // Of concurrent versions of a pin, the later expiry wins.
+    // Among concurrent versions of a pin, the later expiry wins.
     return write.owner === OPERATOR && (precedes(other, write) || other.unseen?.includes(write) === true)
   }
   return Math.min(write.until, ...all.filter((other) => !survives(other)).map(({ until }) => until))
@@ -55,7 +61,7 @@ export function lastingWrites(all: readonly Write[]): Write[] {
   return all.filter((write) => write.until === Infinity && !all.some((other) => ends(other, write)))
 }
 
-/** True if a write certainly replaces the versions of its owner that its peer has. */
+/** True if a write certainly replaces the versions of its owner that had reached its peer. */
 export function isFinal(write: Write, all: readonly Write[]): boolean {
   // A new request rewrites the pin, which preserves the claim of the operator against a concurrent unpin or expiry.
   const isContested =

@@ -14,22 +14,23 @@ const KEYS: Record<Store, CrdtKeys> = {
 /** An operation that has just ended on a machine. */
 export interface RevivalSource {
   readonly origin: Machine
-  /** True if it has failed. A Raft leader can still commit what it has forwarded. */
+  /** True if the operation failed. A Raft leader can still commit the writes that were forwarded to it. */
   readonly hasFailed?: boolean
 }
 
 /**
- * An operation that may have brought back something that was removed: a restore from a backup or the trash, or `state accept-loss`. It
- * excuses the removals before it and the concurrent ones, but not a removal on a peer that already had its writes.
+ * An operation that may have brought back removed data: a restore from a backup or the trash, or `state accept-loss`.
+ * The operation excuses earlier and concurrent removals, but not a removal on a peer that had already merged its
+ * writes.
  */
 export class Revival {
   /** The heads of each CRDT on the origin when the operation ended. */
   readonly #heads: ReadonlyMap<CrdtKeys, readonly string[]>
-  /** The changes whose loss the origin had accepted, which therefore do not include its own. */
+  /** The changes whose loss the origin had accepted. They cannot include the writes of this operation. */
   readonly #skipped: ReadonlySet<string>
   readonly #isInDoubt: boolean
 
-  /** @param stores - those that a later removal depends on */
+  /** @param stores - the stores that a later removal depends on */
   constructor({ scenario }: World, { origin, hasFailed = false }: RevivalSource, stores: readonly Store[]) {
     const isRaft = scenario.consensus === 'raft'
     // Raft orders the changes of the pinset by real time.

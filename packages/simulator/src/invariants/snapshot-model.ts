@@ -1,23 +1,23 @@
 /**
- * The guarantees of the retention of an alias, from the requests of its clients alone. It shares no code with the peers. The order
- * of concurrent runs and the effect of failed requests are unknown, so a version can be neither promised nor displaced. The
- * random histories in `e2e` use it too.
+ * The guarantees of the retention of an alias, from the requests of its clients alone. It shares no code with the
+ * peers. The order of concurrent runs and the effect of failed requests are unknown, so a version can be neither
+ * promised nor displaced. The random histories in `e2e` use it too.
  */
 
 /** A request to one alias. Times are in milliseconds. */
 export interface Step {
   readonly startedAt: number
-  /** Absent while the request is running. */
+  /** The time at which the request ended. Absent while it is running. */
   endedAt?: number
   isAcknowledged?: boolean
-  /** Set if the disk of its peer was lost or rolled back afterward. */
+  /** True if the disk of the request's peer was lost or rolled back afterward. */
   isLost?: boolean
 }
 
-/** Adds content that no other run has. */
+/** A run of a backup job, which adds content that no other run adds. */
 export interface Run extends Step {
   readonly name: string
-  /** The runs that it certainly beats: its peer had them, or versions that beat them. */
+  /** The runs that this run certainly supersedes, because its peer listed them or versions that supersede them. */
   readonly follows: ReadonlySet<Run>
   /** The days in UTC that the clock of its peer may have shown. */
   readonly days: Set<number>
@@ -25,10 +25,10 @@ export interface Run extends Step {
   isSkewed: boolean
 }
 
-/** Removes one version, or the alias. */
+/** The removal of one version, or of the whole alias. */
 export interface Removal extends Step {
   readonly isWhole: boolean
-  /** The runs that it certainly removes, and that its undoing returns. */
+  /** The runs that the removal certainly removes, and that undoing it restores. */
   readonly removes: readonly Run[]
   undo?: Step
 }
@@ -47,11 +47,11 @@ export class SnapshotModel<R extends Run> {
 
   /** The value of {@link Run.follows} for a run whose peer has listed some versions. */
   predecessorsOf(listed: readonly Run[]): Set<Run> {
-    // A restored version may have lost its place, so it says nothing about the versions that it once beat.
+    // A restored version may have lost its position, so it implies nothing about the versions that it once superseded.
     return new Set(listed.flatMap((run) => (this.restored.has(run) ? run : [run, ...run.follows])))
   }
 
-  /** True if the rules keep a run, whatever is unknown. */
+  /** True if the rules keep a run under every possible order and outcome of the requests. */
   isPromised(run: Run): boolean {
     if (!isBinding(run) || this.removals.some((removal) => this.#mayEnd(removal, run))) return false
     const rivals = this.runs.filter((other) => other !== run && !this.#beats(run, other))
@@ -60,7 +60,9 @@ export class SnapshotModel<R extends Run> {
     return laterDays.size < this.#rules.keepDaily && rivals.every(({ days }) => days.isDisjointFrom(run.days))
   }
 
-  /** True if no rule keeps a run, whatever is unknown. All content is available in the end. */
+  /**
+   * True if no rule keeps a run under any possible order and outcome. Assumes that all content is eventually available.
+   */
   isDisplaced(run: Run): boolean {
     const lasting = this.runs.filter(
       (other) => isBinding(other) && !this.removals.some((each) => this.#mayEnd(each, other))
@@ -80,16 +82,20 @@ export class SnapshotModel<R extends Run> {
     )
   }
 
-  /** The run that beats all others, if it is promised. */
+  /** The run that supersedes all others, if the rules guarantee to keep it. */
   get current(): R | undefined {
     const last = this.runs.find((run) => this.runs.every((other) => other === run || this.#beats(run, other)))
     if (last === undefined || !this.isPromised(last)) return undefined
-    // A restore never displaces a current version, so it returns that of a removed alias only if nothing else has come first.
+    // A restore never displaces a current version, so it brings back the current version of a removed alias only if no
+    // other version has come first.
     const isFirst = !this.hasRestoredBackup && this.removals.length === 1 && this.removals[0]?.removes.at(0) === last
     return !this.restored.has(last) || (isFirst && last.follows.size === this.runs.length - 1) ? last : undefined
   }
 
-  /** While all clocks are right, a run also beats earlier ones that a partition has hidden. */
+  /**
+   * True if `run` certainly supersedes `other`. Without clock skew, a run also supersedes earlier runs that a partition
+   * has hidden.
+   */
   #beats(run: Run, other: Run): boolean {
     if (run.follows.has(other)) return true
     return (other.endedAt ?? Infinity) + 1 < run.startedAt && this.runs.every(({ isSkewed }) => !isSkewed)
@@ -98,7 +104,7 @@ export class SnapshotModel<R extends Run> {
   #mayEnd({ isWhole, removes, endedAt = Infinity, undo }: Removal, run: Run): boolean {
     // The removal of an alias also takes the versions that arrive while it is running.
     if (!removes.includes(run)) return isWhole && run.startedAt <= endedAt
-    // The undoing of a single version puts it behind the current one, where it can lose its place.
+    // Restoring a single version puts it behind the current version, where it can lose its position.
     return !(isWhole && undo !== undefined && isBinding(undo))
   }
 }

@@ -4,14 +4,17 @@ import type { World } from '../cluster/world.ts'
 const HOUR = 3_600_000
 const DEFAULT_CHANGES_PER_HOUR = 1000
 
-/** Milliseconds within which separated peers have each other's metrics again. */
+/** Milliseconds within which peers receive each other's metrics again after a partition. */
 const REJOIN_TIME = 60_000
 
 /** Checks that the transitions in every period of time are within the `changes_per_hour` of their policy. */
 export class TransitionBudget {
   count = 0
   readonly #world: World
-  /** The policies that a pin has had under one name. Each request sets a new name, so the others are transitions. */
+  /**
+   * The sequence of a pin's policies under one name. Each request sets a new name, so a change under the same name is a
+   * transition.
+   */
   readonly #histories = new Map<string, string[]>()
   /** Virtual milliseconds of the transitions from each policy. */
   readonly #times = new Map<string, number[]>()
@@ -48,7 +51,7 @@ export class TransitionBudget {
     const rejoinedAt = this.#partitionedAt + config.cluster.stateSyncInterval + REJOIN_TIME
     this.#world.checks.applies('placement', { partition: scheduler.now <= rejoinedAt })
     for (const [i, since] of times.entries()) {
-      // Each side of a partition has the whole budget.
+      // Each side of a partition can spend the whole budget.
       const rate = ((this.#budgets.get(policy) ?? 0) / HOUR) * (since <= rejoinedAt ? machines.length : 1)
       // A scan spends the budget of the interval before it, and each peer can save up for one change.
       const limit = Math.floor(rate * (scheduler.now - since + config.cluster.stateSyncInterval)) + machines.length

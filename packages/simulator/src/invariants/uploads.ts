@@ -3,13 +3,16 @@ import type { World } from '../cluster/world.ts'
 import type { Change } from './change-log.ts'
 import { CONFIRMATION_WINDOW } from './minimums.ts'
 
-/** Finds failed uploads, and those of destroyed peers. Other peers keep the latter for 30 days, in case the peer returns with their pins. */
+/**
+ * Tracks failed uploads and the uploads of destroyed peers. Other peers keep a destroyed peer's uploads for 30 days, in
+ * case the peer returns with their pins.
+ */
 export class Uploads {
   readonly #world: World
   readonly #requests: { pin: number; change: Change }[] = []
   /** The machines that may have uploaded a CID to a node, by the name of its machine and the CID. */
   readonly #senders = new Map<string, Machine[]>()
-  /** The requests that may have done so, by the same key. */
+  /** The requests that may have uploaded a CID to a node, by the same key as `#senders`. */
   readonly #sources = new Map<string, Change[]>()
 
   constructor(world: World) {
@@ -21,7 +24,7 @@ export class Uploads {
     this.#requests.push({ pin, change })
   }
 
-  /** @param pins - numbers of the pins that the CID belongs to; empty until their first upload has ended */
+  /** @param pins - the numbers of the pins that the CID belongs to; empty until their first upload has ended */
   onPinned({ name }: Machine, cid: string, pins: readonly number[]): void {
     const { scenario, scheduler, members } = this.#world
     const requests = this.#requests.filter(({ pin }) => pins.length === 0 || pins.includes(pin))

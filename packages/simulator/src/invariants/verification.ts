@@ -9,16 +9,24 @@ interface Release {
   readonly blocks: readonly string[]
   /** Pinned copies of each block that must remain. */
   readonly copies: number
-  /** True if the node still has the pin, but its drain is complete. @default false */
+  /**
+   * True if the node still pins the CID, but its drain is complete.
+   *
+   * @default false
+   */
   readonly isDrained?: boolean
-  /** True for the leftover of a failed upload or conversion, whose removal relies on no other copy. @default false */
+  /**
+   * True for the leftover of a failed upload or conversion, whose removal relies on no other copy.
+   *
+   * @default false
+   */
   readonly isGarbage?: boolean
 }
 
 /**
- * Checks that a release does not rely on a corrupt copy of a block. It uses no report of a peer: a copy counts as verified if
- * its IPFS node has returned it intact since it stored it, or has fetched its whole pin.
- * Call it after the IPFS node of a machine has unpinned the CID.
+ * Checks that a release does not rely on a corrupt copy of a block. It uses no report of a peer: a copy counts as
+ * verified if its IPFS node has returned it intact since it stored it, or has fetched its whole pin. Call it after the
+ * IPFS node of a machine has unpinned the CID.
  */
 export function checkVerified({ members, checks, timeline }: World, machine: Machine, release: Release): void {
   const { cid, blocks, copies, isDrained = false, isGarbage = false } = release
@@ -42,7 +50,10 @@ export function checkVerified({ members, checks, timeline }: World, machine: Mac
   checks.applies('verification', { 'late-damage': isLate })
 }
 
-/** A drained peer keeps the pins for every peer, but the operator may remove it once the drain is complete. */
+/**
+ * Checks a completed drain. A drained peer keeps the pins that are allocated to every peer, but the operator may remove
+ * the peer once the drain is complete.
+ */
 export async function checkDrain(world: World, machine: Machine): Promise<void> {
   if (world.members.every(({ node }) => node.repository.corrupt.size === 0)) return
   const drained = await machine.call(async (cluster) => {
@@ -65,7 +76,7 @@ export async function checkDrain(world: World, machine: Machine): Promise<void> 
   }
 }
 
-/** Checks that a drained peer has no damaged replica with the last intact copy of a block. */
+/** Checks that a drained peer keeps no damaged replica with the last intact copy of a block. */
 function checkNotAbandoned({ members, checks, timeline }: World, machine: Machine, cid: string): void {
   const { repository } = machine.node
   const blocks = [...(repository.pins.get(cid)?.blocks ?? [])]

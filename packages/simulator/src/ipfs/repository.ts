@@ -3,7 +3,7 @@ import type { Block } from '@ipfs-cluster/dag'
 
 export type PinType = 'recursive' | 'direct'
 
-/** A block that can stand for more bytes than it has, so that terabytes of content fit in memory. */
+/** A block that can stand for more bytes than it contains, so that terabytes of content fit in memory. */
 export interface SizedBlock extends Block {
   /** Bytes that the block takes on a disk and in a transfer. */
   readonly size: number
@@ -15,29 +15,32 @@ export interface NodePin {
   readonly type: PinType
   /** The `blockKey` of each of its blocks. */
   readonly blocks: ReadonlySet<string>
-  /** Set while the node lacks some of the blocks. */
+  /** True while the node lacks some of the blocks. */
   readonly isDamaged?: boolean
 }
 
 /** A pin that an IPFS node has just removed. */
 export interface RemovedPin extends NodePin {
-  /** Its blocks that were neither missing nor corrupt. */
+  /** The blocks of the pin that were neither missing nor corrupt. */
   readonly intact: readonly string[]
 }
 
 /** The blocks and pins of an IPFS node. All changes are durable immediately. */
 export class Repository {
-  /** By `blockKey`. */
+  /** The stored blocks by `blockKey`. */
   readonly blocks = new Map<string, SizedBlock>()
-  /** By the text of the CID. */
+  /** The pins by the text of their CID. */
   readonly pins = new Map<string, NodePin>()
   /** The blocks of each running upload or pin, which are safe from garbage collection. */
   readonly leases = new Set<Set<string>>()
   /** Blocks whose bytes are wrong. The node does not notice that, so they still count as stored and pinned. */
   readonly corrupt = new Set<string>()
-  /** The corrupt blocks that the node has noticed, as the embedded node does. It then hides their pins. */
+  /** The corrupt blocks that the node has detected, as the embedded node does. The node then hides their pins. */
   readonly noticed = new Set<string>()
-  /** Blocks that the peer has read intact since the node stored them, and those of pins that the node has fetched in full. */
+  /**
+   * Blocks that the peer has read intact since the node stored them, and the blocks of pins that the node has fetched
+   * in full.
+   */
   readonly verified = new Set<string>()
   /** Bytes of all blocks. */
   size = 0
@@ -46,12 +49,12 @@ export class Repository {
   /** Blocks that have disappeared from the disk. */
   readonly #lost = new Set<string>()
 
-  /** True if the node has the block, and a pin includes it. */
+  /** True if the node stores the block, and a pin includes it. */
   isPinned(block: string): boolean {
     return this.#references.has(block) && !this.#lost.has(block)
   }
 
-  /** True if the node has the pin with all of its blocks. */
+  /** True if the node stores the pin with all of its blocks. */
   holds(cid: string): boolean {
     return this.pins.has(cid) && this.pins.get(cid)?.isDamaged !== true
   }

@@ -27,7 +27,7 @@ const TRANSFER_SLICE = { first: 50, later: 2000 }
 
 /** The other IPFS nodes, as seen from one node. */
 export interface Swarm {
-  /** Returns a block that a reachable provider has. */
+  /** Returns a block if a reachable provider stores it. */
   find(key: string): SizedBlock | undefined
   /** The IDs of the reachable nodes. */
   peers(): PeerId[]
@@ -35,7 +35,7 @@ export interface Swarm {
 
 export interface VirtualNodeInit {
   id: PeerId
-  /** Peers include these in their pings and statuses, so they affect the traffic. */
+  /** The addresses of the node. Peers include them in their pings and statuses, so they affect the traffic. */
   addresses: Multiaddr[]
   swarm: Swarm
   /** Bytes that the node can store. */
@@ -77,7 +77,7 @@ export class VirtualNode implements IpfsConnector {
     this.#init = init
   }
 
-  /** Bytes. */
+  /** The free space in bytes. */
   get freeSpace(): number {
     return this.#init.capacity - this.repository.size
   }
@@ -118,7 +118,10 @@ export class VirtualNode implements IpfsConnector {
         hadBlocks ||= isNew && this.repository.blocks.has(key)
         lease.add(key)
         const data = await this.#fetch(cid, options, () => options.onProgress?.(++progress))
-        if (isNew) options.onBytes?.((bytes += this.#sizeOf(key)))
+        if (isNew) {
+          bytes += this.#sizeOf(key)
+          options.onBytes?.(bytes)
+        }
         return data
       })
     )
@@ -312,7 +315,8 @@ export class VirtualNode implements IpfsConnector {
 
   /** Downloads for at most `slice` milliseconds, and returns the number of bytes. */
   async #download(remaining: number, slice: number, options: AbortOptions): Promise<number> {
-    const bytesPerMillisecond = this.#init.bandwidth / ++this.#transfers / 1000
+    this.#transfers++
+    const bytesPerMillisecond = this.#init.bandwidth / this.#transfers / 1000
     const bytes = Math.min(remaining, Math.ceil(bytesPerMillisecond * slice))
     await sleep(bytes / bytesPerMillisecond, options).finally(() => this.#transfers--)
     this.downloaded += bytes

@@ -25,7 +25,7 @@ export type Cut = (from: Host, to: Host) => boolean
 export class Fabric {
   readonly scheduler: Scheduler
   readonly bandwidth: number
-  /** By IP address. */
+  /** The hosts by IP address. */
   readonly hosts = new Map<string, Host>()
   readonly cuts = new Set<Cut>()
   /** TCP payload that all hosts have sent. */
@@ -76,13 +76,13 @@ export interface Receiver<T> {
 export class Host {
   readonly fabric: Fabric
   readonly ip: string
-  /** By port. */
+  /** The listeners by port. */
   readonly listeners = new Map<number, { process: Process; accept: (endpoint: Endpoint<unknown>) => void }>()
   readonly endpoints = new Set<Endpoint<unknown>>()
   hasPower = true
   /** Number of power losses so far. */
   boot = 0
-  /** Added to the delay of all packets from and to this host. */
+  /** Milliseconds that are added to the delay of all packets from and to this host. */
   extraDelay = 0
 
   constructor(fabric: Fabric, ip: string) {
@@ -123,7 +123,7 @@ export class Endpoint<T> {
   readonly #process: Process
   readonly #boot: number
   #remote: Endpoint<T> | undefined
-  /** The last two states follow a power loss or a timeout. */
+  /** The states `resetting` and `silent` follow a power loss or a timeout. */
   #state: 'open' | 'closed' | 'resetting' | 'silent' = 'open'
   #unsent: { size: number; deliver: () => void }[] = []
   #lastPacket: { sentAt: number; size: number; data: T[] } | undefined
@@ -152,7 +152,8 @@ export class Endpoint<T> {
       const listener = this.remoteHost.listeners.get(port)
       scheduler.schedule(0, listener?.process ?? scheduler.kernel, () => {
         if (this.#state !== 'open' || !this.remoteHost.hasPower) return
-        const remote = (this.#remote = new Endpoint<T>(this.remoteHost, this.host))
+        const remote = new Endpoint<T>(this.remoteHost, this.host)
+        this.#remote = remote
         remote.#remote = this
         if (listener === undefined) return remote.#end('ECONNREFUSED')
         remote.#transmit(0, () => this.receiver?.onConnect?.())
@@ -173,7 +174,8 @@ export class Endpoint<T> {
       this.#lastArrival += (1000 * size) / this.#fabric.bandwidth
       return
     }
-    const packet = (this.#lastPacket = { sentAt: now, size, data: [data] })
+    const packet = { sentAt: now, size, data: [data] }
+    this.#lastPacket = packet
     this.#transmit(size, () => {
       for (const each of packet.data.splice(0)) this.#remote?.receiver?.onData(each)
     })
@@ -213,7 +215,8 @@ export class Endpoint<T> {
   }
 
   #transmit(size: number, deliver: () => void): void {
-    if (this.#unsent.push({ size, deliver }) === 1) this.#flush(0)
+    this.#unsent.push({ size, deliver })
+    if (this.#unsent.length === 1) this.#flush(0)
   }
 
   #flush(attempt: number): void {

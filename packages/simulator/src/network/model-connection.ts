@@ -4,14 +4,16 @@ import { ChunkQueue } from '@ipfs-cluster/p2p'
 import type { ByteStream } from '@ipfs-cluster/p2p'
 import type { Endpoint, Receiver } from './fabric.ts'
 
-/** What libp2p would learn from identify and from pubsub subscriptions. */
+/** The information that libp2p would exchange through identify and pubsub subscriptions. */
 export interface Greeting {
   readonly peer: PeerId
   readonly protocols: readonly string[]
   readonly topics: readonly string[]
 }
 
-/** Frames are passed as objects. A stream has a positive ID on the side that opened it, and the negative on the other. */
+/**
+ * Frames are passed as objects. A stream has a positive ID on the side that opened it, and the negative on the other.
+ */
 export type Frame =
   | { type: 'greeting'; greeting: Greeting }
   | { type: 'publish'; topic: string; data: Uint8Array }

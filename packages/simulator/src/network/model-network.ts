@@ -12,7 +12,7 @@ import type { ConnectionListeners, Frame, Greeting } from './model-connection.ts
 /** The default port of a cluster peer. */
 export const PORT = 9096
 
-/** Milliseconds, as on the libp2p network. */
+/** The dial timeout and the keep-alive interval in milliseconds, as on the libp2p network. */
 const DIAL_TIMEOUT = 3000
 const KEEP_ALIVE_INTERVAL = 15_000
 const MAX_MISSED_PINGS = 3
@@ -30,7 +30,7 @@ export class ModelNetwork implements Network {
   readonly #subscribers = new EventBus<Record<string, PeerId>>(rethrow)
   readonly #handlers = new Map<string, (stream: ByteStream, peer: PeerId) => void>()
   readonly #subscriptions = new Map<string, Set<Parameters<Topic['subscribe']>>>()
-  /** Includes connections that wait for a greeting. */
+  /** All connections, including the ones that wait for a greeting. */
   readonly #connections = new Set<ModelConnection>()
   /** The connections to each peer, the newest last. */
   readonly #peers = new Map<PeerId, ModelConnection[]>()

@@ -33,7 +33,8 @@ class Timer {
   }
 
   close(): void {
-    this.#event.run = this.#callback = undefined
+    this.#callback = undefined
+    this.#event.run = undefined
   }
 
   [Symbol.dispose](): void {
@@ -49,7 +50,7 @@ class Timer {
   }
 }
 
-/** Replaces the timers and clocks of this thread with those of the current virtual process. */
+/** Replaces the timers and clocks of this thread with the virtual timers and clocks of the current process. */
 export function installClock(scheduler: () => Scheduler): void {
   const clear = (timer: unknown): void => void (timer instanceof Timer && timer.close())
   const functions = {
@@ -75,7 +76,7 @@ export function installClock(scheduler: () => Scheduler): void {
     setImmediate: (value?: unknown, options?: timers.TimerOptions) => wait(scheduler(), TURN, value, options?.signal)
   })
 
-  // Shared, because capturing a stack trace for each expired signal would dominate an idle run.
+  // The error is shared, because capturing a stack trace for each expired signal would dominate an idle run.
   const timeout = new DOMException('The operation was aborted due to timeout', 'TimeoutError')
   AbortSignal.timeout = (delay) => {
     const controller = new AbortController()

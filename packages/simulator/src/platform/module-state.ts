@@ -16,7 +16,7 @@ const PROCESS_LOCALS = Object.entries({
 
 let currentProcess: () => Process
 
-/** Applies to modules that are imported afterwards. */
+/** Isolates the state of the modules that are imported after this call. */
 export function isolateModuleState(current: () => Process): void {
   currentProcess = current
   registerHooks({

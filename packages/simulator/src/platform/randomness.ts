@@ -4,7 +4,7 @@ import type { Random } from './random.ts'
 /** The PKCS #8 encoding of an X25519 key, up to the key bytes (RFC 8410, section 7). */
 const X25519_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex')
 
-/** Signatures that are remembered as valid. */
+/** The maximum number of signatures that are cached as valid. */
 const MAX_SIGNATURES = 50_000
 
 /** Replaces the random sources of this thread with the stream of the current virtual process. */

@@ -12,7 +12,7 @@ export interface Process {
   readonly id: number
   readonly name: string
   readonly random: Random
-  /** Virtual milliseconds. */
+  /** The start time in virtual milliseconds. */
   readonly startedAt: number
   /** `skew`: milliseconds by which the wall clock is ahead. */
   readonly clock: { readonly skew: number }
@@ -55,7 +55,8 @@ export class Scheduler {
 
   constructor(seed: number) {
     this.#seed = seed
-    this.current = this.kernel = this.spawn('simulator')
+    this.kernel = this.spawn('simulator')
+    this.current = this.kernel
   }
 
   /** Returns a random stream that depends on the seed and the label. */

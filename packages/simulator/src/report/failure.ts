@@ -5,7 +5,7 @@ import type { Plan, Run } from '../batch/plan.ts'
 import type { TimelineEntry, Violation } from '../result.ts'
 import { flagOf, formatSetting } from '../scenario/file.ts'
 
-/** Most steps, and most other entries, in the excerpt of a timeline. */
+/** The maximum numbers of steps and of other entries in the excerpt of a timeline. */
 const EXCERPT = { steps: 40, others: 30 }
 
 /** Returns the shell command that repeats one run. */

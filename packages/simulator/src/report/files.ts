@@ -80,7 +80,10 @@ export async function writeReport(directory: string, plan: Plan, outcomes: reado
   return join(directory, 'report.html')
 }
 
-/** Returns the time series that the file does not plot. If it has several groups and no plots, also compares these. */
+/**
+ * Returns plots of the time series that the file does not plot. If the file defines several groups and no plots, also
+ * returns plots that compare the groups.
+ */
 function standardPlots({ plots, runs }: Plan): PlotSpec[] {
   const compares = plots.length === 0 && runs.some(({ group }) => group !== runs[0]?.group)
   const series = (Object.keys(SERIES) as PlotSpec['y'][]).filter(

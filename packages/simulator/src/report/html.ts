@@ -6,7 +6,7 @@ import type { Plan } from '../batch/plan.ts'
 import { commandOf } from './failure.ts'
 import { formatNumber, tableOfChecks, tableOfMeans, tally } from './summary.ts'
 
-/** Most runs in a table of the page. */
+/** The maximum number of rows in a table of the page. */
 const MAX_ROWS = 200
 
 const STYLE = `

@@ -14,13 +14,13 @@ const SIZE = { width: 680, height: 340, header: 64, line: 18, bar: 28, character
 /** Above this number of runs, a plot shows only means. */
 const MAX_DOTS = 500
 
-/** The color scheme has this many colors. */
+/** The maximum number of lines, which is the number of colors in the color scheme. */
 const MAX_LINES = 10
 
 interface Point {
   x: string | number
   y: number
-  /** The label of its line or bar. */
+  /** The label of the point's line or bar. */
   group: string
 }
 
@@ -115,7 +115,7 @@ function valueAxis(points: readonly Point[]): Plot.ScaleOptions {
   return { domain: [0, max], label: null, grid: true, nice: true, ticks: 5, tickFormat: formatNumber }
 }
 
-/** The legends of the library are HTML, which an SVG file cannot contain. */
+/** Draws a legend from marks. The legends of the library are HTML, which an SVG file cannot contain. */
 function legendOf(groups: readonly string[], omitted: number): Plot.Markish {
   const place = (row: number, dx: number): Plot.TextOptions & Plot.DotOptions => ({
     frameAnchor: 'top-right',

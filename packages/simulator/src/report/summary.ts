@@ -13,7 +13,7 @@ const NUMBER = new Intl.NumberFormat('en-US', {
 
 export const MEASUREMENT_KEYS = Object.keys(MEASUREMENTS) as (keyof Measurements)[]
 
-/** A failed run ends early, so its measurements would distort means and plots. */
+/** Returns the runs that passed. A failed run ends early, so its measurements would distort means and plots. */
 export function passed(outcomes: readonly Outcome[]): Outcome[] {
   return outcomes.filter(({ violation }) => violation === undefined)
 }

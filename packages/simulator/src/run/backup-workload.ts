@@ -45,7 +45,8 @@ export class BackupWorkload {
 
   async #backUp(origin: Machine): Promise<string> {
     const chunks = await call(origin, ({ backup }, signal) => Array.fromAsync(backup.create({ signal })))
-    return `backup${this.#backups.push(chunks.join('').trimEnd().split('\n')) - 1}`
+    this.#backups.push(chunks.join('').trimEnd().split('\n'))
+    return `backup${this.#backups.length - 1}`
   }
 
   async #restore(origin: Machine): Promise<string> {

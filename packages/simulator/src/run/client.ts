@@ -175,7 +175,9 @@ export class Client {
     return `seed ${this.#world.scenario.seed}, pin ${pin}`
   }
 
-  /** Without these options, the peer applies its defaults, which are those of the scenario. */
+  /**
+   * Returns the placement options of a request. Without them, the peer applies its defaults, which the scenario sets.
+   */
   #placementOf(request: Request): Partial<PinOptions> {
     const target = 'target' in request ? this.#world.all[request.target ?? -1] : undefined
     return {
@@ -190,12 +192,15 @@ export class Client {
     return { replicationFactorMin: rmin, replicationFactorMax: rmax ?? rmin }
   }
 
-  /** Number of lost disks that the content tolerates after the request; Infinity if the request does not change it. */
+  /**
+   * Returns the number of lost disks that the content tolerates after the request, or Infinity if the request does not
+   * change the redundancy.
+   */
   #toleranceOf(request: Request): number {
     if (request.do === 'add-coded') return request.code.parity
     if (request.do === 'convert' && request.to !== 'none') return REDUNDANCY_CODES[request.to].parity
     if (request.do === 'rename' || request.do === 'move' || request.do === 'unpin') return Infinity
-    // A pin for all peers has a minimum of one replica.
+    // A pin that is allocated to all peers needs at least one replica.
     return Math.max(0, this.#factorsOf(request).replicationFactorMin - 1)
   }
 }

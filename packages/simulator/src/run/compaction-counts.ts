@@ -12,7 +12,7 @@ export class CompactionCounts {
     for (const events of [world.events, world.followerEvents]) events.on('log', (entry) => this.#onLog(entry))
   }
 
-  /** Call it at the end of the run. */
+  /** Measures the largest history base. Call this at the end of the run. */
   async measureBases(): Promise<void> {
     for (const { database } of this.#world.all) {
       const { base } = await (await storedSet(database)).historyStatus()

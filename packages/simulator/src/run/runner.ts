@@ -7,7 +7,10 @@ import type { Job, Report } from './messages.ts'
 
 const MIB = 1024 * 1024
 
-/** Bytes at which a worker is replaced. Node.js keeps parts of earlier runs alive through their abort signals. */
+/**
+ * The memory use in bytes at which a worker is replaced. Node.js keeps parts of earlier runs alive through their abort
+ * signals.
+ */
 export const RECYCLE_MEMORY = 1536 * MIB
 
 /** Real milliseconds that a new worker gets for loading the peer code, in addition to the stall timeout. */
@@ -41,7 +44,9 @@ export interface RunOptions {
   onProgress?: (time: number) => void
 }
 
-/** Runs scenarios in a worker thread, one at a time. Reusing the thread saves seconds of loading and compiling per run. */
+/**
+ * Runs scenarios in a worker thread, one at a time. Reusing the thread saves seconds of loading and compiling per run.
+ */
 export class Runner implements AsyncDisposable {
   readonly #init: RunnerInit
   #worker: Worker | undefined
@@ -51,7 +56,7 @@ export class Runner implements AsyncDisposable {
   }
 
   /**
-   * A run that crashes or hangs has a violation, and the next run gets a new thread.
+   * Runs one scenario. A run that crashes or hangs returns a violation, and the next run gets a new thread.
    *
    * @throws ConfigError if the `config` of the scenario is invalid
    */

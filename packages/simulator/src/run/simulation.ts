@@ -36,15 +36,17 @@ import { UserWorkload } from './user-workload.ts'
 const START_WINDOW = 3000
 const FORMATION_TIMEOUT = 5 * 60_000
 
-/** A run has about this many samples, at most one in each interval of milliseconds. */
+/** The approximate number of samples in a run, and the minimum interval between them in milliseconds. */
 const SAMPLES = { count: 120, minInterval: 5000 }
 
-/** Milliseconds of recovery after which the operator skips the changes that only a lost disk had. */
+/** Milliseconds of recovery after which the operator skips the changes that only a lost disk stored. */
 const GIVE_UP_DELAY = 5 * 60_000
 
 type Problem = Omit<Violation, 'time'>
 
-/** Drives a run from the kernel process: forms a cluster, performs the steps, ends all faults and awaits the recovery. */
+/**
+ * Drives a run from the kernel process: forms a cluster, performs the steps, ends all faults and awaits the recovery.
+ */
 export class Simulation {
   readonly samples: Sample[] = []
   readonly #world: World
@@ -172,8 +174,11 @@ export class Simulation {
       const machine = await this.#world.addMachine()
       setTimeout(() => machine.start(), random.below(START_WINDOW))
     }
-    for (let problem; (problem = await checkMembership(this.#world)) !== undefined; await scheduler.sleep(1000)) {
+    for (;;) {
+      const problem = await checkMembership(this.#world)
+      if (problem === undefined) return
       if (scheduler.now > FORMATION_TIMEOUT) timeline.fail('convergence', `the cluster did not form: ${problem}`)
+      await scheduler.sleep(1000)
     }
   }
 
@@ -202,17 +207,21 @@ export class Simulation {
   /** Reads the uploads through one peer after another. */
   async #read(interval: number): Promise<void> {
     const { scenario, scheduler, timeline, all } = this.#world
-    for (let reads = 0, successes = 0; timeline.now < scenario.duration; await scheduler.sleep(interval)) {
+    let reads = 0
+    let successes = 0
+    while (timeline.now < scenario.duration) {
       for (const { pin, root, blocks } of this.#durability.wanted) {
         const machine = this.#world.runningFrom(reads % all.length)
         if (machine === undefined || blocks.length === 1) continue
         const error = await tryRead(machine, root)
         if (error === undefined) successes++
         else timeline.record(machine.name, 'response', `read pin${pin} failed: ${error}`)
-        this.#measured.failedReads = 100 * (1 - successes / ++reads)
+        reads++
+        this.#measured.failedReads = 100 * (1 - successes / reads)
         // Cached blocks would hide an outage from the next read.
         machine.node.repository.collectGarbage(blocks)
       }
+      await scheduler.sleep(interval)
     }
   }
 
@@ -239,8 +248,12 @@ export class Simulation {
       recoveredAt = problem === undefined || problem.invariant === 'health' ? (recoveredAt ?? elapsed) : undefined
       this.#measured.recoveryTime = recoveredAt && toSeconds(recoveredAt)
       if (problem === undefined) return
-      if (problem.message !== reason) timeline.record('simulator', 'log', `waiting: ${(reason = problem.message)}`)
-      // Until then, peers keep uploads and report replicas as uncertain, because the changes could still arrive.
+      if (problem.message !== reason) {
+        reason = problem.message
+        timeline.record('simulator', 'log', `waiting: ${reason}`)
+      }
+      // Until the operator accepts the loss, peers keep uploads and report replicas as uncertain, because the missing
+      // changes could still arrive.
       const incomplete = this.#hasLostDisk ? await this.#incompleteMembers() : []
       if (incomplete.length > 0) recoveredAt = undefined
       if (elapsed >= GIVE_UP_DELAY) for (const each of incomplete) await this.#acceptLoss(each)

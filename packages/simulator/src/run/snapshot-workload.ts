@@ -30,7 +30,7 @@ const KINDS = [
   'remove-alias'
 ] as const
 
-/** Milliseconds after which an owner undoes a removal, at most. */
+/** The maximum delay in milliseconds after which an owner undoes a removal. */
 const UNDO_DELAY = 8000
 
 interface Sent {
@@ -59,7 +59,9 @@ export class SnapshotWorkload {
     world.events.on('directory:erased', (machine) => {
       for (const step of this.#steps) step.isLost ||= step.origin === machine
     })
-    world.events.on('node:erased', () => void (this.#lostAt = world.scheduler.now))
+    world.events.on('node:erased', () => {
+      this.#lostAt = world.scheduler.now
+    })
     world.events.on('backup:restored', ({ cid }) => {
       for (const model of this.#models.values()) {
         const run = model.runs.find((each) => cidToText(each.cid) === cid)
@@ -141,7 +143,10 @@ export class SnapshotWorkload {
     return this.#world.members.filter(({ node }) => node.repository.isPinned(blockKey(cid)))
   }
 
-  /** The network always has the content, so a wrong removal could otherwise heal unnoticed. */
+  /**
+   * Checks a release when it happens. The network always provides the content, so a wrong removal could otherwise heal
+   * unnoticed.
+   */
   #checkRelease(peer: string, blocks: { has(key: string): boolean }): void {
     const { checks, timeline, scheduler, machines } = this.#world
     for (const model of this.#models.values())
@@ -200,7 +205,7 @@ export class SnapshotWorkload {
     readClock()
   }
 
-  /** @param version - absent: the whole alias */
+  /** @param version - the version to remove. By default, the whole alias is removed. */
   async #remove(alias: string, model: Model, origin: Machine, removes: Snapshot[], version?: string): Promise<void> {
     const { scheduler } = this.#world
     const removal: Removal & Sent = { origin, startedAt: scheduler.now, isWhole: version === undefined, removes }
@@ -216,14 +221,15 @@ export class SnapshotWorkload {
     const undo: Step & Sent = { origin, startedAt: scheduler.now }
     this.#steps.push(undo)
     await scheduler.sleep(this.#random.below(UNDO_DELAY))
-    // It can return the versions of any removal of the alias, also of one that happens while it waits for a peer.
+    // The restore can bring back the versions of any removal of the alias, even a removal that happens while the
+    // restore waits for a peer.
     const markRestored = (): void => model.runs.forEach((each) => model.restored.add(each))
     markRestored()
     const run = this.#random.pick(removes)
     const { cid } = run
     await this.#send(undo, `restore ${cidToText(cid)} from the trash`, alias, async ({ trash }, abort) => {
       const { warning = '' } = await trash.restore(cid, abort)
-      // A version that a backup has returned is no longer in the trash, and brings no other one back.
+      // A version that a backup has restored is no longer in the trash, and brings no other version back.
       if (!warning.includes('purged') && !this.#fromBackup.has(run)) removal.undo = undo
     })
     markRestored()
@@ -256,7 +262,7 @@ export class SnapshotWorkload {
   }
 }
 
-/** Undefined if the machine lacks the alias. */
+/** Returns an alias, or undefined if the machine does not list it. */
 function describe(machine: Machine, name: string): Promise<Alias | undefined> {
   return machine.call(async ({ aliases }) =>
     (await aliases.list()).some((each) => each.name === name) ? aliases.get(name) : undefined

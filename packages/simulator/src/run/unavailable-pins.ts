@@ -6,10 +6,15 @@ import type { CID } from 'multiformats/cid'
 import type { World } from '../cluster/world.ts'
 import { REQUEST_TIMEOUT } from './client.ts'
 
-/** Share of the pin window within which the pins are created. They come early, so that they can delay the others. */
+/**
+ * The fraction of the pin window within which the unavailable pins are created. They come early, so that they can delay
+ * other pins.
+ */
 const WINDOW_SHARE = 0.2
 
-/** Pins CIDs that nobody provides. The invariants of the final state would take them for lost, so they are removed before. */
+/**
+ * Pins CIDs that no node provides. The checks of the final state would report them as lost, so they are unpinned first.
+ */
 export class UnavailablePins {
   readonly #world: World
   /** Each CID with the number of the peer that gets its requests. */

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { Readable } from 'node:stream'
-import { cidToText, ClusterError, defaultAddParams, defaultPinOptions, Time } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, defaultAddParams, defaultPinOptions, emptyLabels, Time } from '@ipfs-cluster/api'
 import type { AddParams, Alias, NewAliasVersion, Pin, PinRequest } from '@ipfs-cluster/api'
 import type { Cluster, OwnedRequests } from '@ipfs-cluster/core'
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
@@ -67,7 +67,7 @@ export class UserWorkload {
   readonly #durability: Durability
   readonly #random: Random
   readonly #contents: OwnedContent[] = []
-  /** The ID is known once the request is acknowledged. */
+  /** The pin requests. The `id` of a request is set once it is acknowledged. */
   readonly #requests: { owner: string; content: OwnedContent; user: string; id?: string }[] = []
   readonly #versions: { owner: string; content: OwnedContent; alias: string; replicas: number }[] = []
   #pending = 0
@@ -125,7 +125,10 @@ export class UserWorkload {
     return undefined
   }
 
-  /** True if the current version is not that of the last deployment, although that has seen all others and no rival. */
+  /**
+   * True if the last deployment is not the current version, although it followed all other deployments and had no
+   * concurrent one.
+   */
   #isReverted({ name, versions }: Alias): boolean {
     const last = this.#versions.findLast(({ alias }) => alias === name)
     const current = versions.find(({ state }) => state === 'current')
@@ -137,7 +140,8 @@ export class UserWorkload {
 
   async #track(root: CID): Promise<OwnedContent> {
     const content = new OwnedContent(this.#world, this.#durability, root, await this.#durability.index.blocksOf(root))
-    this.#world.timeline.names.set(cidToText(root), `shared${this.#contents.push(content) - 1}`)
+    this.#world.timeline.names.set(cidToText(root), `shared${this.#contents.length}`)
+    this.#contents.push(content)
     return content
   }
 
@@ -152,7 +156,7 @@ export class UserWorkload {
     for (const [i, content] of this.#contents.entries()) content.observe(machine, pins[i], requests)
   }
 
-  /** Pins store whole seconds. */
+  /** Returns a random expiry. It falls on a whole second, because pins store whole seconds. */
   #expiry(minimum = MIN_LIFETIME): Pick<Choice, 'until' | 'expireAt'> {
     const { scenario, scheduler } = this.#world
     const seconds = Math.ceil((Date.now() + minimum + this.#random.below(scenario.duration / 2)) / 1000)
@@ -166,7 +170,7 @@ export class UserWorkload {
     if (origin === undefined) return
     await this.#observe(origin)
     const kind = random.pick(scenario.userChangeKinds)
-    // Only the cluster has the uploads.
+    // Only the cluster stores the uploads, so an upload that it has freed cannot be pinned again.
     const content = random.pick(this.#contents.filter(({ isStored, blocks }) => isStored || blocks.length === 1))
     const expiry = random.chance(0.6) ? this.#expiry() : { until: Infinity, expireAt: Time.ZERO }
     const action = await this.#plan(kind, { origin, content, name, ...expiry })
@@ -225,7 +229,7 @@ export class UserWorkload {
   }
 
   #request({ content, name, until, expireAt }: Choice, user: string, replaces?: string): Action {
-    const labels = { name, expireAt, metadata: this.#metadata(content), origins: [] }
+    const labels = { ...emptyLabels(), name, expireAt, metadata: this.#metadata(content) }
     const entry = { owner: name, content, user }
     this.#requests.push(entry)
     return {
@@ -280,7 +284,8 @@ export class UserWorkload {
     const earlier = this.#versions.filter((each) => each.alias === alias)
     const { rmin, rmax, peers } = this.#world.scenario
     // Only an operator can choose the replicas. Shards cannot get more.
-    const more = Number(rmin > 0 && rmin < peers && content.blocks.length === 1 && this.#random.chance(0.3))
+    const canAddReplica = rmin > 0 && rmin < peers && content.blocks.length === 1
+    const more = canAddReplica && this.#random.chance(0.3) ? 1 : 0
     const version = { owner: name, content, alias, replicas: alias.includes(':') ? rmin : rmin + more }
     this.#versions.push(version)
     // Either of two concurrent versions can prune the other.
@@ -323,7 +328,10 @@ export class UserWorkload {
     return { content, owner, kind, until: this.#world.scheduler.now }
   }
 
-  /** Uploads keep their form, so that their shards stay under test. */
+  /**
+   * Returns metadata that may select a policy. Uploads get no policy, so that they are not converted and their shards
+   * stay under test.
+   */
   #metadata({ blocks }: OwnedContent): Record<string, string> {
     const policy = blocks.length === 1 && this.#random.chance(0.5) && this.#pick(this.#world.scenario.policies)
     return policy ? { policy: policy.name } : {}
@@ -334,7 +342,7 @@ export class UserWorkload {
   }
 }
 
-/** Besides its current version, an alias keeps only those that a restore spares for a day. */
+/** True if an alias keeps no previous versions, except the versions that a restore spares for a day. */
 function isPruned({ versions }: Alias, requests: readonly PinRequest[], checks: Checks): boolean {
   const isSpared = (version: string): boolean =>
     requests.some(({ id, alias }) => alias?.sparedUntil.isZero === false && version.endsWith(id.slice(-6)))
@@ -354,7 +362,10 @@ function listRequests({ access }: Cluster): Promise<PinRequest[]> {
   return Array.fromAsync(access.requests({}))
 }
 
-/** Content that still has a request returns by itself, and ends with that request. */
+/**
+ * Lists the content in the trash that has no pin request. Content with a request returns automatically, and ends with
+ * that request.
+ */
 async function listOwnerlessTrash(cluster: Cluster): Promise<CID[]> {
   const entries = await Array.fromAsync(cluster.trash.list())
   const requests = await listRequests(cluster)

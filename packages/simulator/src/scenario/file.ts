@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { MEASUREMENTS, SERIES } from '../result.ts'
 import { SCENARIO } from './scenario.ts'
 
-/** Most runs in a batch. */
+/** The maximum number of runs in a batch. */
 export const MAX_RUNS = 100_000
 
 /** Values by key, as written in a file. */

@@ -29,7 +29,9 @@ const WEIGHTS: Partial<Record<Step['do'], number>> = {
   destroy: 2
 }
 
-/** Milliseconds after which a separated peer has no valid metrics of the others, with the default intervals. */
+/**
+ * Milliseconds after which a partitioned peer's metrics of the other peers have expired, with the default intervals.
+ */
 const METRICS_EXPIRY = 31_000
 
 /** Maximum number of pins that a separated peer changes at once. */
@@ -127,7 +129,9 @@ function changeSteps(scenario: Scenario, pins: readonly Request[], random: Rando
   })
 }
 
-/** Makes separated peers allocate pins without the peers that have the content, which is the most dangerous change. */
+/**
+ * Makes partitioned peers allocate pins without the peers that store the content, which is the most dangerous change.
+ */
 function burstSteps(
   scenario: Scenario,
   requests: readonly Request[],
@@ -157,7 +161,10 @@ function churnSteps(scenario: Scenario, random: Random): Fault[] {
   const joins: number[] = []
   let nextPeer = peers + followers
   return sortedTimes(outages, duration, random).flatMap((at): Fault[] => {
-    for (; (joins[0] ?? Infinity) < at; joins.shift()) members.push(nextPeer++)
+    while ((joins[0] ?? Infinity) < at) {
+      members.push(nextPeer++)
+      joins.shift()
+    }
     const peer = random.pick(members)
     const length = Math.round(random.exponential(downtime))
     if (!random.chance(permanent) || members.length === 1) return [{ do: 'power-loss', at, peer, for: length }]
@@ -183,11 +190,9 @@ function faultSteps(scenario: Scenario, requests: readonly Step[], random: Rando
   const faultAfter = (previous: Fault | undefined): Fault => {
     // Faults do the most damage while a request or a move is in progress.
     const interrupts = (previous?.do === 'rebalance' || previous?.do === 'random-moves') && exits.length > 0
-    const request = interrupts
-      ? previous
-      : requests.length > 0 && random.chance(0.6)
-        ? random.pick(requests)
-        : undefined
+    let request: Step | undefined
+    if (interrupts) request = previous
+    else if (requests.length > 0 && random.chance(0.6)) request = random.pick(requests)
     const at =
       request === undefined
         ? random.below(duration)

@@ -1,7 +1,7 @@
 import { totalmem } from 'node:os'
 import type { Scenario } from './scenario.ts'
 
-/** Bytes of memory that a run needs for each thing. */
+/** The memory in bytes that a run needs for each thread, pair of peers, pin, shard and step. */
 const COST = {
   thread: 300e6,
   /** Each peer keeps a connection to every other peer, and its metrics. */

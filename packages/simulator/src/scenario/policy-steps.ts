@@ -53,7 +53,7 @@ export function policySteps(
   })
 }
 
-/** One of the policies with random constraints, which the peers may be unable to satisfy. */
+/** Returns one of the policies with new random constraints, which the peers may be unable to satisfy. */
 function editedPolicy({ policies, tags }: Scenario, random: Random): Policy {
   const { name, redundancy, after, changesPerHour } = random.pick(policies)
   const min = random.pick([1, 2, 2, 3])

@@ -36,7 +36,7 @@ const FAULT = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal(['ipfs-empty', 'ipfs-gc', 'destroy', 'join', 'rebalance', 'random-moves']), ...step })
 ])
 
-/** Faults of the pin commands of an IPFS node that responds otherwise. */
+/** Faults in which the pin commands of an IPFS node fail or hang, while its other commands work. */
 export const SICK_NODE_FAULTS = ['pins-hang', 'pins-locked', 'pins-fail'] as const
 export type SickNodeFault = (typeof SICK_NODE_FAULTS)[number]
 

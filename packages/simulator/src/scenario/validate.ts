@@ -136,11 +136,11 @@ function configProblems(scenario: Scenario): string[] {
     serviceConfigOf(scenario)
   } catch (error) {
     if (!(error instanceof ConfigError) || error.fault.path.length === 0) return [`config: ${messageOf(error)}`]
-    // The message matches that of the Go release, which often names no key or a different one.
+    // The error message matches the Go release, which often names no key or a different key.
     const { path, allowed } = error.fault
     return [`config.${path.join('.')}: ${allowed === undefined ? error.message : `expected ${allowed}`}`]
   }
-  // A peer only warns about these, but a study with a misspelled setting would be wrong.
+  // A peer only warns about unknown keys, but a study with a misspelled setting would be wrong.
   return noticesOf(JSON.stringify(scenario.config), 'config').map((notice) =>
     notice.replace('config:1: ', 'config.').replace(' is unknown and ignored', ': unknown key')
   )

@@ -44,7 +44,7 @@ export class Database {
   readonly inFlight: Batch[] = []
   readonly #disk: Disk
   #unsynced: { time: number; undo: Batch }[] = []
-  /** The mark is a separate file, which is never synced. */
+  /** The high-water mark is a separate file, which is never synced. */
   #mark: { cached?: string; durable?: string; dirtySince?: number } = {}
 
   constructor(disk: Disk) {
@@ -168,7 +168,9 @@ class TreeReader implements DatastoreReader {
     for (const [stored, value] of reverse ? tree.entriesReversed(end, undefined, true) : tree.entries(start)) {
       if (stored < start || stored >= end || limit-- <= 0) break
       const key = isAscii(stored) ? stored : Buffer.from(stored, 'latin1').toString()
-      if (!key.endsWith(suffix) || chunk.push(convert(key, value)) < CHUNK_SIZE) continue
+      if (!key.endsWith(suffix)) continue
+      chunk.push(convert(key, value))
+      if (chunk.length < CHUNK_SIZE) continue
       yield chunk
       chunk = []
       this.check(options)
@@ -254,7 +256,8 @@ export class VirtualDatastore extends TreeReader implements Datastore {
   #write(batch: Batch, sync: boolean): Promise<void> {
     this.#database.inFlight.push(batch)
     const written = Promise.all([this.#lastWrite, this.disk.wait(sync ? 'sync' : 'write')])
-    return (this.#lastWrite = written.then(() => this.#database.commit(sync)))
+    this.#lastWrite = written.then(() => this.#database.commit(sync))
+    return this.#lastWrite
   }
 
   #requireSpace(): void {

@@ -2,7 +2,7 @@
 export interface Disk {
   /** While true, writes fail with `ENOSPC`. */
   readonly isFull: boolean
-  /** Virtual milliseconds. */
+  /** Returns the current time in virtual milliseconds. */
   now(): number
   /** Resolves when an operation of this kind would be complete. */
   wait(operation: 'read' | 'write' | 'sync'): Promise<void>

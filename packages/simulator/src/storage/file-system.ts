@@ -6,8 +6,8 @@ import { Directory, File } from './inodes.ts'
 import type { Inode } from './inodes.ts'
 
 /**
- * The part of `node:fs/promises` that peers use, in memory. Paths are absolute. Changes take virtual time, so a crash can
- * interrupt a sequence of them. Reads take none.
+ * The part of `node:fs/promises` that peers use, in memory. Paths are absolute. Changes take virtual time, so a crash
+ * can interrupt a sequence of them. Reads take none.
  */
 export class FileSystem {
   readonly root = new Directory()

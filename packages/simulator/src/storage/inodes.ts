@@ -13,7 +13,7 @@ export class File {
   /** The synced content of each sector that has changed since, by offset. */
   readonly #synced = new Map<number, Buffer>()
 
-  /** A view that later writes can change. */
+  /** A view of the content, which later writes can change. */
   get bytes(): Buffer {
     return this.#buffer.subarray(0, this.#size)
   }
@@ -69,7 +69,8 @@ export class Directory {
       if (inode === undefined) entries.delete(name)
       else entries.set(name, inode)
     }
-    this.#versions.push((this.entries = entries))
+    this.entries = entries
+    this.#versions.push(entries)
   }
 
   sync(): void {

@@ -87,7 +87,7 @@ describe('a removed pin that is back', () => {
   const keys = new CrdtKeys(DEFAULT_NAMESPACE)
   const cid = 'cid'
 
-  /** Acts out a history on two machines without peers. Both have had a pin, and its removal. */
+  /** Acts out a history on two machines without peers. Both machines have applied a pin and its removal. */
   async function isAccepted(consensus: string, history: string): Promise<boolean> {
     const scenario = SCENARIO.parse({ consensus })
     const world = new World(scenario, serviceConfigOf(scenario), {})

@@ -5,7 +5,9 @@ import { OutputError, prepareDirectory, writeReport, writeTimeline } from '../..
 import { directory, outcomeOf, planOf } from '../batch/plans.ts'
 
 let out: string
-beforeEach(() => void (out = mkdtempSync(join(directory, 'out-'))))
+beforeEach(() => {
+  out = mkdtempSync(join(directory, 'out-'))
+})
 
 it('removes an earlier report, and keeps other files', () => {
   for (const name of ['report.html', 'runs.csv', 'plot-1.svg', 'my-runs.csv']) writeFileSync(join(out, name), 'old')

@@ -1,22 +1,23 @@
 /**
- * The *manifest* of a working copy lists the entries of the version that the copy has last matched, each with a hash. A download
- * compares it with the local and the new content, to find out which side has changed.
+ * The *manifest* of a working copy lists the entries of the version that the copy last matched, each with a hash. A
+ * download compares the manifest with the local and the new content, to find out which side has changed.
  *
- * Invariant: a manifest can lack entries, but never has one that its version lacked. A missing entry only causes a conflict.
+ * Invariant: a manifest can omit entries, but never lists one that its version lacked. A missing entry only causes a
+ * conflict.
  */
 import { hash, randomUUID } from 'node:crypto'
 import type { CacheStore } from './store.ts'
 
-/** Entries in one row of the store. A row for each would slow down every nightly run. */
+/** The number of entries in one row of the store. One row per entry would slow down every nightly run. */
 const BATCH_SIZE = 1000
 
-/** Manifests of one directory and one alias name. Each cluster needs its own. */
+/** The maximum number of manifests for one directory and one alias name. Each cluster needs its own manifest. */
 const MAX_MANIFESTS = 4
 
 /** The key of the row that lists the manifests. */
 const HEADS = 'heads'
 
-/** Values of {@link ManifestEntry.content}. That of a regular file is its SHA-256 in hex. */
+/** Values of {@link ManifestEntry.content}. For a regular file, the value is its SHA-256 in hex. */
 export const CONTENT = {
   directory: 'directory',
   emptyFile: hash('sha256', ''),
@@ -24,17 +25,17 @@ export const CONTENT = {
 }
 
 export interface ManifestEntry {
-  /** Below the root of the copy, and empty for a copy that is a single file. */
+  /** The path relative to the root of the copy. Empty for a copy that is a single file. */
   readonly path: string
   /** See {@link CONTENT}. */
   readonly content: string
-  /** The permissions in the version. Absent if it has none. */
+  /** The permissions in the version. Absent if the version stores none. */
   readonly mode?: number | undefined
-  /** Of a plain file. It saves downloading the file to learn that it is unchanged. */
+  /** The CID of a plain file. It shows without a download that the file is unchanged. */
   readonly cid?: string | undefined
 }
 
-/** `matched` entries are in the version. It has `removed` the others, but the copy still had them at the download. */
+/** `matched` entries are in the version. `removed` entries are not, but still existed in the copy at the download. */
 export type EntryKind = 'matched' | 'removed'
 
 export interface ManifestHead {
@@ -48,7 +49,7 @@ export interface Manifest extends ManifestHead {
   entries(kind: EntryKind): Iterable<ManifestEntry>
 }
 
-/** Collects the next manifest. It has no effect until it is committed. */
+/** Collects the entries of the next manifest. A draft has no effect until it is committed. */
 export interface ManifestDraft {
   add(entry: ManifestEntry, kind?: EntryKind): void
   /** Drops all entries, for another attempt of an upload. */
@@ -59,7 +60,7 @@ export interface ManifestDraft {
 
 /** A head with the location of its entries. */
 interface StoredHead extends ManifestHead {
-  /** Begins the keys of its rows. */
+  /** The prefix of the keys of this manifest's rows. */
   readonly id: string
   readonly batches: Record<EntryKind, number>
 }
@@ -72,7 +73,10 @@ export class Manifests implements Disposable {
     this.#store = store
   }
 
-  /** @param directory - see `CacheStore` @param name - identifies the alias and the path of the copy */
+  /**
+   * @param directory - see `CacheStore`
+   * @param name - identifies the alias and the path of the copy
+   */
   static async open(directory: string | undefined, name: string): Promise<Manifests> {
     const { CacheStore } = await import('./store.ts')
     return new Manifests(new CacheStore(directory, `manifest ${name}`))

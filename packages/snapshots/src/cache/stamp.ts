@@ -1,8 +1,8 @@
 import type { BigIntStats } from 'node:fs'
 
 /**
- * Changes with a write to a file, because no program can set its ctime. Only a write to a memory mapping can leave the
- * times unchanged. The device number is omitted, because it can change at a reboot.
+ * Returns a stamp that changes with each write to a file, because no program can set the ctime. Only a write to a
+ * memory mapping can leave the times unchanged. The device number is omitted, because it can change at a reboot.
  */
 export function stampOf({ ino, size, mtimeNs, ctimeNs }: BigIntStats): string {
   return `${ino}:${size}:${mtimeNs}:${ctimeNs}`
@@ -18,6 +18,6 @@ const RESOLUTION = { fine: 50, coarse: 2050 }
  */
 export function isRacy({ mtimeMs, ctimeMs, mtimeNs, ctimeNs }: BigIntStats, readAt: number): boolean {
   const resolutionOf = (time: bigint): number => (time % 1_000_000_000n === 0n ? RESOLUTION.coarse : RESOLUTION.fine)
-  // On FAT, the ctime is that of the creation.
+  // On FAT, the ctime is the creation time.
   return Number(ctimeMs) > readAt - resolutionOf(ctimeNs) || Math.abs(Number(mtimeMs) - readAt) < resolutionOf(mtimeNs)
 }

@@ -1,6 +1,7 @@
 /**
- * Text by key in an SQLite file, for results that can be computed again. No method throws: after any error, the store goes on
- * with an empty temporary database. Each write is a transaction, so it survives a kill, and processes can share a file.
+ * A key-value store in an SQLite file, for results that can be computed again. No method throws: after any error, the
+ * store continues with an empty temporary database. Each write is a transaction, so it survives a kill, and processes
+ * can share a file.
  */
 import { hash } from 'node:crypto'
 import { closeSync, lstatSync, mkdirSync, openSync, readdirSync, rmSync, utimesSync } from 'node:fs'
@@ -11,7 +12,7 @@ import type { SQLInputValue, StatementSync } from 'node:sqlite'
 import { crc32 } from 'node:zlib'
 import { escapeBytes } from '@ipfs-cluster/api'
 
-/** Format of the tables, keys and values of all caches. It is in the names of the files, so each format has its own. */
+/** The format version of the tables, keys and values of all caches. File names include it, so formats share no file. */
 const CACHE_FORMAT = 2
 
 /** Milliseconds after which an unused file is removed. */
@@ -23,13 +24,16 @@ const BUSY_TIMEOUT = 5000
 /** The result code of SQLite for a database that another process has locked. */
 const SQLITE_BUSY = 5
 
-/** Rows that are in memory at once. */
+/** The number of rows that a scan holds in memory at once. */
 const PAGE_SIZE = 1000
 
-/** Deferred rows in one transaction. A transaction for each small file would take longer than its transfer. */
+/**
+ * The number of deferred rows per transaction. One transaction per small file would take longer than the file's
+ * transfer.
+ */
 const MAX_DEFERRED = 64
 
-/** SQLite has no checksums of its own. A row is *flagged* until its owner has confirmed it. */
+/** SQLite has no checksums of its own. A row is *flagged* until the caller has confirmed it. */
 const SCHEMA = `
   PRAGMA journal_mode = WAL;
   PRAGMA synchronous = NORMAL;
@@ -79,9 +83,12 @@ export class CacheStore implements Disposable {
     this.#run('REPLACE INTO rows VALUES (?, ?, ?, ?)', stored, value, crc32(stored + value), Number(isFlagged))
   }
 
-  /** Like {@link set}, for a row that is cheap to compute again. A kill can lose the last few of them. */
+  /**
+   * Like {@link set}, but deferred, for a row that is cheap to compute again. A kill can lose the last few such rows.
+   */
   setLater(key: string, value: string, isFlagged = false): void {
-    if (this.#deferred.set(key, { value, isFlagged }).size >= MAX_DEFERRED) this.#flush()
+    this.#deferred.set(key, { value, isFlagged })
+    if (this.#deferred.size >= MAX_DEFERRED) this.#flush()
   }
 
   delete(key: string): void {
@@ -100,25 +107,28 @@ export class CacheStore implements Disposable {
     this.#run('UPDATE rows SET flag = ?1 WHERE flag != ?1', Number(isFlagged))
   }
 
-  /** Some random values. */
+  /** Returns up to `count` random values. */
   sample(count: number): string[] {
     this.#flush()
     const rows = this.#run('SELECT key, value, checksum FROM rows ORDER BY random() LIMIT ?', count)
     return rows.filter(isIntact).map(({ value }) => value)
   }
 
-  /** The flagged rows, in batches. They can be changed meanwhile. */
+  /** Yields the flagged rows in batches. The caller may change rows during the iteration. */
   *flagged(): Generator<Pick<Row, 'key' | 'value'>[], void, void> {
     for (const rows of this.#pages('key, value, checksum', 'flag = 1')) yield rows.filter(isIntact)
   }
 
-  /** Deletes the rows that a predicate does not keep. It gets the keys of {@link storedKey}. */
+  /** Deletes the rows for which `keeps` returns false. `keeps` receives keys as {@link storedKey} encodes them. */
   retain(keeps: (key: string) => boolean): void {
-    for (const rows of this.#pages('key', 'true'))
-      this.batch(() => rows.forEach(({ key }) => keeps(key) || this.delete(key)))
+    for (const rows of this.#pages('key', 'true')) {
+      this.batch(() => {
+        for (const { key } of rows) if (!keeps(key)) this.delete(key)
+      })
+    }
   }
 
-  /** Makes the writes of a function in one transaction, which is faster. */
+  /** Runs the writes of a function in one transaction, which is faster. */
   batch(write: () => void): void {
     this.#run('BEGIN IMMEDIATE')
     try {
@@ -141,10 +151,13 @@ export class CacheStore implements Disposable {
   *#pages(columns: string, condition: string): Generator<Row[], void, void> {
     this.#flush()
     const query = `SELECT ${columns} FROM rows WHERE key > ? AND ${condition} ORDER BY key LIMIT ${PAGE_SIZE}`
-    for (let after = '', rows; (rows = this.#run(query, after)).length > 0;) {
+    let after = ''
+    for (;;) {
+      const rows = this.#run(query, after)
+      if (rows.length === 0) return
       yield rows
       const last = rows.at(-1)?.key ?? ''
-      // A damaged file can have any order.
+      // A damaged file can return rows in any order, which could make this loop endless.
       if (last === after) return
       after = last
     }
@@ -162,7 +175,7 @@ export class CacheStore implements Disposable {
     }
   }
 
-  /** Removes a file that may be damaged. @returns its temporary replacement */
+  /** Removes the file, which may be damaged, unless it is only locked. @returns an empty temporary database */
   #giveUp(error: unknown): DatabaseSync {
     const isBusy = ((error as { errcode?: number }).errcode ?? 0) % 256 === SQLITE_BUSY
     if (this.#path !== undefined && !isBusy) removeDatabase(this.#path)
@@ -172,7 +185,7 @@ export class CacheStore implements Disposable {
   }
 }
 
-/** SQLite would replace the bytes of a name that are not UTF-8. No normalized path has the notation. */
+/** Escapes the bytes that are not UTF-8, which SQLite would replace. No normalized path contains the escape `//`. */
 export function storedKey(key: string): string {
   return key.isWellFormed() ? key : escapeBytes(key, '//')
 }
@@ -195,7 +208,7 @@ function prepareFile(directory: string | undefined, name: string): string {
   const { uid, mode } = lstatSync(directory)
   if (uid !== process.geteuid?.() || (mode & 0o077) !== 0) throw new Error(`${directory} is not private`)
   const path = join(directory, `${hash('sha256', name).slice(0, 32)}.v${CACHE_FORMAT}.db`)
-  // Closing any descriptor of a database ends the locks of the process, so an existing file is not opened.
+  // Closing any descriptor of a database releases the locks of the process, so an existing file is not opened.
   if (lstatSync(path, { throwIfNoEntry: false }) === undefined) closeSync(openSync(path, 'a', 0o600))
   utimesSync(path, new Date(), new Date())
   for (const other of readdirSync(directory).filter((each) => each.endsWith('.db'))) {

@@ -1,8 +1,9 @@
 /**
- * The DAGs that this machine has built for one alias, so that a run reads and sends only what has changed.
+ * Caches the DAGs that this machine has built for one alias, so that a run reads and sends only the changes.
  *
- * Invariant: the cache only proposes links. A holder proves that the whole DAG is complete before the run is acknowledged.
- * A link is *unconfirmed* from its write until such a proof, and a later run queries the holders before it uses it.
+ * Invariant: the cache only proposes links. A holder proves that the whole DAG is complete before the run is
+ * acknowledged. A link is *unconfirmed* from its write until such a proof, and a later run queries the holders before
+ * it uses it.
  */
 import type { BigIntStats } from 'node:fs'
 import { FingerprintSet } from '@ipfs-cluster/dag'
@@ -17,7 +18,7 @@ export interface Link {
   readonly size: number
 }
 
-/** A link with further words, none of which has a space. Its CID is decoded only if it is needed. */
+/** A link with extra fields (`details`), none of which contains a space. The CID is decoded on demand. */
 export class CachedLink implements Link {
   readonly #words: readonly string[]
 
@@ -51,15 +52,20 @@ export interface UploadCacheInit {
   readonly directory: string | undefined
   /** Identifies the cluster and the alias. */
   readonly name: string
-  /** A hash of everything besides the content of a file that decides its DAG. The links of another scope are not used. */
+  /** A hash of all settings that determine the DAG of a file. Links from another scope are not used. */
   readonly scope: string
-  /** The roots that the cluster keeps for the alias. Without that of the last run, all links are unconfirmed. @default any */
+  /**
+   * The roots that the cluster keeps for the alias. If the root of the last run is not among them, all links become
+   * unconfirmed.
+   *
+   * @default the last root is not checked
+   */
   readonly roots?: readonly string[]
   /** Drops all links. @default false */
   readonly isIgnored?: boolean
 }
 
-/** The values of settings begin with it. Those of links are `STAMP LINK`, where only a file has a stamp. */
+/** The prefix of the value of a setting. The value of a link is `STAMP LINK`, where STAMP is `-` except for files. */
 const SETTING = '='
 
 const ANSWER = { missing: 1, stored: 2 }
@@ -71,7 +77,7 @@ export class UploadCache implements Disposable {
 
   constructor({ directory, name, scope, roots, isIgnored = false }: UploadCacheInit) {
     this.#store = new CacheStore(directory, `upload ${name}`)
-    // Each key has the scope, so that a concurrent run with another one cannot mix its links in.
+    // Each key includes the scope, so that a concurrent run with another scope cannot mix its links in.
     this.#scope = scope.slice(0, 16)
     if (isIgnored) this.#store.clear()
     if (roots?.includes(this.setting('root') ?? '') === false) this.distrust()
@@ -95,7 +101,7 @@ export class UploadCache implements Disposable {
     return stats === undefined || stamp === stampOf(stats) ? link : undefined
   }
 
-  /** @param stamp - undefined if it cannot show that the file is unchanged */
+  /** @param stamp - undefined if no stamp can prove that the file is unchanged */
   saveFile(path: string, stamp: string | undefined, link: CachedLink): void {
     const key = this.#key('file', absolutePath(path))
     this.#used.add(key)
@@ -123,14 +129,14 @@ export class UploadCache implements Disposable {
     this.#used.add(this.#key('link', key))
   }
 
-  /** Adds links of a version that the cluster keeps. They last only if this run uses them. */
+  /** Adds the links of a version that the cluster keeps. `commit` drops each one that this run has not used. */
   importLinks(links: readonly (readonly [key: string, link: CachedLink])[]): void {
     this.#store.batch(() =>
       links.forEach(([key, link]) => this.#store.set(this.#key('link', key), `- ${link.toString()}`))
     )
   }
 
-  /** Roots from all over the content. */
+  /** Returns the roots of up to `count` random links. */
   sample(count: number): CID[] {
     return this.#store.sample(count).flatMap((value) => parse(value)[1]?.cid ?? [])
   }
@@ -143,7 +149,7 @@ export class UploadCache implements Disposable {
   /**
    * Drops the unconfirmed links whose DAGs are incomplete.
    *
-   * @param areStored - returns true for each root that a holder has with all of its blocks
+   * @param areStored - returns true for each root whose complete DAG a holder stores
    */
   async confirm(areStored: (roots: CID[]) => Promise<boolean[]>): Promise<void> {
     const answers = new FingerprintSet()

@@ -1,6 +1,6 @@
 /**
- * Refuses empty input as a version of an alias. An unmounted volume, a failed build and a failed database dump look like that,
- * and a periodic job would prune all real versions with it.
+ * Refuses empty input as a version of an alias. An unmounted volume, a failed build and a failed database dump all
+ * produce empty input, and a periodic job would then prune all real versions.
  */
 import { basename } from 'node:path'
 import { SnapshotError } from '../errors.ts'
@@ -8,15 +8,18 @@ import type { Source } from './interface.ts'
 import { entriesOf } from './survey.ts'
 import type { Filters } from './walk.ts'
 
-/** @throws SnapshotError if a directory has no file to add, or the only path is a link or a file without bytes */
+/** @throws SnapshotError if a directory contains no file to add, or the only path is a link or an empty file */
 export function checkNotEmpty(sources: readonly Source[], filters: Filters): void {
   const paths = sources.filter((source) => typeof source === 'string')
   for (const path of paths) {
     let isUnknown = false
     // The upload reports a path that cannot be read.
-    const entries = entriesOf([path], filters, (unread) => (isUnknown ||= basename(unread) !== 'lost+found'))
+    const onError = (unread: string): void => {
+      if (basename(unread) !== 'lost+found') isUnknown = true
+    }
+    const entries = entriesOf([path], filters, onError)
     const found = entries.find(({ stats }) => stats.isFile() || stats.isSymbolicLink())
-    // Such as /dev/stdin.
+    // An example of such a link is /dev/stdin.
     if (paths.length === 1 && found?.below === '' && found.stats.isSymbolicLink())
       throw emptyError(`${path} is only a symbolic link`, 'Add its target')
     const isEmptyFile = paths.length === 1 && found?.below === '' && found.stats.isFile() && found.stats.size === 0n
@@ -26,7 +29,7 @@ export function checkNotEmpty(sources: readonly Source[], filters: Filters): voi
   }
 }
 
-/** Passes on a stream. @throws SnapshotError at its end if it has had no bytes */
+/** Passes a stream through. @throws SnapshotError at the end of the stream if it was empty */
 export async function* notEmpty(
   name: string,
   content: AsyncIterable<Uint8Array>

@@ -1,34 +1,36 @@
 import type { AddEntry } from '@ipfs-cluster/client'
 import type { CachedLink } from '../cache/upload-cache.ts'
 
-/** An entry of the file system. Its size in bytes and its owner are set only together with its mode and its time. */
+/** An entry of the file system. `size` (in bytes), `uid` and `gid` are set only together with the mode and the time. */
 export type LocalEntry = AddEntry & {
   readonly content?: Uint8Array | AsyncIterable<Uint8Array>
   readonly size?: number
   readonly uid?: number
   readonly gid?: number
-  /** Of a file that is unchanged since it was cached. Reading its content then fails. */
+  /** The cached link of a file that is unchanged since it was cached. If it is set, reading `content` fails. */
   readonly cached?: CachedLink
-  /** Of such a file: yields its present entry with content, unless it has vanished. */
+  /**
+   * Set together with `cached`. Yields the current entry of the file with its content, unless the file has vanished.
+   */
   readonly reopen?: () => Iterable<LocalEntry>
-  /** Of another file that can be cached. */
+  /** Set for a file that is not cached yet, but can be. */
   readonly origin?: FileOrigin
 }
 
 export interface FileOrigin {
   readonly path: string
-  /** Call it after reading the content. @returns undefined unless it identifies exactly the bytes that were read */
+  /** Call after reading the content. @returns undefined unless the stamp identifies exactly the bytes that were read */
   stamp(): string | undefined
 }
 
 /** Content that can be read only once. */
 export interface Stream {
-  /** Name of the file that it becomes. */
+  /** The name of the file in which the stream is stored. */
   readonly name: string
   readonly content: AsyncIterable<Uint8Array>
-  /** Describes it in errors, such as `standard input`. @default its name */
+  /** Describes the stream in errors, such as `standard input`. @default `name` */
   readonly label?: string | undefined
-  /** The URL that it comes from, without secrets. */
+  /** The URL that the stream comes from, without secrets. */
   readonly url?: string | undefined
 }
 

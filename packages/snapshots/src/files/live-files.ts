@@ -13,12 +13,12 @@ const CHUNK_SIZE = 256 * 1024
 /** Codes for an entry that was removed, or replaced by one of another type, after its directory was listed. */
 const VANISHED = ['ENOENT', 'ENOTDIR', 'ELOOP', 'EINVAL']
 
-/** Such a replacement must neither be followed nor block the program. */
+/** A link or a pipe that has replaced a file must neither be followed nor block the program. */
 const OPEN_FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK
 
 /**
- * Reads files that are in use. Special files, and files that change or vanish, cause a warning. Unreadable files are all
- * reported, and then fail the upload before its root, so that an incomplete snapshot never replaces a complete one.
+ * Reads files that are in use. Special files, and files that change or vanish, cause a warning. Unreadable files are
+ * all reported, and then fail the upload before its root, so that an incomplete snapshot never replaces a complete one.
  */
 export class LiveFiles {
   readonly #warn: (text: string) => void
@@ -40,7 +40,10 @@ export class LiveFiles {
     throw new SnapshotError('ERR_UNREADABLE_SOURCE', problem)
   }
 
-  /** Passes on the entries of a source. If that vanishes, as an unmounted volume does, its entries prove nothing. */
+  /**
+   * Yields the entries of a source. A source that vanishes meanwhile, such as an unmounted volume, counts as
+   * unreadable.
+   */
   async *ofRoot(path: string, before: BigIntStats, entries: AsyncIterable<LocalEntry>): AsyncGenerator<LocalEntry> {
     try {
       yield* entries
@@ -112,8 +115,11 @@ export function statMetadata(stats: BigIntStats): Pick<LocalEntry, 'mode' | 'mti
 function read(file: number, path: string, position: number, length: number): Uint8Array {
   const bytes = Buffer.allocUnsafe(length)
   let end = 0
-  for (let count = -1; count !== 0 && end < length; end += count)
-    count = attempt('read', path, () => readSync(file, bytes, end, length - end, position + end))
+  while (end < length) {
+    const count = attempt('read', path, () => readSync(file, bytes, end, length - end, position + end))
+    if (count === 0) break
+    end += count
+  }
   return bytes.subarray(0, end)
 }
 

@@ -10,21 +10,21 @@ import { parentOf, readNames, readTarget, systemPath } from '../system-path.ts'
 /** A link or a pipe in place of a file must neither be followed nor block the program. */
 export const FILE_ONLY: number = constants.O_NOFOLLOW | constants.O_NONBLOCK
 
-/** The content of an entry that equals no other one, such as a special file or an unreadable file. */
+/** The content value of an entry that matches no other entry, such as a special file or an unreadable file. */
 export const UNKNOWN = 'unknown'
 
 /** Bytes that are read at once. */
 const CHUNK_SIZE = 1 << 20
 
-/** The entries that a version has removed, but a copy still has. */
+/** The entries that a version has removed, but that still exist in a working copy. */
 export interface Leftovers {
-  /** An earlier version has their content. */
+  /** The entries whose content is stored in an earlier version. */
   readonly unchanged: readonly ManifestEntry[]
-  /** No version has their present content. */
+  /** The entries whose current content is stored in no version. */
   readonly changed: readonly ManifestEntry[]
 }
 
-/** Reads an entry. @returns see `ManifestEntry.content` */
+/** Reads a local entry. @returns its content value, as in `ManifestEntry.content` */
 export function contentAt(path: string, stats: BigIntStats): string {
   if (stats.isDirectory()) return CONTENT.directory
   try {
@@ -35,7 +35,7 @@ export function contentAt(path: string, stats: BigIntStats): string {
   }
 }
 
-/** The first bytes of an open file. Each chunk is valid until the next one is read. */
+/** Yields the first `length` bytes of an open file. Each chunk is valid until the next one is read. */
 export function* chunksOf(descriptor: number, length: number): Generator<Uint8Array, undefined, void> {
   const buffer = Buffer.allocUnsafe(Math.min(CHUNK_SIZE, length))
   for (let position = 0; position < length;) {
@@ -46,7 +46,12 @@ export function* chunksOf(descriptor: number, length: number): Generator<Uint8Ar
   }
 }
 
-/** A directory counts only if it contains nothing but unchanged leftovers. @param root - absolute path of the copy */
+/**
+ * Finds the removed entries that still exist. A directory counts as unchanged only if it contains nothing but unchanged
+ * leftovers.
+ *
+ * @param root - absolute path of the copy
+ */
 export function findLeftovers(root: string, removed: Iterable<ManifestEntry>): Leftovers {
   const directories = new Map([['', true]])
   // An entry behind a symbolic link is not part of the copy.

@@ -2,13 +2,13 @@ import { closeSync, openSync, readSync } from 'node:fs'
 import { explainSystemError } from '@ipfs-cluster/api'
 import { systemPath } from '../system-path.ts'
 
-/** Smaller files are read by this class, in bytes. */
+/** The size in bytes below which a file counts as small. */
 const SIZE_LIMIT = 64 * 1024
 
 /** Size of a buffer in bytes. */
 const BUFFER_SIZE = 4 * SIZE_LIMIT
 
-/** Reads small files synchronously into shared buffers. A stream for each takes several times as long. */
+/** Reads small files synchronously into shared buffers. One stream per file takes several times as long. */
 export class SmallFiles {
   #buffer = new Uint8Array(0)
   #used = 0
@@ -26,16 +26,17 @@ export class SmallFiles {
     return this.#buffer.subarray(start, end)
   }
 
-  /** Reads a file up to the limit. @returns end of its bytes in the buffer */
+  /** Reads a file up to the limit. @returns the end offset of its bytes in the buffer */
   #readStart(path: string, start: number): number {
     let file: number | undefined
     try {
       file = openSync(systemPath(path), 'r')
       let end = start
-      for (let read = -1; read !== 0; end += read) {
-        read = readSync(file, this.#buffer, end, start + SIZE_LIMIT - end, null)
+      for (;;) {
+        const count = readSync(file, this.#buffer, end, start + SIZE_LIMIT - end, null)
+        if (count === 0) return end
+        end += count
       }
-      return end
     } catch (error) {
       throw explainSystemError(error, 'open', path)
     } finally {

@@ -11,9 +11,11 @@ const CIPHER = 'aes-256-ctr'
 /** Bytes that are read at once. */
 const CHUNK_SIZE = 256 * 1024
 
-/** Makes a stream readable repeatedly. Its temporary file is encrypted with a key that never leaves the memory. */
+/**
+ * Buffers a stream so that it can be read repeatedly. The temporary file is encrypted with a key that stays in memory.
+ */
 export class StreamSpool implements AsyncIterable<Uint8Array>, AsyncDisposable {
-  /** Bytes so far. */
+  /** The number of bytes appended so far. */
   size = 0
   readonly #key = randomBytes(32)
   readonly #iv = randomBytes(16)
@@ -49,7 +51,9 @@ export class StreamSpool implements AsyncIterable<Uint8Array>, AsyncDisposable {
   }
 }
 
-/** Opens a temporary file for appending and reading. It has no name, so a killed command leaves nothing behind. */
+/**
+ * Opens a temporary file for appending and reading. The file is unlinked, so a killed command leaves nothing behind.
+ */
 export async function openUnlinked(): Promise<FileHandle> {
   const path = join(tmpdir(), `ipfs-cluster-ctl-${randomUUID()}`)
   const file = await open(path, 'ax+', 0o600)

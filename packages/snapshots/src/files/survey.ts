@@ -6,20 +6,23 @@ import type { Child, Filters } from './walk.ts'
 /** Bytes below which neither a size hint nor an incremental upload saves time. */
 const MIN_LARGE = 1 << 20
 
-/** Paths that are measured, so that a large tree does not delay its upload. A later version has its holders already. */
+/**
+ * The most paths to measure, so that a large tree does not delay its upload. A later version needs fewer, because its
+ * holders are already chosen.
+ */
 const MAX_PATHS = { first: 20_000, later: 2000 }
 
-/** Files of a sample, and blocks of all of them together. */
+/** The number of files in a sample, and the total number of blocks that are sampled from them. */
 export const SAMPLE_SIZE = 32
 
-/** A first look at the sources of an add. */
+/** A quick estimate of the sources of an add. */
 export interface Survey {
   /** A lower bound of the size of the files. */
   readonly bytes: number
   /** True if `bytes` includes all sources. */
   readonly isComplete: boolean
   readonly isLarge: boolean
-  /** Paths of files at equal distances in bytes. */
+  /** The paths of sample files, evenly spaced by bytes. */
   readonly sample: readonly string[]
 }
 
@@ -32,7 +35,9 @@ export function surveyOf(sources: readonly Source[], filters: Filters, hasPrevio
   let isComplete = paths.length === sources.length
   for (const { path, stats } of entriesOf(paths, filters, () => (isComplete = false)).take(limit)) {
     count++
-    if (stats.isFile()) files.push({ path, end: (bytes += Number(stats.size)) })
+    if (!stats.isFile()) continue
+    bytes += Number(stats.size)
+    files.push({ path, end: bytes })
   }
   const isCutOff = count === limit
   const positions = Array.from({ length: SAMPLE_SIZE }, (_, i) => (bytes * i) / SAMPLE_SIZE)
@@ -41,7 +46,7 @@ export function surveyOf(sources: readonly Source[], filters: Filters, hasPrevio
 }
 
 /**
- * Some sources and all entries below them, level by level.
+ * Yields the sources and all entries below them, breadth first.
  *
  * @param onError - is called for a path whose error the upload will report
  */

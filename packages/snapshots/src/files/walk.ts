@@ -18,19 +18,23 @@ export interface WalkOptions {
   readonly hidden: boolean
   readonly preserveMode?: boolean
   readonly preserveMtime?: boolean
-  /** True for a path to leave out. It is relative to the source, and ends with a slash for a directory. @default none */
+  /**
+   * Returns true for a path to leave out. Paths are relative to the source, and end with a slash for directories.
+   *
+   * @default none
+   */
   readonly ignores?: ((path: string) => boolean) | undefined
   /** Absolute path of a further directory to leave out. @default none */
   readonly omitted?: string | undefined
-  /** Reads a directory that is in use. Absent: any entry that cannot be added fails the upload. */
+  /** Tolerates changes in a directory that is in use. If absent, any entry that cannot be added fails the upload. */
   readonly live?: LiveFiles | undefined
-  /** Has the files that need not be read. A source that is a file is always read. @default none */
+  /** The cache of the files that need not be read. A source that is itself a file is always read. @default none */
   readonly cache?: Pick<UploadCache, 'file'> | undefined
   /** Yields all entries of a directory before those of its subdirectories. @default false */
   readonly isByParent?: boolean
 }
 
-/** Reads a whole tree with its metadata. */
+/** The options for reading a whole tree with its metadata. */
 export const ARCHIVE_WALK = { recursive: true, hidden: true, preserveMode: true, preserveMtime: true } as const
 
 /** The options that leave entries out. */
@@ -39,7 +43,7 @@ export type Filters = Pick<WalkOptions, 'hidden' | 'ignores' | 'omitted'>
 /** An entry below a source. */
 export interface Child {
   readonly path: string
-  /** The path below the source. It is empty for the source itself. */
+  /** The path relative to the source. Empty for the source itself. */
   readonly below: string
   readonly stats: BigIntStats
 }
@@ -75,16 +79,16 @@ export async function localEntries(path: string, options: WalkOptions): Promise<
   return options.live?.ofRoot(cleaned, stats, entries()) ?? entries()
 }
 
-/** As in rsync, `link/` and `link/.` name the directory behind a symbolic link. */
+/** Resolves `link/` and `link/.` to the directory behind the symbolic link, as rsync does. */
 export async function followedPath(path: string): Promise<string> {
   const stats = /\/\.?$/.test(path) ? await lstat(clean(path)).catch(() => undefined) : undefined
   return stats?.isSymbolicLink() === true ? realpath(path).catch(() => path) : path
 }
 
 /**
- * Checks the only source of a snapshot. One of a symbolic link would look like a backup of its target.
+ * Checks the only source of a snapshot. A snapshot of a symbolic link would be mistaken for a backup of its target.
  *
- * @throws SnapshotError if it is neither a file nor a directory
+ * @throws SnapshotError if the source is neither a file nor a directory
  */
 export async function isDirectoryPath(path: string): Promise<boolean> {
   const stats = await lstat(clean(path))
@@ -96,7 +100,7 @@ export async function isDirectoryPath(path: string): Promise<boolean> {
 }
 
 /**
- * The entries of a directory that are not left out, in the order of their names.
+ * Yields the entries of a directory that pass the filters, sorted by name.
  *
  * @param onError - is called for an entry that cannot be examined
  * @throws Error if the directory cannot be listed
@@ -123,7 +127,7 @@ export function* childrenOf(
   }
 }
 
-/** Uses synchronous calls: the thread pool takes longer than a call for a cached inode. */
+/** Walks one source with synchronous calls, because the thread pool takes longer than a call for a cached inode. */
 class Walk {
   readonly #root: string
   readonly #options: WalkOptions
@@ -156,7 +160,7 @@ class Walk {
     else throw new Error(`unrecognized file type for ${path}: it is not a file, directory or symbolic link`)
   }
 
-  /** All entries below a directory. */
+  /** Yields all entries below a directory. */
   *directory(directory: Omit<Child, 'stats'>): Generator<LocalEntry, void, void> {
     const postponed: Omit<Child, 'stats'>[] = []
     for (const child of childrenOf(directory, this.#options, (path, error) => this.#skip(path, error))) {

@@ -1,18 +1,22 @@
 /**
- * Where pages and pieces end (docs/dev/spec/encryption.md#5-boundaries-and-names). Each boundary depends only on a secret key
- * and on the path or the bytes next to it, so a change moves few of them, and a peer cannot compute them. Pure.
+ * Decides where pages and pieces end (docs/dev/spec/encryption.md#5-boundaries-and-names). Each boundary depends only
+ * on a secret key and on the path or the bytes next to it, so a change moves few boundaries, and a peer cannot compute
+ * them. Pure.
  */
 import { createHmac, hkdfSync } from 'node:crypto'
 import { escapeName, MAX_PIECE_SIZE } from './pages.ts'
 import type { RowPlace } from './pages.ts'
 
-/** A page ends at either limit, or else after `average` rows. `bytes` counts its paths and link targets. */
+/**
+ * A page ends at the `rows` or `bytes` limit, and otherwise after `average` rows on average. `bytes` counts paths and
+ * link targets.
+ */
 export const PAGE_LIMITS = { rows: 2000, bytes: 1 << 20, average: 512 }
 
-/** Bytes of a piece that small files share. A file of the `average` size has pieces of its own. */
+/** The size in bytes of a piece that small files share. A file of at least the `average` size gets its own pieces. */
 export const SHARED_PIECE = { average: 128 << 10, max: 512 << 10 }
 
-/** A tiny file counts as having this many bytes, which limits the files that a lost piece costs. */
+/** A tiny file counts as this many bytes, which limits how many files are lost with one piece. */
 const MIN_WEIGHT = 1 << 10
 
 /** A large file is cut at least `min` bytes after the last cut, where the top `bits` of the rolling hash are zero. */
@@ -21,13 +25,16 @@ const CUTS = { min: 256 << 10, bits: 18 }
 /** Bytes that affect the rolling hash. */
 const WINDOW = 32
 
-/** The name of a page that begins with a row, and whether one has to begin there. */
+/** Returns the name of a page that would begin at a row, and whether a page must begin there. */
 export function pageBoundaryAt(key: Uint8Array, place: RowPlace): { name: string; isBoundary: boolean } {
   const digest = keyedHash(key, place)
   return { name: digest.toString('hex', 0, 16), isBoundary: digest.readUInt16BE(16) % PAGE_LIMITS.average === 0 }
 }
 
-/** True if a small file begins a piece. The chance grows with its size, which is rounded so that most edits keep the result. */
+/**
+ * True if a small file begins a piece. The chance grows with its size, which is rounded so that most edits keep the
+ * result.
+ */
 export function startsPiece(key: Uint8Array, path: string, size: number): boolean {
   const weight = Math.max(MIN_WEIGHT, 2 ** Math.round(Math.log2(size)))
   return keyedHash(key, { path, position: 0 }).readUInt32BE(20) % SHARED_PIECE.average < weight

@@ -5,11 +5,11 @@ import { DecoderInput } from './decoder-input.ts'
 import type { KeyFile } from './key-file.ts'
 import { peek } from './signature.ts'
 
-/** Limit in bytes. The library would buffer a header of any size. */
+/** The maximum size of an age header in bytes. The age library would buffer a header of any size. */
 export const MAX_HEADER_SIZE: number = 1024 * 1024
 const LAST_HEADER_LINE = /\n--- .{43}\n/
 
-/** Bytes that usually contain the header, and those of the nonce that follows it. */
+/** The number of bytes that usually contain the whole header, and the size of the nonce that follows the header. */
 const USUAL_HEADER_SIZE = 4096
 const NONCE_SIZE = 16
 
@@ -80,7 +80,7 @@ export async function decryptHeader(
   let file = await peek(ciphertext, USUAL_HEADER_SIZE + NONCE_SIZE)
   if (!LAST_HEADER_LINE.test(file.head.slice(0, USUAL_HEADER_SIZE)))
     file = await peek(file, MAX_HEADER_SIZE + NONCE_SIZE)
-  // Ends the download.
+  // Closing the generator ends the download.
   await ciphertext.return()
   const line = LAST_HEADER_LINE.exec(file.head.slice(0, -NONCE_SIZE))
   if (line === null) throw corrupt('the header is incomplete or too large')

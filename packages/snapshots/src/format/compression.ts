@@ -1,14 +1,17 @@
-/** The plaintext of an object: Zstandard data, padded to hide its exact size (docs/dev/spec/encryption.md#1-layout). Pure. */
+/**
+ * Encodes the plaintext of an object: Zstandard data, padded to hide its exact size
+ * (docs/dev/spec/encryption.md#1-layout). Pure.
+ */
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { malformed } from './pages.ts'
 
-/** The magic number of a skippable frame, and the bytes of its header (RFC 8878, section 3.1.2). */
+/** The magic number of a skippable frame, and the size of its header in bytes (RFC 8878, section 3.1.2). */
 const SKIPPABLE = { magic: 0x184d2a50, header: 8 }
 
 /** A decoder allocates the window that a frame declares. RFC 8878 recommends a limit of 8 MiB. */
 const MAX_WINDOW_LOG = 23
 
-/** Bytes of the largest output buffer. */
+/** The maximum size of an output buffer in bytes. */
 const MAX_CHUNK = 512 << 10
 
 export function compress(content: Uint8Array): Buffer {
@@ -34,7 +37,10 @@ export function decompress(data: Uint8Array, limit: number): Buffer {
   }
 }
 
-/** Rounds a length up so that it leaks O(log log n) bits. It adds at most 12%, and 3.2% from 64 KiB on (https://arxiv.org/abs/1806.03160). */
+/**
+ * Rounds a length up so that it leaks O(log log n) bits. It adds at most 12%, and 3.2% from 64 KiB on
+ * (https://arxiv.org/abs/1806.03160).
+ */
 export function padme(length: number): number {
   const exponent = 31 - Math.clz32(length)
   const keptBits = 32 - Math.clz32(exponent)

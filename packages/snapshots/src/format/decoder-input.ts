@@ -1,7 +1,7 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import { SnapshotError } from '../errors.ts'
 
-/** Input of a decoder whose errors have no type. Distinguishes a failed download from malformed content. */
+/** Wraps the input of a decoder that throws untyped errors, to distinguish a failed download from malformed content. */
 export class DecoderInput implements AsyncIterable<Uint8Array> {
   readonly #source: AsyncIterable<Uint8Array>
   readonly #malformed: (reason: string) => SnapshotError

@@ -4,7 +4,7 @@ import { explainSystemError } from '@ipfs-cluster/api'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { SnapshotError } from '../errors.ts'
 
-/** An age identity file, as `age-keygen` writes it. It has at least one key. */
+/** An age identity file, as `age-keygen` writes it. It contains at least one key. */
 export interface KeyFile {
   readonly path: string
   readonly privateKeys: readonly string[]
@@ -32,7 +32,7 @@ export async function createKeyFile(path: string): Promise<KeyFile> {
 /**
  * Reads and validates a key file.
  *
- * @throws SnapshotError if the file cannot be read, is empty, or has an invalid line
+ * @throws SnapshotError if the file cannot be read, is empty, or contains an invalid line
  */
 export async function readKeyFile(path: string): Promise<KeyFile> {
   const text = await readFile(path, 'utf8').catch((error: unknown) => {

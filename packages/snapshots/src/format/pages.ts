@@ -1,4 +1,4 @@
-/** The text of the index and of the pages of an encrypted directory (docs/dev/spec/encryption.md). Pure. */
+/** Formats and parses the index and the pages of an encrypted directory (docs/dev/spec/encryption.md). Pure. */
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
 import { cidToText, escapeBytes, nameFromBytes, tryParseCid } from '@ipfs-cluster/api'
 import { describeNewerFormat } from '@ipfs-cluster/api/version'
@@ -8,20 +8,22 @@ import { invalid, SnapshotError } from '../errors.ts'
 import { isFileName, sortableName } from '../system-path.ts'
 import { decimalSeconds } from './signature.ts'
 
-/** The entry of a page directory that has its rows. */
+/** The name of the file in a page directory that stores the rows. */
 export const PAGE_NAME = 'page.age'
 
-/** The mode of a root that keeps a restore from showing its content to other accounts. */
+/** The mode of a private root, which hides restored content from other accounts. */
 export const PRIVATE_ROOT = 0o700
 
-/** Bytes of the plaintext of a piece of file content. */
+/** The maximum plaintext size of a piece of file content, in bytes. */
 export const MAX_PIECE_SIZE: number = 2 << 20
 
-/** Bytes of text that a reader accepts. An index of that size has pages for about 200 million entries. */
+/**
+ * The maximum size in bytes of the text that a reader accepts. An index of that size covers about 200 million entries.
+ */
 export const MAX_TEXT = { index: 64 << 20, page: 2 << 20 }
 
-/** Format of a new index or page, and the only one that this version reads. Any further line or field needs a new one. */
-export const ENCRYPTION_FORMAT = 2
+/** The only format of an index or page that this version writes and reads. Any new line or field needs a new format. */
+export const ENCRYPTION_FORMAT = 3
 
 const HEADERS = { index: `ipfs-cluster-index ${ENCRYPTION_FORMAT}`, page: `ipfs-cluster-page ${ENCRYPTION_FORMAT}` }
 
@@ -57,7 +59,7 @@ const UNESCAPES = Object.fromEntries(Object.entries(ESCAPES).map(([character, te
 /** A public key, and why it can decrypt a version. */
 export interface Recipient {
   readonly key: string
-  /** `writer` for a key of the machine that wrote it, `named` for one that was typed, and `user:NAME` for that of a user. */
+  /** `writer` for a key of the writing machine, `named` for a key that was typed, and `user:NAME` for a user's key. */
   readonly role: string
 }
 
@@ -65,11 +67,11 @@ export interface Metadata {
   readonly mode: number
   readonly uid: number
   readonly gid: number
-  /** Nanoseconds since the Unix epoch; undefined if there is none. */
+  /** Nanoseconds since the Unix epoch; undefined if no time is stored. */
   readonly mtimeNs: bigint | undefined
 }
 
-/** An object with content of files. Its size in bytes and its hash are those of its plaintext. */
+/** An object that stores file content. `size` (in bytes) and `sha256` describe its plaintext. */
 export interface Piece {
   /** Name of its age file in the page directory. */
   readonly name: string
@@ -80,17 +82,17 @@ export interface Piece {
 /** A file, a directory or a symbolic link. */
 export interface EntryRow extends Metadata {
   readonly type: 'file' | 'directory' | 'symlink'
-  /** Such as `a/b`; empty for the root, which has no row in a page. See `nameFromBytes`. */
+  /** A path such as `a/b`; empty for the root, which has no row in a page. See `nameFromBytes`. */
   readonly path: string
   /** Bytes of plaintext. */
   readonly size: number
-  /** Of a file that is not empty. */
+  /** The hash of the content. Set only for a file that is not empty. */
   readonly sha256?: string | undefined
-  /** Of a small file. The content of any other file is in the parts before its row. */
+  /** The piece that stores a small file. The content of any other file is in the part rows before its row. */
   readonly piece?: Piece | undefined
-  /** Where a small file begins in its piece. */
+  /** The offset of a small file in its piece. */
   readonly offset?: number | undefined
-  /** Of a symbolic link. */
+  /** The target of a symbolic link. */
   readonly target?: string | undefined
 }
 
@@ -99,13 +101,13 @@ export interface PartRow {
   readonly type: 'part'
   readonly path: string
   readonly piece: Piece
-  /** Where the piece begins in the file. */
+  /** The offset of the piece in the file. */
   readonly offset: number
 }
 
 export type Row = EntryRow | PartRow
 
-/** A row, with the link to its piece if it has one. */
+/** A row, and the link to its piece, if any. */
 export interface StoredRow<T extends Row = Row> {
   readonly row: T
   readonly link?: Link | undefined
@@ -114,54 +116,57 @@ export interface StoredRow<T extends Row = Row> {
 /** Identifies a row, and decides its order. */
 export interface RowPlace {
   readonly path: string
-  /** Bytes of the file that the rows before this one have. */
+  /** The number of bytes of the file that the preceding rows cover. */
   readonly position: number
 }
 
 export interface Page {
-  /** Name of its directory. */
+  /** The name of the page directory. */
   readonly name: string
   readonly cid: CID
   /** Cumulative size of its blocks in bytes. */
   readonly size: number
-  /** Of its text. An index can link any page that the reader can decrypt, so its writer must prove that it knows the text. */
+  /**
+   * The hash of the page's text. An index can link any page that the reader can decrypt, so the writer of the index
+   * must prove knowledge of the text.
+   */
   readonly sha256: string
   readonly first: RowPlace
 }
 
 export interface Index {
-  /** As the writer has typed it; empty without an alias. */
+  /** The alias name as the writer typed it; empty without an alias. */
   readonly alias: string
-  /** The user who owns the alias, as the writer has typed it, or else as the peer has reported it. Empty for none. */
+  /** The user who owns the alias, as the writer typed it, or else as the peer reported it. Empty for none. */
   readonly owner: string
   /** A random ID in hex that all versions of one history share. */
   readonly history: string
-  /** Higher than that of each earlier version that the writer has known. */
+  /** A number that is higher than the counter of every earlier version that the writer had seen. */
   readonly counter: number
   /** Unix seconds of the last change, on the clock of the writer. */
   readonly time: number
-  /** Decides the boundaries of pages and pieces, and the names of the pages, in hex. */
+  /** The *page key* in hex. It determines the boundaries of pages and pieces, and the names of the pages. */
   readonly key: string
   /** The import options, as a query of `POST /add`. */
   readonly options: string
-  /** If it is a file, the pages have only the rows of that file. */
+  /** The metadata of the root. If the root is a file, the pages contain only the rows of that file. */
   readonly root: Metadata & { readonly type: 'file' | 'directory' }
   readonly recipients: readonly Recipient[]
   readonly pages: readonly Page[]
 }
 
-/** Sorts rows by their parent, step by step, and then by their name. */
+/** Returns a key that sorts rows by their parent path, segment by segment, and then by their name. */
 export function sortKey(path: string): string {
   const end = path.lastIndexOf('/') + 1
   return sortableName(`${path.slice(0, end).replaceAll('/', '\0')}\0${path.slice(end)}`)
 }
 
-/** The start of the {@link sortKey} of all rows below a directory. With a further `\0`, it is that of its own entries. */
+/** Returns the {@link sortKey} prefix of all rows below a directory. Append `\0` to match only its direct entries. */
 export function subtreeKey(path: string): string {
   return path === '' ? '' : sortableName(`${path.replaceAll('/', '\0')}\0`)
 }
 
-/** Sorts rows by the {@link sortKey} of their paths, and then by their positions. */
+/** Returns a key that sorts rows by the {@link sortKey} of their paths, and then by their positions. */
 export function rowKey({ path, position }: RowPlace): string {
   return `${sortKey(path)}\0${String(position).padStart(16, '0')}`
 }
@@ -190,7 +195,7 @@ export function formatPage(rows: readonly string[]): string {
   return `${HEADERS.page}\n${rows.join('')}`
 }
 
-/** @throws SnapshotError if the text is malformed, or its rows are not in order, or has another format */
+/** @throws SnapshotError if the text is malformed or in another format, or if its rows are not in order */
 export function parsePage(text: string): Row[] {
   refuseOtherFormat(text)
   const [header, ...lines] = text.split('\n')
@@ -229,7 +234,7 @@ export function formatIndex(index: Index, identities: readonly string[]): string
 
 /**
  * @returns `isAuthentic` is true if one of the private keys has written the index
- * @throws SnapshotError if the text is malformed, or has another format
+ * @throws SnapshotError if the text is malformed or in another format
  */
 export function parseIndex(text: string, identities: readonly string[]): { index: Index; isAuthentic: boolean } {
   refuseOtherFormat(text)
@@ -250,7 +255,12 @@ export function parseIndex(text: string, identities: readonly string[]): { index
   if (head === undefined || lines.shift() !== '') throw malformed('the index has an unknown format')
   const take = (pattern: RegExp): string[][] => {
     const matches: string[][] = []
-    for (let match; (match = pattern.exec(lines.at(-1) ?? '')) !== null; lines.pop()) matches.push(match.slice(1))
+    for (;;) {
+      const lineMatch = pattern.exec(lines.at(-1) ?? '')
+      if (lineMatch === null) break
+      matches.push(lineMatch.slice(1))
+      lines.pop()
+    }
     return matches
   }
   const recipients = take(INDEX_LINES.recipient).map(([publicKey = '', role = '']) => ({
@@ -283,7 +293,7 @@ export function parseIndex(text: string, identities: readonly string[]): { index
 /** @throws SnapshotError if the first line of an index or a page names another format */
 export function refuseOtherFormat(text: string): void {
   const found = Number(/^ipfs-cluster-(?:index|page) (\d{1,9})\s/.exec(text)?.[1])
-  if (found < ENCRYPTION_FORMAT) throw olderFormat()
+  if (found < ENCRYPTION_FORMAT) throw olderFormat(found)
   if (found > ENCRYPTION_FORMAT)
     throw new SnapshotError(
       'ERR_NEWER_FORMAT',
@@ -291,8 +301,8 @@ export function refuseOtherFormat(text: string): void {
     )
 }
 
-export function olderFormat(): SnapshotError {
-  const problem = 'the encrypted directory has format 1, with one age file for each file, which no release reads'
+export function olderFormat(format: number): SnapshotError {
+  const problem = `the encrypted directory has format ${format}, which no release reads`
   const advice = 'Restore it with the build that has written it. Use another alias for new snapshots'
   return new SnapshotError('ERR_OLDER_FORMAT', `${problem}. ${advice}`)
 }
@@ -364,7 +374,7 @@ export function escapeName(name: string): string {
 function unescapeName(text: string): string {
   if (!text.includes('\\')) return text
   const unescape = (each: string): string => UNESCAPES[each] ?? String.fromCharCode(Number.parseInt(each.slice(2), 16))
-  // Through the bytes, so that a name has only one form.
+  // Unescaping goes through the bytes, so that each name has only one representation.
   const bytes = Buffer.from(text)
     .toString('latin1')
     .replace(/\\(?:[\\tn]|x[0-9a-f]{2})/g, unescape)

@@ -2,7 +2,7 @@
 
 import { AGE_VERSION_LINE } from '@ipfs-cluster/api'
 
-/** Bytes that identify an age file. */
+/** The number of bytes that identify an age file. */
 const SIGNATURE_SIZE = AGE_VERSION_LINE.length
 
 /** A complete stream whose first bytes are known. */
@@ -34,7 +34,7 @@ export function isEncrypted({ head }: Pick<PeekedStream, 'head'>): boolean {
   return head.startsWith(AGE_VERSION_LINE)
 }
 
-/** A time in nanoseconds since the Unix epoch as seconds with nine decimals. */
+/** Formats nanoseconds since the Unix epoch as seconds with nine decimals. */
 export function decimalSeconds(nanoseconds: bigint): string {
   const digits = String(nanoseconds < 0n ? -nanoseconds : nanoseconds).padStart(10, '0')
   return `${nanoseconds < 0n ? '-' : ''}${digits.slice(0, -9)}.${digits.slice(-9)}`

@@ -1,4 +1,6 @@
-/** Gives restored entries their owners, modes and times. It changes only open entries, which no other account can swap. */
+/**
+ * Sets the owners, modes and times of restored entries. It works on open descriptors, which no other account can swap.
+ */
 import {
   chownSync,
   closeSync,
@@ -31,13 +33,13 @@ export const OWNER_ALL = 0o700
 /** A directory inherits this bit from its parent. */
 const SETGID = 0o2000
 
-/** The mode of a directory until its restore ends. It is private, and its sticky bit lets a later run recognize it. */
+/** The mode of a directory until its restore ends: private, with a sticky bit by which a later run recognizes it. */
 const UNFINISHED = 0o1700
 
-/** Permissions of entries that have none stored. */
+/** The permissions for entries without a stored mode. */
 const DEFAULT_MODES = { file: 0o644, directory: 0o755 }
 
-/** All paths are absolute. */
+/** Applies the attributes of one restore. All paths are absolute. */
 export class Attributes {
   readonly #directories: Directories
   readonly #isArchive: boolean
@@ -49,10 +51,10 @@ export class Attributes {
     this.#isArchive = isArchive
   }
 
-  /** Root keeps each new directory private until {@link setDirectory}. */
+  /** Creates a directory. The superuser keeps each new directory private until {@link setDirectory}. */
   createDirectory(path: string, item: Item): void {
     const address = systemPath(this.#directories.addressOf(path))
-    // A later run would take the root of an interrupted one for a prepared directory, and keep its mode.
+    // A later run would mistake the root of an interrupted run for a prepared directory, and keep its mode.
     const isPrivate = isSuperuser() || (this.#isArchive && item.path === '')
     mkdirSync(address, isPrivate ? OWNER_ALL : ((item.mode ?? DEFAULT_MODES.directory) & PERMISSIONS) | OWNER_ALL)
     if (!isPrivate) return
@@ -77,7 +79,7 @@ export class Attributes {
   }
 
   setFile(descriptor: number, item: Item): void {
-    // Until it has its owner, the group of a file can be the wrong one.
+    // The owner is set before the mode, because the file can belong to the wrong group until then.
     this.#setOwner(descriptor, item)
     fchmodSync(descriptor, this.#modeOf(item.mode, 'file'))
     setTime(item, (...times) => futimesSync(descriptor, ...times))
@@ -131,16 +133,17 @@ export class Attributes {
   }
 }
 
-/** True for a directory that this account has created in a restore that has not ended. */
+/** True for a directory that this account created in a restore that has not finished. */
 export function isUnfinished({ mode, uid }: BigIntStats): boolean {
   return (Number(mode) & 0o7777 & ~SETGID) === UNFINISHED && Number(uid) === process.geteuid?.()
 }
 
-/** Node.js rounds to the nearest double, which could be in the next second, so it gets whole microseconds. */
+/** Sets the time in whole microseconds. Node.js rounds to the nearest double, which could be in the next second. */
 function setTime({ mtimeNs }: Item, set: (accessed: Date, modified: string) => void): void {
   if (mtimeNs === undefined) return
-  const microseconds = (mtimeNs - (((mtimeNs % 1000n) + 1000n) % 1000n)) / 1000n
-  // As a number, a time before 1970 would stand for the present.
+  const belowMicrosecond = ((mtimeNs % 1000n) + 1000n) % 1000n
+  const microseconds = (mtimeNs - belowMicrosecond) / 1000n
+  // The time is a string, because Node.js replaces a negative number (before 1970) with the current time.
   set(new Date(), (Number(microseconds) / 1e6).toFixed(6))
 }
 

@@ -1,9 +1,10 @@
 /**
  * Keeps root from following a path that another account can change.
  *
- * Such an account could replace a directory with a symbolic link between a check and a write. As root, each directory is
- * therefore opened through the descriptor of its parent, and its entries are addressed through its own descriptor. Node.js has
- * no `openat`, but `/proc/self/fd/N/NAME` has the same effect. Without `/proc`, root refuses directories that others can write.
+ * Such an account could replace a directory with a symbolic link between a check and a write. As root, each directory
+ * is therefore opened through the descriptor of its parent, and its entries are addressed through its own descriptor.
+ * Node.js has no `openat`, but `/proc/self/fd/N/NAME` has the same effect. Without `/proc`, root refuses directories
+ * that others can write.
  */
 import { closeSync, constants, existsSync, lstatSync, mkdirSync, openSync } from 'node:fs'
 import { LRUCache } from 'lru-cache'
@@ -13,10 +14,10 @@ import process from 'node:process'
 
 const DESCRIPTORS = '/proc/self/fd'
 
-/** Directories that stay open. */
+/** The maximum number of directories that stay open. */
 const MAX_OPEN = 64
 
-/** Symbolic links in one path, as in Linux. */
+/** The maximum number of symbolic links in one path, as in Linux. */
 const MAX_LINKS = 40
 
 const STICKY = 0o1000
@@ -32,7 +33,7 @@ export function isSuperuser(): boolean {
   return process.geteuid?.() === 0
 }
 
-/** Converts absolute paths to paths for the functions of `node:fs`. As root, their parents must have no symbolic link. */
+/** Converts absolute paths to paths for `node:fs`. When running as root, no parent may be a symbolic link. */
 export class Directories implements Disposable {
   /** True if paths lead through descriptors. */
   readonly isAnchored: boolean
@@ -45,7 +46,11 @@ export class Directories implements Disposable {
     this.isAnchored = hasDescriptors && isSuperuser()
   }
 
-  /** Use the result at once, because later calls close descriptors. @throws if a parent is not a directory, or is not safe */
+  /**
+   * Returns the path to pass to `node:fs`. Use it at once, because later calls close descriptors.
+   *
+   * @throws if a parent is not a directory, or is not safe
+   */
   addressOf(path: string): string {
     if (!isSuperuser() || path === '/') return path
     const end = path.lastIndexOf('/')
@@ -60,12 +65,16 @@ export class Directories implements Disposable {
     try {
       mkdirSync(systemPath(this.addressOf(parent)))
     } catch (error) {
-      // A concurrent download can have created it.
+      // A concurrent download may have created the directory.
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
     }
   }
 
-  /** Opens a symbolic link itself. Only for anchored paths. @returns a path that stays the same link, whatever is renamed */
+  /**
+   * Opens a symbolic link itself. Requires {@link isAnchored}.
+   *
+   * @returns an address that refers to the same link even after a rename
+   */
   holdLink(path: string): { readonly address: string; readonly descriptor: number } & Disposable {
     const descriptor = openSync(systemPath(this.addressOf(path)), PATH_ONLY | constants.O_NOFOLLOW)
     return { address: `${DESCRIPTORS}/${descriptor}`, descriptor, [Symbol.dispose]: () => closeSync(descriptor) }
@@ -90,7 +99,7 @@ export class Directories implements Disposable {
 /**
  * Like `realpath`, for an absolute path whose end need not exist.
  *
- * @throws SnapshotError as root, for a symbolic link that another account can have made
+ * @throws SnapshotError as root, for a symbolic link that another account may have created
  */
 export function resolveLinks(path: string): string {
   const steps = path.split('/')
@@ -121,7 +130,10 @@ export function assertExclusive(directory: string): void {
   if (shared !== undefined) throw unsafe(`another account can write the directory ${shared}`)
 }
 
-/** In a sticky directory such as `/tmp`, others cannot replace the entries of root. */
+/**
+ * Returns the topmost directory of a path that another account can write. A sticky directory such as `/tmp` is safe,
+ * because others cannot replace root's entries there.
+ */
 function findShared(directory: string): string | undefined {
   if (directory === '' || directory === '/') return undefined
   const { uid, mode } = lstatSync(systemPath(directory))

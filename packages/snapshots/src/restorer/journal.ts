@@ -7,18 +7,23 @@ import type { Checkpoint } from './partial-file.ts'
 /** Bytes between two checkpoints of a file. */
 export const CHECKPOINT_BYTES: number = 256 << 10
 
-/** All paths are absolute. Without a store, it records nothing. */
+/**
+ * Stores the hashes and checkpoints of restored files. All paths are absolute. Without a store, nothing is recorded.
+ */
 export class Journal {
   readonly #store: CacheStore | undefined
   readonly #isArchive: boolean
 
-  /** @param isArchive - a file that was restored with the other setting has other attributes */
+  /** @param isArchive - part of each record, because a restore with the other setting applies different attributes */
   constructor(store: CacheStore | undefined, isArchive: boolean) {
     this.#store = store
     this.#isArchive = isArchive
   }
 
-  /** The SHA-256 of a plain file that was restored from a CID, unless it shows a change since. Its bytes can have rotted. */
+  /**
+   * Returns the SHA-256 of a plain file that was restored from a CID, unless its stamp has changed since. The bytes on
+   * the disk can still be corrupt.
+   */
   hashOf(path: string, cid: string, stats: BigIntStats): string | undefined {
     const [prefix, sha256] = this.#store?.get(`file ${path}`)?.split('=') ?? []
     return prefix === this.#describe(cid, stats) ? sha256 : undefined

@@ -1,6 +1,6 @@
 /**
- * The three-way merge of a download into a working copy (docs/reference/aliases.md#working-copies). It merges paths, and never
- * the lines of a file.
+ * The three-way merge of a download into a working copy (docs/reference/aliases.md#working-copies). It merges paths,
+ * and never the lines of a file.
  */
 import type { Manifest, ManifestDraft, ManifestEntry } from '../cache/manifest.ts'
 import type { CacheStore } from '../cache/store.ts'
@@ -8,9 +8,9 @@ import { findLeftovers } from '../files/local-content.ts'
 import { readNames } from '../system-path.ts'
 import { PARTIAL_PATH } from './partial-file.ts'
 
-/** The content of one path, as in `ManifestEntry.content`. It is undefined where the path does not exist. */
+/** The content of one path on each side, as in `ManifestEntry.content`; undefined where the path does not exist. */
 export interface Sides {
-  /** In the version that the copy has last matched. Undefined too unless the download updates the copy. */
+  /** The content in the version that the copy last matched. Always undefined unless the download updates the copy. */
   readonly base: string | undefined
   readonly local: string | undefined
   readonly remote: string
@@ -18,21 +18,21 @@ export interface Sides {
 
 export type Action = 'none' | 'write' | 'keep' | 'conflict'
 
-/** What an update has done with a path that differs between the copy and the version. */
+/** The outcome of an update for a path that differs between the copy and the version. */
 export type Change = 'updated' | 'changed here' | 'deleted here' | 'added here' | 'removed there'
 
 /** A directory or a file that tracks an alias. */
 export interface WorkingCopy {
   /** Lists the version that the copy has last matched. Absent if that is unknown. */
   readonly manifest: Manifest | undefined
-  /** True if the download has a newer version than the manifest. */
+  /** True if the downloaded version is newer than the manifest. */
   readonly isUpdate: boolean
   /** Receives the entries of the next manifest. After a failure, each failed path keeps its former entry. */
   readonly draft: ManifestDraft
   readonly onChange: (path: string, change: Change) => void
 }
 
-/** Decides what a download does with a path. Without `force`, it writes only over content that the base has. Pure. */
+/** Decides what a download does with a path. Without `force`, it overwrites only content that equals the base. Pure. */
 export function decide({ base, local, remote }: Sides, force: boolean): Action {
   if (local === remote) return 'none'
   if (force) return 'write'
@@ -44,10 +44,13 @@ export function decide({ base, local, remote }: Sides, force: boolean): Action {
 export class Merge {
   readonly #copy: WorkingCopy
   readonly #root: string
-  /** Has the entries of the manifest, and the paths of the download. Absent without a manifest. */
+  /** Stores the entries of the manifest and the paths of the download. Absent without a manifest. */
   readonly #index: CacheStore | undefined
 
-  /** @param root - absolute path of the copy @param index - an empty store, if the copy has a manifest */
+  /**
+   * @param root - absolute path of the copy
+   * @param index - an empty store, if the copy has a manifest
+   */
   constructor(copy: WorkingCopy, root: string, index: CacheStore | undefined) {
     this.#copy = copy
     this.#root = root
@@ -60,7 +63,7 @@ export class Merge {
     return text === undefined ? undefined : (JSON.parse(text) as ManifestEntry)
   }
 
-  /** Records an entry of the version that the copy has received, or has kept a local change of. */
+  /** Records an entry of the version that the copy has received, or whose local change the copy keeps. */
   settle(entry: ManifestEntry, change?: Change): void {
     this.#copy.draft.add(entry)
     this.#index?.setLater(`remote ${entry.path}`, 'settled')
@@ -72,7 +75,7 @@ export class Merge {
     this.#index?.setLater(`remote ${path}`, 'failed')
   }
 
-  /** Reports the entries of a directory that neither version has. */
+  /** Reports the local entries of a directory that are in neither version. */
   listAdded(directory: string): void {
     if (!this.#copy.isUpdate) return
     for (const name of readNames(`${this.#root}/${directory}`)) {
@@ -85,7 +88,7 @@ export class Merge {
   /**
    * Reports the entries that the version has removed. Call it only if all of its paths are known.
    *
-   * @returns the paths that have changed locally since
+   * @returns the removed paths that have changed locally
    */
   listRemoved(): string[] {
     const removed = this.#known().filter(({ path }) => this.#stateOf(path) === undefined)
@@ -95,7 +98,7 @@ export class Merge {
       this.#index?.setLater(`remote ${entry.path}`, 'settled')
       this.#copy.onChange(entry.path, 'removed there')
     }
-    // An entry that was changed after an earlier download had listed it is new content.
+    // An entry that was changed after an earlier download had listed it as removed counts as new content.
     const listed = new Set(Iterator.from(this.#copy.manifest?.entries('removed') ?? []).map(({ path }) => path))
     return changed.map(({ path }) => path).filter((path) => !listed.has(path))
   }
@@ -111,7 +114,10 @@ export class Merge {
     return this.#index?.get(`remote ${path}`)
   }
 
-  /** The absence of a path from a version that is not newer shows no removal. */
+  /**
+   * Yields the entries of the manifest. `matched` entries count only in an update, because the absence of a path from a
+   * version that is not newer proves no removal.
+   */
   *#known(): Generator<ManifestEntry, undefined, void> {
     const { manifest, isUpdate } = this.#copy
     if (manifest === undefined) return

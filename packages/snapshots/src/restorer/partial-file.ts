@@ -18,13 +18,13 @@ import { systemPath } from '../system-path.ts'
 import type { Directories } from './directories.ts'
 import process from 'node:process'
 
-/** The usual block of a file system. One of zeros becomes a hole. */
+/** One typical file system block of zeros. Such a block is written as a hole. */
 const ZEROS = Buffer.alloc(4096)
 
 /** Matches the paths of {@link PartialFile.pathOf}. */
 export const PARTIAL_PATH = /\/ipfs-cluster-[0-9a-f]{16}\.part$/
 
-/** The start of a file: its bytes and their CRC-32. */
+/** The written prefix of a file: its length in bytes, and its CRC-32. */
 export interface Checkpoint {
   readonly position: number
   readonly checksum: number
@@ -46,7 +46,11 @@ export class PartialFile implements Disposable {
     this.checkpoint = checkpoint
   }
 
-  /** Replaces what a killed run has left. That is rare, so it does not look first. @param path - from {@link pathOf} */
+  /**
+   * Creates the file, and replaces any leftover of a killed run. Leftovers are rare, so there is no check first.
+   *
+   * @param path - from {@link pathOf}
+   */
   static create(directories: Directories, path: string): PartialFile {
     const address = systemPath(directories.addressOf(path))
     const open = (): number =>
@@ -65,7 +69,7 @@ export class PartialFile implements Disposable {
     const address = systemPath(directories.addressOf(path))
     if (!isOwnFile(lstatSync(address, { throwIfNoEntry: false }))) return undefined
     const file = new PartialFile(directories, path, openSync(address, constants.O_RDWR | FILE_ONLY), checkpoint)
-    // Another account can have replaced the file in between.
+    // Another account may have replaced the file between the `lstat` and the `open`.
     const stats = fstatSync(file.descriptor)
     const checksum = (): number => file.chunks().reduce((sum, chunk) => crc32(chunk, sum), 0)
     if (isOwnFile(stats) && stats.size >= checkpoint.position && checksum() === checkpoint.checksum) {
@@ -77,14 +81,16 @@ export class PartialFile implements Disposable {
     return undefined
   }
 
-  /** It is short, and the same in each run, so that the next one replaces what a killed one has left. */
+  /**
+   * Returns the path of the partial file. The name is short and stable, so a run replaces the leftover of a killed run.
+   */
   static pathOf(target: string): string {
     // In Bun, the functions of `node:path` replace the bytes that are not UTF-8.
     const end = target.lastIndexOf('/') + 1
     return `${target.slice(0, end)}ipfs-cluster-${hash('sha256', systemPath(target.slice(end))).slice(0, 16)}.part`
   }
 
-  /** The bytes that it has so far. */
+  /** Yields the bytes that were written so far. */
   chunks(): Generator<Uint8Array, undefined, void> {
     return chunksOf(this.descriptor, this.checkpoint.position)
   }
@@ -92,7 +98,9 @@ export class PartialFile implements Disposable {
   write(bytes: Uint8Array): void {
     const { position, checksum } = this.checkpoint
     let start = 0
-    for (let at = -position & (ZEROS.length - 1); at + ZEROS.length <= bytes.length; at += ZEROS.length) {
+    // Only zeros that are aligned to a block of the file can become a hole.
+    const firstAligned = -position & (ZEROS.length - 1)
+    for (let at = firstAligned; at + ZEROS.length <= bytes.length; at += ZEROS.length) {
       if (bytes[at] !== 0 || ZEROS.compare(bytes, at, at + ZEROS.length) !== 0) continue
       this.#writeAt(bytes.subarray(start, at), position + start)
       start = at + ZEROS.length

@@ -14,7 +14,7 @@ import { Target } from './target.ts'
 const REMOVED_BUT_CHANGED = 'it has changed here, but the alias has removed it'
 
 export interface RestoreOptions {
-  /** Absolute path that the selected entry gets. Missing parents are created. */
+  /** The absolute path to restore the selected entry to. Missing parents are created. */
   readonly root: string
   /** Replaces files and links that differ. @default false */
   readonly force?: boolean | undefined
@@ -25,25 +25,25 @@ export interface RestoreOptions {
   /** Makes the root a working copy. @default only `force` replaces an entry */
   readonly copy?: WorkingCopy | undefined
   readonly signal?: AbortSignal | undefined
-  /** Receives each entry that is not restored. Its path is relative to the root. */
+  /** Receives each entry that is not restored, with its path relative to the root. */
   readonly onFailure?: ((path: string, error: unknown) => void) | undefined
-  /** Receives the number of further bytes of a file. */
+  /** Receives the number of bytes of a file that were written since the last call. */
   readonly onBytes?: ((path: string, bytes: number) => void) | undefined
   /** Receives the path of a partial file that the next run can resume. */
   readonly onKept?: ((path: string) => void) | undefined
 }
 
 /**
- * Writes a selection to the file system. After the failure of one entry, it goes on with the others.
+ * Writes a selection to the file system. If one entry fails, the restore continues with the others.
  *
- * @throws SnapshotError `ERR_CONFLICT` if only local files are in the way, `ERR_INCOMPLETE_RESTORE` if other entries have failed,
- *   and the error that ends a download
+ * @throws SnapshotError `ERR_CONFLICT` if only local files are in the way, `ERR_INCOMPLETE_RESTORE` if other entries
+ *   have failed, or the error that ends the download
  */
 export async function restore(selection: Selection, options: RestoreOptions): Promise<void> {
   const { force = false, archive = false, copy, signal, onBytes = () => {}, onKept = () => {} } = options
   using directories = new Directories()
   const root = prepareRoot(directories, options.root)
-  // One file for all downloads of a parent directory keeps their number small.
+  // All downloads into one parent directory share a journal file, which keeps the number of such files small.
   using store =
     selection.needsJournal === true ? await openStore(options.cacheDirectory, `download ${dirname(root)}`) : undefined
   using index = copy?.manifest === undefined ? undefined : await openStore(undefined, 'merge')
@@ -64,7 +64,7 @@ export async function restore(selection: Selection, options: RestoreOptions): Pr
     explainWrite(error)
   })
   target.finish()
-  // A path that is missing from a damaged version can be in its lost part.
+  // After a failure, a path that seems removed may only be in the lost part of a damaged version.
   const changedAndRemoved = failures === 0 ? (merge?.listRemoved() ?? []) : []
   if (!force)
     for (const path of changedAndRemoved) onFailure(path, new SnapshotError('ERR_FILE_DIFFERS', REMOVED_BUT_CHANGED))

@@ -1,9 +1,9 @@
 /**
  * Writes downloaded content to the file system.
  *
- * Invariants: a path below the root is used only after each of its parents was found to be a directory, and not a link. No
- * directory is ever removed, so that stays true. A file appears only when it is complete. `decide` must allow the replacement of
- * an entry, and nothing else is removed.
+ * Invariants: a path below the root is used only after each of its parents was found to be a directory, and not a link.
+ * No directory is ever removed, so that stays true. A file appears only when it is complete. `decide` must allow the
+ * replacement of an entry, and nothing else is removed.
  */
 import { createHash } from 'node:crypto'
 import { chmodSync, fsyncSync, lstatSync, symlinkSync, unlinkSync } from 'node:fs'
@@ -26,7 +26,7 @@ import type { Action, Merge } from './merge.ts'
 import { PARTIAL_PATH, PartialFile } from './partial-file.ts'
 
 export interface TargetInit {
-  /** Absolute path of the requested entry. Its parent exists. */
+  /** The absolute path of the requested entry. Its parent exists. */
   readonly root: string
   /** Replaces files and links that differ. */
   readonly force: boolean
@@ -43,7 +43,7 @@ export interface TargetInit {
   readonly onKept: (path: string) => void
 }
 
-/** An entry of the download, compared with what its path has. */
+/** An entry of the download, compared with the local entry at its path. */
 interface Comparison {
   readonly entry: ManifestEntry
   readonly existing: BigIntStats | undefined
@@ -55,11 +55,14 @@ export class Target implements Sink {
   readonly #attributes: Attributes
   /** The verified directories, parents first, with the metadata to give them at the end. */
   readonly #directories = new Map<string, Item>()
-  /** The directories that were deleted from the working copy. One returns only if a file has to be written into it. */
+  /**
+   * The directories that were deleted from the working copy. One is created again only if a file must be written into
+   * it.
+   */
   readonly #deleted = new Map<string, Item>()
   /** The directories that could not be created, and whose entries need no error of their own. */
   readonly #failed = new Set<string>()
-  /** Entries that are named like partial files. */
+  /** The paths of entries whose names look like partial files. No partial file may use them. */
   readonly #reserved = new Set<string>()
 
   constructor(init: TargetInit) {
@@ -129,7 +132,10 @@ export class Target implements Sink {
     this.#init.onFailure(path, syscall === undefined ? error : explainSystemError(error, syscall, this.#pathOf(path)))
   }
 
-  /** Gives the directories their metadata, from the leaves up. Each new entry has changed the time of its directory. */
+  /**
+   * Applies the metadata of the directories, from the leaves up. This comes last, because each new entry changes the
+   * time of its directory.
+   */
   finish(): void {
     for (const [path, item] of [...this.#directories].reverse()) {
       try {
@@ -142,13 +148,13 @@ export class Target implements Sink {
     }
   }
 
-  /** The hash of a plain file is known only if an earlier upload or download has seen its CID. */
+  /** Plans a plain file. Its hash is available only if an earlier upload or download has recorded its CID. */
   #planPlain(path: string, cid: string): Plan {
     const { journal, merge, force, archive } = this.#init
     const existing = this.#find(path)
     const base = merge?.baseOf(path)
     const restored = existing && journal.hashOf(this.#pathOf(path), cid, existing)
-    // The base has no attributes that `force` could restore.
+    // The base stores no attributes that `force` could restore.
     const unchanged = base?.cid === cid && !(force && archive) ? base.content : undefined
     const content = restored ?? unchanged
     if (content === undefined) {
@@ -170,9 +176,9 @@ export class Target implements Sink {
   }
 
   /**
-   * Reads the local entry, because its size and its times prove nothing about a disk that rots.
+   * Compares by reading the local entry, because its size and its times cannot reveal bit rot.
    *
-   * @param remote - `canOverwrite` is true if the content is at hand, so that `force` needs no comparison
+   * @param remote - `canOverwrite` is true if the content is downloaded already, so that `force` needs no comparison
    * @throws SnapshotError for a conflict
    */
   #compare(entry: ManifestEntry, remote: { size?: number | undefined; canOverwrite?: boolean } = {}): Comparison {
@@ -190,7 +196,7 @@ export class Target implements Sink {
     return { entry, existing, action }
   }
 
-  /** Saves the download of a file whose size shows a conflict. */
+  /** Avoids the download of a file whose size or type already shows a conflict. */
   #refuseEarly({ path, size }: FileItem): void {
     const existing = this.#find(path)
     if (existing === undefined || this.#init.merge?.baseOf(path) !== undefined) return
@@ -204,14 +210,18 @@ export class Target implements Sink {
     this.#init.merge?.settle(entry, changes[action])
   }
 
-  /** With `archive`, gives a file that has the right bytes its metadata. @returns false if the file has to be written */
+  /**
+   * Keeps a local file if possible. With `archive`, applies the metadata to a file whose content already matches.
+   *
+   * @returns false if the file must be written
+   */
   #keep({ entry, existing, action }: Comparison, item: Item): boolean {
     const { archive, force, merge } = this.#init
     if (action !== 'none' || existing === undefined || !archive) return action !== 'write'
-    // If the version has the mode of the base, any other one is a local change.
+    // If the mode is the same in the version and in the base, a different local mode is a local change.
     const base = force ? undefined : merge?.baseOf(entry.path)
     if (base?.content === entry.content && base.mode === entry.mode) return true
-    // Its other names can be outside of the root.
+    // Other hard links to the file can be outside of the root.
     if (existing.nlink > 1n) return false
     this.#attributes.setExistingFile(this.#pathOf(entry.path), existing, item)
     return true
@@ -241,7 +251,8 @@ export class Target implements Sink {
     const { path, size = 0, content } = item
     const { journal, onBytes, onKept } = this.#init
     const identity = item.cid ?? item.sha256
-    // Another version can have claimed the same hash for the bytes of an earlier run.
+    // Another version may have claimed the same hash for the bytes of an earlier run, so a resumed file is hashed
+    // again.
     const verified = item.offset ? undefined : item.sha256
     const hasher = verified === undefined ? createHash('sha256') : undefined
     let saved = file.checkpoint.position
@@ -271,7 +282,8 @@ export class Target implements Sink {
   #commit(file: PartialFile, item: Item, replaced: BigIntStats | undefined): void {
     this.#reviveParents(item.path)
     this.#attributes.setFile(file.descriptor, item)
-    // For a new directory, that would take longer than the download. The next run finds what a power cut has damaged.
+    // In a new directory, an fsync per file would take longer than the download. The next run finds any damage from a
+    // power failure.
     if (item.path === '' || this.#init.merge?.baseOf(item.path) !== undefined) fsyncSync(file.descriptor)
     // Reading a large file takes long enough for a user to save it again.
     const current = replaced && !this.#init.force ? this.#statsOf(item.path) : undefined
@@ -286,7 +298,11 @@ export class Target implements Sink {
     this.#directories.set(item.path, item)
   }
 
-  /** Creates the deleted directories above a path again. @throws SnapshotError if a local file has taken the place of one */
+  /**
+   * Creates the deleted directories above a path again.
+   *
+   * @throws SnapshotError if a local file has taken the place of one
+   */
   #reviveParents(path: string): void {
     const parent = path === '' ? undefined : this.#deleted.get(parentOf(path))
     if (parent === undefined) return
@@ -299,7 +315,10 @@ export class Target implements Sink {
     this.#deleted.delete(parent.path)
   }
 
-  /** An existing root keeps its owner and its mode, and so does a directory whose mode has not changed since the base. */
+  /**
+   * Uses an existing directory. The root keeps its owner and mode, as does a directory whose mode is unchanged since
+   * the base.
+   */
   #reuse(item: Item, existing: BigIntStats): void {
     const { path, mtimeNs } = item
     const base = this.#init.force ? undefined : this.#init.merge?.baseOf(path)
@@ -311,7 +330,11 @@ export class Target implements Sink {
     this.#directories.set(path, isKept ? { path, mtimeNs } : item)
   }
 
-  /** Creates the parents that have had no entry of their own, as after a damaged page. @returns what the path has */
+  /**
+   * Looks up a local entry. First creates any parent that the download did not list, as after a damaged page.
+   *
+   * @returns undefined if the path does not exist
+   */
   #find(path: string): BigIntStats | undefined {
     const parent = parentOf(path)
     if (path !== '' && !this.#directories.has(parent) && !this.#deleted.has(parent)) {
@@ -330,7 +353,9 @@ export class Target implements Sink {
     return lstatSync(this.#addressOf(path), { bigint: true, throwIfNoEntry: false })
   }
 
-  /** The partial file of an entry in a deleted directory is beside the topmost such directory. */
+  /**
+   * Returns the path of a partial file. For an entry in a deleted directory, it is beside the topmost such directory.
+   */
   #partialOf(path: string): string {
     let sibling = path
     while (sibling !== '' && this.#deleted.has(parentOf(sibling))) sibling = parentOf(sibling)
@@ -350,7 +375,7 @@ export class Target implements Sink {
   }
 }
 
-/** The directory of an entry has failed, and is reported already. */
+/** Signals that the parent directory of an entry has failed. That failure is already reported. */
 class ParentFailure extends Error {}
 
 function entryOf({ path, mode }: Item, content: string): ManifestEntry {

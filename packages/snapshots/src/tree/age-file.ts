@@ -1,4 +1,6 @@
-/** Reads ranges of an age file (https://age-encryption.org/v1#payload). The library decrypts only from the first byte. */
+/**
+ * Reads ranges of an age file (https://age-encryption.org/v1#payload). The library decrypts only from the first byte.
+ */
 import { hkdfSync } from 'node:crypto'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js'
@@ -6,12 +8,12 @@ import { corrupt, decrypt, decryptHeader } from '../format/cipher.ts'
 import type { KeyFile } from '../format/key-file.ts'
 import type { ByteRange, FileResource } from './interface.ts'
 
-/** Bytes of the plaintext of a chunk, of its tag, and of both. Only the last chunk can be shorter. */
+/** Sizes in bytes: the plaintext of a chunk, its tag, and both together. Only the last chunk can be shorter. */
 const CHUNK = 64 * 1024
 const TAG = 16
 const SEALED = CHUNK + TAG
 
-/** The plaintext of a file. @throws SnapshotError if no key matches, or the file is corrupt */
+/** Opens the plaintext of an age file. @throws SnapshotError if no key matches, or the file is corrupt */
 export async function openAgeFile(file: FileResource, keyFile: KeyFile): Promise<FileResource> {
   const { fileKey, nonce, payloadOffset } = await decryptHeader(file.read(), keyFile)
   const key = new Uint8Array(hkdfSync('sha256', fileKey, nonce, 'payload', 32))
@@ -25,7 +27,8 @@ export async function openAgeFile(file: FileResource, keyFile: KeyFile): Promise
     const end = Math.min(file.size, payloadOffset + Math.ceil((last + 1) / CHUNK) * SEALED)
     for await (const sealed of chunksOf(file.read({ first: payloadOffset + index * SEALED, last: end - 1 }))) {
       const start = index * CHUNK
-      yield decryptChunk(key, sealed, index, index === count - 1).subarray(Math.max(0, first - start), last + 1 - start)
+      const plaintext = decryptChunk(key, sealed, index, index === count - 1)
+      yield plaintext.subarray(Math.max(0, first - start), last + 1 - start)
       index++
     }
   }
@@ -34,10 +37,10 @@ export async function openAgeFile(file: FileResource, keyFile: KeyFile): Promise
 }
 
 function decryptChunk(key: Uint8Array, sealed: Uint8Array, index: number, isLast: boolean): Uint8Array {
-  // A counter of 11 bytes, and the flag of the last chunk.
+  // The nonce is an 11-byte counter, followed by a flag for the last chunk.
   const nonce = Buffer.alloc(12)
   nonce.writeUIntBE(index, 5, 6)
-  nonce[11] = Number(isLast)
+  nonce[11] = isLast ? 1 : 0
   try {
     return chacha20poly1305(key, nonce).decrypt(sealed)
   } catch (error) {
@@ -47,8 +50,12 @@ function decryptChunk(key: Uint8Array, sealed: Uint8Array, index: number, isLast
 
 async function* chunksOf(ciphertext: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
   let rest = Buffer.alloc(0)
-  for await (const bytes of ciphertext)
-    for (rest = Buffer.concat([rest, bytes]); rest.length >= SEALED; rest = rest.subarray(SEALED))
+  for await (const bytes of ciphertext) {
+    rest = Buffer.concat([rest, bytes])
+    while (rest.length >= SEALED) {
       yield rest.subarray(0, SEALED)
+      rest = rest.subarray(SEALED)
+    }
+  }
   if (rest.length > 0) yield rest
 }

@@ -1,6 +1,6 @@
 /**
- * Verified downloads (docs/dev/spec/rest.md#verified-downloads). The reader knows which block comes next, so it checks each one
- * against its own CID, and keeps none.
+ * Verified downloads (docs/dev/spec/rest.md#verified-downloads). Blocks arrive in a fixed order, so the reader checks
+ * each one against the CID that it expects next, and buffers none.
  */
 import { cidToText, ClusterError, MAX_CAR_ENTRIES, nameToBytes } from '@ipfs-cluster/api'
 import type { CarSelection } from '@ipfs-cluster/api'
@@ -13,10 +13,10 @@ import type { BlockLink, BlockReader, UnixfsNode } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import { invalid } from '../errors.ts'
 
-/** Bytes of the names in one request. Encoded, they fit into the default limit of a peer for all headers. */
+/** The maximum bytes of names in one request. Once encoded, they fit into a peer's default limit for all headers. */
 const MAX_NAME_BYTES = 2400
 
-/** Nodes above the current block of a file. */
+/** The maximum number of nodes above the current block of a file. */
 const MAX_FILE_DEPTH = 100_000
 
 export type FileNode = UnixfsNode & { type: 'file' }
@@ -30,7 +30,9 @@ export interface Place {
   readonly cid: CID
 }
 
-/** The blocks below one root. Its methods throw the errors of the client, and SnapshotError for content that is not valid. */
+/**
+ * Downloads the blocks below one root. Methods throw the errors of the client, and SnapshotError for invalid content.
+ */
 export class Download {
   readonly root: CID
   readonly #client: ClusterClient
@@ -42,7 +44,7 @@ export class Download {
     this.#signal = signal
   }
 
-  /** Returns a download of the same root that also ends with a signal. */
+  /** Returns a download of the same root that `signal` aborts as well. */
   until(signal: AbortSignal): Download {
     return new Download(this.#client, this.root, AbortSignal.any([signal, this.#signal ?? signal]))
   }
@@ -74,7 +76,7 @@ export class Download {
     })
   }
 
-  /** The first block of an entry. */
+  /** Downloads and parses the first block of an entry. */
   async node({ steps, cid }: Place): Promise<UnixfsNode> {
     using stream = this.open({ scope: 'listing', below: steps })
     return await stream.node(cid)
@@ -96,8 +98,8 @@ export class Download {
   }
 
   /**
-   * Yields entries of one directory, each with a stream whose next blocks are its own. Unless you read all of them, close the
-   * stream. The remaining entries then get another one.
+   * Yields entries of one directory, each with a stream that delivers the entry's blocks next. Close the stream unless
+   * you read all of those blocks. The remaining entries then get a new stream.
    */
   *each<T extends { name: string }>(
     below: readonly string[],
@@ -106,8 +108,10 @@ export class Download {
   ): Generator<[T, BlockStream], void, void> {
     for (let start = 0; start < entries.length;) {
       let bytes = nameToBytes(below.join('/')).length
-      const fits = ({ name }: T, i: number): boolean =>
-        (bytes += nameToBytes(name).length + 1) <= MAX_NAME_BYTES || i === 0
+      const fits = ({ name }: T, i: number): boolean => {
+        bytes += nameToBytes(name).length + 1
+        return bytes <= MAX_NAME_BYTES || i === 0
+      }
       const batch = entries.slice(start, start + MAX_CAR_ENTRIES).filter(fits)
       using stream = this.open({ scope, below, entries: batch.map(({ name }) => name) })
       for (const entry of batch) {
@@ -119,7 +123,7 @@ export class Download {
   }
 }
 
-/** The blocks of one request, which is sent when the first one is needed. */
+/** The blocks of one request. The request is sent when the first block is needed. */
 export class BlockStream implements BlockReader, Disposable {
   readonly #closed = new AbortController()
   readonly #blocks: AsyncGenerator<Block, undefined, void>
@@ -141,7 +145,8 @@ export class BlockStream implements BlockReader, Disposable {
   async get(cid: CID): Promise<Uint8Array> {
     assertDigestLimit(cid)
     if (cid.multihash.code === IDENTITY) return cid.multihash.digest
-    const { value: block } = await (this.#next ??= this.#blocks.next()).catch(explain)
+    this.#next ??= this.#blocks.next()
+    const { value: block } = await this.#next.catch(explain)
     if (block === undefined || blockKey(block.cid) !== blockKey(cid))
       throw invalid(`the peer has not sent the block ${cidToText(cid)}`)
     this.#next = undefined
@@ -162,7 +167,9 @@ export class BlockStream implements BlockReader, Disposable {
     }
   }
 
-  /** The entries of a directory, and none for another node. With the scope `all`, read each before the next one. */
+  /**
+   * Yields the entries of a directory, and none for other nodes. With the scope `all`, read each entry before the next.
+   */
   async *entries(node: UnixfsNode, onMissing?: (error: unknown) => void): AsyncGenerator<Entry, void, void> {
     if (node.type !== 'directory') return
     try {
@@ -179,7 +186,7 @@ export class BlockStream implements BlockReader, Disposable {
     yield* this.content(node)
   }
 
-  /** The bytes below the first block of a file. @param offset - that of the request */
+  /** Yields the content of a file, given its first block. @param offset - the offset that the request specified */
   async *content(root: FileNode, offset = 0): AsyncGenerator<Uint8Array, void, void> {
     const stack: { links: Iterator<BlockLink>; sizes: number[] }[] = []
     let position = 0
@@ -191,7 +198,8 @@ export class BlockStream implements BlockReader, Disposable {
       if (stack.length > MAX_FILE_DEPTH) throw invalid('the file is too deep')
       file = undefined
       for (let top = stack.at(-1); top !== undefined && file === undefined; top = stack.at(-1)) {
-        const [{ cid }, size = 0] = [top.links.next().value as BlockLink, top.sizes.pop()]
+        const { cid } = top.links.next().value as BlockLink
+        const size = top.sizes.pop() ?? 0
         if (top.sizes.length === 0) stack.pop()
         if (position < offset && position + size <= offset) position += size
         else file = await this.#part(cid, size)
@@ -214,7 +222,7 @@ export class BlockStream implements BlockReader, Disposable {
   }
 }
 
-/** Gives the errors of decoding the form of those that a peer returns for the same content. */
+/** Converts decoding errors to the errors that a peer returns for the same content. */
 function explain(error: unknown): never {
   if (error instanceof NoLinkError) throw new ApiError(404, error.message, { code: 'ERR_NO_FILE', cause: error })
   if (error instanceof KuboError) throw new ApiError(400, error.message)

@@ -25,10 +25,10 @@ import type { ByteRange, Protection } from './interface.ts'
 import { PieceReader, readObject } from './pieces.ts'
 import type { StoredPiece } from './pieces.ts'
 
-/** Pages that stay in memory, and those that a scan loads ahead. */
+/** The number of pages that stay in memory, and the number that a scan loads ahead. */
 const PAGES = { kept: 8, ahead: 3 }
 
-/** A page, with the rows that it can have. */
+/** A page, with the range of rows that it covers. */
 export interface PageRange extends Page {
   /** The first row of the next page. */
   readonly next?: RowPlace | undefined
@@ -39,23 +39,25 @@ export interface LoadedPage {
   readonly rows: readonly PagedRow[]
 }
 
-/** A row, with the location of its piece if it has one. */
+/** A row, and the location of its piece, if any. */
 export interface PagedRow<T extends Row = Row> extends StoredRow<T> {
   readonly stored?: StoredPiece | undefined
 }
 
-/** Something that cannot be read, and why. */
+/** A part of the directory that cannot be read, and the cause. */
 export interface Loss {
   readonly subject: string
   readonly error: unknown
 }
 
-/** What the index says, or what is lost without it. */
+/** The parsed index. If the index is lost: the error, and the pages that cannot be read either. */
 type Opened =
   | { index: Index; isAuthentic: boolean; ciphertext: Uint8Array }
   | { index?: undefined; isAuthentic: false; error: unknown; lostPages: readonly Loss[] }
 
-/** Reads an encrypted directory. Each call fetches only the pages that it needs, and verifies them against the index. */
+/**
+ * Reads an encrypted directory. Each call fetches only the pages that it needs, and verifies them against the index.
+ */
 export class EncryptedDirectory {
   readonly pieces: PieceReader
   readonly opened: Opened
@@ -74,9 +76,9 @@ export class EncryptedDirectory {
   }
 
   /**
-   * @param place - that of the index
-   * @returns undefined if it is not an age file
-   * @throws SnapshotError without a matching key, and for an index that is malformed or has another format
+   * @param place - the location of the index
+   * @returns undefined if the index is not an age file
+   * @throws SnapshotError without a matching key, and for an index that is malformed or in another format
    */
   static async open(
     download: Download,
@@ -101,7 +103,7 @@ export class EncryptedDirectory {
     return new EncryptedDirectory(download, pieces, { index, isAuthentic, ciphertext }, index.pages)
   }
 
-  /** Undefined if its blocks are lost. The pages still have whole paths. */
+  /** The index, or undefined if its blocks are lost. The pages store full paths, so they remain usable without it. */
   get index(): Index | undefined {
     return this.opened.index
   }
@@ -122,7 +124,10 @@ export class EncryptedDirectory {
     return entries.length === this.pages.length + 1 && this.pages.every(({ name, cid }) => cid.equals(links.get(name)))
   }
 
-  /** @returns undefined if there is no such entry @throws SnapshotError if its page cannot be read */
+  /**
+   * @returns undefined if there is no such entry
+   * @throws SnapshotError if the page of the entry cannot be read
+   */
   async lookUp(steps: readonly string[]): Promise<PagedRow<EntryRow> | undefined> {
     const root = this.index?.root ?? { type: 'directory', mode: PRIVATE_ROOT, uid: 0, gid: 0, mtimeNs: undefined }
     if (root.type === 'file' && steps.length === 0) return this.#onlyFile()
@@ -130,7 +135,7 @@ export class EncryptedDirectory {
     return this.#entryAt(steps.join('/'))
   }
 
-  /** The entries of a directory. */
+  /** Yields the direct entries of a directory. */
   async *rowsIn(top: EntryRow): AsyncGenerator<EntryRow, void, void> {
     const prefix = `${subtreeKey(top.path)}\0`
     for (const page of this.#pagesWith(prefix)) {
@@ -140,7 +145,7 @@ export class EncryptedDirectory {
     this.#assertNoLostPage()
   }
 
-  /** All entries below a directory, one page at a time. It loads the next pages meanwhile. */
+  /** Yields all entries below a directory, one page at a time, and prefetches the next pages. */
   scan(top: EntryRow): AsyncIterable<PagedRow<EntryRow>[] | Loss> {
     const start = top.path === '' ? '' : `${top.path}/`
     const read = (page: PageRange): Promise<PagedRow<EntryRow>[] | Loss> =>
@@ -151,7 +156,7 @@ export class EncryptedDirectory {
     return pMapIterable(this.#pagesWith(subtreeKey(top.path)), read, { concurrency: PAGES.ahead })
   }
 
-  /** All entries in their order, except those of the pages that another version has too. */
+  /** Yields all entries in order, except those in pages that another version shares. */
   async *rowsNotIn(other: EncryptedDirectory): AsyncGenerator<EntryRow, void, void> {
     if (this.opened.index === undefined) throw this.opened.error
     const shared = new Set(other.pages.map(({ cid }) => cidToText(cid)))
@@ -162,7 +167,7 @@ export class EncryptedDirectory {
   }
 
   /**
-   * The pieces of a large file that have a range of it, each with its position in the file.
+   * Yields the pieces of a large file that overlap a byte range, each with its offset in the file.
    *
    * @throws SnapshotError if a page cannot be read, or the pieces leave a gap
    */
@@ -209,7 +214,7 @@ export class EncryptedDirectory {
     return found
   }
 
-  /** Without the index, a lost page can have had any path. */
+  /** Throws if a page is lost together with the index, because that page may have contained any path. */
   #assertNoLostPage(): void {
     const [loss] = this.opened.index === undefined ? this.opened.lostPages : []
     if (loss !== undefined) throw unreadable(loss)
@@ -220,9 +225,9 @@ export class EncryptedDirectory {
     return malformed('the pieces of the file do not add up to its size')
   }
 
-  /** The pages that can have entries with a prefix. It omits those that have only parts of one file. */
+  /** Returns the pages that can contain entries with a key prefix, except pages that contain only parts of one file. */
   #pagesWith(prefix: string): PageRange[] {
-    // No byte of a name is as high.
+    // U+FFFF sorts after every byte of a name.
     return this.#pagesBetween(prefix, `${prefix}\uffff`).filter(({ first, next }) => first.path !== next?.path)
   }
 
@@ -237,7 +242,7 @@ export class EncryptedDirectory {
     if (known !== undefined) return known
     const loaded = this.#fetch(page)
     this.#loaded.set(page, loaded)
-    // The next attempt can succeed.
+    // A failure is not cached, because the next attempt can succeed.
     loaded.catch(() => this.#loaded.delete(page))
     return loaded
   }
@@ -282,14 +287,14 @@ async function readIndex(download: Download, { steps, cid }: Place): Promise<Buf
   return content !== undefined && isEncrypted(content) ? await readObject(content, MAX_TEXT.index) : undefined
 }
 
-/** The entries beside a lost index. Undefined unless they all look like page directories. */
+/** Lists the entries beside a lost index. Returns undefined unless they all look like page directories. */
 async function findPages(download: Download): Promise<Entry[] | undefined> {
   const { entries } = await download.list({ steps: [], cid: download.root })
   const pages = entries.filter(({ name }) => name !== INDEX_NAME)
   return pages.every(({ name }) => OBJECT_NAME.test(name)) ? pages : undefined
 }
 
-/** Reads each page for its first row, which a lost index no longer gives. */
+/** Sorts the pages without the index, by reading the first row of each. */
 async function orderPages(
   download: Download,
   pieces: PieceReader,

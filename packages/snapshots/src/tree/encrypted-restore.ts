@@ -1,6 +1,6 @@
 /**
- * Restores an encrypted directory. A planner goes through the rows, creates directories and links, and lists the pieces of the
- * files that the sink lacks. The files are written as those pieces arrive, while the planner is already further ahead.
+ * Restores an encrypted directory. A planner scans the rows, creates directories and links, and lists the pieces of the
+ * files that the sink lacks. The files are written as those pieces arrive, while the planner runs ahead.
  */
 import { createHash } from 'node:crypto'
 import { INDEX_NAME } from '@ipfs-cluster/api'
@@ -15,7 +15,7 @@ import type { Item, Sink } from './sink.ts'
 /** The files that share a piece, or one large file. */
 interface Task {
   readonly files: EntryRow[]
-  /** Where the download of a large file resumes, and where that is in its first piece. */
+  /** The position at which the download of a large file resumes, and the offset of that position in the first piece. */
   resume?: { readonly position: number; readonly offset: number }
   /** True once the files need no further piece. */
   isDone: boolean
@@ -75,7 +75,7 @@ export class EncryptedRestore {
       wanted.purpose.files.push(row)
       shared.set(piece.name, wanted)
     }
-    // The first of these files can have pieces in earlier pages.
+    // Large files go first, because the first of them can have pieces in earlier pages.
     for (const [row, start] of large) yield* this.#planParts(row, start)
     yield* shared.values()
   }
@@ -93,7 +93,11 @@ export class EncryptedRestore {
     }
   }
 
-  /** Restores an entry that has no content. @returns the first byte to download of any other file, unless the sink has it */
+  /**
+   * Plans a file with content, and restores any other entry at once.
+   *
+   * @returns the first byte to download; undefined if the entry needs no download
+   */
   async #startOf(row: EntryRow): Promise<number | undefined> {
     const sink = this.#sink
     const { type, size, sha256, target = '' } = row
@@ -128,7 +132,9 @@ export class EncryptedRestore {
   }
 }
 
-/** The bytes of a file in the piece that has arrived. A large file takes its further pieces from the pipeline. */
+/**
+ * Yields the bytes of a file from the piece that has arrived. A large file takes its further pieces from the pipeline.
+ */
 async function* contentOf(
   row: EntryRow,
   first: Received<Task>,
@@ -148,7 +154,7 @@ async function* contentOf(
   }
 }
 
-/** Passes on the content of a file. @throws SnapshotError at its end if that does not match its row */
+/** Passes the content of a file through. @throws SnapshotError at the end if the content does not match the row */
 export async function* verified(
   { size, sha256 }: EntryRow,
   content: AsyncIterable<Uint8Array>

@@ -103,7 +103,7 @@ export class EncryptedTree implements Tree {
     signal: AbortSignal
   ): AsyncGenerator<Uint8Array, void, void> {
     const directory = this.#directory
-    // The purpose of a piece is the position in the file of its first byte.
+    // Here, the `purpose` of a piece is the file position of its first byte.
     async function* wanted(): AsyncGenerator<Wanted<number>, void, void> {
       if (stored !== undefined) return yield { piece: stored, purpose: -(row.offset ?? 0) }
       for await (const { piece, offset } of directory.partsOf(row, range)) yield { piece, purpose: offset }
@@ -126,7 +126,7 @@ async function* differences(
   let a = await next(oldRows)
   let b = await next(newRows)
   while (a !== undefined || b !== undefined) {
-    const order = a === undefined ? 1 : b === undefined ? -1 : compareText(sortKey(a.path), sortKey(b.path))
+    const order = compareRows(a, b)
     if (a !== undefined && order < 0) yield { change: 'removed', path: pathOf(a) }
     else if (b !== undefined && order > 0) yield { change: 'added', path: pathOf(b) }
     else if (a !== undefined && b !== undefined && summaryOf(a) !== summaryOf(b))
@@ -134,6 +134,13 @@ async function* differences(
     if (order <= 0) a = await next(oldRows)
     if (order >= 0) b = await next(newRows)
   }
+}
+
+/** Compares rows by their paths. A missing row sorts last. */
+function compareRows(a: EntryRow | undefined, b: EntryRow | undefined): number {
+  if (a === undefined) return 1
+  if (b === undefined) return -1
+  return compareText(sortKey(a.path), sortKey(b.path))
 }
 
 function summaryOf({ type, mode, uid, gid, mtimeNs, sha256, target }: EntryRow): string {

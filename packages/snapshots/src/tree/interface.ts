@@ -4,7 +4,7 @@ import type { KeyFile } from '../format/key-file.ts'
 import type { Index } from '../format/pages.ts'
 import type { Sink } from './sink.ts'
 
-/** Positions in a file. Both are included. */
+/** A range of byte positions in a file. Both ends are inclusive. */
 export interface ByteRange {
   readonly first: number
   readonly last: number
@@ -13,18 +13,18 @@ export interface ByteRange {
 /** The description of a file, a directory or a symbolic link. */
 export interface Properties {
   readonly type: 'file' | 'directory' | 'symlink'
-  /** Bytes of a file. Absent if its first block cannot be read. */
+  /** The size of a file in bytes. Absent if its first block cannot be read. */
   readonly size?: number | undefined
   /** Absent if no time is stored. */
   readonly modified?: Date | undefined
   /** Identifies the bytes of a file. Letters and digits only. */
   readonly tag?: string | undefined
-  /** Of a symbolic link. */
+  /** The target of a symbolic link. */
   readonly target?: string | undefined
 }
 
 export interface Member extends Properties {
-  /** Has passed `isFileName`. See `nameFromBytes`. */
+  /** A name that has passed `isFileName`. See `nameFromBytes`. */
   readonly name: string
 }
 
@@ -37,25 +37,29 @@ export interface FileResource extends Properties {
   readonly type: 'file'
   readonly size: number
   readonly tag: string
-  /** The bytes are verified only if the stream ends without an error. @param range - within the file. Defaults to all of it */
+  /**
+   * Reads the file. The bytes are verified only if the stream ends without an error.
+   *
+   * @param range - a range within the file. Defaults to the whole file
+   */
   read(range?: ByteRange): AsyncGenerator<Uint8Array, void, void>
 }
 
 export type Resource = Collection | FileResource
 
-/** An entry with all entries below it, before it is known where they go. */
+/** An entry and all entries below it, ready to be restored to any sink. */
 export interface Selection {
   readonly type: Properties['type']
-  /** Bytes of a file. */
+  /** The size of a file in bytes. */
   readonly size?: number | undefined
-  /** True if a restore is faster to resume with a record of its files. */
+  /** True if a journal of the files makes an interrupted restore faster to resume. */
   readonly needsJournal?: boolean
   restore(sink: Sink): Promise<void>
 }
 
 export interface Difference {
   readonly change: 'added' | 'removed' | 'modified'
-  /** Ends with a slash for a directory. It is `.` if the versions are single files. */
+  /** The path, with a trailing slash for a directory. It is `.` if the versions are single files. */
   readonly path: string
 }
 
@@ -66,17 +70,19 @@ export type Protection =
   | { readonly type: 'snapshot'; readonly index: Index | undefined; readonly isAuthentic: boolean }
 
 /**
- * The files below one root, whether they are plain or encrypted. A path is a list of names, and is empty for the root. The
- * methods throw the errors of the client, and SnapshotError for content that is not valid or has no matching key.
+ * The files below one root, whether they are plain or encrypted. A path is a list of names, and is empty for the root.
+ * The methods throw the errors of the client, and SnapshotError for content that is not valid or has no matching key.
  */
 export interface Tree {
   readonly root: CID
-  /** Reads the start of the root, unless it is an encrypted snapshot that was opened with keys. */
+  /**
+   * Returns how the root is stored. This reads the start of the root, except for a snapshot that was opened with keys.
+   */
   protection(): Promise<Protection>
   /**
    * Opens an entry for random access.
    *
-   * @param signal - also ends the work of the resource
+   * @param signal - also aborts later reads from the returned resource
    * @returns undefined if the path does not exist, and for a symbolic link
    */
   find(steps: readonly string[], signal: AbortSignal): Promise<Resource | undefined>
@@ -84,16 +90,24 @@ export interface Tree {
   list(steps: readonly string[]): AsyncIterable<FileInfo>
   /** @param options - with `archive`, an entry that is taken out of a private root keeps its mode */
   select(steps: readonly string[], options: { archive: boolean }): Promise<Selection>
-  /** Reads only the parts in which two versions differ. The time of a directory does not count. Both must be plain or encrypted. */
+  /**
+   * Lists the differences from an earlier version, and reads only the parts that differ. The time of a directory is
+   * ignored. The versions must be both plain or both encrypted.
+   */
   changesSince(before: Tree): AsyncIterable<Difference>
 }
 
 export interface TreeOptions {
   /** Supplies the keys once they are needed. Without it, encrypted content is read as it is stored. */
   readonly keys?: ((subject: string) => Promise<KeyFile>) | undefined
-  /** Refuses an encrypted snapshot with entries that its index lacks. A copy of the ciphertext would have them. @default false */
+  /**
+   * Refuses an encrypted snapshot with entries that its index does not list. A copy of the ciphertext would include
+   * them.
+   *
+   * @default false
+   */
   readonly isExact?: boolean | undefined
-  /** Receives the problems of a listing that goes on. The text can be untrusted. */
+  /** Receives the problems that do not end a listing. The text can be untrusted. */
   readonly onWarning?: ((text: string) => void) | undefined
   /** Ends all work of the tree. */
   readonly signal?: AbortSignal | undefined

@@ -11,12 +11,12 @@ import { PlainTree } from './plain-tree.ts'
 /**
  * Opens plain or encrypted content. It loads the ciphers only for the latter.
  *
- * @throws SnapshotError without a matching key, and for an index that is malformed or has another format
+ * @throws SnapshotError without a matching key, and for an index that is malformed or in another format
  */
 export async function openTree(client: ClusterClient, root: CID, options: TreeOptions = {}): Promise<Tree> {
   const { keys, signal } = options
   const download = new Download(client, root, signal)
-  // The other shards of the root can still be restored.
+  // If one shard of the root directory is lost, the other shards can still be restored.
   const onLostShard = (error: unknown): undefined => {
     if (isFatal(error) || messageOf(error).includes(cidToText(root))) throw error
   }

@@ -11,25 +11,28 @@ import type { Piece } from '../format/pages.ts'
 import { garbageCounter } from '../garbage.ts'
 import type { Download } from './download.ts'
 
-/** Pieces in one request. Their names fit into its query. */
+/** The maximum number of pieces in one request, so that their names fit into the query string. */
 const BATCH_SIZE = 64
 
-/** Pieces that are decoded at once, and those that wait for their reader. */
+/** The number of pieces that are decoded at once, and the number that can wait for the reader. */
 const PIPELINE = { concurrency: 4, backpressure: 6 }
 
-/** Requests at once after a failure. The peer searches for a lost block until a timeout, so those waits must overlap. */
+/**
+ * The number of concurrent requests after a failure. The peer searches for a lost block until a timeout, so those waits
+ * must overlap.
+ */
 const SEPARATE_REQUESTS = 16
 
 /** Bytes of plaintext and ciphertext between two garbage collections. Decoding makes several copies of each. */
 const COLLECT_INTERVAL = 32 << 20
 
 export interface StoredPiece extends Piece {
-  /** Name of its page directory. */
+  /** The name of the page directory that contains the piece. */
   readonly page: string
   readonly cid: CID
 }
 
-/** A piece and its purpose, or why it cannot be found. */
+/** A piece to download, or the error that prevents locating it. `purpose` is the caller's value for the piece. */
 export type Wanted<T> = Located<T> | Failed<T>
 
 /** The verified plaintext of a piece, or why it cannot be read. */
@@ -49,7 +52,7 @@ type Downloaded<T> = (Located<T> & { readonly ciphertext: Buffer }) | Failed<T>
 
 export interface ReadPiecesOptions<T> {
   readonly signal?: AbortSignal | undefined
-  /** A piece can be omitted if this is false before its download. @default all are needed */
+  /** If this returns false before the download of a piece, the piece can be skipped. @default all pieces are needed */
   readonly isNeeded?: (purpose: T) => boolean
   /** True if an authentic index vouches for the CIDs of the pieces, so that they need no hashing. @default false */
   readonly isAuthentic?: boolean
@@ -65,7 +68,7 @@ export class PieceReader {
     this.#decrypt = bytesDecrypter(keyFile)
   }
 
-  /** Yields pieces in the wanted order. It requests many at once, and decodes them while it downloads the next ones. */
+  /** Yields pieces in the wanted order. Requests many at once, and decodes them while the next ones download. */
   async *read<T>(
     wanted: AsyncIterable<Wanted<T>>,
     { signal, isNeeded = () => true, isAuthentic = false }: ReadPiecesOptions<T> = {}
@@ -84,7 +87,7 @@ export class PieceReader {
     return bytesOf(await this.#decode(await downloadOne(this.#download, { purpose: undefined, piece })))
   }
 
-  /** Decodes an index or a page. @param limit - bytes of its text */
+  /** Decodes an index or a page. @param limit - the maximum size of the text in bytes */
   async text(ciphertext: Buffer, limit: number): Promise<string> {
     const data = await this.#decrypt(ciphertext)
     // Format 1 was not compressed, and a later one need not be.
@@ -92,7 +95,10 @@ export class PieceReader {
     return decompress(data, limit).toString()
   }
 
-  /** Another writer can name any object in a row, so no byte of a piece is used before its hash has matched. */
+  /**
+   * Decrypts and verifies a piece. Another writer can name any object in a row, so no byte is used before the hash
+   * matches.
+   */
   async #decode<T>(downloaded: Downloaded<T>, isAuthentic = false): Promise<Received<T>> {
     if ('error' in downloaded) return downloaded
     const { purpose, piece, ciphertext } = downloaded
@@ -114,7 +120,7 @@ export function bytesOf(received: Received<unknown>): Buffer {
   return received.bytes
 }
 
-/** Reads an age file. @param limit - bytes of the content that it can have */
+/** Reads an age file into memory. @param limit - the maximum size of its content in bytes */
 export async function readObject(ciphertext: AsyncIterable<Uint8Array>, limit: number): Promise<Buffer> {
   // Compression, padding and authentication tags together add less than a quarter.
   const maxSize = MAX_HEADER_SIZE + 1.25 * limit
@@ -181,7 +187,7 @@ function downloadOne<T>(download: Download, located: Located<T>): Promise<Downlo
   return receive(located, download.read({ steps: [page, name], cid }))
 }
 
-/** @throws an error that is not about this piece */
+/** @throws a fatal error, which affects more than this piece */
 async function receive<T>({ purpose, piece }: Located<T>, file: AsyncIterable<Uint8Array>): Promise<Downloaded<T>> {
   try {
     return { purpose, piece, ciphertext: await readObject(file, piece.size) }

@@ -30,8 +30,7 @@ async function* differencesAt(
   const isDirectory = (after ?? before)?.type === 'directory'
   const path = (steps.join('/') || '.') + (isDirectory ? '/' : '')
   const isSameDirectory = isDirectory && before?.type === 'directory' && before.mode === after?.mode
-  if (!isSameDirectory)
-    yield { change: before === undefined ? 'added' : after === undefined ? 'removed' : 'modified', path }
+  if (!isSameDirectory) yield { change: changeOf(before, after), path }
   const oldEntries = await listChanged(downloads[0], steps, before, after)
   const newEntries = await listChanged(downloads[1], steps, after, before)
   const names = [...new Set([...oldEntries.keys(), ...newEntries.keys()])]
@@ -39,7 +38,12 @@ async function* differencesAt(
     yield* differencesAt(downloads, [...steps, name], [oldEntries.get(name), newEntries.get(name)])
 }
 
-/** Lists the entries of a directory that the other one lacks, or has with another CID. */
+function changeOf(before: Listed | undefined, after: Listed | undefined): Difference['change'] {
+  if (before === undefined) return 'added'
+  return after === undefined ? 'removed' : 'modified'
+}
+
+/** Lists the entries of a directory that are missing from the other version, or have another CID there. */
 async function listChanged(
   download: Download,
   steps: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * Restores unencrypted content. A directory that the sink lacks takes one request. After a failure, and in a directory that
- * exists already, the remaining entries are requested by name, many at once.
+ * Restores unencrypted content. A directory that the sink lacks takes one request. After a failure, and in a directory
+ * that exists already, the remaining entries are requested by name, many at once.
  */
 import { cidToText } from '@ipfs-cluster/api'
 import type { UnixfsNode } from '@ipfs-cluster/dag/read'
@@ -21,13 +21,13 @@ interface Named {
 
 type Listing = Awaited<ReturnType<Download['list']>>
 
-/** Directories of one parent whose listings are in memory at once. */
+/** The maximum number of sibling directories whose listings are in memory at once. */
 const MAX_LISTINGS = 32
 
 export class PlainRestore {
   readonly #download: Download
   readonly #sink: Sink
-  /** True once an entry has had a mode. */
+  /** True once any entry with a mode was seen. */
   #hasModes = false
 
   constructor(download: Download, sink: Sink) {
@@ -52,7 +52,7 @@ export class PlainRestore {
     await this.#fromStream(node, stream, plan)
   }
 
-  /** Closes the stream unless it has read all blocks of the entry. */
+  /** Restores an entry from a stream. Closes the stream unless all blocks of the entry were read. */
   async #fromStream(node: Node, stream: BlockStream, offset = 0): Promise<void> {
     const sink = this.#sink
     try {
@@ -79,7 +79,7 @@ export class PlainRestore {
     const entries = stream.entries(found)
     let done = 0
     while (!stream.isClosed) {
-      // The listing below has the error of a missing shard again.
+      // The `#list` call below reports the error of a missing shard.
       const next = await entries.next().catch(() => undefined)
       if (next?.done === true) return
       const child = next && this.#childOf(directory, next.value)
@@ -90,7 +90,7 @@ export class PlainRestore {
     await this.#byName(directory, (await this.#list(directory)).entries.slice(done))
   }
 
-  /** @param listing - that of the node, if it is known already */
+  /** @param listing - the listing of the node, if it is already downloaded */
   async #merge(node: Node, listing?: Listing): Promise<void> {
     try {
       const { node: found, entries } = listing ?? (await this.#list(node))
@@ -102,7 +102,9 @@ export class PlainRestore {
     }
   }
 
-  /** Lists existing directories with one request. One that fails gets a request of its own, which reports the error. */
+  /**
+   * Lists existing directories with one request. A directory that fails gets its own request, which reports the error.
+   */
   async #mergeAll(parent: Node, directories: readonly Named[]): Promise<void> {
     const listings = new Map<Node, Listing>()
     for (const [{ node }, stream] of this.#download.each(parent.steps, directories, 'listing')) {
@@ -145,8 +147,11 @@ export class PlainRestore {
   /** UnixFS omits the mode 0. In a tree with modes, an entry that has only a time must not become readable. */
   async #itemOf({ path, steps }: Node, { mode, mtime }: UnixfsNode): Promise<Item> {
     const isOmitted = mode === undefined && mtime !== undefined
-    if (isOmitted && path === '' && steps.length > 0)
-      this.#hasModes = (await this.#download.node(await this.#download.resolve(steps.slice(0, -1)))).mode !== undefined
+    if (isOmitted && path === '' && steps.length > 0) {
+      const parent = await this.#download.resolve(steps.slice(0, -1))
+      const parentNode = await this.#download.node(parent)
+      this.#hasModes = parentNode.mode !== undefined
+    }
     this.#hasModes ||= mode !== undefined
     const mtimeNs = mtime && mtime.secs * 1_000_000_000n + BigInt((mtime.nsecs ?? 0) % 1e9)
     return { path, mode: isOmitted && this.#hasModes ? 0 : mode, mtimeNs }

@@ -25,12 +25,12 @@ import { PlainRestore } from './plain-restore.ts'
 import { MIN_JOURNALED } from './sink.ts'
 import type { FileItem, Sink } from './sink.ts'
 
-/** Permissions of a decrypted file that has none stored. */
+/** The permissions for a decrypted file without a stored mode. */
 const PRIVATE_FILE = 0o600
 
 type Warn = TreeOptions['onWarning']
 
-/** UnixFS content. With keys, it decrypts a single age file. */
+/** A tree of UnixFS content. With keys, it decrypts a single age file. */
 export class PlainTree implements Tree {
   readonly root: CID
   readonly #client: ClusterClient
@@ -97,7 +97,9 @@ export class PlainTree implements Tree {
   }
 }
 
-/** Decrypts a single file if it is an age file. Its bytes then have another identity in the journal. */
+/**
+ * Wraps a sink to decrypt a single file if it is an age file. The journal then records the file under another identity.
+ */
 function decrypting(sink: Sink, keys: () => Promise<KeyFile>): Sink {
   const marked = (cid: string | undefined): string => `plaintext:${cid}`
   async function file(item: FileItem): Promise<void> {
@@ -129,7 +131,8 @@ function plainFile(download: Download, { steps, cid }: Place, node: FileNode): F
       let left = last + 1 - first
       for await (const bytes of stream.content(node, first)) {
         yield bytes.subarray(0, left)
-        if ((left -= bytes.length) <= 0) return
+        left -= bytes.length
+        if (left <= 0) return
       }
     }
   }
@@ -157,9 +160,9 @@ async function* describe(
       if (isFatal(error)) throw error
       warn?.(`cannot read ${[...steps, name].join('/')}: ${reasonOf(error)}`)
     })
-    // The shards of a directory would come next.
+    // For a sharded directory, the stream would continue with the shards.
     if (node === undefined || (node.type === 'directory' && node.fanout !== undefined)) stream.close()
-    // A client fails to read a damaged entry. If it were omitted, a copy would seem complete.
+    // A damaged entry is listed, so that reading it fails. If it were omitted, a copy would seem complete.
     yield node === undefined ? { name, type: 'file' } : { name, ...propertiesOf(node) }
   }
 }

@@ -1,11 +1,11 @@
-/** Bytes below which a single file is downloaded again, instead of loading the journal. */
+/** The size in bytes below which a single file is downloaded again, instead of loading the journal. */
 export const MIN_JOURNALED: number = 1 << 20
 
-/** An entry of downloaded content. Anyone can have written it. */
+/** An entry of downloaded content. It is untrusted: anyone may have written it. */
 export interface Item {
-  /** Below the requested path, and empty for that itself. Each step has passed `isFileName`. */
+  /** The path relative to the requested entry; empty for that entry itself. Each segment has passed `isFileName`. */
   readonly path: string
-  /** Absent if none is stored. */
+  /** Absent if no mode is stored. */
   readonly mode?: number | undefined
   /** Nanoseconds since the Unix epoch. */
   readonly mtimeNs?: bigint | undefined
@@ -13,19 +13,19 @@ export interface Item {
 }
 
 export interface FileItem extends Item {
-  /** Bytes. Absent if that is known only at the end. */
+  /** The size in bytes. Absent if the size is known only at the end. */
   readonly size?: number | undefined
-  /** Set if the bytes are those of this CID, so that a later run can skip or resume the file. */
+  /** Set if the bytes are the content of this CID, so that a later run can skip or resume the file. */
   readonly cid?: string | undefined
-  /** Of an encrypted file. If it has an `offset`, the sink checks that the whole file has this hash. */
+  /** The hash of a file in an encrypted snapshot. With an `offset`, the sink checks the whole file against it. */
   readonly sha256?: string | undefined
   /** The position at which `content` begins, from {@link Sink.plan}. @default 0 */
   readonly offset?: number | undefined
-  /** Verified bytes. It ends with an error unless they are complete. */
+  /** The verified bytes. The stream ends with an error unless they are complete. */
   readonly content: AsyncIterable<Uint8Array>
 }
 
-/** What is known of an entry before its download: its CID, or the metadata, the size and the SHA-256 of a file. */
+/** The facts about an entry before its download: its CID, or the metadata, the size and the SHA-256 of a file. */
 export type Expected = { readonly cid: string } | (Item & { readonly size: number; readonly sha256: string })
 
 /** `skip` an entry that needs no download, `merge` it into an existing directory, or download it from this byte. */

@@ -5,7 +5,7 @@ import type { RecipientState, TrustRecord } from './record.ts'
 /** Matches unsupported and private keys too, which must not be sent to the peer as user names. */
 const KEY_SYNTAX = /^age1|AGE-(SECRET-KEY|PLUGIN)-|\s/i
 
-/** The values of `Recipient.role`. That of a user is followed by their name. */
+/** The values of `Recipient.role`. The role of a user is `user:` followed by the name. */
 const ROLES = { writer: 'writer', named: 'named', user: 'user:' }
 
 const SHARED: readonly unknown[] = ['member', 'reader', 'writer']
@@ -18,7 +18,7 @@ export interface RecipientInputs {
   readonly typed: {
     /** The public keys of the key file. */
     readonly ownKeys: readonly string[]
-    /** Valid public keys, and users. Its keys replace those of an earlier `to`, and so do its users. */
+    /** Valid public keys, and users. The keys replace the keys of an earlier `to`, and the users replace its users. */
     readonly to: readonly string[]
     /** Public keys and users that are no longer recipients. */
     readonly drop: readonly string[]
@@ -30,12 +30,18 @@ export interface RecipientInputs {
     /** The trusted public keys of the {@link usersToLookUp}. */
     readonly userKeys: ReadonlyMap<string, readonly string[]>
   }
-  /** The recipients of the newest version that a key of the user has written. They are never added, and only cause refusals. */
+  /**
+   * The recipients of the newest version that a key of the user has written. This list adds no recipient, and only
+   * causes refusals.
+   */
   readonly authenticated: readonly Recipient[]
-  /** It can drop a user, and supply the first keys of a typed user. Apart from that, it only causes refusals and notices. */
+  /**
+   * The peer's data. It can drop a user, and supply the first keys of a typed user. Apart from that, it only causes
+   * refusals and notices.
+   */
   readonly reported: {
     readonly caller: string | undefined
-    /** The users that the alias is shared with. Undefined if it does not exist. */
+    /** The users that the alias is shared with. Undefined if the alias does not exist. */
     readonly members: readonly string[] | undefined
     /** The valid public keys that the {@link usersToLookUp} have published. */
     readonly userKeys: ReadonlyMap<string, readonly string[]>
@@ -52,7 +58,7 @@ export interface RecipientChoice {
   readonly notices: readonly RecipientNotice[]
 }
 
-/** `name` is a public key or a user. `to` is the complete value with which the user adds it. */
+/** `name` is a public key or a user. `to` is the complete list that the user must pass to add `name`. */
 export type RecipientNotice =
   | { readonly type: 'dropped' | 'share-ended' | 'no-keys' | 'not-a-recipient' | 'added-again'; readonly name: string }
   | { readonly type: 'unconfirmed'; readonly name: string; readonly to: readonly string[] }
@@ -66,7 +72,9 @@ export type RecipientRefusal =
 
 type States = Map<string, RecipientState>
 
-/** True if an argument stands for a key, and false for a user. No response can change that. */
+/**
+ * True if an argument stands for a key, and false for a user. Only the syntax decides, so the peer has no influence.
+ */
 export function isKey(argument: string): boolean {
   return KEY_SYNTAX.test(argument)
 }
@@ -121,7 +129,7 @@ export function chooseRecipients(inputs: RecipientInputs): RecipientChoice | Rec
   }
 }
 
-/** A job with fixed flags must not undo the end of a share. */
+/** Refuses contradictory input, and a user whose share has ended: a job with fixed flags must not undo that. */
 function findConflict({ typed, recorded, reported }: RecipientInputs): RecipientRefusal | undefined {
   const contradicted = typed.drop.find((name) => typed.to.includes(name) || typed.ownKeys.includes(name))
   if (contradicted !== undefined) return { refusal: 'contradiction', name: contradicted }
@@ -159,7 +167,7 @@ function statesAfter(
   return states
 }
 
-/** The user has typed the name of the owner, but the peer must not supply its first key. */
+/** Adds the owner to the users. The owner's name was typed, but the peer must not supply the owner's first key. */
 function withOwner(
   users: string[],
   states: States,
@@ -168,7 +176,7 @@ function withOwner(
   const { owner } = typed
   if (owner === undefined || owner === reported.caller || states.has(owner)) return users
   if (recorded.userKeys.has(owner)) return [...users, owner]
-  // The owner can have handed over a key instead of publishing it.
+  // The owner may have handed over a key instead of publishing it.
   const hasNamedKey = states.entries().some(([name, state]) => isKey(name) && state === 'named')
   return hasNamedKey ? users : { refusal: 'unknown-owner', name: owner }
 }
@@ -233,7 +241,7 @@ function additionNotices(
 ): RecipientNotice[] {
   const isAddedAgain = (key: string): boolean =>
     authenticated.length > 0 && !typed.to.includes(key) && authenticated.every((each) => each.key !== key)
-  // A member who is named like a key would turn the advice into one for that key.
+  // If a member's name looks like a key, the notice would advise adding that key.
   const isUnconfirmed = (name: string): boolean => !users.includes(name) && name !== reported.caller && !isKey(name)
   return [
     ...namedKeys.filter(isAddedAgain).map((name) => ({ type: 'added-again', name }) as const),
@@ -250,7 +258,7 @@ function completeList(added: readonly string[], states: States): string[] {
   return [...states.keys().filter(wouldBeReplaced), ...added]
 }
 
-/** The user of a recipient, or else its key. */
+/** Returns the user name of a recipient, or else its key. */
 function nameOf({ key, role }: Recipient): string {
   const user = role.startsWith(ROLES.user) ? role.slice(ROLES.user.length) : key
   return isKey(user) ? key : user

@@ -7,7 +7,7 @@ export interface VersionInputs {
   readonly typed: {
     /** `NAME` or `OWNER:NAME`. */
     readonly alias: string
-    /** False if the user has asked for a certain version, or for all of them. */
+    /** False if the user has asked for a specific version, or for all versions. */
     readonly isCurrent: boolean
     readonly requiresEncryption: boolean
     /** Accepts any version. */
@@ -16,7 +16,7 @@ export interface VersionInputs {
   readonly recorded: TrustRecord
   /** The index of the version, if a key of the user has written it. */
   readonly authenticated: Index | undefined
-  /** The form of the version, and its index if that can be read. */
+  /** How the version is stored, and its index if that can be read. */
   readonly reported: { readonly type: Protection['type']; readonly index?: Index | undefined }
 }
 
@@ -25,15 +25,20 @@ export type Doubt = 'plaintext' | 'age-file' | 'no-index' | 'other-alias' | 'oth
 
 export interface Verdict {
   readonly isAccepted: boolean
-  /** True if a key of the user has written the version for this alias, in the recorded history. Only then is it a base. */
+  /**
+   * True if a key of the user wrote the version for this alias, in the recorded history. Only such a version can be a
+   * base.
+   */
   readonly isOwn: boolean
-  /** Report it even if the version is accepted. */
+  /** The reason for doubt, if any. Report it even if the version is accepted. */
   readonly doubt: Doubt | undefined
   /** The record to save before the version is read. */
   readonly record: TrustRecord
 }
 
-/** Decides whether a version of an alias is read. It fails closed: `reported` input alone never gets a version accepted. */
+/**
+ * Decides whether a version of an alias is read. It fails closed: `reported` input alone never gets a version accepted.
+ */
 export function acceptVersion(inputs: VersionInputs): Verdict {
   const doubt = doubtOf(inputs)
   const isAccepted = inputs.typed.allowsUnauthenticated || isTolerated(doubt, inputs)
@@ -41,7 +46,7 @@ export function acceptVersion(inputs: VersionInputs): Verdict {
   return { isAccepted, isOwn, doubt, record: isAccepted ? recordAfter(doubt, inputs) : inputs.recorded }
 }
 
-/** Labels the description of a tree for {@link acceptVersion}. */
+/** Converts the protection of a tree to inputs for {@link acceptVersion}. */
 export function evidenceOf(protection: Protection): Pick<VersionInputs, 'authenticated' | 'reported'> {
   const isAuthentic = protection.type === 'snapshot' && protection.isAuthentic
   return { authenticated: isAuthentic ? protection.index : undefined, reported: protection }
@@ -83,7 +88,7 @@ function recordAfter(doubt: Doubt | undefined, inputs: VersionInputs): TrustReco
   return typed.isCurrent || recorded.counter > 0 ? withIndex(record, authenticated) : record
 }
 
-/** The peer reports the owner of a name without one, so only a typed owner is compared. */
+/** True if an index was written for an alias. Only a typed owner is compared, because any other comes from the peer. */
 function isFor(index: Index, alias: string): boolean {
   const { owner = index.owner, name } = splitAliasName(alias)
   return splitAliasName(index.alias).name === name && index.owner === owner

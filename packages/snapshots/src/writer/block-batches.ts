@@ -9,7 +9,7 @@ import type { CID } from 'multiformats/cid'
 import { garbageCounter } from '../garbage.ts'
 import type { BlockQuery } from './interface.ts'
 
-/** Bytes of blocks in one query. About four batches are in memory. */
+/** The bytes of blocks in one query. About four batches are in memory. */
 const BATCH_BYTES = 4 << 20
 
 /** Milliseconds after which an idle upload sends a batch, even an empty one, so that no proxy closes it. */
@@ -18,11 +18,11 @@ const KEEP_ALIVE = 10_000
 /** Bytes of large blocks between two garbage collections. */
 const COLLECT_INTERVAL = 2 * BATCH_BYTES
 
-/** Smaller blocks do not count, so that trees of small files spend no time on further collections. */
+/** Blocks below this size in bytes do not count as garbage, so that trees of small files cause no extra collections. */
 const LARGE_BLOCK = 128 << 10
 
 interface Batch {
-  /** Resolves with those that the holders lack. */
+  /** Resolves with the blocks that the holders lack. */
   readonly blocks: Promise<readonly Block[]>
   readonly roots: readonly CID[]
 }
@@ -36,7 +36,9 @@ export interface BlockBatchesInit {
   readonly signal: AbortSignal
 }
 
-/** Turns the blocks of an import into the parts of an incremental upload. Queries run while earlier batches are sent. */
+/**
+ * Turns the blocks of an import into the parts of an incremental upload. Queries run while earlier batches are sent.
+ */
 export class BlockBatches implements BlockTarget {
   readonly allocations: readonly PeerId[]
   readonly #init: BlockBatchesInit
@@ -45,7 +47,7 @@ export class BlockBatches implements BlockTarget {
   #blocks: Block[] = []
   #bytes = 0
   readonly #countGarbage = garbageCounter(COLLECT_INTERVAL)
-  /** Held back until it is known if it is the root, which is always sent. */
+  /** The latest block. It is held back because it may be the root, which is always sent. */
   #last: Block | undefined
 
   constructor(init: BlockBatchesInit) {
@@ -53,10 +55,9 @@ export class BlockBatches implements BlockTarget {
     this.#init = init
     // The reader of the parts gets the error.
     this.#queue.on('error', () => {})
-    const timer = setInterval(
-      () => this.#queue.writable && this.#queue.readableLength === 0 && this.#flush(),
-      KEEP_ALIVE
-    )
+    const timer = setInterval(() => {
+      if (this.#queue.writable && this.#queue.readableLength === 0) this.#flush()
+    }, KEEP_ALIVE)
     init.signal.addEventListener('abort', () => clearInterval(timer), { once: true })
   }
 
@@ -65,13 +66,22 @@ export class BlockBatches implements BlockTarget {
     this.#last = block
     if (before === undefined) return undefined
     if (sizeOf(before) >= LARGE_BLOCK) this.#countGarbage(sizeOf(before))
-    if (!this.#seen.add(before.cid.bytes)) return void this.#init.onBlock('skipped', sizeOf(before))
+    const isNew = this.#seen.add(before.cid.bytes)
+    if (!isNew) {
+      this.#init.onBlock('skipped', sizeOf(before))
+      return undefined
+    }
     this.#bytes += sizeOf(before)
-    if (this.#blocks.push(before) < MAX_QUERIED_BLOCKS && this.#bytes < BATCH_BYTES) return undefined
-    return this.#flush() ? undefined : once(this.#queue, 'drain', { signal: this.#init.signal }).then(() => {})
+    this.#blocks.push(before)
+    if (this.#blocks.length < MAX_QUERIED_BLOCKS && this.#bytes < BATCH_BYTES) return undefined
+    const hasCapacity = this.#flush()
+    return hasCapacity ? undefined : once(this.#queue, 'drain', { signal: this.#init.signal }).then(() => {})
   }
 
-  /** A single file is a root before the snapshot is known to be complete, so only {@link end} sends it. */
+  /**
+   * Does nothing. A single file is marked as a root before the snapshot is complete, so only {@link end} sends the
+   * root.
+   */
   markRoot(): void {}
 
   /** Ends the parts with the last block. */

@@ -23,14 +23,8 @@ export class DagBuilder {
 
   directory(entries: ReadonlyMap<string, Link>): Promise<Link> {
     const links = Array.from(entries, ([name, { cid, size }]) => ({ name, cid, size, fileSize: 0 }))
-    return this.#store(
-      directoryBlocks(
-        this.#nodes,
-        sortByName(links, ({ name }) => name),
-        this.#profile,
-        []
-      )
-    )
+    const sorted = sortByName(links, ({ name }) => name)
+    return this.#store(directoryBlocks(this.#nodes, sorted, this.#profile, []))
   }
 
   async #store<T>(blocks: Generator<Block, T, undefined>): Promise<T> {

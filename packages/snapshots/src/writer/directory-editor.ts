@@ -1,4 +1,6 @@
-/** Changes one path of an encrypted directory (docs/dev/spec/encryption.md#8-edits). The rules are those of `editTree`. */
+/**
+ * Changes one path of an encrypted directory (docs/dev/spec/encryption.md#8-edits), by the same rules as `editTree`.
+ */
 import process from 'node:process'
 import { quote } from '@ipfs-cluster/api'
 import { SnapshotError } from '../errors.ts'
@@ -14,7 +16,7 @@ import type { WrittenDirectory } from './page-writer.ts'
 /** Content that can be read repeatedly. */
 export interface LocalTree {
   readonly isDirectory: boolean
-  /** The top entry, and then all below it in the order of `sortKey`. */
+  /** Returns the top entry, and then all entries below it in the order of `sortKey`. */
   entries(): Promise<AsyncIterable<LocalEntry> | Iterable<LocalEntry>>
 }
 
@@ -26,7 +28,7 @@ export interface Base {
   readonly index: Index
 }
 
-/** An entry or a row of the new version. The place of an entry is that of its first row. */
+/** An entry or a row of the new version. The place of an entry is the place of its first row. */
 type Item = { readonly place: RowPlace } & ({ readonly entry: LocalEntry } | { readonly stored: PagedRow })
 
 /** A checked edit of one version. It reads only the pages that it changes or has to search. */
@@ -42,7 +44,7 @@ export class DirectoryEditor {
   /** The entry that the edit replaces, moves or removes. */
   #removed: EntryRow | undefined
   #parents: EntryRow[] = []
-  /** An unchanged page that the writer has not got yet, because the next row can still join it. */
+  /** The position of an unchanged page that is not passed to the writer yet, because the next row can still join it. */
   #held: number | undefined
 
   private constructor(base: Base | undefined, edit: DirectoryEdit) {
@@ -63,14 +65,14 @@ export class DirectoryEditor {
     return editor
   }
 
-  /** Gives a new writer the edited tree. Its pages have the boundaries that an upload of the whole tree would give them. */
+  /** Writes the edited tree to a new writer. The pages get the same boundaries as in an upload of the whole tree. */
   async write(writer: DirectoryWriter): Promise<WrittenDirectory> {
     this.#held = undefined
     const added = this.#added()
     try {
       await this.#merge(writer, added)
     } finally {
-      // Closes the file that is being read.
+      // Ending the generator closes the file that is being read.
       await added.return()
     }
     await this.#release(writer, undefined)
@@ -83,7 +85,10 @@ export class DirectoryEditor {
       !next.done && (end === undefined || rowKey(next.value.place) < end)
     const add = (item: Item): Promise<void> => this.#add(writer, item)
     async function addBefore(end: string | undefined): Promise<void> {
-      for (; !next.done && isDue(end); next = await added.next()) await add(next.value)
+      while (!next.done && isDue(end)) {
+        await add(next.value)
+        next = await added.next()
+      }
     }
     for (const [position, { first }] of this.#pages.entries()) {
       const end = this.#keys[position + 1]
@@ -93,7 +98,8 @@ export class DirectoryEditor {
         if (writer.startsPage(first)) this.#held = position
       }
       if (this.#held === position) continue
-      for (const stored of loss === 'all' ? [] : await this.#rowsAt(position)) {
+      const rows = loss === 'all' ? [] : await this.#rowsAt(position)
+      for (const stored of rows) {
         const place = placeOf(stored.row)
         await addBefore(rowKey(place))
         if (!this.#isRemoved(place.path)) await add({ place, stored })
@@ -123,7 +129,11 @@ export class DirectoryEditor {
       throw refused(`${textOf(edit.path)} exists. Use another path, or remove it`)
   }
 
-  /** Plans the missing parents of a path, with the mode and owner of the directory above. @returns the entry at the path */
+  /**
+   * Plans the missing parents of a path, with the mode and owner of the directory above.
+   *
+   * @returns the entry at the path
+   */
   async #prepare(path: readonly string[]): Promise<EntryRow | undefined> {
     const { depth, row } = await this.#nearest(path)
     if (depth === path.length) return row
@@ -133,7 +143,10 @@ export class DirectoryEditor {
     return undefined
   }
 
-  /** The longest start of a path that exists. A row implies those of its parents, so the search begins at the end. */
+  /**
+   * Finds the longest prefix of a path that exists. A row implies that its parents exist, so the search begins at the
+   * end.
+   */
   async #nearest(path: readonly string[]): Promise<{ depth: number; row?: EntryRow }> {
     for (let depth = path.length; depth > 0; depth--) {
       const text = path.slice(0, depth).join('/')
@@ -149,7 +162,7 @@ export class DirectoryEditor {
     return { depth: 0 }
   }
 
-  /** The new entries, in their order. */
+  /** Yields the new entries in order. */
   async *#added(): AsyncGenerator<Item, void, void> {
     const edit = this.#edit
     const path = edit.path.join('/')
@@ -191,17 +204,18 @@ export class DirectoryEditor {
     for (const stored of await this.#rowsAt(position)) await writer.addRow(stored)
   }
 
-  /** How many rows of a page can be removed, according to the index. */
+  /** Returns how many rows of a page the edit may remove, judging by the index alone. */
   #lossOf(position: number): 'none' | 'some' | 'all' {
     const row = this.#removed
     if (row === undefined) return 'none'
-    const [start = '', end] = [this.#keys[position], this.#keys[position + 1]]
+    const start = this.#keys[position] ?? ''
+    const end = this.#keys[position + 1]
     const overlaps = (from: string, to: string): boolean => start <= to && (end === undefined || end > from)
     const prefix = subtreeKey(row.path)
-    // A page inside a large file has only parts of that file.
+    // A page inside a large file contains only parts of that file.
     if (overlaps(...keyRangeOf(row.path)))
       return [position, position + 1].every((each) => this.#pages[each]?.first.path === row.path) ? 'all' : 'some'
-    // No byte of a name is as high.
+    // U+FFFF sorts after every byte of a name.
     if (row.type !== 'directory' || !overlaps(prefix, `${prefix}\uffff`)) return 'none'
     return start.startsWith(prefix) && end?.startsWith(prefix) === true ? 'all' : 'some'
   }
@@ -211,7 +225,7 @@ export class DirectoryEditor {
     return path === row?.path || (row?.type === 'directory' && path.startsWith(`${row.path}/`))
   }
 
-  /** The page that would have a row. It is -1 before the first page. */
+  /** Returns the position of the page that would contain a row key, or -1 for a key before the first page. */
   #positionOf(key: string): number {
     return this.#keys.findLastIndex((first) => first <= key)
   }

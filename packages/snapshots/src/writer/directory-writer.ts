@@ -1,8 +1,9 @@
 /**
  * Turns the entries of a tree into rows and pieces (docs/dev/spec/encryption.md#5-boundaries-and-names).
  *
- * Small files wait in a *run* until their shared piece ends. If the cache has a piece with exactly their contents, none of them
- * is read. Otherwise the piece is written again from the files, so it never has the bytes of a file that has left.
+ * Small files wait in a *run* until their shared piece ends. If the cache lists a piece with exactly their contents,
+ * none of the files is read. Otherwise the piece is written again from the files, so it never contains the bytes of a
+ * removed file.
  */
 import { createHash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
@@ -27,13 +28,16 @@ import type { PageWriterInit, WrittenDirectory } from './page-writer.ts'
 /** The mode of a file from a stream. */
 export const PRIVATE_FILE = 0o600
 
-/** Bytes of large files between two garbage collections. Their blocks can be too small or too few to cause one. */
+/**
+ * Bytes of large files between two garbage collections. Their blocks can be too small or too few to trigger a
+ * collection.
+ */
 const COLLECT_INTERVAL = 32 << 20
 
 export interface WriterInit extends PageWriterInit {
-  /** Decides the boundaries of pieces, in hex. @default the page key */
+  /** The key that determines the boundaries of pieces, in hex. @default the page key */
   readonly pieceKey?: string | undefined
-  /** Records the mode of the root. Otherwise, it is private. @default false */
+  /** Records the mode of the root. If false, the root is private. @default false */
   readonly keepsRootMode?: boolean
   readonly onEntry?: BuildContext['onEntry']
   /** Receives each file with content in a new piece. */
@@ -42,7 +46,7 @@ export interface WriterInit extends PageWriterInit {
 
 type LocalFile = LocalEntry & { type: 'file' }
 
-/** A small file that waits for its piece. It has no bytes if it is unchanged since the last run. */
+/** A small file that waits for its piece. `bytes` is undefined if the file is unchanged since the last run. */
 interface Waiting extends Digest {
   readonly path: string
   readonly file: LocalFile
@@ -97,7 +101,7 @@ export class DirectoryWriter {
     else this.#pages.append(paged)
   }
 
-  /** Links a stored page. The next row starts another one. */
+  /** Links a stored page. The next row starts a new page. */
   async addPage(page: Page): Promise<void> {
     await this.#endRun()
     await this.#pages.addPage(page)
@@ -144,7 +148,9 @@ export class DirectoryWriter {
     }
   }
 
-  /** Adds the rows of a run again, with the content of each file. A file can have changed, grown or vanished meanwhile. */
+  /**
+   * Adds the rows of a run again, with the content of each file. A file may have changed, grown or vanished meanwhile.
+   */
   async #readAgain(run: readonly (Waiting | PagedRow)[]): Promise<void> {
     this.#pages.cancelReservations()
     for (const item of run) {
@@ -178,7 +184,7 @@ export class DirectoryWriter {
   }
 
   async #addLarge(path: string, file: LocalFile): Promise<void> {
-    // Otherwise, the small files before it could be read long after they were examined.
+    // The run ends here, or its small files could be read long after they were examined.
     await this.#endRun()
     if (file.cached === undefined) return this.#cut(path, file)
     const cached = cachedFileOf(file.cached)
@@ -203,7 +209,7 @@ export class DirectoryWriter {
     if (added.offset > 0) throw changedMeanwhile(file)
   }
 
-  /** @param added - the content that the file must have, and the bytes of it that have their rows already */
+  /** @param added - the content that the file must have, and the offset up to which its rows are already added */
   async #cut(path: string, file: LocalFile, added?: CachedFile & { offset: number }): Promise<void> {
     const { cache, onChanged } = this.#init
     const { list = randomId(), offset: start = 0 } = added ?? {}
@@ -272,12 +278,13 @@ function changedMeanwhile({ name }: LocalFile): SnapshotError {
   )
 }
 
-/** The row of an entry, without content. */
+/** Returns the row of an entry, without content. */
 function rowOf(path: string, entry: LocalEntry): EntryRow {
   const target = entry.type === 'symlink' ? entry.target : undefined
   return { type: entry.type, path, ...metadataOf(entry), size: 0, target }
 }
 
 function metadataOf({ type, mode, uid = 0, gid = 0, mtimeNs }: Partial<LocalEntry>): Metadata {
-  return { mode: (mode ?? (type === 'file' ? PRIVATE_FILE : PRIVATE_ROOT)) & 0o7777, uid, gid, mtimeNs }
+  const defaultMode = type === 'file' ? PRIVATE_FILE : PRIVATE_ROOT
+  return { mode: (mode ?? defaultMode) & 0o7777, uid, gid, mtimeNs }
 }

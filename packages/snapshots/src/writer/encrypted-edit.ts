@@ -34,18 +34,22 @@ export interface EditBase {
 }
 
 export interface EditAttempt extends UploadListeners {
-  /** The `counter` is that of the previous version. */
+  /** The header of the new index, except that `counter` is the counter of the previous version. */
   readonly header: Pick<Index, 'alias' | 'owner' | 'history' | 'counter' | 'recipients'>
   /** The private keys that authenticate the new version. */
   readonly identities: readonly string[]
-  /** True if a key of the user has authenticated the base for this alias, or there is none. */
+  /** True if a key of the user has authenticated the base for this alias, or if there is no base. */
   readonly isOwn: boolean
 }
 
-/** Uploads an edit on the condition that its base is still the newest version. @throws ApiError `ERR_ALIAS_CONFLICT` if not */
+/**
+ * Uploads an edit on the condition that its base is still the newest version.
+ *
+ * @throws ApiError `ERR_ALIAS_CONFLICT` if not
+ */
 export type EditUpload = (attempt: EditAttempt) => Promise<{ output: AddedOutput; index: Index }>
 
-/** @returns the base, or why the version cannot be one */
+/** @returns the base for an edit, or the reason why the version cannot be edited */
 export async function openBase(
   client: ClusterClient,
   root: CID,
@@ -60,14 +64,16 @@ export async function openBase(
   return { root, directory, index: directory.index }
 }
 
-/** One edit. After a conflict, apply it to the new base: it then links the objects that earlier attempts have stored. */
+/**
+ * One edit. After a conflict, apply it to the new base: the edit then reuses the objects that earlier attempts stored.
+ */
 export class EncryptedEdit implements AsyncDisposable {
   readonly #client: ClusterClient
   readonly #edit: Edit
-  /** The cache is temporary, because an acknowledged edit would empty the one that whole uploads use. */
+  /** The cache is temporary, because an acknowledged edit would empty the cache that whole uploads use. */
   readonly #cache = new UploadCache({ directory: undefined, name: 'edit', scope: '' })
   readonly #spool = new StreamSpool()
-  /** The page key of a new alias. It also cuts the new content if a forger can have chosen the key of the base. */
+  /** The page key of a new alias. It also cuts the new content if a forger may have chosen the key of the base. */
   readonly #freshKey = randomBytes(32).toString('hex')
   #prepared: DirectoryEdit | undefined
   /** The import options of the cached objects. */
@@ -78,7 +84,7 @@ export class EncryptedEdit implements AsyncDisposable {
     this.#edit = edit
   }
 
-  /** Saves a stream to its end, because a conflict can end an upload at any point. */
+  /** Prepares the source. A stream is spooled completely, because a conflict can end an upload at any point. */
   async prepare(): Promise<DirectoryEdit> {
     const edit = this.#edit
     this.#prepared ??= edit.action === 'put' ? { ...edit, source: await this.#treeOf(edit.source) } : edit
@@ -103,14 +109,14 @@ export class EncryptedEdit implements AsyncDisposable {
 
   async #upload(editor: DirectoryEditor, base: EditBase | undefined, attempt: EditAttempt): ReturnType<EditUpload> {
     const cache = this.#cache
-    // Another writer can have put any parameter there.
+    // Another writer may have put any parameter into the index, so only the import options are used.
     const options = importQuery(paramsOf(base?.index.options ?? ''))
     if (options !== this.#options) cache.commit(undefined)
     this.#options = options
     const header = {
       ...attempt.header,
       key: base?.index.key ?? this.#freshKey,
-      // The index keeps the parameters of later versions.
+      // The index preserves parameters that later releases may add.
       options: base?.index.options ?? options
     }
     const writer = {

@@ -38,9 +38,9 @@ export interface EncryptionInit extends SourceInit {
   readonly wrap: boolean
   /** Identifies the cluster, so that an upload without an alias can resume. */
   readonly cluster: string
-  /** The `counter` is that of the previous version. */
+  /** The header of the new index, except that `counter` is the counter of the previous version. */
   readonly header: Pick<Index, 'alias' | 'owner' | 'history' | 'counter' | 'recipients'>
-  /** Its keys authenticate the index. Undefined for a writer that has only public keys. */
+  /** The keys that authenticate the index. Undefined for a writer that has only public keys. */
   readonly keyFile: KeyFile | undefined
   readonly previous: Previous
   readonly warn: (text: string) => void
@@ -55,7 +55,8 @@ export async function checkSources(init: Pick<EncryptionInit, 'sources' | 'wrap'
 }
 
 /**
- * The sources as an encrypted directory that reuses the pieces of earlier runs. Without an alias, a file is one age file.
+ * Presents the sources as an encrypted directory that reuses the pieces of earlier runs. Without an alias, a single
+ * file becomes one age file.
  *
  * @throws SnapshotError for a source that cannot be added
  */
@@ -73,9 +74,10 @@ export async function encryptedSource(init: EncryptionInit): Promise<UploadSourc
   }
   const shared = { ...init.header, options: importQuery(init.params) }
   const cache = await prepareCache(init, shared)
-  // A former recipient knows the page key of another scope.
+  // A page key is not reused in another scope, because a former recipient can have a copy of it.
   const isSameScope = previous.index !== undefined && scopeOf(previous.index) === scopeOf(shared)
-  const key = (isSameScope ? previous.index?.key : cache?.setting('key')) ?? randomBytes(32).toString('hex')
+  const earlierKey = isSameScope ? previous.index?.key : cache?.setting('key')
+  const key = earlierKey ?? randomBytes(32).toString('hex')
   cache?.saveSetting('key', key)
   const identities = keyFile?.privateKeys ?? []
   const keepsRootMode = walk.preserveMode === true
@@ -148,7 +150,7 @@ class DirectorySource implements UploadSource, IncrementalSource {
     this.cache?.[Symbol.dispose]()
   }
 
-  /** @param unchanged - has the files that need not be read */
+  /** @param unchanged - the cache of the files that need not be read */
   async #write(
     unchanged: UploadCache | undefined,
     init: Omit<WriterInit, keyof WriterSettings>
@@ -157,7 +159,7 @@ class DirectorySource implements UploadSource, IncrementalSource {
     manifest?.reset()
     const writer = new DirectoryWriter({ ...this.#settings, ...init, manifest })
     const written = await writer.write(await filesOf(this.#init, unchanged))
-    // The last piece can have read files after the end of the walk.
+    // Writing the last piece may have read files after the end of the walk.
     this.#init.walk.live?.check()
     this.#written = written
     return written
@@ -189,7 +191,9 @@ async function prepareCache(
   return cache
 }
 
-/** The row of a single file has its name, but that file is the root of its working copy. */
+/**
+ * Returns the manifest draft. The row of a single file stores its name, but the manifest lists that file as the root.
+ */
 async function manifestOf(init: EncryptionInit): Promise<ManifestDraft | undefined> {
   const { manifest } = init
   if (manifest === undefined || (await isDirectory(init))) return manifest
@@ -208,7 +212,7 @@ async function* produced<T>(
   const { readable, writable } = new TransformStream<T, T>()
   const writer = writable.getWriter()
   const producing = produce((value) => writer.write(value)).finally(() => writer.close())
-  // The reader can leave before it gets the error.
+  // The reader can stop before it receives the error.
   producing.catch(() => {})
   yield* readable
   await producing
@@ -232,7 +236,10 @@ function filesOf(
   return sources.some(isStream) && !wrap ? collectEntries(sources, walk) : treeOf(sources, wrap, { ...walk, cache })
 }
 
-/** The entries of all sources below one root, in the order of their rows. Checks every source before anything is read. */
+/**
+ * Returns the entries of all sources below one root, in the order of their rows. Checks every source before reading
+ * any.
+ */
 async function treeOf(
   paths: readonly Source[],
   wrap: boolean,
@@ -245,7 +252,7 @@ async function treeOf(
         'ERR_BAD_SOURCE',
         'cannot encrypt a URL in a directory, nor standard input. Add it separately.'
       )
-    // Gives "." and ".." their real names.
+    // Resolving gives "." and ".." their real names.
     const absolute = resolve(path)
     const name = sortableName(basename(absolute))
     if (wrap && (name === '' || sources.has(name)))
@@ -261,14 +268,20 @@ async function treeOf(
     })
     sources.set(name, entries[Symbol.asyncIterator]())
   }
+  /** Yields the next entries of a source, up to a limit. */
+  async function* take(source: AsyncIterator<LocalEntry>, limit: number): AsyncGenerator<LocalEntry, void, void> {
+    for (let i = 0; i < limit; i++) {
+      const next = await source.next()
+      if (next.done === true) return
+      yield wrap ? { ...next.value, name: `/${next.value.name}` } : next.value
+    }
+  }
   async function* entries(): AsyncGenerator<LocalEntry, void, void> {
     const sorted = [...sources].sort(([a], [b]) => compareText(a, b)).map(([, source]) => source)
     if (wrap) yield { type: 'directory', name: '' }
-    // The first entry of each source is in the wrapping directory.
-    for (const count of [1, Infinity])
-      for (const source of sorted)
-        for (let i = 0, next; i < count && (next = await source.next()).done !== true; i++)
-          yield wrap ? { ...next.value, name: `/${next.value.name}` } : next.value
+    // Rows are sorted by parent, so the top entries of all sources precede their children.
+    for (const source of sorted) yield* take(source, 1)
+    for (const source of sorted) yield* take(source, Infinity)
     options.live?.check()
   }
   return entries()

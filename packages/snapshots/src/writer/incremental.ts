@@ -15,8 +15,8 @@ import { BlockBatches } from './block-batches.ts'
 import type { BlockQuery, BuildContext, ChangedFile, IncrementalSource, UploadListeners } from './interface.ts'
 
 /**
- * An attempt omits the blocks of this many holders. It fails if no single holder ends up with all blocks: they had different
- * parts, have lost some, or have collected garbage meanwhile.
+ * Each attempt omits the blocks that this many holders store. An attempt fails if no single holder ends up with all
+ * blocks: the holders stored different parts, lost some blocks, or collected garbage meanwhile.
  */
 const ATTEMPTS = [
   { holders: Infinity },
@@ -24,14 +24,14 @@ const ATTEMPTS = [
   { holders: 0, warning: 'uploading all files again: no holder has all blocks' }
 ]
 
-/** A stream has only one attempt, so that omits only what one holder has just confirmed. */
+/** A stream allows only one attempt, so that attempt omits only the blocks that one holder has just confirmed. */
 const STREAM_ATTEMPTS: typeof ATTEMPTS = [{ holders: 1 }]
 
 /** Why content needs a regular upload. */
 export interface Refusal {
   /** Absent if no upload of that kind is ever incremental. */
   readonly reason?: string | undefined
-  /** Is likely to refuse the regular upload too. */
+  /** An error that the regular upload is likely to get too. */
   readonly error?: Error | undefined
 }
 
@@ -63,9 +63,8 @@ export class IncrementalUpload {
       // A policy can ask for erasure coding, except in an upload to an alias.
       if (plan.holders.length === 0)
         return { reason: isVersion ? 'none of the allocated peers can list its blocks' : undefined }
-      const sizeHint = Math.ceil(
-        (params.sizeHint ?? 0) * (sample.length === 0 ? 1 : plan.missing.length / sample.length)
-      )
+      const missingFraction = sample.length === 0 ? 1 : plan.missing.length / sample.length
+      const sizeHint = Math.ceil((params.sizeHint ?? 0) * missingFraction)
       return new IncrementalUpload(client, source, { ...params, sizeHint, holders: plan.holders }, plan)
     } catch (error) {
       if (error instanceof TransportError) throw error
@@ -75,7 +74,7 @@ export class IncrementalUpload {
     }
   }
 
-  /** Yields the outputs of a regular upload. */
+  /** Uploads the content, and yields the same outputs as a regular upload. */
   async *run(listeners: UploadListeners): AsyncGenerator<AddedOutput, void, void> {
     const reported = new FingerprintSet()
     const { isStream = false, cache } = this.#source
@@ -83,8 +82,11 @@ export class IncrementalUpload {
       if (warning !== undefined) listeners.warn(warning)
       if (warning !== undefined || isStream) cache?.distrust()
       try {
-        for await (const output of this.#attempt(this.#plan.holders.slice(0, holders), listeners))
-          if (reported.add(Buffer.concat([output.cid?.bytes ?? Buffer.of(), Buffer.from(output.name)]))) yield output
+        for await (const output of this.#attempt(this.#plan.holders.slice(0, holders), listeners)) {
+          const outputKey = Buffer.concat([output.cid?.bytes ?? Buffer.of(), Buffer.from(output.name)])
+          const isNew = reported.add(outputKey)
+          if (isNew) yield output
+        }
         return
       } catch (error) {
         if (holders === 0 || isStream || !hasCode(error, 'ERR_BLOCKS_MISSING')) throw error
@@ -165,7 +167,10 @@ export class IncrementalUpload {
     }
   }
 
-  /** Without a reply, blocks count as missing. The upload reports any lasting error. */
+  /**
+   * Creates the query for stored blocks. Without a reply, blocks count as missing. The upload reports any lasting
+   * error.
+   */
   #query(
     initial: readonly PeerId[],
     { onFailure, signal }: { onFailure: (error: unknown) => void; signal?: AbortSignal }
@@ -177,7 +182,7 @@ export class IncrementalUpload {
         { holders, alias: this.#params.alias },
         { recursive, signal }
       )
-      // A holder that hangs would delay each batch.
+      // Only the holders that responded are queried again, because a holder that hangs would delay each batch.
       holders = reply.holders
       if (holders.length === 0) throw new Error('no holder has responded')
       return reply
@@ -190,9 +195,10 @@ export class IncrementalUpload {
           holders.length === 0
             ? undefined
             : await ask(batch, recursive || undefined).catch((error: unknown) => {
-                // The cache would lose links that the next run needs.
+                // Treating these blocks as missing would drop cached links that the next run needs.
                 if (recursive && error instanceof TransportError) throw error
-                return void onFailure(error)
+                onFailure(error)
+                return undefined
               })
         const missing = new Set(reply?.missing ?? batch.keys())
         isStored.push(...batch.map((_, i) => !missing.has(i)))
@@ -202,7 +208,7 @@ export class IncrementalUpload {
   }
 }
 
-/** The profile of the peer, which reads the parameters from a query. */
+/** Returns the import profile that the peer would use, by passing the parameters through a query string. */
 export function profileOf(params: AddParams): ImportProfile {
   return importProfile(addParamsFromQuery(parseQuery(addParamsToQuery(params))))
 }

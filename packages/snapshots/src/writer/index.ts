@@ -1,4 +1,7 @@
-/** Uploads local content, and skips what the cluster has. For encrypted content, see `@ipfs-cluster/snapshots/encryption`. */
+/**
+ * Uploads local content, and skips the blocks that the cluster stores. For encrypted content, see
+ * `@ipfs-cluster/snapshots/encryption`.
+ */
 export type { ChangedFile, Edit, EditSource, TransferProgress, UploadListeners, UploadSource } from './interface.ts'
 export { liveRoots, plainSource } from './source.ts'
 export type { SourceInit } from './source.ts'

@@ -6,14 +6,21 @@ import type { UploadCache } from '../cache/upload-cache.ts'
 import type { EntryOptions } from '../files/entries.ts'
 import type { LocalEntry, Source } from '../files/interface.ts'
 
-/** Returns true for each block that a holder of the upload has. With `recursive`, it needs all blocks below it too. */
+/**
+ * Returns true for each block that a holder of the upload stores. With `recursive`, all blocks below it must be stored
+ * too.
+ */
 export type BlockQuery = (cids: CID[], options?: { recursive: boolean }) => Promise<boolean[]>
 
 /** The content of an add. Each call reads it again. */
 export interface UploadSource extends Disposable {
-  /** All entries, for a regular upload. They are read lazily. @throws SnapshotError for a source that cannot be added */
+  /**
+   * Returns all entries for a regular upload. They are read lazily.
+   *
+   * @throws SnapshotError for a source that cannot be added
+   */
   entries(): Promise<AsyncIterable<AddEntry>>
-  /** The files behind those entries, if they are encrypted. */
+  /** Returns the plaintext files behind the entries. Present only if the entries are encrypted. */
   files?(): Promise<AsyncIterable<LocalEntry>>
   /** Absent if the content needs a regular upload. */
   readonly incremental?: IncrementalSource | undefined
@@ -24,15 +31,18 @@ export interface UploadSource extends Disposable {
 /** Content whose DAG the client builds. */
 export interface IncrementalSource {
   readonly cache?: UploadCache | undefined
-  /** True if no peer can have the blocks that it builds, so that they need no query. */
+  /** True if no peer can already store the blocks of this source, so that they need no query. */
   readonly isUnique?: boolean
   /** True if the content can be read only once. */
   readonly isStream?: boolean
-  /** Blocks from all over the content, which show the peers that have it. */
+  /** Returns a sample of blocks from across the content, to find the peers that already store it. */
   sample(profile: ImportProfile): Promise<CID[]>
   /** Puts the blocks of all files that are not cached. Yields the outputs of a regular upload, the root last. */
   build(context: BuildContext): AsyncIterable<AddedOutput>
-  /** The files that an upload would send. Changes neither the cluster nor the links in the cache. Absent without dry runs. */
+  /**
+   * Yields the files that an upload would send. Changes neither the cluster nor the links in the cache. Absent if the
+   * source supports no dry run.
+   */
   changes?(profile: ImportProfile, isStored: BlockQuery): AsyncIterable<ChangedFile>
 }
 
@@ -40,7 +50,7 @@ export interface BuildContext {
   readonly target: BlockTarget
   readonly profile: ImportProfile
   readonly signal: AbortSignal
-  /** Reports the current entry, with its bytes that need not be built, and those that compression has saved. */
+  /** Reports the current entry, with the bytes that were skipped and the bytes that compression saved. */
   readonly onEntry: (name: string, saved?: Pick<TransferProgress, 'skipped' | 'compressed'>) => void
 }
 
@@ -49,7 +59,7 @@ export interface TransferProgress {
   readonly name: string
   /** Bytes of all files that were transferred so far. */
   readonly bytes: number
-  /** Bytes that the destination had already. Absent if the transfer skips nothing. */
+  /** Bytes that the destination already stored. Absent if the transfer skips nothing. */
   readonly skipped?: number
   /** Bytes that compression has saved. @default 0 */
   readonly compressed?: number
@@ -77,6 +87,6 @@ export interface EditSource {
 export type Edit<Content = EditSource> =
   /** Replaces a directory only with a directory, and a file or link only with a file. */
   | { readonly action: 'put'; readonly path: readonly string[]; readonly source: Content }
-  /** Replaces nothing. */
+  /** Never replaces an existing entry. */
   | { readonly action: 'move'; readonly path: readonly string[]; readonly source: readonly string[] }
   | { readonly action: 'remove'; readonly path: readonly string[] }

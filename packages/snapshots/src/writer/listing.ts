@@ -1,4 +1,6 @@
-/** Lists the entries of a plain upload in a manifest. The hash of a file is that of the bytes that the upload has read. */
+/**
+ * Lists the entries of a plain upload in a manifest. Each file's hash covers the bytes that the upload actually read.
+ */
 import { createHash, hash } from 'node:crypto'
 import { CONTENT } from '../cache/manifest.ts'
 import type { ManifestDraft } from '../cache/manifest.ts'
@@ -36,7 +38,7 @@ export class Listing {
     this.#manifest.reset()
   }
 
-  /** Omits a file whose hash is unknown. */
+  /** Lists an entry. A file whose hash is unknown is omitted. */
   add(entry: LocalEntry, sha256: string | undefined, cid?: string): void {
     const { name, mode } = entry
     const path = this.#isWrapped ? name : name.slice(name.indexOf('/') + 1 || name.length)

@@ -1,4 +1,4 @@
-/** The keys and values under which the upload cache has the parts of encrypted directories. */
+/** The keys and values under which the upload cache stores the parts of encrypted directories. */
 import { hash } from 'node:crypto'
 import { cidToText } from '@ipfs-cluster/api'
 import { CachedLink } from '../cache/upload-cache.ts'
@@ -21,22 +21,22 @@ export interface LinkedPiece {
 }
 
 export interface CachedFile extends Digest {
-  /** Of a large file: a random ID for the list of its pieces, so that two runs cannot mix their lists. */
+  /** For a large file, a random ID of the list of its pieces, so that two runs cannot mix their lists. */
   readonly list: string
 }
 
 const KEYS = {
-  /** A piece, by the files or the part of a file that it has. */
+  /** The key of a piece, derived from the files or the part of a file that it contains. */
   piece: (contents: readonly Digest[]): string =>
     `piece ${hash('sha256', contents.map(({ size, sha256 }) => `${size} ${sha256}`).join())}`,
   part: (list: string, offset: number): string => `part ${list} ${offset}`,
-  /** A page directory or an index, by its plaintext. */
+  /** The key of a page directory or an index, derived from its plaintext. */
   text: (text: string): string => `text ${hash('sha256', text)}`,
-  /** A page directory whose pieces are all cached. */
+  /** The key that marks a page directory whose pieces are all cached. */
   page: ({ cid }: Link): string => `page ${cidToText(cid)}`
 }
 
-/** Without an upload cache, it finds nothing, so that all objects are new. */
+/** Looks up the objects of earlier runs. Without an upload cache, every lookup misses, so that all objects are new. */
 export class ObjectCache {
   readonly #read: UploadCache | undefined
   readonly #written: UploadCache | undefined
@@ -70,13 +70,15 @@ export class ObjectCache {
     if (origin !== undefined) this.#written?.deleteFile(origin.path)
   }
 
-  /** @param link - that of a piece of the file. If a holder lacks it, the next run reads the file again. */
+  /** @param link - the link of a piece of the file. If a holder lacks that piece, the next run reads the file again. */
   saveFile({ origin }: LocalEntry, link: Link, { size, sha256, list }: CachedFile): void {
     if (origin !== undefined)
       this.#written?.saveFile(origin.path, origin.stamp(), CachedLink.of(link, String(size), sha256, list))
   }
 
-  /** The rows name their pieces by random names, so an unchanged text stands for an unchanged directory. */
+  /**
+   * Finds a page by its text. Rows refer to pieces by random names, so the same text implies the same page directory.
+   */
   page(text: string): Link | undefined {
     const link = this.#read?.link(KEYS.text(text))
     if (link !== undefined) this.#read?.touchLink(KEYS.page(link))
@@ -99,7 +101,7 @@ export class ObjectCache {
 }
 
 /**
- * Makes a cache know the pieces and pages of a version that the user has written.
+ * Adds the pieces and pages of a version that the user has written to a cache.
  *
  * @param init - `onError` is called for a page that cannot be read
  */
@@ -130,7 +132,10 @@ export function cachedFileOf({ details: [size, sha256 = '', list = ''] }: Cached
   return { size: Number(size), sha256, list }
 }
 
-/** The files of a shared piece in their order, without those that repeat the bytes of another. Undefined if they leave a gap. */
+/**
+ * Returns the files of a shared piece in order, except files that repeat the bytes of another. Undefined if they leave
+ * a gap.
+ */
 export function contentsOf(piece: Piece, rows: readonly EntryRow[]): Digest[] | undefined {
   const byOffset = new Map(rows.map((row) => [row.offset, row]))
   const contents: Digest[] = []

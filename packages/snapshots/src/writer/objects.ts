@@ -7,7 +7,10 @@ import type { DagBuilder } from './dag-builder.ts'
 
 /** Receives the objects and the directories of an encrypted directory. */
 export interface ObjectStore {
-  /** @param path - below the root @param content - valid only during the call */
+  /**
+   * @param path - relative to the root
+   * @param content - valid only during the call
+   */
   put(path: string, content: Uint8Array): Promise<Link>
   directory(entries: ReadonlyMap<string, Link>): Promise<Link>
 }
@@ -33,7 +36,9 @@ export function encryptingStore(
   }
 }
 
-/** See `UploadCacheInit.scope`. An object can be reused only in the same history, for the same keys and import options. */
+/**
+ * See `UploadCacheInit.scope`. An object can be reused only in the same history, for the same keys and import options.
+ */
 export function scopeOf({ history, recipients, options }: Pick<Index, 'history' | 'recipients' | 'options'>): string {
   return hash('sha256', JSON.stringify([history, options, recipients.map(({ key }) => key).sort()]))
 }

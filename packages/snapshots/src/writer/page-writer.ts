@@ -15,11 +15,15 @@ import { randomId } from './objects.ts'
 import type { ObjectStore } from './objects.ts'
 
 export interface PageWriterInit {
-  /** The `counter` is that of the previous version. */
+  /** The header of the new index, except that `counter` is the counter of the previous version. */
   readonly header: Omit<Index, 'time' | 'root' | 'pages'>
   /** The private keys that authenticate the index. */
   readonly identities: readonly string[]
-  /** True if a forger can have chosen the page key, and could then confirm paths by the names of their pages. @default false */
+  /**
+   * True if a forger may have chosen the page key, and could then confirm paths by the names of their pages.
+   *
+   * @default false
+   */
   readonly hasForeignKey?: boolean
   readonly store: ObjectStore
   readonly cache: ObjectCache
@@ -37,9 +41,9 @@ export interface WrittenDirectory {
 
 interface OpenPage {
   readonly name: string
-  /** A row of the base has the location of its piece. */
+  /** The rows of the page. A row from the base includes the location of its piece. */
   readonly rows: PagedRow[]
-  /** What counts toward the limits of the page. It includes the rows that still wait for their piece. */
+  /** The usage that counts toward the limits of the page, including the rows that still wait for their piece. */
   used: { rows: number; bytes: number }
 }
 
@@ -89,7 +93,7 @@ export class PageWriter {
     this.#current.rows.push(row)
   }
 
-  /** Stores a new piece in the open page. @param contents - the files or the part that it has */
+  /** Stores a new piece in the open page. @param contents - the files or the part that the piece contains */
   async storePiece(contents: readonly Digest[], bytes: Uint8Array): Promise<LinkedPiece> {
     const { store, cache } = this.#init
     const only = contents.length === 1 ? contents[0] : undefined
@@ -99,7 +103,7 @@ export class PageWriter {
     return { piece, link }
   }
 
-  /** Links a stored page. The next row starts another one. */
+  /** Links a stored page. The next row starts a new page. */
   async addPage(page: Page): Promise<void> {
     await this.#endPage()
     this.#pages.push(page)
@@ -113,7 +117,8 @@ export class PageWriter {
     const repeated = canRepeat ? cache.index(unchanged, identities) : undefined
     const { index, link } = repeated ?? (await this.#storeIndex(unchanged))
     const entries = new Map<string, Link>(this.#pages.map((page) => [page.name, page]))
-    return { root: await store.directory(entries.set(INDEX_NAME, link)), index }
+    entries.set(INDEX_NAME, link)
+    return { root: await store.directory(entries), index }
   }
 
   get #current(): OpenPage {
@@ -152,7 +157,7 @@ export class PageWriter {
     return link
   }
 
-  /** Writes each piece of the base again that has lost a file to an edit or to another page. */
+  /** Rewrites each piece of the base that has lost a file to an edit or to another page. */
   async #withoutStrayBytes(rows: readonly PagedRow[]): Promise<StoredRow[]> {
     const replaced = new Map<PagedRow, StoredRow>()
     const small = rows.filter((each): each is SmallFile => each.row.type === 'file' && each.stored !== undefined)
@@ -161,7 +166,10 @@ export class PageWriter {
     return rows.map((each) => replaced.get(each) ?? each)
   }
 
-  /** @param files - those of one piece @returns their new rows, or none if they still fill it */
+  /**
+   * @param files - the files that share one piece
+   * @returns their new rows, or none if the files still fill the piece
+   */
   async #repack(files: readonly SmallFile[]): Promise<[SmallFile, StoredRow][]> {
     const piece = files[0]?.stored
     const rows = files.map(({ row }) => row)

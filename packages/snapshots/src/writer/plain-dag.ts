@@ -16,14 +16,14 @@ import type { Listing } from './listing.ts'
 import { UnchangedDirectories } from './unchanged-directories.ts'
 
 export interface PlainDagInit {
-  /** Reads the content again, with the files of the cache. */
+  /** Reads the content again. Unchanged files come from the cache. */
   entries(): Promise<AsyncIterable<LocalEntry>>
-  /** Files from all over the content. */
+  /** Readers for a sample of files from across the content. */
   readonly sample: readonly (() => Promise<AsyncIterable<LocalEntry>>)[]
   readonly wrap: boolean
   readonly cache?: UploadCache | undefined
   readonly listing?: Listing | undefined
-  /** For one source: omits the outputs below unchanged directories. @default false */
+  /** Omits the outputs below unchanged directories. Requires a single source. @default false */
   readonly needsOnlyRoot?: boolean
 }
 
@@ -36,7 +36,7 @@ export class PlainDag implements IncrementalSource {
     this.cache = init.cache
   }
 
-  /** Ends early at an entry that cannot be read. */
+  /** Returns a sample of blocks. Stops early at an entry that cannot be read. */
   async sample(profile: ImportProfile): Promise<CID[]> {
     const { sample: files } = this.#init
     if (this.cache?.isEmpty === false) return this.cache.sample(SAMPLE_SIZE)
@@ -46,7 +46,7 @@ export class PlainDag implements IncrementalSource {
         for await (const entry of await read())
           sample.push(...(await firstBlocks(entry, profile, SAMPLE_SIZE / files.length)))
     } catch {
-      // The upload reports it.
+      // The upload reports the error.
     }
     return sample
   }
@@ -63,7 +63,10 @@ export class PlainDag implements IncrementalSource {
         // The cache needs the hash too, because the next run lists the file without reading it.
         const file = isRead && (listing !== undefined || cache !== undefined) ? hashed(entry) : undefined
         let last: AddedOutput | undefined
-        for await (last of session.add(importEntry(file?.entry ?? entry))) yield last
+        for await (const output of session.add(importEntry(file?.entry ?? entry))) {
+          last = output
+          yield output
+        }
         const sha256 = file?.sha256()
         if (sha256 === undefined || !last?.cid) continue
         const cid = cidToText(last.cid)
@@ -100,10 +103,13 @@ export class PlainDag implements IncrementalSource {
     for await (const entry of await this.#init.entries()) {
       if (entry.type === 'directory' || entry.cached !== undefined) continue
       const file = { name: entry.name, bytes: 0 }
-      const put: BlockTarget['put'] = (block) =>
-        blocks.push({ cid: block.cid, file, size: sizeOf(block) }) < MAX_QUERIED_BLOCKS ? undefined : query()
+      const put: BlockTarget['put'] = (block) => {
+        blocks.push({ cid: block.cid, file, size: sizeOf(block) })
+        return blocks.length < MAX_QUERIED_BLOCKS ? undefined : query()
+      }
       await buildAlone(entry, profile, put)
-      if (files.push(file) < MAX_QUERIED_BLOCKS) continue
+      files.push(file)
+      if (files.length < MAX_QUERIED_BLOCKS) continue
       await query()
       yield* files.splice(0).filter(({ bytes }) => bytes > 0)
     }
@@ -136,7 +142,11 @@ async function buildAlone(
 async function firstBlocks(entry: LocalEntry, profile: ImportProfile, count: number): Promise<CID[]> {
   const cids: CID[] = []
   const enough = new AbortController()
-  const put: BlockTarget['put'] = ({ cid }) => void (cids.push(cid) >= count && enough.abort())
+  const put: BlockTarget['put'] = ({ cid }) => {
+    cids.push(cid)
+    if (cids.length >= count) enough.abort()
+    return undefined
+  }
   await buildAlone(entry, profile, put, enough.signal).catch(() => {})
   return cids.slice(0, Math.ceil(count))
 }

@@ -13,31 +13,35 @@ import { acceptVersion, evidenceOf } from '../trust/versions.ts'
 import type { Doubt } from '../trust/versions.ts'
 import { liveRoots } from './source.ts'
 
-/** The newest versions among which one of the user is searched. */
+/** The number of recent versions to search for one that the user has written. */
 const MAX_SEARCHED = 20
 
 const UNKNOWN_RECIPIENTS =
   'your key cannot read the previous version, whose recipients are therefore lost. Name each further one with --to'
 
-/** The newest version that a key of the user has written for the alias in the recorded history, or why there is none. */
+/**
+ * The newest version that a key of the user has written for the alias in the recorded history, or why there is none.
+ */
 export type Previous = (
   | { readonly directory: EncryptedDirectory; readonly index: Index }
   | { readonly index?: undefined; readonly reason: string }
 ) & {
-  /** That of the newest version that has not failed. Absent if there is none, or the version cannot be read. */
+  /** The doubt about the newest version that has not failed. Absent if there is none, or the version cannot be read. */
   readonly doubt?: Doubt | undefined
 }
 
 export interface PreviousInit {
   /** The name of the alias, as the user has typed it. */
   readonly name: string
-  /** Absent before its first version. */
+  /** The alias as the peer reports it. Absent before its first version. */
   readonly described: Alias | undefined
   readonly keyFile: KeyFile | undefined
   readonly record: TrustRecord
 }
 
-/** @throws SnapshotError if the newest version has another format, and the errors of the client that are not about one version */
+/**
+ * @throws SnapshotError if the newest version is in another format, and client errors that affect more than one version
+ */
 export async function findPrevious(client: ClusterClient, init: PreviousInit): Promise<Previous> {
   const { name, described, keyFile, record } = init
   if (keyFile === undefined) return { reason: 'this machine has neither a cache nor a private key' }
@@ -67,7 +71,7 @@ export async function findPrevious(client: ClusterClient, init: PreviousInit): P
       if (hasCode(error, 'ERR_FORBIDDEN'))
         return { reason: 'this machine has no cache, and its token cannot read content' }
       if (isFatal(error)) throw error
-      // A version that only has an unavailable block can take long, and so could all others.
+      // Reading a version with an unavailable block can take long, and so could the others, so the search ends.
       if (error instanceof ApiError) return { reason: `cannot read the previous version: ${reasonOf(error)}`, doubt }
     }
   }
@@ -76,7 +80,7 @@ export async function findPrevious(client: ClusterClient, init: PreviousInit): P
 }
 
 /**
- * The user who owns an alias: the one in its name, or else the caller. Empty for an alias of the operators.
+ * Returns the user who owns an alias: the `OWNER` in its name, or else the caller. Empty for an alias of the operators.
  *
  * @param caller - as the peer has reported it
  */

@@ -11,27 +11,36 @@ import { localEntries } from '../files/walk.ts'
 import type { UploadSource } from './interface.ts'
 import { Listing } from './listing.ts'
 
-/** What an add reads, and where it stores that. */
+/** The input of an add, and its destination. */
 export interface SourceInit {
   readonly sources: readonly Source[]
   readonly walk: EntryOptions
   readonly params: AddParams
   readonly survey: Survey
-  /** Absent without an alias. `id` identifies the cluster and the alias. `described` is absent before its first version. */
+  /**
+   * Absent without an alias. `id` identifies the cluster and the alias. `described` is absent before its first version.
+   */
   readonly alias?: { readonly id: string; readonly described: Alias | undefined } | undefined
   /** Absolute path of a private directory for the caches; undefined to keep none. */
   readonly cacheDirectory: string | undefined
-  /** Reads every file, even if the cache has it. @default false */
+  /** Reads every file, even if it is cached. @default false */
   readonly ignoresCache?: boolean
   /** True if the source only has to list its changes. @default false */
   readonly isDryRun?: boolean
-  /** Receives the entries of the upload. The sources must be one path, or wrapped paths of one directory. @default none */
+  /**
+   * Receives the entries of the upload. The sources must be one path, or wrapped paths of one directory.
+   *
+   * @default none
+   */
   readonly manifest?: ManifestDraft | undefined
   /** Allows omitting the outputs of unchanged directories. @default false */
   readonly needsOnlyRoot?: boolean
 }
 
-/** The unencrypted content of the sources. It is uploaded incrementally unless it is small, or has a stream. */
+/**
+ * Presents the sources as unencrypted content. The upload is incremental unless the content is small or includes a
+ * stream.
+ */
 export async function plainSource(init: SourceInit): Promise<UploadSource> {
   const { sources, walk, params, survey, alias } = init
   const listing = init.manifest && new Listing(init.manifest, params.wrap)
@@ -70,7 +79,7 @@ export async function openCache(
   return new UploadCache({ directory, name, scope, roots: liveRoots(alias?.described), isIgnored: ignoresCache })
 }
 
-/** The CIDs of the versions that have content, newest first. */
+/** Returns the CIDs of the versions that have not failed, newest first. */
 export function liveRoots(alias: Alias | undefined): string[] {
   return (alias?.versions ?? []).filter(({ state }) => state !== 'failed').map(({ cid }) => cidToText(cid))
 }

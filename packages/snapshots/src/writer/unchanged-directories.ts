@@ -4,27 +4,27 @@ import { CachedLink } from '../cache/upload-cache.ts'
 import type { UploadCache } from '../cache/upload-cache.ts'
 import type { LocalEntry } from '../files/interface.ts'
 
-/** A directory with more entries is always built, so that they need not stay in memory. */
+/** A directory with more entries than this is always built, so that its entries need not stay in memory. */
 const MAX_HELD = 10_000
 
 interface OpenDirectory {
-  /** Its own entry and its children, as far as they are not built yet. */
+  /** The directory's own entry and its children, as far as they are not built yet. */
   readonly held: LocalEntry[]
   readonly name: string
-  /** Everything that decides its DAG. Undefined if there is too much of it. */
+  /** All values that determine the DAG of the directory. Undefined if there are too many. */
   description: string[] | undefined
-  /** True once an entry below it has been built. */
+  /** True once an entry below the directory has been built. */
   isBuilt: boolean
 }
 
 /**
- * Replaces each directory whose entries are all as in an earlier run by its cached link, which saves building and querying it.
- * The cache has that link under a hash of the links, names and metadata below it.
+ * Replaces each directory whose entries are unchanged since an earlier run by its cached link, which saves building and
+ * querying it. The cache stores that link under a hash of the links, names and metadata below the directory.
  */
 export class UnchangedDirectories {
   readonly #cache: UploadCache
   readonly #open: OpenDirectory[] = []
-  /** Of the directories that are built, by their names. */
+  /** The cache keys of the directories that are built, by directory name. */
   readonly #keys = new Map<string, string>()
 
   constructor(cache: UploadCache) {
@@ -34,8 +34,12 @@ export class UnchangedDirectories {
   /** Takes the next entry of one tree, depth first, or undefined at its end. @returns the entries to build now */
   next(entry?: LocalEntry): LocalEntry[] {
     const ready: LocalEntry[][] = []
-    for (let top; (top = this.#open.at(-1)) && entry?.name.startsWith(`${top.name}/`) !== true;)
+    // Each open directory that does not contain the entry is complete.
+    for (;;) {
+      const top = this.#open.at(-1)
+      if (top === undefined || entry?.name.startsWith(`${top.name}/`) === true) break
       ready.push(this.#close(top))
+    }
     if (entry?.type === 'directory')
       this.#open.push({ name: entry.name, held: [entry], description: [metadataOf(entry)], isBuilt: false })
     else if (entry?.type === 'symlink') ready.push(this.#hold(entry, `${metadataOf(entry)} ${entry.target}`))
@@ -44,12 +48,12 @@ export class UnchangedDirectories {
     return ready.flat()
   }
 
-  /** Call it with the link of a file that was not cached, before the next entry. */
+  /** Call this with the link of a file that was not cached, before the next entry. */
   onFile(name: string, link: CachedLink): void {
     this.#describe(name, link.toString())
   }
 
-  /** Call it with each output that follows the last entry. */
+  /** Call this with each output that follows the last entry. */
   onDirectory({ name, cid, size }: AddedOutput): void {
     const key = this.#keys.get(name)
     // The outputs of names that are not UTF-8 are ambiguous.
@@ -84,8 +88,9 @@ export class UnchangedDirectories {
 
   #describe(name: string, text: string): void {
     const top = this.#open.at(-1)
-    if (top?.description !== undefined && top.description.push(name.slice(top.name.length), text) > 2 * MAX_HELD)
-      top.description = undefined
+    if (top?.description === undefined) return
+    top.description.push(name.slice(top.name.length), text)
+    if (top.description.length > 2 * MAX_HELD) top.description = undefined
   }
 
   #build(entries: LocalEntry[]): LocalEntry[] {

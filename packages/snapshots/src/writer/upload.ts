@@ -4,7 +4,9 @@ import type { ClusterClient } from '@ipfs-cluster/client'
 import type { IncrementalUpload, Refusal } from './incremental.ts'
 import type { ChangedFile, UploadListeners, UploadSource } from './interface.ts'
 
-/** Uploads content incrementally if that is possible, and otherwise as a multipart body. Both yield the same outputs. */
+/**
+ * Uploads content incrementally if that is possible, and otherwise as a multipart body. Both yield the same outputs.
+ */
 export async function* upload(
   client: ClusterClient,
   source: UploadSource,
@@ -16,7 +18,7 @@ export async function* upload(
   if ('run' in planned) return yield* planned.run(listeners)
   let { reason } = planned
   for await (const output of client.add(entries, params, listeners)) {
-    // Until now, the regular upload may have been refused for the same reason.
+    // The warning waits for the first output, because the regular upload may be refused for the same reason.
     if (reason !== undefined) listeners.warn(`uploading all files: ${reason}`)
     reason = undefined
     yield output

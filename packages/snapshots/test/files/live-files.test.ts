@@ -23,7 +23,8 @@ afterEach(() => rm(directory, { recursive: true }))
 
 /** @param change - is called between opening and reading the first file */
 async function read(change = (): void => {}, ignores?: (path: string) => boolean) {
-  const [warnings, sizes]: [string[], Record<string, number>] = [[], {}]
+  const warnings: string[] = []
+  const sizes: Record<string, number> = {}
   const live = new LiveFiles((text) => warnings.push(text))
   const options = { recursive: true, hidden: true, live, ignores }
   for await (const entry of await collectEntries([at('')], options)) {

@@ -85,7 +85,7 @@ it('sorts rows by their paths, and the parts of a file by their positions', () =
 it('authenticates an index as its specification says', () => {
   const text = formatIndex(index, [IDENTITY])
   const body = text.slice(0, text.lastIndexOf('mac\t'))
-  const key = Buffer.from(hkdfSync('sha256', IDENTITY, '', 'ipfs-cluster-index 2', 32))
+  const key = Buffer.from(hkdfSync('sha256', IDENTITY, '', 'ipfs-cluster-index 3', 32))
   expect(text).toBe(`${body}mac\t${createHmac('sha256', key).update(body).digest('hex')}\n`)
   expect(parseIndex(text, ['AGE-SECRET-KEY-1OTHER', IDENTITY])).toEqual({ index, isAuthentic: true })
   expect(parseIndex(formatIndex(index, []), [IDENTITY]).isAuthentic).toBe(false)

@@ -33,7 +33,7 @@ function inputsOf({
   }
 }
 
-/** The keys besides that of the user and the notices, or the refusal. */
+/** Returns the chosen keys (except the user's own key) and the notices, or else the refusal. */
 function outcomeOf(situation: Situation): string {
   const choice = chooseRecipients(inputsOf(situation))
   if ('refusal' in choice) return `refused: ${choice.refusal}`

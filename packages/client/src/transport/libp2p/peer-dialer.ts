@@ -14,10 +14,10 @@ import { dialFailed, streamFailed } from './failure.ts'
 import { RecordingProtector } from './recording-protector.ts'
 import type { PeerTarget } from './target.ts'
 
-/** HTTP/1.1, one request a stream; the protocol of go-libp2p-http. */
+/** The protocol of go-libp2p-http: HTTP/1.1 with one request per stream. */
 const LIBP2P_HTTP = '/libp2p-http'
 
-/** Most concurrent requests, each of which is a stream of one connection. */
+/** Maximum number of concurrent requests. Each request is a stream on the same connection. */
 const MAX_STREAMS = 4096
 
 /** Options of a {@link PeerDialer}. */

@@ -1,12 +1,12 @@
 import { privateStream } from '@ipfs-cluster/p2p/encryption'
 import type { AbortOptions, ConnectionProtector, MessageStream, MultiaddrConnection } from '@libp2p/interface'
 
-/** Milliseconds for the exchange of nonces, unless the caller has a limit of its own. */
+/** Time limit for the exchange of nonces in milliseconds, unless the caller passes a signal. */
 const TIMEOUT = 3000
 
 /**
  * Encrypts connections of a private network, and records whether one was established. If a handshake fails on an
- * established connection, the other side has another secret; libp2p itself reports only a broken connection.
+ * established connection, the other side uses a different secret; libp2p itself reports only a broken connection.
  */
 export class RecordingProtector implements ConnectionProtector {
   hasConnected = false

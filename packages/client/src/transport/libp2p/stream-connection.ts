@@ -9,7 +9,7 @@ export class StreamConnection extends Duplex {
   readonly #chunks: AsyncIterator<Uint8Array, void, undefined>
 
   constructor(stream: ByteStream) {
-    // A failure would discard the bytes that were read ahead.
+    // Read-ahead is disabled, because a failure would discard the buffered bytes.
     super({ readableHighWaterMark: 0 })
     this.#stream = stream
     this.#chunks = stream[Symbol.asyncIterator]()

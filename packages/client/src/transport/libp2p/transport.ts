@@ -20,7 +20,7 @@ export interface Libp2pTransportInit {
 
 const SECRET_BYTES = 32
 
-/** One stream per request, over one connection: see {@link libp2pTransport}. */
+/** Opens one stream per request, over one connection. See {@link libp2pTransport}. */
 export class Libp2pTransport implements Transport {
   readonly origin: string
   readonly #init: Libp2pTransportInit

@@ -4,10 +4,10 @@ import { TransportError } from '../../errors.ts'
 import { bodyFailed } from '../failure.ts'
 import type { TransportRequest, TransportResponse } from '../interface.ts'
 
-/** Bytes of all headers, or of all trailers. Trailers may contain a long error message for each peer. */
+/** Maximum total size of the headers or the trailers, in bytes. Trailers may contain a long error message per peer. */
 const MAX_HEADER_SIZE = 1024 * 1024
 
-/** Bytes of a malformed response that an error quotes. */
+/** Maximum number of bytes of a malformed response that an error quotes. */
 const MAX_QUOTED = 200
 
 /**
@@ -66,11 +66,15 @@ export class Exchange {
     } catch (cause) {
       this.#failure ??= { cause }
       // The iterator of a destroyed stream skips its buffer.
-      for (let rest: unknown; (rest = response.read()) !== null;) yield rest as Uint8Array
+      let rest: unknown = response.read()
+      while (rest !== null) {
+        yield rest as Uint8Array
+        rest = response.read()
+      }
     } finally {
       this.#connection.destroy()
     }
-    // Without a length or chunks, node:http takes a failed connection for the end of the content.
+    // Without a length or chunks, node:http treats a failed connection as the end of the content.
     if (this.#failure !== undefined) throw bodyFailed(this.#failure.cause, this.#signal)
   }
 

@@ -36,7 +36,7 @@ export async function openTunnel(
 ): Promise<void> {
   const target = authority({ ...endpoint, port: portOrDefault(endpoint) })
   const headers = { host: target, connection: 'keep-alive', ...credentials(proxy) }
-  // In TLS the client speaks first, so no bytes follow the head of the response.
+  // In TLS the client sends first, so no bytes follow the head of the response.
   const { statusCode: status } = await new Exchange(connection, signal).send({
     method: 'CONNECT',
     path: target,

@@ -15,11 +15,13 @@ export interface SocketTransportInit {
   readonly tls?: TlsTrust
   /** Chooses the proxy for the endpoint, and for each target of a redirect. @default direct connections */
   readonly proxy?: (endpoint: Endpoint) => ProxyServer | undefined
-  /** Set to false for another kind of server: it gets no liveness probes, and can be silent forever. @default true */
+  /**
+   * Set to false if the server is not a cluster peer, to disable liveness probes and the stall timeout. @default true
+   */
   readonly isPeer?: boolean
 }
 
-/** One connection per request: see {@link socketTransport}. */
+/** Opens one connection per request. See {@link socketTransport}. */
 export class SocketTransport implements Transport {
   readonly origin: string
   readonly #endpoint: Endpoint

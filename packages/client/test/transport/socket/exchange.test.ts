@@ -87,7 +87,10 @@ describe('a response', () => {
 
   it.each(['reset', 'timeout'])('without a length does not look complete after a %s', async (fault) => {
     let remote: Socket | undefined
-    await using server = await serveRaw((socket) => (remote = socket).write(`${HEAD}\r\nhel`))
+    await using server = await serveRaw((socket) => {
+      remote = socket
+      socket.write(`${HEAD}\r\nhel`)
+    })
     const time = new AbortController()
     const { body } = await send(server, { signal: time.signal })
     if (fault === 'reset') remote?.resetAndDestroy()

@@ -18,7 +18,10 @@ import { Content } from '../pins/content.tsx'
 
 const KEPT = 'This adds a version. Earlier versions stay as they are, until retention removes them.'
 
-/** The files of the version in the route. Without one, it follows the newest version, which alone can be edited. */
+/**
+ * Shows the files of the version in the route, or by default of the newest version. Only the newest version is
+ * editable.
+ */
 export function AliasFiles({ alias }: { alias: Alias }): JSX.Element {
   const { name } = alias
   const chosen = route.value.query.get('version') ?? ''

@@ -42,7 +42,7 @@ const RULE_LABELS: Readonly<Record<RetentionRule, string>> = {
   keepYearly: 'Years'
 }
 
-/** Aliases, or the files and the history of the one in the route. */
+/** Lists the aliases, or shows the files and the history of the alias in the route. */
 export function AliasesScreen(): JSX.Element {
   return route.value.item === '' ? <AliasList /> : <AliasHistory key={route.value.item} name={route.value.item} />
 }
@@ -206,7 +206,7 @@ function keptByText({ state, keptBy = [] }: AliasVersion): string {
 }
 
 function VersionName({ alias, version: { version, cid, name, author, isEdit, isFork } }: NamedVersion): JSX.Element {
-  // A share does not include the pins.
+  // Sharing an alias does not grant access to its pins.
   const hasPin = accessTo(alias, caller.value) === 'own'
   return (
     <>
@@ -323,7 +323,11 @@ function VersionState({
   )
 }
 
-/** @param name - the alias. Without it, the dialog asks for one. */
+/**
+ * A button that deploys a version.
+ *
+ * @param name - the name of the alias. By default, the dialog asks for the name.
+ */
 function NewVersion({ name }: { name?: string }): JSX.Element {
   const deploy = (form: FormData): Promise<unknown> =>
     client.value.aliases

@@ -18,7 +18,7 @@ import { linkTo } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 import { Denylist } from './denylist.tsx'
 
-/** A policy in the editor. Its version is null if it is new. */
+/** A policy in the editor. The version of a new policy is null. */
 interface Edited {
   readonly policy: Policy
   readonly version: string | null
@@ -29,7 +29,7 @@ const NEW_POLICY: Edited = { policy: { name: '' }, version: null }
 /** Placement policies with their compliance, and the denylist. */
 export function PoliciesScreen(): JSX.Element {
   const loaded = useLoaded((signal) => client.value.policies.list({ signal }), [client.value])
-  // Here and not in the row, so that the input survives if another administrator removes the policy.
+  // The state lives here and not in the row, so that the input survives if another administrator removes the policy.
   const [edited, setEdited] = useState<Edited>()
   return (
     <>
@@ -75,17 +75,18 @@ function PolicyName({ info: { policy, isDefault } }: { info: PolicyInfo }): JSX.
 }
 
 function Rules({ policy: { replicas, redundancy, require, forbid, spread, after } }: { policy: Policy }): JSX.Element {
+  const min = replicas?.min ?? 0
+  const max = replicas?.max ?? 0
+  const replicaRange = min === max ? formatCount(max) : `${min} to ${max}`
   const lines = [
-    require ? `${'Required tags'}: ${tagLines(require).replaceAll('\n', '; ')}` : '',
-    forbid ? `${'Forbidden tags'}: ${tagLines(forbid).replaceAll('\n', '; ')}` : '',
+    require ? `Required tags: ${tagLines(require).replaceAll('\n', '; ')}` : '',
+    forbid ? `Forbidden tags: ${tagLines(forbid).replaceAll('\n', '; ')}` : '',
     spread ? `Spread across at least ${spread.atLeast} values of ${spread.tag}` : '',
     after ? `After ${formatGoDuration(after.age)}: policy ${after.policy}` : ''
   ]
   return (
     <>
-      {redundancy
-        ? REDUNDANCY_LABELS[redundancy]
-        : `${'Replicas'}: ${(replicas?.min ?? 0) === (replicas?.max ?? 0) ? formatCount(replicas?.max ?? 0) : `${replicas?.min ?? 0} to ${replicas?.max ?? 0}`}`}
+      {redundancy ? REDUNDANCY_LABELS[redundancy] : `Replicas: ${replicaRange}`}
       <Notes lines={lines} />
     </>
   )
@@ -125,7 +126,7 @@ function PolicyActions({
   const label = isDefault ? 'Unset default' : 'Make default'
   return (
     <>
-      <button type="button" aria-label={`${'Edit'} ${name}`} onClick={onEdit}>
+      <button type="button" aria-label={`Edit ${name}`} onClick={onEdit}>
         Edit
       </button>
       <DialogButton
@@ -151,7 +152,10 @@ function PolicyActions({
   )
 }
 
-/** Applies a policy only after a dry run of exactly that policy, and only if its stored version is the one that was shown. */
+/**
+ * Applies a policy only after a dry run of exactly that policy, and only if its stored version is the one that was
+ * shown.
+ */
 function PolicyEditor({ edited, onClose }: { edited: Edited; onClose: () => void }): JSX.Element {
   const [ifVersion, setIfVersion] = useState(edited.version)
   const [theirs, setTheirs] = useState<Policy>()
@@ -270,7 +274,7 @@ function PolicyFields({ form }: { form: Readonly<Record<string, string>> }): JSX
 function DryRun({ result: { peers, problems, warnings, plan } }: { result: PolicyInfo }): JSX.Element {
   const { moves = [], blocked = 0, size, isComplete = true } = plan ?? {}
   const element = useRef<HTMLDivElement>(null)
-  // Otherwise, a second Enter would apply the policy before the result is read.
+  // Without moving the focus, a second Enter would apply the policy before the user has read the result.
   useLayoutEffect(() => element.current?.focus(), [])
   return (
     <div ref={element} class="outcome" tabIndex={-1}>

@@ -27,7 +27,7 @@ const SCOPE_MEANINGS = {
   deploy: 'uploads and aliases'
 }
 
-/** The tokens of the caller, or those of all users for an administrator. */
+/** Lists the caller's tokens, or the tokens of all users for an administrator. */
 export function Tokens(): JSX.Element {
   const loaded = useLoaded(
     async (signal) => activeFirst(await take(client.value.access.tokens({ signal }))),

@@ -129,7 +129,7 @@ function EditUser({ user }: { user: UserInfo }): JSX.Element {
   }
   return (
     <>
-      <button type="button" aria-label={`${'Edit'} ${user.name}`} onClick={() => setBefore(user)}>
+      <button type="button" aria-label={`Edit ${user.name}`} onClick={() => setBefore(user)}>
         Edit
       </button>
       {before && (

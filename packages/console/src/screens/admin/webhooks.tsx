@@ -105,7 +105,7 @@ function WebhookActions({ webhook: { id, name } }: { webhook: WebhookInfo }): JS
     <>
       <button
         type="button"
-        aria-label={`${'Send test'} ${name || id}`}
+        aria-label={`Send test ${name || id}`}
         onClick={() => void perform(test, 'The receiver accepted the test event.')}
       >
         Send test

@@ -10,7 +10,7 @@ import { PinTable } from '../pins/pin-table.tsx'
 import { CodedAtRisk } from './coded-at-risk.tsx'
 import { Failures } from './failures.tsx'
 
-/** Pins that are shown of each state; a link leads to the others. */
+/** The maximum number of pins that are shown for each state. A link leads to the rest. */
 const MAX_SHOWN = 5
 
 /** The pins that have failed, or lack replicas or shards, the most urgent first. */
@@ -34,7 +34,9 @@ export function AffectedPins({ overview: { pins, erasure, peers } }: { overview:
 
 interface LackingReplicasProps {
   readonly state: ReplicationState
-  /** Number of such pins. Listing them reads the pinset, so the list is loaded again only when it changes. */
+  /**
+   * The number of pins in this state. Listing them reads the pinset, so the list reloads only when this number changes.
+   */
   readonly count: number
   readonly title: string
 }

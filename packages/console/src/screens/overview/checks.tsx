@@ -14,7 +14,11 @@ const TONES: Readonly<Record<string, Tone>> = { warning: 'warn', critical: 'bad'
 /** Times in texts, such as `2026-12-20T19:56:43.067Z`. */
 const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:[\d.]+Z/g
 
-/** The health checks that found a problem. @param peer - keeps only those that name this peer */
+/**
+ * Returns the health checks that found a problem.
+ *
+ * @param peer - keeps only the checks that name this peer
+ */
 export function failingChecks(checks: readonly HealthCheck[] = [], peer?: PeerId): HealthCheck[] {
   return checks.filter(({ state, peers }) => state !== 'ok' && (peer === undefined || peers.includes(peer)))
 }
@@ -68,7 +72,7 @@ function withAges(text: string): string {
   return text.replace(TIME, (time) => ageInCluster(Date.parse(time)))
 }
 
-/** The period only: a text can begin with the name of a peer, whose case must not change. */
+/** Adds a final period. The first letter stays as it is, because a text can begin with the name of a peer. */
 function sentence(text: string): string {
   return text.endsWith('.') ? text : `${text}.`
 }

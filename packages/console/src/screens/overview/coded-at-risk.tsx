@@ -13,7 +13,11 @@ import { useVersions } from '../../state/versions.ts'
 
 const MAX_SHOWN = 100
 
-/** Erasure-coded pins that have lost shards. @param count - when it changes, they are listed again */
+/**
+ * Lists the erasure-coded pins that have lost shards.
+ *
+ * @param count - the number of these pins. A change reloads the list.
+ */
 export function CodedAtRisk({ count }: { count: number }): JSX.Element {
   const load = (signal: AbortSignal): Promise<CodedPinInfo[]> =>
     take(client.value.codedPins({ signal, atRisk: true }), MAX_SHOWN)
@@ -50,8 +54,9 @@ export function CodedState({
         tolerates {toleratedPeers} of {promisedPeers} peer failures
       </State>
     )
+  const unhealthyTone = margin < 0 ? 'bad' : 'warn'
   return (
-    <State tone={state === 'healthy' ? 'good' : margin < 0 ? 'bad' : 'warn'}>
+    <State tone={state === 'healthy' ? 'good' : unhealthyTone}>
       {margin < 0 ? 'cannot be read until peers are back up' : `can lose ${counted(margin, 'more shard')}`}
     </State>
   )

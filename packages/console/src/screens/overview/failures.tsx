@@ -16,10 +16,14 @@ import { perform } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 import { useVersions } from '../../state/versions.ts'
 
-/** Pins that are shown of each group. */
+/** The maximum number of pins that are shown for each group. */
 const MAX_SHOWN = 20
 
-/** Pins that have failed on some peer, by reason. @param count - when it changes, they are listed again */
+/**
+ * Lists the pins that have failed on some peer, by reason.
+ *
+ * @param count - the number of failures. A change reloads the list.
+ */
 export function Failures({ count }: { count: number }): JSX.Element {
   const loaded = useLoaded(loadFailures, [client.value, count], { isRenewed: false })
   return (
@@ -82,6 +86,6 @@ async function retryAll(pins: readonly GlobalPinInfo[]): Promise<void> {
   if (first === undefined) return
   if (isRefusal(first.error)) throw first.error
   throw new Error(
-    `${`The action failed for ${formatCount(failures.length)} of ${counted(pins.length, 'pin')}.`} ${messageOf(first.error)}`
+    `The action failed for ${formatCount(failures.length)} of ${counted(pins.length, 'pin')}. ${messageOf(first.error)}`
   )
 }

@@ -37,10 +37,10 @@ const TONES: Readonly<Record<Severity, Tone>> = { ok: 'good', unknown: 'unknown'
 /** Health checks that are critical while the cluster refuses new pins. */
 const WRITE_CHECKS: ReadonlySet<string> = new Set(['writes', 'quorum'])
 
-/** Peers in the summary. Those with a problem come first. */
+/** The maximum number of peers in the summary. Peers with a problem come first. */
 const MAX_PEERS = 8
 
-/** Whether the data is safe, what is wrong, and what is running. */
+/** Shows whether the data is safe, the current problems and the running work. */
 export function OverviewScreen(): JSX.Element {
   const loaded = useLoaded((signal) => client.value.overview({ signal }), [client.value])
   const checks = useLoaded((signal) => client.value.healthChecks({ signal }), [client.value])
@@ -71,7 +71,7 @@ export function OverviewScreen(): JSX.Element {
 
 interface AnswerProps {
   readonly overview: Overview
-  /** Undefined while the results are unknown. */
+  /** The results of the health checks, or undefined while they are unknown. */
   readonly checks: readonly HealthCheck[] | undefined
   /** Time of the overview in milliseconds. */
   readonly at: number

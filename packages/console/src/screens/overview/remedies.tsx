@@ -9,11 +9,14 @@ import { permittedScreens, screenLabel } from '../../state/screens.ts'
 import type { ScreenName } from '../../state/screens.ts'
 import { ManageButton } from '../peers/manage-peer.tsx'
 
-/** Peers that get a button of their own. */
+/** The maximum number of peers that get their own button. */
 const MAX_PEERS = 3
 
 interface Remedy {
-  /** Button with the fix, if the caller has the permission. It asks first, because it causes traffic or deletes data. */
+  /**
+   * The button with the fix, and the permission that it requires. The button asks for confirmation, because the fix
+   * causes traffic or deletes data.
+   */
   readonly action?: readonly [ComponentType<{ cid?: CID }>, Permission]
   /** Screen with the details or the fix. */
   readonly screen?: ScreenName
@@ -21,7 +24,10 @@ interface Remedy {
   readonly drains?: boolean
 }
 
-/** By the name of the check. The fix of any other problem is on the machine of a peer, so it links to that peer. */
+/**
+ * The remedies by the name of the check. Any other problem must be fixed on the machine of a peer, so its check links
+ * to that peer.
+ */
 const REMEDIES: Readonly<Record<string, Remedy>> = {
   replicas: { drains: true },
   shards: { action: [RebuildShards, 'cluster:write'] },
@@ -44,7 +50,11 @@ export function hasRemedy(name: string): boolean {
   return Object.hasOwn(REMEDIES, name)
 }
 
-/** Buttons for a failing health check. @param peers - the affected peers */
+/**
+ * Buttons for a failing health check.
+ *
+ * @param peers - the affected peers
+ */
 export function Remedies({ name, peers }: { name: string; peers: readonly PeerOverview[] }): JSX.Element {
   const { action: [Action, permission] = [], screen, drains = false } = REMEDIES[name] ?? {}
 

@@ -9,10 +9,10 @@ import { ageInCluster } from '../../state/ages.ts'
 import { client } from '../../state/api.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 
-/** Entries that are shown at first. */
+/** The number of entries that are shown initially. */
 const FIRST_ENTRIES = 6
 
-/** Recent events of the cluster, or those that concern one peer. */
+/** Lists the recent events of the cluster, or only the events that concern one peer. */
 export function Timeline({ peer }: { peer?: PeerId }): JSX.Element {
   const loaded = useLoaded((signal) => client.value.timeline({ signal }), [client.value])
   return (
@@ -45,7 +45,7 @@ export function Timeline({ peer }: { peer?: PeerId }): JSX.Element {
   )
 }
 
-/** Without the symbols of states, because a past problem must not look like a current one. */
+/** Lists events without state symbols, because a past problem must not look like a current one. */
 function Entries({ entries }: { entries: readonly TimelineEntry[] }): JSX.Element {
   return (
     <ol class="timeline">

@@ -32,7 +32,7 @@ interface Task {
   readonly id: string
   readonly label: string
   readonly left: number
-  /** Absent if the total is unknown. */
+  /** The amount of finished work. Absent if the total is unknown. */
   readonly done?: number
 }
 
@@ -64,12 +64,12 @@ export function Work({ overview }: { overview: Overview }): JSX.Element | null {
   )
 }
 
-/** Tells when repair replaces the replicas of each peer that has failed, or that it never will. */
+/** Describes when repair will replace the replicas of each failed peer, or that it never will. */
 function pendingRepairs(
   { peers, pins, erasure, repinning, isTrashOff }: Overview,
   { startsAt = {} }: RepairProgressInfo
 ): string[] {
-  // Repair leaves pins alone that have their minimum number of replicas.
+  // Repair ignores pins that have their minimum number of replicas.
   if (pins.underReplicated + pins.unavailable + (erasure?.reduced ?? 0) + (erasure?.critical ?? 0) === 0) return []
   const failed = peers.filter(
     (peer) => peerTone(peer) === 'bad' && peer.allocated > 0 && peer.schedulingState !== 'drain'

@@ -8,7 +8,7 @@ import { can, client } from '../../state/api.ts'
 import { perform } from '../../state/notices.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 
-/** Peers that are being drained, and how far that is. */
+/** Lists the peers that are being drained, with their progress. */
 export function Drains({ names, only }: { names: ReadonlyMap<PeerId, string>; only?: PeerId }): JSX.Element | null {
   const { value = [] } = useLoaded(loadDrains, [client.value])
   const drains = value.filter(({ peer }) => only === undefined || peer === only)

@@ -9,7 +9,7 @@ import { client } from '../../state/api.ts'
 import { loadLosses } from '../../state/losses.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 
-/** What is missing while a peer is down. */
+/** Shows the effect of a peer's outage on pins and writes. */
 export function LossEffect({ peer, label }: { peer: PeerId; label: string }): JSX.Element {
   const loaded = useLoaded(async (signal) => (await loadLosses([peer], signal)).get(peer), [client.value, peer])
   return (

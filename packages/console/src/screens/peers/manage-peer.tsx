@@ -19,7 +19,11 @@ const LABELS: Readonly<Record<Choice, readonly [action: string, meaning: string,
   uncordon: ['Return to service', 'The peer receives new pins again. Moved pins do not move back.', 'back in service']
 }
 
-/** Opens the dialog for a peer, if the caller may change it. @param isDrain - preselects a drain */
+/**
+ * Opens the dialog for a peer, if the caller may change it.
+ *
+ * @param isDrain - preselects a drain
+ */
 export function ManageButton({ peer, isDrain = false }: { peer: PeerOverview; isDrain?: boolean }): JSX.Element | null {
   const [opened, setOpened] = useState<PeerOverview>()
   if (!can('cluster:write')) return null
@@ -51,9 +55,8 @@ function ManagePeer({
   const choices = CHOICES.filter((choice) =>
     choice === 'uncordon' ? peer.schedulingState !== '' : choice !== peer.schedulingState
   )
-  const [choice, setChoice] = useState<Choice>(
-    isDrain ? 'drain' : peer.schedulingState === '' ? 'maintenance' : 'uncordon'
-  )
+  const defaultChoice = peer.schedulingState === '' ? 'maintenance' : 'uncordon'
+  const [choice, setChoice] = useState<Choice>(isDrain ? 'drain' : defaultChoice)
   const [action, , result] = LABELS[choice]
   return (
     <Dialog

@@ -50,7 +50,7 @@ export function InvitePeer({ allowsFollowers }: { allowsFollowers: boolean }): J
 export function TagPeer({ peer }: { peer: PeerOverview }): JSX.Element {
   const old = Object.entries(peer.tags ?? {})
   const save = (form: FormData): Promise<void> => {
-    // An empty value removes a tag. Unchanged ones keep following the configuration of the peer.
+    // An empty value removes a tag. Unchanged tags keep following the configuration of the peer.
     const all = { ...Object.fromEntries(old.map(([name]) => [name, ''])), ...tagsIn(form) }
     const changed = Object.entries(all).filter(([name, value]) => peer.tags?.[name] !== value)
     return client.value.peerChange(peer.id, { tags: Object.fromEntries(changed) })

@@ -13,7 +13,7 @@ import { ManageButton } from './manage-peer.tsx'
 import { InvitePeer, tagsOf } from './membership.tsx'
 import { Rebalancing } from './rebalancing.tsx'
 
-/** Names in a list of missing connections. */
+/** The maximum number of peer names in a list of missing connections. */
 const MAX_NAMES = 5
 
 /** All peers with their state and tags, and the moves of pins between them. */
@@ -64,10 +64,13 @@ export function PeersScreen(): JSX.Element {
   )
 }
 
-/** Describes which running, trusted peers a peer is not connected to. Empty if there are none, or that is unknown. */
+/**
+ * Returns a function that names the running, trusted peers to which a peer is not connected. The text is empty if no
+ * connection is missing, or if the connections are unknown.
+ */
 function useMissingLinks(peers: readonly PeerOverview[]): (peer: PeerId) => string {
   const up = peers.filter(({ state, trust }) => state === 'up' && trust === 'trusted')
-  // Each peer calls all others for the graph.
+  // The graph is expensive, because each peer calls all others.
   const graph = useLoaded(
     async (signal) => (up.length === 0 ? undefined : client.value.connectGraph({ signal })),
     [client.value, up.map(({ id }) => id).join()],

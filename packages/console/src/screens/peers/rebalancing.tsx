@@ -12,7 +12,7 @@ import { perform } from '../../state/notices.ts'
 import { linkTo } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 
-/** Moves of a plan that are shown. */
+/** The maximum number of planned moves that are shown. */
 const MAX_SHOWN = 100
 
 type Names = ReadonlyMap<PeerId, string>
@@ -118,7 +118,7 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
                 </td>
                 <td>
                   <Move from={from} to={to} names={names} />
-                  {policy !== undefined && ` (${`policy ${policy}`})`}
+                  {policy !== undefined && ` (policy ${policy})`}
                 </td>
               </tr>
             ))}
@@ -129,7 +129,7 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
   )
 }
 
-/** A policy can also add or remove a replica, or change only the replication factors. */
+/** Describes one move. A policy can also add or remove a replica, or change only the replication factors. */
 function Move({ from, to, names }: Readonly<{ from: PeerId; to: PeerId; names: Names }>): JSX.Element {
   const peer = (id: PeerId): JSX.Element => <PeerName id={id} name={names.get(id) ?? ''} />
   if (from === '' && to === '') return <span>Change the replication factors</span>

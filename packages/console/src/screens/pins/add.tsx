@@ -21,10 +21,13 @@ import type { Upload } from '../../state/uploads.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 import { AddOptionFields, addParamsOf, NO_OPTIONS } from './add-options.tsx'
 
-/** Makes a field choose a directory. Preact has no type for it, as no standard has it; all browsers know it. */
+/**
+ * Makes a file input choose a directory. The attribute is nonstandard, so Preact has no type for it, but all browsers
+ * support it.
+ */
 const DIRECTORY = { webkitdirectory: true }
 
-/** Adds files and directories of the user, and pins content that is elsewhere. */
+/** Uploads files and directories, and pins content from the IPFS network. */
 export function AddScreen(): JSX.Element {
   const [options, setOptions] = useState(NO_OPTIONS)
   const params = addParamsOf(options)
@@ -150,7 +153,7 @@ function UploadState({ upload: { state, sent, size, cid, error } }: { upload: Up
   )
 }
 
-/** Replicas of an added pin, until all of them are there. */
+/** Shows the replicas of an added pin while they are being created. */
 function ReplicasOf({ cid }: { cid: CID }): JSX.Element {
   const { value } = useLoaded((signal) => client.value.status(cid, { signal }), [client.value, cidToText(cid)])
   return value === undefined ? <>Loading…</> : <Replicas info={value} />

@@ -4,7 +4,7 @@ import { utcTime } from '../../logic/aliases.ts'
 import type { NamedVersion } from '../../logic/aliases.ts'
 import { linkTo } from '../../state/route.ts'
 
-/** Names the aliases that have a pin as a version, and tells whether they serve it now. */
+/** Names the aliases that include a pin as a version, and shows whether they currently serve it. */
 export function AliasUses({ versions }: { versions: readonly NamedVersion[] }): JSX.Element {
   return (
     <>

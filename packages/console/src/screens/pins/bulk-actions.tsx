@@ -46,7 +46,7 @@ interface Outcome {
   readonly failures: readonly Rejection<Selected>[]
 }
 
-/** Pins that a confirmation lists by name. */
+/** The maximum number of pins that a confirmation lists by name. */
 const MAX_LISTED = 8
 
 /** Retries, edits or removes the selected pins. Pins that fail stay selected, and are listed with the reason. */

@@ -15,7 +15,7 @@ const FIELD_LABELS = {
   metadata: 'Metadata'
 }
 
-/** Changes the options of a pin. Changes that others make meanwhile are kept, and replaced only after a question. */
+/** Edits the options of a pin. Concurrent changes by others are kept, and are overwritten only after a confirmation. */
 export function ChangePin({ pin, onClose }: { pin: Pin; onClose: () => void }): JSX.Element {
   const [before, setBefore] = useState(() => formOfPin(pin))
   const save = async (form: FormData): Promise<void> => {

@@ -16,7 +16,7 @@ import type { Preview } from '../../state/preview.ts'
 import { route } from '../../state/route.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 
-/** Entries of a directory that are shown at first. The peer reads a block for each. */
+/** The number of directory entries that are shown initially. The peer reads one block for each entry. */
 const FIRST_ENTRIES = 200
 
 interface ContentProps {
@@ -24,13 +24,17 @@ interface ContentProps {
   readonly cid: string
   /** Name for a download of the root. */
   readonly name: string
-  /** False if no peer has the content, so that reading it would wait in vain. */
+  /** False if no peer stores the content, so that a read would hang. */
   readonly isStored: boolean
   /** Command that opens the content if it is encrypted. */
   readonly command: string
   /** Returns the link to this screen with another path. */
   readonly linkOf: (path: string) => string
-  /** Returns the buttons that change the open path. @default none */
+  /**
+   * Returns the buttons that change the open path.
+   *
+   * @default none
+   */
   readonly edits?: ((path: string, isDirectory: boolean) => ComponentChildren) | false
 }
 

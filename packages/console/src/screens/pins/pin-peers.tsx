@@ -53,7 +53,7 @@ export function PinPeers({ info: { peerMap, allocations, allocation } }: { info:
   )
 }
 
-/** Why the allocator chose a peer or not: a sentence, then the metrics in brackets. */
+/** Shows why the allocator chose or rejected a peer: a sentence, then the metrics in parentheses. */
 function Verdict({ text }: { text: string }): JSX.Element {
   const [, sentence = text, metrics = ''] = /^(.*?) (\(.*\))$/.exec(text) ?? []
   return (
@@ -66,7 +66,7 @@ function Verdict({ text }: { text: string }): JSX.Element {
   )
 }
 
-/** What the pin waits for on a peer, and its last error. */
+/** Shows why a pin is waiting on a peer, and its last error. */
 export function Reasons({ entry: { status, detail, error } }: { entry: PinInfoShort }): JSX.Element | null {
   if (EVIDENT.includes(status)) return null
   const lines = [detail?.reason ?? '', plainReason(error)]

@@ -19,9 +19,9 @@ import type { PinSelection } from './bulk-actions.tsx'
 
 interface PinTableProps {
   readonly pins: readonly GlobalPinInfo[]
-  /** Adds sizes, expiry and owners. They are empty for the pins that are not listed here. */
+  /** Adds columns for size, expiry and owners. Their cells are empty for pins that this list omits. */
   readonly sizes?: readonly SizedPin[] | undefined
-  /** The user whose pins these are. @default looked up for each pin */
+  /** The user who owns all of the pins. By default, the owners are looked up for each pin. */
   readonly owner?: string
   /** Adds a checkbox to each row. */
   readonly selection?: PinSelection | undefined
@@ -31,7 +31,7 @@ interface PinTableProps {
 export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps): JSX.Element {
   const names = usePeerNames()
   const requested = useRequestedPins(sizes === undefined ? pins : [])
-  // The pins of a user lack the mark.
+  // The pins that a user lists lack the `isRequested` flag.
   const versionsOf = useVersions(can('cluster:read') ? pins.filter(isRequested) : pins)
   const details = sizes ?? requested
   const hasOwners = owner !== '' || pins.some(isRequested) || details.some(({ owners }) => owners !== undefined)

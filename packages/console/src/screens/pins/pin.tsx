@@ -33,7 +33,7 @@ interface PinDetails {
   readonly pin: SizedPin | undefined
 }
 
-/** One pin: its content, where its replicas or shards are, and what can be changed. */
+/** The screen of one pin: its content, the placement of its replicas or shards, and its actions. */
 export function PinScreen(): JSX.Element {
   const cid = tryParseCid(route.value.item)
   if (cid === undefined) return <p class="failure">This is not a valid CID.</p>
@@ -42,7 +42,7 @@ export function PinScreen(): JSX.Element {
 
 function PinOf({ cid }: { cid: CID }): JSX.Element {
   const loaded = useLoaded((signal) => loadPin(cid, signal), [client.value])
-  // The pin as it was when the dialog was opened: what is typed must not be lost if another user unpins it.
+  // The dialog keeps the pin from when it was opened, so that the input survives if another user unpins it.
   const [dialog, setDialog] = useState<{ kind: 'change' | 'remove'; pin: SizedPin }>()
   const text = cidToText(cid)
   const { pin, info } = loaded.value ?? {}
@@ -137,6 +137,7 @@ async function loadPin(cid: CID, signal: AbortSignal): Promise<PinDetails> {
 
 function Facts({ pin, isCoded }: { pin: SizedPin; isCoded: boolean }): JSX.Element {
   const { timestamp, expireAt, metadata, replicationFactorMin: min, replicationFactorMax: max } = pin
+  const replicaRange = min === max ? formatCount(max) : `${min} to ${max}`
   return (
     <dl>
       <dt>Size</dt>
@@ -155,7 +156,7 @@ function Facts({ pin, isCoded }: { pin: SizedPin; isCoded: boolean }): JSX.Eleme
       <dd>{expireAt.isZero ? 'never' : formatTime(expireAt.toMilliseconds())}</dd>
       {!isCoded && [
         <dt key="dt">Desired replicas</dt>,
-        <dd key="dd">{max === -1 ? 'on every peer' : min === max ? formatCount(max) : `${min} to ${max}`}</dd>
+        <dd key="dd">{max === -1 ? 'on every peer' : replicaRange}</dd>
       ]}
       {Object.entries(clientMetadata(metadata) ?? {}).flatMap(([key, value]) => [
         <dt key={`key ${key}`}>

@@ -30,7 +30,9 @@ const STATE_FILTERS = {
   uncertain: 'Unknown'
 }
 
-/** Pins on a page: more than a screen shows, and few enough to be there at once. Only one page is in memory. */
+/**
+ * The number of pins on a page: more than a screen shows, and few enough to load quickly. Only one page is in memory.
+ */
 const PAGE_SIZE = 50
 
 const FILTERS = ['search', 'state', 'peer', 'owner', 'policy'] as const
@@ -56,7 +58,7 @@ export function PinsScreen(): JSX.Element {
     [client.value, place, actions],
     { isRenewed: !isFiltered }
   )
-  // Statuses have no sizes or owners. These load afterward, so that they do not delay a search.
+  // Statuses include no sizes or owners. A second request loads them afterward, so that they do not delay a search.
   const sizes = useLoaded(
     async (signal) => {
       const pins = loaded.value?.items ?? []
@@ -75,7 +77,7 @@ export function PinsScreen(): JSX.Element {
     { isRenewed: false }
   )
   const selection = useSelection(place)
-  // The rows of an owner are requests, but the actions of an operator change the pin that all owners share.
+  // The rows of an owner are pin requests, but the actions of an operator change the pin that all owners share.
   const canSelect = can('pins:write') && filters.owner === ''
   useEffect(() => scrollTo(0, 0), [cursor])
   return (
@@ -139,7 +141,10 @@ export function PinsScreen(): JSX.Element {
   )
 }
 
-/** A listing by status has entries only for the peers that failed, so the complete statuses are a second request. */
+/**
+ * Loads the failed pins. A listing by status includes only the peers that failed, so a second request loads the
+ * complete statuses.
+ */
 async function loadFailedPage(signal: AbortSignal): Promise<Page<GlobalPinInfo>> {
   const cids = (await loadFailures(signal, PAGE_SIZE)).map(({ cid }) => cid)
   return { items: cids.length === 0 ? [] : await take(client.value.statusOf(cids, { signal })) }
@@ -147,7 +152,7 @@ async function loadFailedPage(signal: AbortSignal): Promise<Page<GlobalPinInfo>>
 
 function SearchForm({ filters }: { filters: Filters }): JSX.Element {
   const field = useRef<HTMLInputElement>(null)
-  // Set as a property, so that the field keeps the focus when a search begins.
+  // The value is set as a property, so that the field keeps the focus when a search begins.
   useEffect(() => {
     if (field.current !== null) field.current.value = filters.search
   }, [filters.search])

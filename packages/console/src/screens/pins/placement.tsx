@@ -26,7 +26,7 @@ const SHARD_TONES: Readonly<Record<string, Tone>> = {
   lost: 'bad'
 }
 
-/** Shards that a peer's tile draws. Those with a problem come first. */
+/** The maximum number of shards on a peer's tile. Shards with a problem come first. */
 const MAX_SHARDS = 24
 
 /** The replicas of a pin on their peers, each with the reason if it is not stored yet. */
@@ -88,13 +88,10 @@ type Placed = {
 function shardsByPeer({ shards }: CodedStatusInfo): Map<PeerId, Placed[]> {
   const placed = shards.flatMap((shard) =>
     shard.holders.map((holder): Placed => {
-      const isIntact = holder.status === 'pinned' && holder.damaged === 0
+      if (holder.status === 'pinned' && holder.damaged === 0) return { shard, holder, tone: 'good' }
+      if (holder.status === 'down') return { shard, holder, tone: 'bad' }
       const tone = SHARD_TONES[shard.state] ?? 'unknown'
-      return {
-        shard,
-        holder,
-        tone: isIntact ? 'good' : holder.status === 'down' ? 'bad' : tone === 'good' ? 'unknown' : tone
-      }
+      return { shard, holder, tone: tone === 'good' ? 'unknown' : tone }
     })
   )
   return Map.groupBy(

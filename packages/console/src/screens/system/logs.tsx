@@ -13,16 +13,16 @@ import { can, client } from '../../state/api.ts'
 import { useLoaded } from '../../state/use-loaded.ts'
 import { LogLevels } from './log-levels.tsx'
 
-/** Lines that are kept, the newest. */
+/** The number of most recent lines that are kept. */
 const MAX_LINES = 1000
 
 /** Milliseconds for which new lines are collected before they are shown. */
 const PACE = 250
 
-/** Levels that stand out. */
+/** The colors of the highlighted log levels. */
 const TONES: Readonly<Record<string, Tone>> = { warn: 'warn', error: 'bad' }
 
-/** Component that logs each request. Shown only if it is searched for. */
+/** The component that logs each request. Its lines are shown only if the user searches for it. */
 const ACCESS_LOG = 'restapilog'
 
 /** The log of the peer that serves this page, as it is written. */
@@ -56,7 +56,7 @@ export function PeerLog({ peer }: { peer: PeerId }): JSX.Element {
   )
 }
 
-/** @param lines - the newest first */
+/** @param lines - the log lines, the newest first */
 function LogTable({ lines }: { lines: readonly LogLine[] }): JSX.Element {
   const [search, setSearch] = useState('')
   const words = search.toLowerCase()
@@ -110,7 +110,7 @@ function Level({ level }: { level: string }): JSX.Element {
 }
 
 interface Log {
-  /** The newest first. */
+  /** The log lines, the newest first. */
   readonly lines: readonly LogLine[]
   readonly error?: unknown
 }

@@ -3,7 +3,7 @@ import type { AuditLog } from './index.ts'
 
 const REFUSALS = [401, 403, 429]
 
-/** Counts the refusals among the audit events, even if there is no audit log to pass them on to. */
+/** Counts the audit events that are refusals, even if there is no audit log to forward them to. */
 export function countRefusals(metrics: Metrics, audit: AuditLog | undefined): AuditLog {
   const refusals = metrics.registerCounterGroup('ipfscluster_access_refusals_total')
   return (event, caller) => {

@@ -13,7 +13,7 @@ export interface Admission {
 /** Admits and audits the changes of one caller. */
 export interface Gate {
   readonly caller: Caller
-  /** Admits a change. Audits only a refusal. */
+  /** Checks that a change is allowed. Writes to the audit log only if the change is refused. */
   readonly admit: (change: Change, options?: AbortOptions) => Promise<void>
   /** Runs an action once its change is admitted, and audits the outcome. `targetOf` finds the target in the result. */
   readonly call: <T>(
@@ -53,7 +53,8 @@ export function gateFor({ checks, audit: log }: Admission, caller: Caller): Gate
     )
   const admit: Gate['admit'] = async (change, { signal } = {}) => {
     try {
-      // An upload that omits blocks reveals whether the cluster has them. To an alias, `ReusableBlocks` limits that.
+      // An upload that omits blocks reveals whether the cluster stores them. For an upload to an alias,
+      // `ReusableBlocks` limits this leak.
       const isIncremental =
         change.kind === 'add' && change.params.format === 'blocks' && change.params.alias === undefined
       const refusal =
@@ -105,7 +106,7 @@ export function gateFor({ checks, audit: log }: Admission, caller: Caller): Gate
 }
 
 function permissionFor(change: Change, { token }: Caller): Permission {
-  // Such a pin only completes another action.
+  // The pin of an alias version or of an upload only completes that action, and needs the same permission.
   if (change.kind === 'pin' && change.alias !== undefined) return ACTIONS['set-alias']
   if (change.kind === 'pin' && change.isAdded === true) return ACTIONS.add
   // Every token can log out.

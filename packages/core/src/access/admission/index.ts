@@ -22,13 +22,16 @@ import type { CID } from 'multiformats/cid'
 
 /** The origin of a request. */
 export interface Caller {
-  /** API that received the request: `restapi`, `pinsvcapi` or `ipfsproxy`. `library` for calls of the embedding program. */
+  /**
+   * The API that received the request: `restapi`, `pinsvcapi` or `ipfsproxy`. `library` for calls of the embedding
+   * program.
+   */
   readonly api: string
   /** Name of the authenticated user. Undefined if the API has no credentials of its own. */
   readonly user?: string | undefined
   /** With the role `user`, the caller works on their own pin requests instead of the pinset. @default 'admin' */
   readonly role?: Role
-  /** Undefined for an administrator from service.json. */
+  /** The token that the caller presented. Undefined for an administrator from service.json. */
   readonly token?: TokenInfo
   /** Expiry of the credentials in Unix milliseconds. @default never */
   readonly expiresAt?: number
@@ -39,8 +42,8 @@ export interface Caller {
 /** A change that a caller requests. Paths are already resolved. An undefined `cid` stands for all pins. */
 export type Change =
   /**
-   * Creates or replaces a pin. `options` include those that it inherits from another pin. `alias` is set for a version of
-   * an alias, and `isAdded` for a root that a user has just uploaded through the IPFS proxy.
+   * Creates or replaces a pin. `options` include the options that the pin inherits from another pin. `alias` is set for
+   * a version of an alias, and `isAdded` for a root that a user has just uploaded through the IPFS proxy.
    */
   | {
       readonly kind: 'pin'
@@ -53,9 +56,9 @@ export type Change =
   | { readonly kind: 'change-pin'; readonly cid: CID; readonly changes: PinChanges }
   | { readonly kind: 'unpin' | 'restore'; readonly cid: CID }
   | { readonly kind: 'deny' | 'remove-denial'; readonly cid: CID }
-  /** `cid` is a pin that links the lost blocks. A dry run is no change. */
+  /** `cid` is a pin that links the lost blocks. A dry run does not count as a change. */
   | { readonly kind: 'accept-loss'; readonly cid: CID }
-  /** Admitted before the upload, so the CID is not known yet. */
+  /** An add is admitted before the upload, so its CID is not known yet. */
   | { readonly kind: 'add'; readonly params: AddParams }
   | { readonly kind: 'convert'; readonly cid: CID; readonly redundancy: Redundancy }
   | {
@@ -79,10 +82,10 @@ export type Change =
   | { readonly kind: 'add-user' | 'change-user'; readonly user: string; readonly settings: UserSettings }
   | { readonly kind: 'remove-user' | 'set-public-keys' | 'create-token' | 'create-session'; readonly user: string }
   | { readonly kind: 'revoke-user-tokens'; readonly user: string }
-  /** `token` is the ID. */
+  /** `token` is the ID of the token. */
   | { readonly kind: 'revoke-token'; readonly token: string }
   | { readonly kind: 'add-webhook' | 'invite-peer' | 'upgrade-cluster' }
-  /** `webhook` is the ID or the name. */
+  /** `webhook` is the ID or the name of the webhook. */
   | { readonly kind: 'remove-webhook' | 'test-webhook'; readonly webhook: string }
   | { readonly kind: 'restore-backup' }
   /** `alias` is the full name. The content of a new version is admitted separately, as a `pin` or an `add`. */
@@ -90,13 +93,13 @@ export type Change =
       readonly kind: 'set-alias' | 'edit-alias' | 'roll-back-alias' | 'change-alias' | 'remove-alias'
       readonly alias: string
     }
-  /** Concerns the IPNS name of an alias. Never has the key. */
+  /** Concerns the IPNS name of an alias. The change never includes the IPNS key. */
   | { readonly kind: 'publish-alias' | 'unpublish-alias' | 'export-ipns-key'; readonly alias: string }
   /** `alias` has the form `NAME@VERSION`. */
   | { readonly kind: 'remove-version'; readonly alias: string }
   /** `member` is the user who gains or loses access. */
   | { readonly kind: 'share-alias' | 'unshare-alias'; readonly alias: string; readonly member: string }
-  /** `policy` is the name. */
+  /** `policy` is the name of the policy. */
   | { readonly kind: 'set-policy' | 'remove-policy' | 'set-default-policy'; readonly policy: string }
 
 /** The outcome of a change, or a refused request. */

@@ -19,12 +19,15 @@ import type { DenialsInit } from './interface.ts'
 import { Mirror } from './mirror.ts'
 
 const MAX_REASON_LENGTH = 1024
-/** IPFS nodes accept no longer digest. */
+/** The longest digest that IPFS nodes accept. */
 const MAX_DIGEST_BYTES = 128
 
-/** Checks content against the denylists, and changes the replicated one. Its entries are read from disk for each check. */
+/**
+ * Checks content against the denylists, and edits the replicated denylist, whose entries are read from disk for each
+ * check.
+ */
 export class Denials implements Startable {
-  /** Checks that have failed since the start. */
+  /** The number of checks that have refused content since the start. */
   refusals = 0
   readonly #records: Records
   readonly #files: DenylistFiles
@@ -46,7 +49,7 @@ export class Denials implements Startable {
     return this.#files.size
   }
 
-  /** True if some rules are not in force. The log has the cause. */
+  /** True if some rules are not in force. The cause is logged. */
   get hasProblem(): boolean {
     return this.#files.problems.length > 0 || this.#mirror?.isFailing === true
   }
@@ -59,7 +62,10 @@ export class Denials implements Startable {
     await Promise.all([this.#files.stop(), this.#mirror?.stop()])
   }
 
-  /** Rejects with `ERR_DENIED` if a block is denied. Returns undefined if no list has an entry, which spares adds a promise. */
+  /**
+   * Rejects with `ERR_DENIED` if a block is denied. Returns undefined if all lists are empty, so that an add does not
+   * allocate a promise for each block.
+   */
   check(cid: CID): Promise<void> | undefined {
     return this.#records.hasDenials || this.#files.size > 0 ? this.#check(cid) : undefined
   }
@@ -112,7 +118,7 @@ export class Denials implements Startable {
     const id = blockId(cid)
     const existing = (await this.#records.get(DENIALS, id)) ?? { cid, reason: '', created: Time.now() }
     const denial = { ...existing, reason: reason ?? existing.reason }
-    // Written even if it is unchanged, so that it wins over a concurrent removal.
+    // The record is written even if it is unchanged, so that it wins over a concurrent removal.
     await this.#records.change([DENIALS.put(id, denial)])
     await this.#mirror?.flush()
     return denial
@@ -158,7 +164,7 @@ export class Denials implements Startable {
   }
 }
 
-/** The CIDs under which the pinset can have the block of a CID: both versions, and the common codecs. */
+/** Returns the CIDs under which the pinset can list the same block: both CID versions, and the common codecs. */
 export function spellingsOf({ code, multihash }: CID): CID[] {
   const cids: CID[] = [...new Set([code, ...COMMON_CODECS])].map((codec) => CID.createV1(codec, multihash))
   return multihash.code === sha256.code && multihash.size === 32 ? [CID.create(0, DAG_PB, multihash), ...cids] : cids

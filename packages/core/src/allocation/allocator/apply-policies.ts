@@ -58,7 +58,7 @@ class PolicyAllocation {
     const deficit = (...more: PeerId[]): number =>
       spreadDeficit(this.#policy, this.#peers, [...staying, ...ranked, ...more])
     if (deficit() === 0) return ranked
-    // The allocator has no notion of spread, so it is asked for the best peer with another value, one at a time.
+    // The allocator ignores the spread, so each round asks it for the best peer with a new tag value.
     while (deficit() > 0) {
       const redundant = this.#peers.keys().filter((peer) => deficit(peer) === deficit())
       const peer = await this.#allocateOne(request, redundant)
@@ -92,7 +92,7 @@ class PolicyAllocation {
     return { ...explanation, ...result, peers }
   }
 
-  /** Shows the tag that the policy spreads over instead of those of the allocator, which only break ties. */
+  /** Shows the tag that the policy spreads over instead of the allocator's tags, which only break ties. */
   #withSpreadTag({ peer, values }: PeerVerdict): PeerVerdict['values'] {
     const tag = this.#policy.spread?.tag
     if (tag === undefined) return values
@@ -101,7 +101,7 @@ class PolicyAllocation {
     return { ...(value !== undefined && { [`tag:${tag}`]: value }), ...Object.fromEntries(others) }
   }
 
-  /** Prefers a current peer of the pin, which needs no more disk space. */
+  /** Allocates one more peer, excluding `others`. Prefers a current peer of the pin, which needs no more disk space. */
   async #allocateOne(
     { pin, existing, ...request }: AllocationRequest,
     others: Iterable<PeerId>
@@ -120,7 +120,10 @@ class PolicyAllocation {
     return peer
   }
 
-  /** Checks the result, because the allocator can wait for metrics, and then choose a peer that was unknown before. */
+  /**
+   * Allocates among the eligible peers. Checks the result, because the allocator can wait for metrics, and then choose
+   * a peer that was unknown before.
+   */
   async #allocateEligible(request: AllocationRequest): Promise<PeerId[]> {
     const restricted = this.#restricted(request)
     const allocated = await this.#allocator.allocate(restricted, this.#options)
@@ -136,7 +139,10 @@ class PolicyAllocation {
     return this.#allocateEligible({ ...request, exclude: [...exclude, ...ineligible] })
   }
 
-  /** An allocator can keep excluded peers among the current allocations, so ineligible ones are removed from those too. */
+  /**
+   * Excludes the ineligible peers from a request. Also removes them from the current allocations, where an allocator
+   * could keep them.
+   */
   #restricted({ existing, exclude = [], ...request }: AllocationRequest): AllocationRequest {
     const allocations = (existing?.allocations ?? []).filter((peer) => this.#isEligible(peer))
     return {

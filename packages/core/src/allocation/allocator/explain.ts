@@ -5,43 +5,46 @@ import { shortageText } from './place.ts'
 
 /** Reason why a peer cannot be allocated a pin. */
 export type Obstacle =
-  /** The request excludes it; `because` is the reason, if known. */
+  /** The request excludes the peer; `because` is the reason, if known. */
   | { reason: 'excluded'; because?: string }
-  /** `pin_only_on_trusted_peers` or `pin_only_on_untrusted_peers` excludes it. */
+  /** `pin_only_on_trusted_peers` or `pin_only_on_untrusted_peers` excludes the peer. */
   | { reason: 'untrusted' | 'trusted' }
-  /** It has not published the metric, or the latest one has expired or is invalid. */
+  /** The peer has not published the metric, or the latest one has expired or is invalid. */
   | { reason: 'metric-missing' | 'metric-expired' | 'metric-invalid'; metric: string }
   /** `allocate_by` contains the metric twice, which excludes every peer. */
   | { reason: 'metric-named-twice'; metric: string }
 
 /** Position of a peer that can be allocated a pin. */
 export type Candidacy =
-  /** The pin is already allocated to it. */
+  /** The pin is already allocated to the peer. */
   | { reason: 'current' }
-  /** It was ranked at `rank` (from 1) of `of`: among the peers that the user prefers, or among the others. */
+  /**
+   * The peer ranks at position `rank` (from 1) of `of`, either among the peers that the user prefers or among the
+   * others.
+   */
   | { reason: 'preferred' | 'candidate'; rank: number; of: number }
   /** No other peers are needed. */
   | { reason: 'not-needed' }
-  /** The spread of a policy overrides its rank. */
+  /** The spread of a policy overrides the rank of the peer. */
   | { reason: 'spread' }
 
 /** Decision about one peer, with its reason. */
 export type PeerVerdict = (Obstacle | Candidacy) & {
   peer: PeerId
   /**
-   * True if the pin is allocated to it. Current allocations may include peers that cannot be allocated new pins, as
-   * long as there are enough others.
+   * True if the pin is allocated to the peer. Current allocations may include peers that cannot be allocated new pins,
+   * as long as there are enough others.
    */
   chosen: boolean
-  /** Set for an allocated peer if no peer was chosen, because there are too few. */
+  /** True for a currently allocated peer if the allocation failed for lack of peers. */
   hasFailed?: boolean
-  /** Its valid metrics by name. */
+  /** The values of the peer's valid metrics, by name. */
   values: Readonly<Record<string, string>>
 }
 
 /** Decision of an allocator, with its reasons. */
 export interface AllocationExplanation {
-  /** Empty if there are not enough peers. */
+  /** The chosen peers. Empty if there are not enough peers. */
   allocations: PeerId[]
   outcome: Placement['outcome']
   /** Error of the pin if there are not enough peers. */
@@ -55,11 +58,11 @@ export interface AllocationExplanation {
 export interface ExplainedPeer {
   peer: PeerId
   values: Readonly<Record<string, string>>
-  /** Absent if it can be allocated pins. */
+  /** The reason why the peer cannot be allocated pins. Absent if it can. */
   obstacle?: Obstacle
 }
 
-/** Explains a placement. */
+/** Returns the verdict on each peer in a placement. */
 export function explainPlacement(
   placement: Placement,
   peers: readonly ExplainedPeer[],
@@ -91,7 +94,7 @@ export function verdictText(verdict: PeerVerdict): string {
 /**
  * Formats the reason of a verdict: `ranked 1 of 4 (tag:group=eu, freespace=1000)`.
  *
- * @param isHolder - true if the peer is known to have the content, not only to be allocated it
+ * @param isHolder - true if the peer is known to store the content, and is not merely allocated the pin
  */
 export function verdictReason(verdict: PeerVerdict, isHolder: boolean = false): string {
   const values = Object.entries(verdict.values).map(([name, value]) => `${name}=${value}`)
@@ -153,6 +156,7 @@ function likelyCause(metric: string): string {
 
 /** @param places - position of each peer, from 1; the others are last */
 function compareVerdicts(a: PeerVerdict, b: PeerVerdict, places: ReadonlyMap<PeerId, number>): number {
-  const [left = Infinity, right = Infinity] = [places.get(a.peer), places.get(b.peer)]
+  const left = places.get(a.peer) ?? Infinity
+  const right = places.get(b.peer) ?? Infinity
   return left === right ? comparePeerIds(a.peer, b.peer) : left - right
 }

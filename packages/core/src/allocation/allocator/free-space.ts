@@ -1,10 +1,13 @@
 import type { Metric, PeerId } from '@ipfs-cluster/api'
 import type { AllocatorComponents } from './interface.ts'
 
-/** Milliseconds for which a replica stays reserved. Between the two, its peer must report it as missing. */
+/**
+ * Milliseconds for which a replica stays reserved. After `min`, it stays reserved only while its peer reports it as
+ * missing.
+ */
 const REPLICA_TTL = { min: 30_000, max: 3_600_000 }
 
-/** Replicas of one peer that can outlast a metric. */
+/** The maximum number of reservations per peer that can outlast a `freespace` metric. */
 const MAX_REPLICAS = 10_000
 
 /** Bytes that are on their way to a peer. */
@@ -23,9 +26,9 @@ export interface Claim {
 
 /** The disk space of a peer in bytes. */
 export interface PeerSpace {
-  /** Free space less firm reservations. */
+  /** Free space minus firm reservations. */
   readonly available: number
-  /** All reservations. */
+  /** The sum of firm and estimated reservations. */
   readonly reserved: number
 }
 
@@ -42,7 +45,10 @@ interface Account {
   replicas: { key: string; bytes: number; at: number }[]
 }
 
-/** Corrects the `freespace` metrics by what this peer has allocated or sent since. Other peers do not see these bytes. */
+/**
+ * Corrects the `freespace` metrics by the bytes that this peer has allocated or sent since. Other peers do not see
+ * these bytes.
+ */
 export class FreeSpace {
   readonly #components: FreeSpaceComponents
   readonly #claims = new Set<Claim>()
@@ -52,7 +58,7 @@ export class FreeSpace {
     this.#components = components
   }
 
-  /** The peers that have a valid `freespace` metric. */
+  /** Returns the disk space of each peer with a valid `freespace` metric. */
   peers(): Map<PeerId, PeerSpace> {
     const claims = Array.from(this.#claims, (claim) => ({ peers: claim.peers, ...claim.remaining() }))
     return new Map(
@@ -68,7 +74,7 @@ export class FreeSpace {
   /**
    * Reserves bytes until the next metric of each peer.
    *
-   * @param key - a pin that the peers have to fetch. Its firm bytes stay reserved while they do
+   * @param key - the key of a pin that the peers must fetch. Its firm bytes stay reserved while they fetch it
    */
   reserve(peers: readonly PeerId[], { firm = 0, estimated = 0 }: Partial<Reserved>, key?: string): void {
     const accounts = this.#update()

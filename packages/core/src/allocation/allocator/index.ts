@@ -2,7 +2,7 @@
  * @packageDocumentation
  *
  * Allocates pins to peers. A peer can be allocated pins if it has published every metric of `allocateBy`, and none of
- * them has expired. These peers are ranked by their metrics. The rules are those of the Go release v1.1.6.
+ * them has expired. These peers are ranked by their metrics. The rules match the Go release v1.1.6.
  *
  * @example
  * const allocator = metricsAllocator({ allocateBy: ['tag:group', 'freespace'] })({ metrics })

@@ -10,7 +10,7 @@ export interface AllocationRequest {
   /** Peers that the pin must not be allocated to. */
   exclude?: readonly PeerId[]
   /**
-   * Set if the result adds to other peers of the pin, as in a repair. Those count toward the spread of its policy. If no
+   * The peers that keep the pin besides the result, as in a repair. They count toward the spread of its policy. If no
    * peer completes the spread, the allocation still succeeds, because a replica matters more.
    */
   staying?: readonly PeerId[]
@@ -47,11 +47,11 @@ export interface Allocator {
   explain?(request: AllocationRequest, options?: AbortOptions): Promise<AllocationExplanation>
 }
 
-/** Settings as in the section `allocator.balanced`, and those of `cluster` that restrict allocations. */
+/** The settings of the section `allocator.balanced`, and the settings of `cluster` that restrict allocations. */
 export interface AllocatorInit {
   /**
-   * Metrics that a peer needs for allocations. Peers are ranked by the first one, then by the others. Must not be
-   * empty.
+   * The metrics that a peer must publish to be allocated pins. Peers are ranked by the first one, then by the others.
+   * Must not be empty.
    *
    * @default ['tag:group', 'freespace']
    */

@@ -73,7 +73,8 @@ export class MetricsAllocator implements Allocator {
   }
 
   /**
-   * Logs the reasons, which the error refers to. Limited in rate, since thousands of pins may fail for the same reason.
+   * Logs the reasons for a shortage, which the error message refers to. Rate-limited, since thousands of pins may fail
+   * for the same reason.
    */
   #logShortage(placement: Placement, request: AllocationRequest): void {
     const now = performance.now()

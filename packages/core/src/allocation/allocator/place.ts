@@ -8,7 +8,7 @@ export interface PlacementInput {
   replicationFactorMax: number
   /** Current allocations of the CID, in their order. */
   stored: readonly PeerId[]
-  /** Peers that the user prefers, in any order. Unavailable ones are ignored. */
+  /** Peers that the user prefers, in any order. Unavailable peers are ignored. */
   preferred: readonly PeerId[]
   /** Peers that can be allocated the pin, in any order. */
   able: readonly MeasuredPeer[]
@@ -73,7 +73,7 @@ export function isShortage(err: unknown): err is ClusterError {
   return err instanceof ClusterError && (err.code === 'ERR_NOT_ENOUGH_PEERS' || err.code === 'ERR_POLICY_UNSATISFIED')
 }
 
-/** @returns an empty list if there are not enough peers */
+/** @returns the peers, or an empty list if there are not enough peers */
 export function orNone<T>(peers: Promise<T[]>): Promise<T[]> {
   return peers.catch((err: unknown) => {
     if (isShortage(err)) return []

@@ -34,7 +34,7 @@ export interface PluginAllocatorInit extends AllocatorInit {
  * Replaces the default allocator by a plugin. Its results are validated, so a pin gets either valid allocations or an
  * error that names the plugin.
  *
- * @throws ClusterError `ERR_PLUGIN` if it does not create an allocator
+ * @throws ClusterError `ERR_PLUGIN` if the plugin does not create an allocator
  */
 export function pluginAllocator(init: PluginAllocatorInit): (components: AllocatorComponents) => Allocator {
   return (components) => {
@@ -69,7 +69,7 @@ class PluginAllocator implements Allocator {
       })
     } catch (err) {
       options.signal?.throwIfAborted()
-      // A lack of peers is no failure of the plugin.
+      // A lack of peers is not a failure of the plugin.
       throw isShortage(err) ? err : pluginError(plugin, err)
     }
   }

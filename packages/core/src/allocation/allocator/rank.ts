@@ -73,15 +73,16 @@ function byPeerId(a: MeasuredPeer, b: MeasuredPeer): number {
   return comparePeerIds(a.peer, b.peer)
 }
 
-/** Only partitions with a single peer can be equal up to here. */
+/** Breaks a tie by peer ID. Only partitions with a single peer can tie on weights and value. */
 function compareFirst([a]: readonly MeasuredPeer[], [b]: readonly MeasuredPeer[]): number {
   return a === undefined || b === undefined ? 0 : byPeerId(a, b)
 }
 
-/** Interleaves lists. */
+/** Merges lists round-robin. */
 function interleave<T>(lists: readonly (readonly T[])[]): T[] {
   const all: T[] = []
-  for (let round = 0, open = lists; open.length > 0; round++) {
+  let open = lists
+  for (let round = 0; open.length > 0; round++) {
     open = open.filter((list) => list.length > round)
     for (const list of open) all.push(...list.slice(round, round + 1))
   }

@@ -9,7 +9,10 @@ export interface SkipRule {
   peers(pin: Pin): readonly PeerId[]
   /** Explains the exclusion of one peer, as the end of a sentence that begins with "it is". */
   readonly because: string
-  /** Introduces the names of the peers in an error. Absent: they are chosen after all if the pin needs them. */
+  /**
+   * Introduces the names of the skipped peers in an error. If absent, the rule is only a preference: the peers are
+   * chosen if the pin needs them.
+   */
   readonly heading?: string
 }
 

@@ -12,7 +12,7 @@ import type { PinSizes } from './pin-sizes.ts'
 import { isShortage } from './place.ts'
 import { withExclusionReason, wrapAllocator } from './wrap.ts'
 
-/** Peers that an error names. */
+/** The maximum number of peers that an error names. */
 const MAX_NAMED_PEERS = 5
 
 export interface SpaceGuardComponents extends FreeSpaceComponents {
@@ -31,7 +31,7 @@ export class SpaceGuard {
   readonly #components: SpaceGuardComponents
   readonly #reserves: boolean
   readonly #inOrder = pLimit(1)
-  /** False until an allocation uses reservations, which spares all other clusters a size lookup for each pin. */
+  /** False until an allocation uses reservations. Clusters that never use them skip the size lookup for each pin. */
   #isActive: boolean
 
   /** @param reserves - `allocator.balanced.reserve` */
@@ -42,7 +42,10 @@ export class SpaceGuard {
     this.#isActive = reserves
   }
 
-  /** Makes an allocator respect sizes and reservations. The result reserves nothing, so callers can probe with it. */
+  /**
+   * Makes an allocator respect sizes and reservations. The returned allocator reserves nothing, so callers can probe
+   * with it.
+   */
   wrap(allocator: Allocator): Allocator {
     return wrapAllocator(allocator, {
       allocate: async (original, options) => {
@@ -98,7 +101,10 @@ export class SpaceGuard {
     if (this.#isActive) this.free.reserve(peers, await this.#bytesOf(pin, options), pinKey(pin.cid))
   }
 
-  /** Bytes that each peer can still take. Omits peers whose space is unknown, or without `reserve`, not enforced. */
+  /**
+   * Returns the bytes that each peer can still store. Omits peers whose free space is unknown. Without `reserve`, also
+   * omits peers that are not full and do not enforce their limit.
+   */
   available(reserve: boolean = this.#reserves): Map<PeerId, number> {
     const { limitedPeers, fullPeers } = this.#components
     const limited = reserve ? undefined : new Set(limitedPeers())
@@ -114,7 +120,10 @@ export class SpaceGuard {
     return `Available: ${list}. Run "ipfs-cluster-ctl ipfs gc", raise the storage limits, or add a peer.`
   }
 
-  /** Keeps the pins of a burst from all choosing before the first has reserved. A slow plugin delays the next for one turn. */
+  /**
+   * Serializes allocations, so that each pin of a burst reserves its space before the next one chooses. A slow plugin
+   * delays the next allocation by only one turn of the event loop.
+   */
   async #alone<T>(task: () => Promise<T>): Promise<T> {
     const { result } = await this.#inOrder(async () => {
       const running = task()

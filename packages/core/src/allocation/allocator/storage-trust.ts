@@ -5,7 +5,7 @@ import type { ControlledPin, PeerId, Pin } from '@ipfs-cluster/api'
  * Returns true if the claim of a peer to hold content counts as a replica
  * (docs/concepts/security.md#replicas-on-untrusted-peers).
  *
- * @param pin - absent: content that is about to be added
+ * @param pin - absent for content that is about to be added
  */
 export type StorageTrust = (peer: PeerId, pin?: ControlledPin) => boolean
 

@@ -3,7 +3,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { Obstacle } from './explain.ts'
 import type { AllocatorComponents, AllocatorInit } from './interface.ts'
 
-/** Returns the reason why a peer must not be allocated pins because of its trust; undefined if it may. */
+/** Returns the reason why a peer must not be allocated pins because of its trust; undefined if it is eligible. */
 export type TrustPolicy = (peer: PeerId) => Obstacle | undefined
 
 /**

@@ -7,7 +7,7 @@ export type Explain = NonNullable<Allocator['explain']>
 
 interface Wrapper {
   allocate: Allocator['allocate']
-  /** @default returns the explanation of the inner allocator */
+  /** Wraps the `explain` of the inner allocator. @default the inner explanation, unchanged */
   explain?: (inner: Explain, request: AllocationRequest, options?: AbortOptions) => Promise<AllocationExplanation>
 }
 

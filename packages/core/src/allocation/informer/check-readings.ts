@@ -2,7 +2,7 @@ import { MAX_NAME_LENGTH, MAX_READINGS, MAX_VALUE_LENGTH } from './defaults.ts'
 import { isInt64 } from './int64.ts'
 import type { Reading } from './interface.ts'
 
-/** Valid readings, and the faults of the others. */
+/** The valid readings, and the faults of the invalid ones. */
 export interface CheckedReadings {
   readings: Reading[]
   faults: string[]
@@ -11,7 +11,7 @@ export interface CheckedReadings {
 /**
  * Validates the readings of a plugin.
  *
- * @throws TypeError if they are not a list of at most 64
+ * @throws TypeError if `answer` is not a list of at most 64 readings
  */
 export function checkReadings(answer: unknown): CheckedReadings {
   if (!Array.isArray(answer)) throw new TypeError('its readings are not a list')
@@ -26,7 +26,7 @@ export function checkReadings(answer: unknown): CheckedReadings {
   return checked
 }
 
-/** The reading, or its fault. */
+/** Returns the reading, or a description of its fault. */
 function readingOf(value: unknown): Reading | string {
   if (typeof value !== 'object' || value === null) return 'a reading is not an object'
   const { name, value: text, weight: given = 0n, partitionable = false } = value as Record<string, unknown>
@@ -41,7 +41,7 @@ function readingOf(value: unknown): Reading | string {
   return { name, value: text, weight, partitionable }
 }
 
-/** Accepts numbers as well as bigints, if they are exact. */
+/** Converts a bigint or a safe integer to a weight. Returns undefined for other values, and outside the int64 range. */
 function weightOf(given: unknown): bigint | undefined {
   const weight = typeof given === 'number' && Number.isSafeInteger(given) ? BigInt(given) : given
   return typeof weight === 'bigint' && isInt64(weight) ? weight : undefined

@@ -9,5 +9,5 @@ export const MAX_READINGS = 64
 export const MAX_NAME_LENGTH = 256
 export const MAX_VALUE_LENGTH = 16 * 1024
 
-/** One of this many invalid readings is logged. */
+/** Only one in this many consecutive results with invalid readings is logged. */
 export const LOG_EVERY = 10

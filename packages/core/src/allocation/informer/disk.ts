@@ -8,7 +8,7 @@ import type { Informer, Reading } from './interface.ts'
 /** The value with which Kubo reports that there is no limit. */
 const NO_LIMIT = 2n ** 64n - 1n
 
-/** Weight of unlimited space: more than any disk has, and the sum of a thousand still fits. */
+/** Weight of unlimited space. It exceeds any disk, yet the sum of a thousand such weights fits an int64. */
 const UNLIMITED_WEIGHT = 2n ** 53n
 
 /** Settings of the disk informer: section `informer.disk` of service.json. */
@@ -20,7 +20,7 @@ export interface DiskInformerInit {
    */
   metricTtl?: number
   /**
-   * Reports free or used space.
+   * Selects whether the informer reports free or used space.
    *
    * @default 'freespace'
    */
@@ -29,7 +29,7 @@ export interface DiskInformerInit {
 
 export interface DiskInformerComponents {
   ipfs: { repoStat(options?: AbortOptions): Promise<IpfsRepoStat> }
-  /** Set on a volunteer. Its budget caps the free space, so that a large disk does not attract allocations. */
+  /** The share of a volunteer. Its budget caps the free space, so that a large disk does not attract allocations. */
   share?: { readonly allocatable: number } | undefined
 }
 

@@ -2,7 +2,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { DEFAULT_NUMPIN_TTL } from './defaults.ts'
 import type { Informer } from './interface.ts'
 
-/** Settings of the pin informer: section `informer.numpin` of service.json, which `init` does not write. */
+/** Settings of the pin count informer: section `informer.numpin` of service.json, which `init` does not write. */
 export interface NumpinInformerInit {
   /**
    * Milliseconds for which a reading is valid. The node lists its pins twice in that time.

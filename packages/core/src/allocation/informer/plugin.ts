@@ -17,7 +17,7 @@ export interface PluginInformerInit {
   /** Factory exported by the module. */
   make: (components: PluginInformerComponents) => unknown
   /**
-   * Milliseconds for one reading.
+   * Timeout for one reading in milliseconds.
    *
    * @default 5000
    */
@@ -76,7 +76,11 @@ class PluginInformer implements Informer {
   #logFaults(faults: readonly string[]): void {
     if (faults.length === 0) {
       this.#faultyCount = 0
-    } else if (this.#faultyCount++ % LOG_EVERY === 0) {
+      return
+    }
+    const isDue = this.#faultyCount % LOG_EVERY === 0
+    this.#faultyCount++
+    if (isDue) {
       this.#log.warn(`dropped invalid readings: ${pluginError(this.#init.plugin, faults.join('; ')).message}`)
     }
   }

@@ -9,7 +9,7 @@ export interface TagsInformerInit {
    * @default 30_000
    */
   metricTtl?: number
-  /** Names and values, for example region or rack. */
+  /** Tag values by name, for example `region` or `rack`. */
   tags?: Readonly<Record<string, string>> | null
 }
 

@@ -3,7 +3,7 @@ export const DEFAULT_PING_INTERVAL = 15_000
 export const DEFAULT_CHECK_INTERVAL = 15_000
 
 /**
- * Milliseconds for which a ping says that its peer is alive: one may get lost, as in the Go release.
+ * Returns the milliseconds for which a ping is valid. The time allows for one lost ping, as in the Go release.
  *
  * @param interval - milliseconds between pings
  */
@@ -14,28 +14,37 @@ export function pingTtl(interval = DEFAULT_PING_INTERVAL): number {
 /** Milliseconds by which the metrics of another peer may live longer than ours, because it has other settings. */
 export const TTL_TOLERANCE = 10 * 60_000
 
-/** The same for a trusted peer, whose pins would be reallocated if it seemed to be down between two metrics. */
+/**
+ * The equivalent of {@link TTL_TOLERANCE} for a trusted peer, whose pins would be reallocated if it seemed to be down
+ * between two metrics.
+ */
 export const MAX_TRUSTED_TTL = 24 * 60 * 60_000
 
-/** Number of alerts after which the oldest are dropped. Those about untrusted peers go first. */
+/** The maximum number of stored alerts. The oldest are dropped, starting with alerts about untrusted peers. */
 export const MAX_ALERTS = 1000
 
-/** Milliseconds from a new peer to the republication of our metrics, which serves all peers that join meanwhile. */
+/**
+ * Milliseconds between the arrival of a new peer and the republication of our metrics. One republication serves all
+ * peers that join meanwhile.
+ */
 export const REPUBLISH_DELAY = 200
 
 /**
- * Minimum milliseconds between republications, per member and at most, so that the traffic in a cluster does not grow
- * with its size.
+ * The minimum interval between republications in milliseconds: per member, and its cap. The interval grows with the
+ * cluster, so that the traffic does not.
  */
 export const REPUBLISH_INTERVAL_PER_MEMBER = 100
 export const MAX_REPUBLISH_INTERVAL = 5000
 
-/** Log lines a minute about alerts: a large cluster that falls apart causes some hundred, a hostile peer any number. */
+/**
+ * The maximum number of log lines about alerts per minute. A large cluster that falls apart causes several hundred, and
+ * a hostile peer any number.
+ */
 export const MAX_ALERT_LINES = 500
 
 /**
- * Milliseconds for which a metric waits for others that were measured at the same time, to leave in one packet. Every
- * peer passes every metric on to its neighbours, and a packet costs more than the metric in it.
+ * Milliseconds for which a metric waits for others that were measured at the same time, so that they are sent in one
+ * packet. Every peer passes every metric on to its neighbours, and a packet costs more than the metric in it.
  */
 export const PUBLISH_DELAY = 20
 
@@ -46,7 +55,8 @@ export const PUBLISH_DELAY = 20
 export const FORWARD_DELAY = 1 / 30
 
 /**
- * Milliseconds per member over which the peers of a cluster spread their measurements. Those of a small cluster measure
- * within a second, so that their neighbours forward all metrics together; 300 peers use the whole ping interval.
+ * Milliseconds per member over which the peers of a cluster spread their measurements. The peers of a small cluster
+ * measure within a second, so that their neighbours forward all metrics together; 300 peers use the whole ping
+ * interval.
  */
 export const SPREAD_PER_MEMBER = 50

@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * Metrics of the peers of a cluster: each publishes its own by pubsub, keeps those of the others while they are valid,
- * and raises an alert when one expires. Format and rules are those of the Go release v1.1.6.
+ * Metrics of the peers of a cluster. Each peer publishes its own metrics by pubsub, keeps the metrics of the others
+ * while they are valid, and raises an alert when one expires. The format and the rules match the Go release v1.1.6.
  *
  * @example
  * const metrics = monitor({ pingInterval: 15_000 })({ logger, peerId, pubsub: net.pubsub, ping, informers })

@@ -15,7 +15,7 @@ export interface ReceivedMetric extends Metric {
   readonly isAssumed?: boolean
 }
 
-/** Publishes the metrics of this peer, collects those of the other members, and detects expired ones. */
+/** Publishes the metrics of this peer, collects the metrics of the other members, and detects expired ones. */
 export interface Monitor extends Startable, EventSource<MonitorEvents> {
   /** The newest valid metric of each peer, sorted by peer ID. */
   latest(name: string): ReceivedMetric[]
@@ -26,7 +26,7 @@ export interface Monitor extends Startable, EventSource<MonitorEvents> {
   history(name: string, peer: PeerId): Metric[]
   /** Expired metrics and other alerts, newest first. */
   alerts(): Alert[]
-  /** Peers whose clocks are wrong, each with a sentence about it. */
+  /** Returns a warning for each peer with clock skew. */
   clockWarnings(): ReadonlyMap<PeerId, string>
   /** Peers whose current ping suggests clock skew, even if that is not certain yet. */
   clockSuspects(): PeerId[]
@@ -53,7 +53,7 @@ export interface MonitorInit {
    */
   checkInterval?: number
   /**
-   * Disables alerts, about which a follower can do nothing.
+   * Disables alerts, because a follower cannot act on them.
    *
    * @default false
    */
@@ -64,15 +64,15 @@ export interface MonitorInit {
 export interface MonitorComponents {
   logger: ComponentLogger
   peerId: PeerId
-  /** Absent: this peer is the only one. */
+  /** Absent if this peer is the only one in its cluster. */
   pubsub?: Pick<Pubsub, 'topic'>
   /** The value of this peer's ping. */
   ping(options: AbortOptions): Promise<string>
   informers: readonly Informer[]
-  /** Trusted peers have higher limits, and reserved capacity. Absent: all peers are trusted. */
+  /** Trusted peers have higher limits, and reserved capacity. By default, all peers are trusted. */
   isTrusted?(peer: PeerId): boolean
-  /** The metrics of revoked peers do not count. Absent: no peer is revoked. */
+  /** The metrics of revoked peers do not count. By default, no peer is revoked. */
   isRevoked?(peer: PeerId): boolean
-  /** Peers whose metrics count; absent: all. */
+  /** Returns the peers whose metrics count. By default, all peers count. */
   peerset?(): readonly PeerId[]
 }

@@ -5,10 +5,10 @@ import { msgpack } from '../../state/codec/index.ts'
 /** Topic for metrics, the same in every cluster (docs/dev/spec/wire.md#5-metrics). */
 export const METRICS_TOPIC = 'monitor.metrics'
 
-/** Precedes the metrics of peers up to v0.13.3. */
+/** The prefix of the metrics that Go peers up to v0.13.3 send. */
 const OLD_PREFIX = Buffer.from('\x09/msgpack\n')
 
-/** Limits for names and values, far above those of real peers, to protect our memory. */
+/** Limits for names and values, far above the sizes that real peers send, to protect our memory. */
 const MAX_NAME = 256
 const MAX_VALUE = 64 * 1024
 
@@ -18,9 +18,9 @@ export function encodeMetric(metric: Metric): Uint8Array {
 }
 
 /**
- * Decodes a metric, also of old Go peers. Trailing bytes are ignored, as in the Go release.
+ * Decodes a metric, including the format of old Go peers. Trailing bytes are ignored, as in the Go release.
  *
- * @throws ClusterError `ERR_BAD_ENCODING` if it is malformed, or too long for any real peer
+ * @throws ClusterError `ERR_BAD_ENCODING` if the metric is malformed, or too long for any real peer
  */
 export function decodeMetric(message: Uint8Array): Metric {
   const isOld = OLD_PREFIX.equals(message.subarray(0, OLD_PREFIX.length))

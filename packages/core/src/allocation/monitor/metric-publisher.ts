@@ -5,9 +5,9 @@ import type { Informer, Reading } from '../informer/interface.ts'
 /** Options of {@link metricPublisher}. */
 export interface MetricPublisherInit {
   log: Logger
-  /** Milliseconds after the full interval, by the clock that all peers share, at which this peer measures. */
+  /** Returns the milliseconds after each multiple of the interval, in wall-clock time, at which this peer measures. */
   offset(): number
-  /** Does not wait until the reading is sent, so that it holds up no measurement. */
+  /** Publishes a reading without waiting until it is sent, so that no measurement is delayed. */
   publish(reading: Reading, ttl: number): void
 }
 
@@ -32,7 +32,10 @@ export function metricPublisher(informer: Informer, { log, ...init }: MetricPubl
   })
 }
 
-/** Milliseconds until the offset after a multiple of the interval, which may be a tenth longer than the interval. */
+/**
+ * Returns the milliseconds until the next multiple of `interval` plus `offset`. The result may exceed the interval by a
+ * tenth.
+ */
 function untilNextMultiple(interval: number, offset: number): number {
   const sinceLast = (Date.now() - offset) % interval
   // A timer that fired a little early must not fire twice.

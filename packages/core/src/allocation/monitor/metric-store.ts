@@ -1,7 +1,7 @@
 import type { Metric, PeerId } from '@ipfs-cluster/api'
 import { comparePeerIds } from '@ipfs-cluster/api'
 
-/** Metrics that are kept for each name and peer. */
+/** The number of metrics that are kept for each name and peer. */
 const HISTORY = 25
 
 const MI = 1024 * 1024
@@ -24,7 +24,10 @@ const TRUSTED: Limits = {
   store: { series: 40_000, characters: 32 * MI, senders: Infinity, names: Infinity }
 }
 
-/** Lower, which reserves the rest for trusted peers. Every sender is a member that broadcasts have to call. */
+/**
+ * The limits for untrusted senders are lower, which reserves the rest of the store for trusted peers. Every sender also
+ * counts as a member that broadcasts must call.
+ */
 const UNTRUSTED: Limits = {
   sender: { series: 32, characters: MI / 16 },
   store: { series: 20_000, characters: 16 * MI, senders: 2000, names: 256 }
@@ -51,7 +54,7 @@ export function isUsable({ valid, expire }: Metric, now: bigint): boolean {
 
 /**
  * The last few metrics of each name and peer. Each sender has a quota, and untrusted senders can neither fill the store
- * nor displace the metrics of trusted ones. Times are parameters.
+ * nor displace the metrics of trusted ones. Never reads the clock: callers pass the time.
  */
 export class MetricStore {
   readonly #isTrusted: (peer: PeerId) => boolean
@@ -70,7 +73,7 @@ export class MetricStore {
    * Adds a metric as the newest of its name and peer.
    *
    * @param now - Unix nanoseconds
-   * @returns false if it exceeds a limit
+   * @returns false if the metric exceeds a limit
    */
   add(metric: Metric, now: bigint): boolean {
     if (!this.#evictIfFull(metric, now)) return false
@@ -151,7 +154,7 @@ export class MetricStore {
   }
 
   /**
-   * Drops expired series and histories, and last the previous metric of the same series.
+   * Frees space for a metric: first drops expired series and histories, then the previous metric of the same series.
    *
    * @returns false if the metric still does not fit
    */

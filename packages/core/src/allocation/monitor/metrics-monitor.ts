@@ -35,12 +35,12 @@ import { metricPublisher } from './metric-publisher.ts'
 
 const PING = 'ping'
 
-/** {@link Monitor} on pubsub. */
+/** Implements {@link Monitor} over pubsub. */
 export class MetricsMonitor implements Monitor {
   readonly #components: MonitorComponents
   readonly #init: MonitorInit
   readonly #log: Logger
-  /** Rate-limited: other peers may send metrics of any name, any number of which may expire. */
+  /** The log for alerts. It is rate-limited, because other peers can send any number of metrics that expire. */
   readonly #alertLog: Logger
   readonly #events: EventBus<MonitorEvents>
   readonly #topic: Topic | undefined
@@ -51,14 +51,14 @@ export class MetricsMonitor implements Monitor {
   readonly #clocks: ClockCheck
   readonly #informers: readonly RepeatingTask[]
   readonly #tasks: readonly Startable[]
-  /** Place of this peer among the others when they measure, from 0 to 1. */
+  /** The position of this peer in the period over which the peers spread their measurements, from 0 to 1. */
   readonly #place = Math.random()
-  /** Oldest first. */
+  /** The alerts, oldest first. */
   readonly #alerts: Alert[] = []
-  /** Since when each peer with usable metrics has been silent and disconnected, on the clock `performance.now()`. */
+  /** The time since which each peer with usable metrics has been silent and disconnected, from `performance.now()`. */
   #silentSince = new Map<PeerId, number>()
   #unsubscribe: (() => void)[] = []
-  /** Own metrics that have not been sent. */
+  /** The metrics of this peer that have not been sent. */
   #unsent: Metric[] = []
   #publishTimer: NodeJS.Timeout | undefined
   #republishTimer: NodeJS.Timeout | undefined
@@ -96,7 +96,7 @@ export class MetricsMonitor implements Monitor {
     ]
   }
 
-  /** The network is running by now. */
+  /** Starts measuring and checking, which needs a running network. */
   async afterStart(): Promise<void> {
     await startAll(this.#tasks)
   }
@@ -106,7 +106,8 @@ export class MetricsMonitor implements Monitor {
     await stopAll(this.#tasks)
     clearTimeout(this.#publishTimer)
     clearTimeout(this.#republishTimer)
-    this.#publishTimer = this.#republishTimer = undefined
+    this.#publishTimer = undefined
+    this.#republishTimer = undefined
     this.#unsent = []
   }
 
@@ -146,7 +147,7 @@ export class MetricsMonitor implements Monitor {
   }
 
   assumeAlive(peer: PeerId): void {
-    // Keeps the last value, whose peer name is needed for alerts.
+    // The last value is kept, because alerts need the peer name in it.
     const { value = '' } = this.history(PING, peer)[0] ?? {}
     const hasPing = this.latest(PING).some((each) => each.peer === peer && each.isAssumed !== true)
     this.#addMetric({ ...this.#metric(peer, { name: PING, value }, this.#pingTtl), isAssumed: !hasPing })
@@ -173,7 +174,7 @@ export class MetricsMonitor implements Monitor {
     return { name, peer, value, expire: after(ttl, receivedAt), valid: true, weight, partitionable, receivedAt }
   }
 
-  /** Stores the metric before publishing it, so that a peer without connections knows itself. */
+  /** Stores the metric before publishing it, so that a peer without connections still sees its own metrics. */
   #publish(reading: Reading, ttl: number): void {
     const metric = this.#metric(this.#components.peerId, reading, ttl)
     this.#addMetric(metric)
@@ -219,8 +220,9 @@ export class MetricsMonitor implements Monitor {
   }
 
   /**
-   * The sender chooses the expiry, so one message could make it a member forever. An untrusted peer normally has our
-   * configuration: a lifetime far beyond ours is hostile or caused by clock skew, and is replaced by that of our ping.
+   * Limits the expiry of a metric. The sender chooses it, so one message could make the sender a member forever. An
+   * untrusted peer normally uses our configuration, so a lifetime far beyond ours is hostile or caused by clock skew.
+   * Such a lifetime is replaced by the lifetime of our ping.
    */
   #cappedExpiry({ peer, expire }: Metric): bigint {
     const isTrusted = this.#isTrusted(peer)
@@ -272,8 +274,9 @@ export class MetricsMonitor implements Monitor {
   }
 
   /**
-   * A clock that is ahead looks like a long lifetime of the metrics, and would delay repair by hours. So such a lifetime
-   * is honored only for a peer that is connected.
+   * Expires the metrics of peers that have been silent and disconnected for too long. A clock that is ahead looks like
+   * a long metric lifetime, and would delay repair by hours. Such a lifetime is therefore honored only for a connected
+   * peer.
    */
   #expireUnreachable(): void {
     const connected = new Set([this.#components.peerId, ...(this.#topic?.subscribers() ?? [])])
@@ -299,7 +302,8 @@ export class MetricsMonitor implements Monitor {
     for (const metric of failed) {
       if (this.#init.followerMode === true || peerset?.includes(metric.peer) === false) continue
       if (this.#components.isRevoked?.(metric.peer) === true) continue
-      // All metrics of a peer that is offline expire: the line about its ping is enough. Followers come and go.
+      // All metrics of an offline peer expire, so only its ping is logged. Followers come and go, so alerts about
+      // untrusted peers are logged at the debug level.
       if (metric.name === PING || online.has(metric.peer))
         this.#alertLog[this.#isTrusted(metric.peer) ? 'warn' : 'debug'](
           `metric alert for ${metric.name}: Peer: ${metric.peer}.`
@@ -310,7 +314,8 @@ export class MetricsMonitor implements Monitor {
 
   #addAlert(metric: Metric): void {
     const alert = { ...metric, triggeredAt: Time.fromDate(new Date()) }
-    if (this.#alerts.push(alert) > MAX_ALERTS) {
+    this.#alerts.push(alert)
+    if (this.#alerts.length > MAX_ALERTS) {
       const untrusted = this.#alerts.findIndex(({ peer }) => !this.#isTrusted(peer))
       this.#alerts.splice(Math.max(0, untrusted), 1)
     }
@@ -323,7 +328,7 @@ function now(): bigint {
   return BigInt(Date.now()) * 1_000_000n
 }
 
-/** Unix nanoseconds, some milliseconds later. */
+/** Returns the time in Unix nanoseconds that is `milliseconds` after `start`. */
 function after(milliseconds: number, start = now()): bigint {
   return start + BigInt(Math.round(milliseconds * 1e6))
 }

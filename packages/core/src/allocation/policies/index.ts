@@ -1,7 +1,7 @@
 /**
  * @packageDocumentation
  *
- * Named placement policies (docs/dev/decisions/0059-placement-policies.md). `rules.ts` has the pure functions that
+ * Named placement policies (docs/dev/decisions/0059-placement-policies.md). `rules.ts` contains the pure functions that
  * decide which peers can store a pin. `Policies` stores the policies as replicated records.
  */
 export type * from './interface.ts'

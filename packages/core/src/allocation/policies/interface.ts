@@ -14,6 +14,10 @@ export interface PeerProfile {
 export type PeerProfiles = ReadonlyMap<PeerId, PeerProfile>
 
 export interface ChangePolicyOptions extends AbortOptions {
-  /** Makes the change only if the policy has this version on this peer. `null`: only if it does not exist. @default no condition */
+  /**
+   * Makes the change only if the policy is at this version on this peer. With `null`, only if the policy does not
+   * exist.
+   * @default no condition
+   */
   ifVersion?: string | null | undefined
 }

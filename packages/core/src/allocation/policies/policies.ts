@@ -9,10 +9,10 @@ import { policyNameOf, withPolicyName } from '../../state/index.ts'
 import type { ChangePolicyOptions, PeerProfiles } from './interface.ts'
 import { eligiblePeers, factorsOf, raisedFor, unknownTags, whyUncoded, whyUnsatisfiable } from './rules.ts'
 
-/** Includes removed policies, whose records stay. */
+/** The limit includes removed policies, whose records stay. */
 const MAX_POLICIES = 1000
 
-/** ID of the only record of its kind. */
+/** The ID of the single default-policy record, and the key that serializes changes. */
 const CLUSTER = 'cluster'
 
 /** The options of a pin or an add. */
@@ -24,7 +24,7 @@ export class Policies {
   readonly peers: () => PeerProfiles
   readonly #records: Records
   readonly #stored = new Map<string, StoredPolicy>()
-  /** The names of malformed records, such as those with a rule of a newer version. */
+  /** The names of malformed records, such as policies with a rule of a newer version. */
   readonly #unreadable = new Set<string>()
   readonly #changes = new KeyedQueue<string>()
   #defaultName: string | undefined
@@ -75,12 +75,12 @@ export class Policies {
     return [...this.#stored.values()].sort((a, b) => compareText(a.policy.name, b.policy.name))
   }
 
-  /** Includes removed policies. */
+  /** Returns the policy with a name, even if it was removed. */
   find(name: string | undefined): Policy | undefined {
     return name === undefined ? undefined : this.#stored.get(name)?.policy
   }
 
-  /** A policy that can be selected. @throws ClusterError `ERR_UNKNOWN_POLICY` */
+  /** Returns a policy that can be selected. @throws ClusterError `ERR_UNKNOWN_POLICY` */
   get(name: string): Policy {
     const stored = this.#stored.get(name)
     this.checkReadable(name)
@@ -88,13 +88,15 @@ export class Policies {
     return stored.policy
   }
 
-  /** The policy as it applies to a pin. Undefined if it has none, or if this peer lacks it. */
+  /**
+   * Returns the policy as it applies to a pin. Undefined if the pin names no policy, or if this peer lacks the policy.
+   */
   findFor(pin: ControlledPin): Policy | undefined {
     return raisedFor(this.find(policyNameOf(pin)), pin)
   }
 
   /**
-   * Like {@link findFor}, also for the options of a new pin.
+   * Like {@link findFor}, but also accepts the options of a new pin.
    *
    * @throws ClusterError `ERR_UNKNOWN_POLICY` if this peer lacks the policy, and so must not allocate
    */
@@ -110,8 +112,8 @@ export class Policies {
   }
 
   /**
-   * Selects the policy for a request: the one that it names, that of the existing pin, or the default. The default does
-   * not apply to a request with its own replication options.
+   * Selects the policy for a request: the policy that the request names, the policy of the existing pin, or the
+   * default. The default does not apply to a request with its own replication options.
    *
    * @returns the request with the name and the replication factors of the policy, if there is one
    * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_CONFLICT`
@@ -146,7 +148,10 @@ export class Policies {
     return name === '' ? undefined : this.get(name).name
   }
 
-  /** The policy that old pins of a policy get. Undefined if there is none, or if the transition is invalid. */
+  /**
+   * Returns the policy that pins transition to when they are old enough. Undefined if there is none, or if the
+   * transition is invalid.
+   */
   successorOf(policy: Policy): Policy | undefined {
     return this.#findTransitionError(policy) === undefined ? this.find(policy.after?.policy) : undefined
   }
@@ -164,7 +169,7 @@ export class Policies {
     }
   }
 
-  /** Throws the errors of {@link set}. */
+  /** Validates a change without making it. Throws the same errors as {@link set}. */
   check(policy: Policy, options: ChangePolicyOptions = {}): void {
     checkPolicy(policy)
     this.checkReadable(policy.name)
@@ -204,7 +209,7 @@ export class Policies {
     })
   }
 
-  /** @param name - empty for none. @throws ClusterError `ERR_UNKNOWN_POLICY` */
+  /** Sets the default policy. An empty name clears it. @throws ClusterError `ERR_UNKNOWN_POLICY` */
   setDefault(name: string): Promise<void> {
     return this.#changes.run(CLUSTER, async () => {
       if (name !== '') this.get(name)
@@ -241,7 +246,10 @@ export class Policies {
     )
   }
 
-  /** Concurrent changes on two peers can cause these errors in stored policies too. */
+  /**
+   * Reports a cycle or a missing policy in the transitions. Concurrent changes on two peers can cause these errors in
+   * stored policies too.
+   */
   #findTransitionError({ name, after }: Policy): string | undefined {
     const chain = [name]
     for (let next = after?.policy; next !== undefined; next = this.find(next)?.after?.policy) {

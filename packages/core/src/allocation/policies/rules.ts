@@ -30,7 +30,7 @@ export function exclusionOf(policy: Policy, peer: PeerProfile | undefined): stri
       required.find((rule) => !matches(rule))
     ) ??
     format('forbid', forbidden.find(matches)) ??
-    // Peers report their own tags.
+    // Peers report their own tags, so an untrusted peer could forge them.
     (peer.isTrusted || policy.allowUntrusted === true ? undefined : 'allow_untrusted=false')
   )
 }
@@ -44,13 +44,16 @@ export function eligiblePeers(
   return [...candidates].filter((peer) => exclusionOf(policy, peers.get(peer)) === undefined)
 }
 
-/** With `redundancy`, content that is not erasure-coded gets enough replicas to tolerate the same losses. */
+/**
+ * Returns the replication factors of a policy. With `redundancy`, content that is not erasure-coded gets enough
+ * replicas to tolerate the same losses.
+ */
 export function factorsOf({ replicas, redundancy = 'standard' }: Policy): Factors {
   const count = REDUNDANCY_CODES[redundancy].parity + 1
   return { replicationFactorMin: replicas?.min ?? count, replicationFactorMax: replicas?.max ?? count }
 }
 
-/** The policy with another number of replicas, in place of its own or of erasure coding. */
+/** Returns the policy with the given replication factors in place of its own factors or of erasure coding. */
 export function withReplicas(
   policy: Policy,
   { replicationFactorMin: min, replicationFactorMax: max }: Factors
@@ -74,7 +77,7 @@ export function hasRules(policy: Policy | undefined): boolean {
   return policy !== undefined && exclusionOf(policy, undefined) !== undefined
 }
 
-/** True if all peers that satisfy the rules of `a` also satisfy those of `b`, whatever their tags are. */
+/** True if all peers that satisfy the rules of `a` also satisfy the rules of `b`, whatever their tags are. */
 export function includesRules(a: Policy | undefined, b: Policy | undefined): boolean {
   if (b === undefined || !hasRules(b)) return true
   if (a === undefined || !hasRules(a)) return false
@@ -94,7 +97,7 @@ export function haveSameFactors(a: Factors, b: Factors): boolean {
   return a.replicationFactorMin === b.replicationFactorMin && a.replicationFactorMax === b.replicationFactorMax
 }
 
-/** Number of values of the `spread` tag that some peers lack. */
+/** Returns how many more distinct values of the `spread` tag the `chosen` peers need. */
 export function spreadDeficit({ spread }: Policy, peers: PeerProfiles, chosen: readonly PeerId[]): number {
   if (spread === undefined) return 0
   return Math.max(0, spread.atLeast - new Set(chosen.flatMap((peer) => tagOf(peers.get(peer), spread.tag) ?? [])).size)
@@ -132,7 +135,7 @@ export function violationOf(
 ): string | undefined {
   if (pin.type !== 'pin' && pin.type !== 'shard-pin') return undefined
   const staying = stayingPeersOf(pin)
-  // Known peers first, because an unknown one may be eligible.
+  // Known peers are checked first, because an unknown peer may be eligible.
   for (const peer of staying.toSorted((a, b) => Number(peers.has(b)) - Number(peers.has(a)))) {
     const exclusion = exclusionOf(policy, peers.get(peer))
     if (exclusion !== undefined) return `${exclusion}: ${nameOf(peer)} is not eligible`
@@ -158,7 +161,7 @@ export function isUnchecked(policy: Policy, peers: PeerProfiles, pin: PlacedPin)
   return !isReplicated(pin) || (hasReplicas && canSpread)
 }
 
-/** Returns the setting that some eligible peers cannot satisfy, or undefined if they are sufficient for a pin. */
+/** Returns the setting that the given eligible peers cannot satisfy, or undefined if they are sufficient for a pin. */
 export function shortfallOf(
   policy: Policy,
   peers: PeerProfiles,
@@ -181,7 +184,7 @@ export function whyUnsatisfiable(policy: Policy, peers: PeerProfiles): string | 
 }
 
 /**
- * Reports a policy that the peers can satisfy, but not now, or not without one of them.
+ * Reports a policy that the known peers can satisfy, but that fails now or would fail without one of them.
  *
  * @param unavailable - peers that get no new pins although they are up
  */

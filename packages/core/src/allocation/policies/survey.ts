@@ -21,7 +21,7 @@ import type { PlacedPin } from './rules.ts'
 
 const MAX_EXAMPLES = 3
 
-/** Decoded metadata that a scan remembers, because many pins have the same. */
+/** The number of decoded metadata objects that a scan caches, because many pins have identical metadata. */
 const MAX_CACHED = 1000
 
 /** Milliseconds that a caller waits for a scan. After that, it gets the previous result. */
@@ -42,7 +42,10 @@ export interface PolicyPin extends PlacedPin {
   readonly view: PinView
 }
 
-/** Returns a function that selects the pins and shards that name a policy. It decodes only those that are moving or raised. */
+/**
+ * Returns a function that selects the pins and shards that name a policy. The function fully decodes only the pins that
+ * are moving or raised.
+ */
 export function policyPins(): (views: readonly PinView[]) => PolicyPin[] {
   const placementOf = byPlacement((placement) => placement)
   const decoded = new BoundedCache<string, Record<string, string>>(MAX_CACHED)
@@ -50,8 +53,10 @@ export function policyPins(): (views: readonly PinView[]) => PolicyPin[] {
     views.flatMap((view) => {
       if (view.type === 'clusterdag-pin' || !view.metadata.includes(`"${POLICY_KEY}":`)) return []
       let metadata = decoded.get(view.metadata)
-      if (metadata === undefined)
-        decoded.set(view.metadata, (metadata = JSON.parse(view.metadata) as Record<string, string>))
+      if (metadata === undefined) {
+        metadata = JSON.parse(view.metadata) as Record<string, string>
+        decoded.set(view.metadata, metadata)
+      }
       const policy = policyNameOf({ metadata })
       if (policy === undefined) return []
       if (mayBeMoving(view) || controlKey('raised') in metadata) return { ...view.decode(), policy, view }
@@ -64,7 +69,7 @@ export function isDue({ after }: Policy, seconds: number): boolean {
   return after !== undefined && Date.now() - seconds * 1000 >= after.age
 }
 
-/** Unlike an allocation, a report does not count on peers that are down. */
+/** Returns the reason why a pin violates a policy. Unlike {@link violationOf}, does not count peers that are down. */
 function problemOf(
   policy: Policy,
   peers: PeerProfiles,
@@ -99,7 +104,7 @@ interface SurveySources {
   nameOf: (peer: PeerId) => string
 }
 
-/** Scans the pinset. @returns the usage by policy name. The empty name has the pins of all unknown policies */
+/** Scans the pinset. @returns the usage by policy name. The empty name counts the pins of all unknown policies */
 async function surveyPins(
   { state, find, peers, nameOf }: SurveySources,
   options: AbortOptions = {}
@@ -112,11 +117,14 @@ async function surveyPins(
       usage.pins++
       if (policy !== undefined && isDue(policy, pin.view.seconds)) usage.due++
     }
-    if (policy !== undefined && isUnchecked(policy, peers, pin)) usage.unchecked++
-    else if (
-      (policy === undefined || (problemOf(policy, peers, pin) ?? overdueMoveOf(pin)) !== undefined) &&
-      usage.violations++ < MAX_EXAMPLES
-    ) {
+    if (policy !== undefined && isUnchecked(policy, peers, pin)) {
+      usage.unchecked++
+      return
+    }
+    const isViolation = policy === undefined || (problemOf(policy, peers, pin) ?? overdueMoveOf(pin)) !== undefined
+    if (!isViolation) return
+    usage.violations++
+    if (usage.violations <= MAX_EXAMPLES) {
       const reason =
         policy === undefined
           ? `the policy ${quote(pin.policy.slice(0, 100))} does not exist`
@@ -181,14 +189,14 @@ export class PolicySurvey {
     }
   }
 
-  /** Scans the pinset for the usage that one policy has, or would have. */
+  /** Scans the pinset for the usage of one policy, which does not need to be stored yet. */
   async usageOf(policy: Policy, options?: AbortOptions): Promise<PolicyUsage> {
     const find = (name: string): Policy | undefined => (name === policy.name ? policy : undefined)
     const usages = await surveyPins({ ...this.#components, find, peers: this.#components.policies.peers() }, options)
     return usages.get(policy.name) ?? PolicyUsage.zero()
   }
 
-  /** Checks one pin and its shards. Undefined if it has no policy. */
+  /** Checks one pin and its shards against their policy. Returns undefined if the pin names no policy. */
   async explain(pin: Pin | undefined, options: AbortOptions = {}): Promise<PolicyCompliance | undefined> {
     const { policies, shardsOf, nameOf } = this.#components
     const name = policyNameOf(pin)

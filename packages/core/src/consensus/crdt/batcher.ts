@@ -9,14 +9,14 @@ import type { Journal, LoggedChange } from './journal.ts'
 import { isDeferrable, setChange } from './local-changes.ts'
 import type { DeferrableChange, LocalChange } from './local-changes.ts'
 
-/** Number of changes that are held back to share a delta, and for how long. */
+/** Limits on how many changes are held back to share a delta, and for how long. */
 export interface BatchingOptions {
-  /** Changes that trigger a commit. */
+  /** Number of pending changes that triggers a commit. */
   maxBatchSize: number
   /** Milliseconds after which a change is committed in any case. */
   maxBatchAge: number
   /**
-   * Changes that may be held back; further ones wait for a commit.
+   * Maximum number of changes that are held back. Further changes wait for a commit.
    *
    * @default 50_000
    */
@@ -33,7 +33,7 @@ export interface BatcherInit {
 
 /**
  * The `batching` option of the Go release: a change is acknowledged once it is in the journal on disk, and becomes part
- * of the set when there are enough of them or the first is old enough.
+ * of the set when the batch is large enough or its first change is old enough.
  */
 export class Batcher {
   readonly #init: BatcherInit
@@ -79,7 +79,7 @@ export class Batcher {
   }
 
   /**
-   * A swap has to know at once whether the pin is unchanged, so it is committed immediately, after the logged changes.
+   * A swap must report at once whether the pin is unchanged, so it is committed immediately, after the logged changes.
    */
   async #acknowledge(changes: readonly LocalChange[]): Promise<void> {
     if (changes.every(isDeferrable)) return this.#append(changes)

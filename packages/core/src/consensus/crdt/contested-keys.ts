@@ -6,8 +6,8 @@ import { covers, isRevision } from './revision.ts'
 const EMPTY = new Uint8Array(0)
 
 /**
- * Marks in the datastore for keys whose value is mergeable, and met a concurrent change: its height alone may have
- * made it win. The `Reconciler` decides once no block is missing.
+ * Datastore marks for keys whose mergeable value has met a concurrent change. Such a value may have won only because of
+ * its height. The `Reconciler` resolves the conflict once no block is missing.
  */
 export class ContestedKeys {
   /** Prefix of the marks; the rest is a key of the set and the kind of the mark. */
@@ -16,7 +16,7 @@ export class ContestedKeys {
   /** Grows with each merge that marks a key. */
   generation = 0
 
-  /** @param prefix - with its trailing slash */
+  /** @param prefix - prefix of the marks, with its trailing slash */
   constructor(prefix: string) {
     this.prefix = prefix
   }
@@ -32,16 +32,16 @@ export class ContestedKeys {
   }
 
   /**
-   * Marks a key that is removed while changes are missing. These may add older values of it, which the removal could not
-   * revoke.
+   * Marks a key that is removed while changes are missing. Those changes may add older values of the key, which the
+   * removal could not revoke.
    *
-   * @param height - of the removed value; the set keeps no record of it
+   * @param height - height of the removed value, which the set does not record
    */
   markRemoved(key: string, height: number): Write {
     return { type: 'put', key: `${this.prefix}${key}/u${height}`, value: EMPTY }
   }
 
-  /** The greatest height of each key in marks of {@link markRemoved}. */
+  /** Returns the greatest height of each key among the marks that {@link markRemoved} wrote. */
   removalsOf(marks: readonly string[]): Map<string, number> {
     const heights = new Map<string, number>()
     for (const mark of marks) {
@@ -58,7 +58,7 @@ export class ContestedKeys {
   }
 
   /**
-   * Changes of the marks for the delta of another replica.
+   * Returns the writes that update the marks for the delta of another replica.
    *
    * @param before - the set without the delta
    */
@@ -80,10 +80,11 @@ export class ContestedKeys {
       const other = winners.has(key) ? value : added.get(key)
       if (other !== undefined && contestsRetention(winner, other)) return this.markRival(key)
       if (!isRevision(winner)) return []
-      // Its original was removed, or is below and has not been merged yet.
+      // The original of this revision was removed, or is lower in the history and has not been merged yet.
       if (value === undefined) return { type: 'put', key: this.#orphan(key), value: EMPTY }
       if (other === undefined || !covers(winner, other)) return this.markRival(key)
-      return winners.has(key) || isRevision(other) ? [] : { type: 'del', key: this.#orphan(key) }
+      if (winners.has(key) || isRevision(other)) return []
+      return { type: 'del', key: this.#orphan(key) }
     })
     if (writes.some(({ key }) => !this.isOrphan(key))) this.generation++
     return writes

@@ -73,7 +73,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   readonly #components: CrdtComponents
   readonly #init: CrdtInit
   readonly #log: Logger
-  /** Rate-limited, for invalid entries of other peers, which may send any number of them. */
+  /** Rate-limited logger for the invalid entries of other peers, which may send any number of them. */
   readonly #limitedLog: Logger
   #trusted: ReadonlySet<PeerId>
   #revoked: ReadonlySet<PeerId> = new Set()
@@ -81,9 +81,9 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   /** Prefix of the journal in the datastore. */
   readonly #journalPrefix: string
   readonly #journal: Journal
-  /** Absent: changes are committed at once. */
+  /** Undefined if changes are committed at once. */
   readonly #batcher: Batcher | undefined
-  /** Absent: this replica has its pinset. */
+  /** Undefined unless this replica started without its pinset. */
   readonly #firstSync: FirstSync | undefined
   readonly #fillPages: (signal: AbortSignal | undefined) => Promise<void>
   readonly #newCompaction: () => RepeatingTask
@@ -132,7 +132,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return this.set.isDirty
   }
 
-  /** Sets or clears that mark. A peer that starts with it checks its whole store. */
+  /** Sets or clears {@link isDirty}. A peer that starts with a dirty store checks the whole store. */
   setDirty(isDirty: boolean): Promise<void> {
     return this.set.setDirty(isDirty)
   }
@@ -142,7 +142,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return this.set.changes(options)
   }
 
-  /** Keys of the set that encode no CID, so that their entries are no pins: in batches, in ascending order. */
+  /** Yields the keys of the set that encode no CID and so are not pins, in batches and in ascending order. */
   async *invalidKeys(options: AbortOptions = {}): AsyncGenerator<readonly string[]> {
     const { keys } = this.set
     const range = { prefix: keys.current, suffix: '/v' }
@@ -190,7 +190,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   async start(): Promise<void> {
     if (this.#isStarted) return
     await this.set.start()
-    // Even with batching off now, an earlier run may have had it on.
+    // The journal is recovered even if batching is off, because an earlier run may have had it on.
     await this.#journal.recover(this.set)
     this.#batcher?.start()
     this.#firstSync?.start()
@@ -228,8 +228,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
   }
 
   /**
-   * Resolves at once, since a replica can be read and changed whatever it has missed; but one that has lost its pinset
-   * waits for that of another replica.
+   * Resolves at once, because a replica can be read and changed even if it has missed changes. Only a replica that has
+   * lost its pinset waits for the pinset of another replica.
    */
   async ready(options: AbortOptions = {}): Promise<void> {
     options.signal?.throwIfAborted()
@@ -242,25 +242,34 @@ export class CrdtConsensus implements Consensus, ImportTarget {
 
   async logPin(pin: Pin, { isRepin = false, ...options }: PutOptions = {}): Promise<void> {
     this.#firstSync?.requireDone()
-    const value = isRepin
-      ? await this.#encodeChange(await this.#afterConflict(pin), await this.state.get(pin.cid), 'keep')
-      : encodeNew(pin)
+    let value: Uint8Array
+    if (isRepin) {
+      const resolved = await this.#afterConflict(pin)
+      const current = await this.state.get(pin.cid)
+      value = await this.#encodeChange(resolved, current, 'keep')
+    } else {
+      value = encodeNew(pin)
+    }
     await this.#change({ type: 'add', key: pinKey(pin.cid), value, isRepin }, options)
   }
 
-  /** Stamps a change that sets the retention. It overrides the writes that `before` accounts for, and no others. */
+  /**
+   * Encodes a pin, with a stamp if the change sets the retention. The stamp overrides only the writes that `before`
+   * accounts for.
+   */
   async #encodeChange(pin: Pin, before: Pin | undefined, cause: Cause | undefined): Promise<Uint8Array> {
     if (before === undefined || isChildPin(pin)) return encodeNew(pin)
     const wanted = retentionOf(pin)
     const former = retentionOf(before)
     if (cause !== 'keep' && isSameRetention(wanted, former)) return encodePin(pin)
     if (keepsAllOf(wanted, former)) return encodeStamped(pin, newStamp([]))
-    const [values = []] = (await this.#read((view) => liveValues([pinKey(pin.cid)], view))).values()
+    const live = await this.#read((view) => liveValues([pinKey(pin.cid)], view))
+    const [values = []] = live.values()
     const seen = contendersAmong(rank(values)).filter(({ retention }) => keepsAllOf(former, retention))
     return encodeStamped(pin, newStamp(seen.map(({ id }) => id)))
   }
 
-  /** Resolves a pending conflict before a re-pin. If the re-pin keeps the placement, it gets the one that has won. */
+  /** Resolves a pending conflict before a re-pin. A re-pin that keeps its placement gets the placement that has won. */
   async #afterConflict(pin: Pin): Promise<Pin> {
     const key = pinKey(pin.cid)
     if ((await this.#reconciler?.isContested(key)) !== true) return pin
@@ -291,22 +300,26 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     after: Pin | undefined,
     { cause, ...options }: SwapOptions
   ): Promise<boolean> {
-    // An edit of a version that is about to lose a conflict would be lost with it. This makes the caller read again.
+    // An edit of a version that is about to lose a conflict would be lost with it. If resolving the conflict changes
+    // the pin, the swap fails and the caller reads again.
     if (before !== undefined) await this.#reconciler?.reconcileKey(key)
     // A removal would also revoke a version that has lost a merge, but that the reconciler has not considered yet.
     const { generation } = this.#contested
     const isOutdated = (): boolean => after === undefined && this.#contested.generation !== generation
     if (after === undefined && (await this.#reconciler?.isContested(key)) === true) return false
     let isSwapped = true
-    const onChanged = (): void => void (isSwapped = false)
+    const onChanged = (): void => {
+      isSwapped = false
+    }
     const values = {
       before: before && encodePin(before),
       value: after && (await this.#encodeChange(after, before, cause))
     }
     const swap = { type: 'swap', key, ...values, cause, isOutdated, onChanged } as const
-    if (before === undefined || after !== undefined || controlOf(before).replacedBy === undefined)
+    const removesReplacedPin = before !== undefined && after === undefined && controlOf(before).replacedBy !== undefined
+    if (!removesReplacedPin) {
       await this.#change(swap, options)
-    else {
+    } else {
       // A re-pin that has just lost a merge leaves the value as it is, but a removal would revoke it.
       await this.set.commit(async (view) => {
         isSwapped = !isRepinned(before, await versionsIn(view, before.cid))
@@ -316,11 +329,11 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return isSwapped
   }
 
-  /** The commit of the removal syncs the mark as well. */
+  /** Marks a pin that is removed while changes are missing. The commit of the removal also syncs the mark to disk. */
   async #markRemoved(pin: Pin, ifUnchanged: boolean): Promise<void> {
     const key = pinKey(pin.cid)
     const height = await this.set.heightOf(key)
-    // Read after the height, so that the mark never covers a later change.
+    // The pin is read after the height, so that the mark never covers a later change.
     if (height === undefined || (ifUnchanged && !isSamePin(await this.state.get(pin.cid), pin))) return
     await this.#components.datastore.batch([this.#contested.markRemoved(key, height)])
   }
@@ -343,7 +356,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return result.promise
   }
 
-  /** Sorted by the bytes of the peer IDs. */
+  /** Returns the members, sorted by the bytes of their peer IDs. */
   async peers(options: AbortOptions = {}): Promise<PeerId[]> {
     const metric = this.#init.peersetMetric ?? DEFAULT_PEERSET_METRIC
     const members = (await this.#components.members?.members(metric, options)) ?? []
@@ -376,11 +389,11 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return this.set.clean()
   }
 
-  /** Works only before the start. Other peers learn of the change when this one runs. */
+  /** Replaces the pinset. Works only before the start. Other peers receive the change when this peer runs. */
   async replaceAll(pins: AsyncIterable<readonly StoredPin[]>, options: ReplaceOptions = {}): Promise<void> {
     if (this.#isStarted) throw new ClusterError('ERR_NOT_SUPPORTED', 'the pinset of a running peer cannot be replaced')
     await this.set.replaceAll(pins, options)
-    // Otherwise, each of the scans that follow a start would read an unsorted file pin by pin.
+    // Without pages, each of the scans that follow a start would read an unsorted file pin by pin.
     await this.#fillPages(options.signal)
   }
 
@@ -467,7 +480,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     this.#reconciler = undefined
   }
 
-  /** Does nothing for a peer that is alone: it meets no concurrent changes. */
+  /** Starts the reconciler, unless this peer is alone and so meets no concurrent changes. */
   #startReconciler(): void {
     const { datastore, broadcaster } = this.#components
     if (broadcaster === undefined || this.#reconciler !== undefined) return
@@ -489,7 +502,7 @@ export class CrdtConsensus implements Consensus, ImportTarget {
         }
       } else if (effect.value !== undefined) invalid.push({ key: effect.key, reason: 'its key is not a CID' })
     }
-    // A delta may contain tens of thousands of them.
+    // A delta may contain tens of thousands of invalid entries.
     for (const { key, reason } of invalid.slice(0, MAX_WARNINGS_PER_MINUTE)) {
       this.#limitedLog.warn(`ignored the invalid pinset entry ${keyToText(key)}: ${reason}`)
     }

@@ -16,7 +16,7 @@ import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CrdtConsensus } from './index.ts'
 import { CHECK_SHARE, DEFERRED_CHECK_SHARE, MIN_REBUILD_INTERVAL, RECENT_CHECK_INTERVAL } from './defaults.ts'
 
-/** What a {@link DatastoreRecovery} needs. */
+/** Options of a {@link DatastoreRecovery}. */
 export interface DatastoreRecoveryInit {
   /** Directory of the datastore. */
   location: string
@@ -24,7 +24,7 @@ export interface DatastoreRecoveryInit {
   replica: CrdtConsensus
   /** Creates a consensus over another datastore, without hooks or network. */
   replicaOn: (datastore: Datastore) => CrdtConsensus
-  /** Milliseconds between two checks of all files; 0: never. */
+  /** Milliseconds between two checks of all files. 0 disables the periodic check. */
   checkInterval: number
   log: Logger
 }
@@ -72,7 +72,7 @@ export class DatastoreRecovery {
     return this.#isDamaged
   }
 
-  /** The datastore, to be started in its place. */
+  /** Wraps the datastore with recovery. Start this instead of the datastore itself. */
   readonly store: Startable = {
     start: async (options) => {
       const { datastore } = this.#init
@@ -180,7 +180,7 @@ export class DatastoreRecovery {
         (store) => adopter.importStore(store)
       )
       log.info(`recovered ${count} intact changes from the damaged datastore: ${await adopter.state.count()} pins`)
-      // Of the old datastore, so that the loss is noticed.
+      // The new datastore inherits the high-water mark of the old one, so that the loss is detected.
       next.highWaterMark.write(datastore.highWaterMark.read() ?? '')
     } finally {
       await next.close()
@@ -210,7 +210,8 @@ export class DatastoreRecovery {
     if (!(await isThere(location)) && (await isThere(this.#next))) await rename(this.#next, location)
     const complete = workLocation(location, 'complete')
     if (!(await isThere(complete))) return
-    // A volume cannot be renamed, so its files are replaced. Links keep the source complete, to repeat this after a kill.
+    // A volume cannot be renamed, so its files are replaced. Links keep the source complete, to repeat this after a
+    // kill.
     await moveFiles(location, aside)
     for (const name of (await readdir(complete)).filter(isDatabaseFile)) {
       const from = join(complete, name)

@@ -9,15 +9,15 @@ import { FIRST_SYNC_REMINDER } from './defaults.ts'
 /** Options of a {@link FirstSync}. */
 export interface FirstSyncInit {
   set: Pick<MerkleCrdt, 'isComplete' | 'filterMerged'>
-  /** Cause of the loss, and what to do about it. */
+  /** The cause of the loss and its fix, for logs and errors. */
   reason: string
   log: Logger
 }
 
 /**
- * Blocks a replica that has lost its pinset until it has that of another one. Until then the pinset looks empty, and
- * nothing may rely or build on it: replicas that have all lost theirs would otherwise accept each other's few new pins
- * as the pinset.
+ * Blocks a replica that has lost its pinset until it has synced the pinset of another replica. Until then the pinset
+ * looks empty, and nothing may rely or build on it: replicas that have all lost their pinsets would otherwise accept
+ * each other's few new pins as the pinset.
  */
 export class FirstSync {
   readonly #init: FirstSyncInit

@@ -1,9 +1,9 @@
 /**
  * @packageDocumentation
  *
- * The CRDT consensus: the pinset is a replicated set (`merkle-crdt`), which every peer changes without coordination. This
- * directory adds what concerns pins: conditions on changes, the index of the pinset, reallocations that give way to changes
- * of users, batching with its journal, members and trust. Bytes on the wire and on disk are those of the Go release
+ * The CRDT consensus: the pinset is a replicated set (`merkle-crdt`), which every peer changes without coordination.
+ * This directory adds what concerns pins: conditions on changes, the index of the pinset, reallocations that give way
+ * to changes of users, batching with its journal, members and trust. Bytes on the wire and on disk match the Go release
  * v1.1.6.
  *
  * @example

@@ -13,8 +13,8 @@ export interface Members {
 /** Options of the CRDT consensus, named as in `service.json`. */
 export interface CrdtInit {
   /**
-   * Peers that may change the pinset of this one; `*` trusts every peer that knows the secret. This peer always trusts
-   * itself.
+   * Peers that may change the pinset of this peer. `*` trusts every peer that has the cluster secret. This peer always
+   * trusts itself.
    *
    * @default []
    */
@@ -62,8 +62,8 @@ export interface CrdtInit {
    */
   datastoreNamespace?: string
   /**
-   * Set for a replica that has lost its pinset: the cause and what to do about it. The replica is not ready, logs this
-   * text and refuses changes until it has all changes of another replica.
+   * Set for a replica that has lost its pinset: the cause and the fix. The replica is not ready, logs this
+   * text and refuses changes until it has merged all changes of another replica.
    */
   awaitPinset?: string | undefined
 }
@@ -77,13 +77,16 @@ export interface CrdtComponents {
   hooks: ConsensusHooks
   logger: ComponentLogger
   metrics?: Metrics | undefined
-  /** Absent: this peer is the only member. */
+  /** Lists the members. If absent, this peer is the only member. */
   members?: Members
-  /** True if a peer is online or expected to return, so that old changes are kept for it. Absent: every peer is. */
+  /**
+   * True if a peer is online or expected to return, so that old changes are kept for it. If absent, every peer counts
+   * as a member.
+   */
   isMember?: (peer: PeerId) => boolean
-  /** The topic named `crdtTopic`. Absent: changes are neither announced nor received. */
+  /** The topic named `crdtTopic`. If absent, changes are neither announced nor received. */
   broadcaster?: Broadcaster
-  /** Absent: blocks of other peers are unavailable. */
+  /** Fetches the blocks of other peers. If absent, those blocks are unavailable. */
   deltas?: DeltaSource
   /** Called if the history base is damaged, so that the datastore must be rebuilt. */
   onDamage?: (reason: string) => void

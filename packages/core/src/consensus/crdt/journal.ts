@@ -14,8 +14,8 @@ export interface LoggedChange {
 const SEQUENCE_DIGITS = 16
 
 /**
- * Changes in the datastore that were acknowledged but are not part of a delta yet. A Go peer keeps them in memory, and
- * loses them when it is killed.
+ * Changes in the datastore that were acknowledged but are not part of a delta yet. A Go peer keeps such changes in
+ * memory, and loses them when it is killed.
  */
 export class Journal {
   readonly #datastore: Datastore
@@ -57,7 +57,9 @@ export class Journal {
   }
 
   #nextKey(): string {
-    return this.#prefix + (this.#next++).toString(16).padStart(SEQUENCE_DIGITS, '0')
+    const sequence = this.#next
+    this.#next++
+    return this.#prefix + sequence.toString(16).padStart(SEQUENCE_DIGITS, '0')
   }
 }
 

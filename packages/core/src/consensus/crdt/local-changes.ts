@@ -14,9 +14,9 @@ export type LocalChange = DeferrableChange | Swap
 export interface Swap {
   readonly type: 'swap'
   readonly key: string
-  /** Undefined removes the pin. */
+  /** The new value. Undefined removes the pin. */
   readonly value: Uint8Array | undefined
-  /** Undefined: the key has no pin that can be decoded. */
+  /** The expected value. Undefined expects that the key has no pin that can be decoded. */
   readonly before: Uint8Array | undefined
   /** @default 'edit' */
   readonly cause?: Cause | undefined
@@ -34,7 +34,7 @@ export function isDeferrable(change: LocalChange): change is DeferrableChange {
   return change.type !== 'swap'
 }
 
-/** The change of the replicated set. Its condition, if it has one, is checked when it is committed. */
+/** Converts a local change to a change of the replicated set. Any condition is checked at the commit. */
 export function setChange(change: LocalChange): Change {
   if (change.type === 'swap') return swap(change)
   const { key } = change
@@ -63,7 +63,10 @@ function swap(change: Swap): Change {
   }
 }
 
-/** A re-pin that keeps its placement revises the current one, so that it does not undo a concurrent move. */
+/**
+ * Replaces the value of a key. A re-pin that keeps its placement becomes a revision of the current value, so that it
+ * does not undo a concurrent move.
+ */
 function replace(key: string, value: Uint8Array, isRepin: boolean): Change {
   return {
     type: 'conditional',
@@ -102,14 +105,18 @@ function revisionAfter(current: Uint8Array, value: Uint8Array, cause: Cause): Re
 function revisionAfterPlacement(revision: Revision, before: Pin, after: Pin): Revision {
   if (String(before.reference) !== String(after.reference))
     return { ...revision, placements: revision.placements + 1, moves: 0 }
-  // New replication factors must outrank a concurrent repair: a lost repair is repeated, but nothing would restore them.
+  // New replication factors must outrank a concurrent repair: a lost repair is repeated, but nothing would restore
+  // them.
   const hasNewFactors =
     before.replicationFactorMin !== after.replicationFactorMin ||
     before.replicationFactorMax !== after.replicationFactorMax
   return { ...revision, moves: revision.moves + (hasNewFactors ? 2 : 1) }
 }
 
-/** A value that is replaced within its commit gets no element of its own, so the new one inherits its flags. */
+/**
+ * Encodes a revision of the current value. A value that is replaced within its commit gets no element of its own, so
+ * the new value inherits its flags.
+ */
 function revise(current: Uint8Array, isCommitted: boolean, pin: Uint8Array, revision: Revision): Uint8Array {
   const value = stampedAfter(pin, current, isCommitted)
   if (isCommitted) return withRevision(value, revision)

@@ -10,14 +10,15 @@ import { contendersAmong } from './retention-stamps.ts'
 import { comparePlacements, isRevision, revisionOf, withoutRevision, withRevision } from './revision.ts'
 import type { Revision } from './revision.ts'
 
-/** The values of a key, the highest first. */
+/** Sorts the values of a key, the highest first. */
 export function rank(values: readonly Winner[]): Uint8Array[] {
-  return values.toSorted((a, b) => Number(beats(b, a)) - Number(beats(a, b))).map(({ value }) => value)
+  const highestFirst = (a: Winner, b: Winner): number => Number(beats(b, a)) - Number(beats(a, b))
+  return values.toSorted(highestFirst).map(({ value }) => value)
 }
 
 /**
- * Merges the values of a pin that have not been removed. The latest original decides which of them count. The result has
- * the newest placement among these, the newest name and metadata, and the latest replacement. Its retention is the
+ * Merges the values of a pin that have not been removed. The latest original decides which of them count. The result
+ * has the newest placement among these, the newest name and metadata, and the latest replacement. Its retention is the
  * longest of all concurrent writes.
  *
  * @returns a revision; undefined if no user has asked to keep the pin
@@ -43,12 +44,15 @@ export function mergeValues(values: readonly Winner[]): Uint8Array | undefined {
     const pin = restamped(withControl(merged, { replacedBy: controlOf(source).replacedBy, isImported }), source)
     return withRevision(encodePin(pin), revision)
   } catch {
-    // Another peer may have written a value that is no pin.
+    // Another peer may have written a value that is not a pin.
     return withRevision(withoutRevision(placed.value), revision)
   }
 }
 
-/** A longer claim brings its labels, unless the others are newer. Metadata of `pin import` would get it pruned again. */
+/**
+ * Returns the pin whose labels apply. A contender with a longer claim supplies its labels, unless the edited labels are
+ * newer. With the metadata of `pin import`, the pin would be pruned again.
+ */
 function labelsOf(edited: Revision & { value: Uint8Array }, contenders: readonly Contender[]): Pin {
   const pin = decodePin(edited.value)
   const longer = contenders.find(({ value, retention }) => {

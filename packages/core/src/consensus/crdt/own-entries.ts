@@ -19,7 +19,7 @@ export async function copyOwnEntries(
   const excluded = [keys.staged, keys.replacing, keys.cleaning]
   const isWanted = (key: string): boolean => !excluded.some((prefix) => key.startsWith(prefix))
   const prefix = `${OWN_PREFIX}/`
-  // Skips the derived index; `0` is the character after the slash.
+  // The ranges skip the derived index. `0` is the character after the slash.
   for (const range of [{ prefix, lt: `${keys.own}/` }, { prefix: journal }, { prefix, gte: `${keys.own}0` }]) {
     for await (const found of to.keys(range)) {
       await to.batch(found.filter(isWanted).map((key): Write => ({ type: 'del', key })))

@@ -6,10 +6,10 @@ import type { PinChange, PinIndex } from '../../state/index.ts'
 import type { ContestedKeys } from './contested-keys.ts'
 import { isRevision } from './revision.ts'
 
-/** Pins that are indexed in one batch. */
+/** Number of pins that are indexed in one batch. */
 const BATCH_SIZE = 1000
 
-/** Counts that are kept in memory while a pinset is loaded. */
+/** Maximum number of counters that are kept in memory while a pinset is loaded. */
 const MAX_COUNTS = 10_000
 
 /** Options of a {@link PinSetIndex}. */
@@ -17,7 +17,7 @@ export interface PinSetIndexInit {
   datastore: Datastore
   pins: PinIndex
   contested: ContestedKeys
-  /** Additional writes for the batch of these changes. Must not throw. */
+  /** Returns additional writes for the batch of these changes. Must not throw. */
   outbox(changes: readonly PinChange[]): readonly Write[]
 }
 

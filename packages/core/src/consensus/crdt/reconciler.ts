@@ -19,15 +19,18 @@ export interface ReconcilerInit {
   datastore: Datastore
   set: Pick<MerkleCrdt, 'isComplete' | 'commit'>
   contested: ContestedKeys
-  /** Only clears the marks of contested keys: other peers correct them, and would reject corrections of this peer. */
+  /**
+   * If true, the reconciler only clears the marks of contested keys. Other peers correct those keys, and would reject
+   * the corrections of this peer.
+   */
   followerMode: boolean
   log: Logger
 }
 
 /**
- * Merges concurrent changes of a pin, and withdraws changes of pins that users removed concurrently. Every peer can do
- * it, whichever made the changes; each waits for a random time, so that mostly one corrects and the others find nothing
- * to do.
+ * Merges concurrent changes of a pin, and withdraws changes of pins that users removed concurrently. Any peer can do
+ * this, no matter which peer made the changes. Each peer waits for a random time, so that usually one peer corrects a
+ * pin and the others find nothing to do.
  */
 export class Reconciler {
   readonly #init: ReconcilerInit
@@ -58,7 +61,8 @@ export class Reconciler {
   }
 
   /**
-   * Decides about all contested keys, unless blocks are missing: their arrival schedules the next attempt.
+   * Resolves the conflicts of all contested keys, unless blocks are missing. The arrival of those blocks schedules the
+   * next attempt.
    *
    * @returns number of keys whose value was corrected
    */
@@ -75,7 +79,7 @@ export class Reconciler {
   async settle(): Promise<boolean> {
     const { datastore, set, contested } = this.#init
     let generation: number | undefined
-    // A merge counts its marks before it has stored them.
+    // A merge increments the generation before it has stored its marks, so the generation is read between two commits.
     await set.commit(async () => {
       generation = contested.generation
       return []
@@ -90,7 +94,7 @@ export class Reconciler {
   /** Like {@link reconcile}, for one key that has met a concurrent change. */
   async reconcileKey(key: string): Promise<void> {
     const { datastore, contested } = this.#init
-    // A lookup first: a listing would skip over all deleted marks.
+    // A lookup comes first, because a listing would have to skip over all deleted marks.
     if (await this.isContested(key)) await this.#decide(datastore.keys({ prefix: `${contested.prefix}${key}/` }))
   }
 
@@ -121,7 +125,7 @@ export class Reconciler {
 
   /**
    * Keeps the revisions whose original has not arrived. Call it before missing changes are given up: afterwards, a lost
-   * original cannot be told from a removed one.
+   * original cannot be distinguished from a removed one.
    */
   async keepOrphans(): Promise<void> {
     const { datastore, set, contested, followerMode } = this.#init
@@ -154,8 +158,8 @@ export class Reconciler {
 }
 
 /**
- * Changes that give each key the merge of its values. The merge is added above the others: a tombstone would make Go peers
- * unpin the content although a value is left.
+ * Returns the changes that give each key the merge of its values. The merge is added above the others: a tombstone
+ * would make Go peers unpin the content although a value is left.
  *
  * @param removed - heights up to which this peer removed keys while changes were missing
  */
@@ -180,18 +184,22 @@ async function correctionsFor(
     const wasRemoved = versions.every((version) => isRevision(version.value))
     const areLost = wasRemoved ? await Promise.all(versions.map((version) => hasLostShards(version.value, set))) : []
     const merged = mergeValues(versions.filter((_, i) => areLost[i] !== true))
-    if (merged === undefined) corrections.push({ type: 'delete', key })
-    else if (
-      (wasRemoved && (await hasLostShards(value, set))) ||
-      !covers(value, merged) ||
-      !isDeepStrictEqual(retentionIn(value), retentionIn(merged))
-    )
-      corrections.push({ type: 'put', key, value: merged })
+    if (merged === undefined) {
+      corrections.push({ type: 'delete', key })
+      continue
+    }
+    const isWinnerLost = wasRemoved && (await hasLostShards(value, set))
+    const needsCorrection =
+      isWinnerLost || !covers(value, merged) || !isDeepStrictEqual(retentionIn(value), retentionIn(merged))
+    if (needsCorrection) corrections.push({ type: 'put', key, value: merged })
   }
   return corrections
 }
 
-/** A sharded pin can survive only an automatic removal, because `pin rm` takes its shards at once. */
+/**
+ * True for a sharded pin whose cluster DAG is removed or being removed. A sharded pin can survive only an automatic
+ * removal, because `pin rm` removes its shards at once.
+ */
 async function hasLostShards(value: Uint8Array, set: SetView): Promise<boolean> {
   const pin = retentionIn(value) && decodePin(value)
   if (pin?.type !== 'meta-pin' || pin.reference === null) return false
@@ -206,10 +214,14 @@ export async function liveValues(keys: readonly string[], set: SetView): Promise
   const histories = await set.histories(keys)
   const addedBy = new Map<BlockId, Set<string>>()
   for (const [i, key] of keys.entries()) {
-    for (const id of liveIds(histories[i])) addedBy.set(id, (addedBy.get(id) ?? new Set()).add(key))
+    for (const id of liveIds(histories[i])) {
+      const added = addedBy.get(id) ?? new Set<string>()
+      added.add(key)
+      addedBy.set(id, added)
+    }
   }
   const live = new Map(keys.map((key): [string, Winner[]] => [key, []]))
-  // By block, since one may contain thousands of the keys.
+  // The values are read block by block, because one block may contain thousands of the keys.
   for (const [id, added] of addedBy) {
     for (const [key, addition] of await set.additions(id, [...added])) live.get(key)?.push(addition)
   }
@@ -218,7 +230,8 @@ export async function liveValues(keys: readonly string[], set: SetView): Promise
 
 /** See `Consensus.versions`. */
 export async function versionsIn(set: SetView, cid: CID): Promise<PinVersion[]> {
-  const [values = []] = (await liveValues([pinKey(cid)], set)).values()
+  const live = await liveValues([pinKey(cid)], set)
+  const [values = []] = live.values()
   return values
     .sort((a, b) => b.priority - a.priority)
     .map(({ value }) => ({ pin: decodePin(value, cid), survivesUnpin: revisionOf(value).survivesUnpin }))

@@ -1,10 +1,10 @@
 /**
- * Merges the retention of a pin like a multi-value register, so that keeping wins between concurrent writes, and a later
- * write can still shorten an expiry (docs/dev/decisions/0015-conflict-resolution.md).
+ * Merges the retention of a pin like a multi-value register, so that keeping wins between concurrent writes, and a
+ * later write can still shorten an expiry (docs/dev/decisions/0015-conflict-resolution.md).
  *
- * A write that sets the retention has a *stamp*: a random ID, and the IDs of the writes that it has seen. The writes that
- * no other has seen compete, and the longest retention applies. A new permanent pin needs no stamp, and its hash is its ID.
- * Any other original without a stamp comes from a Go peer or an import, and overrides all earlier writes.
+ * A write that sets the retention has a *stamp*: a random ID, and the IDs of the writes that it has seen. The writes
+ * that no other has seen compete, and the longest retention applies. A new permanent pin needs no stamp, and its hash
+ * is its ID. Any other original without a stamp comes from a Go peer or an import, and overrides all earlier writes.
  */
 import { hash, randomBytes } from 'node:crypto'
 import type { Pin } from '@ipfs-cluster/api'
@@ -14,23 +14,26 @@ import { isSameRetention, keepsAllOf, longest, PERMANENT, retentionOf } from '..
 import type { Retention } from '../../state/retention.ts'
 import { isRevision, revisionOf, withoutRevision } from './revision.ts'
 
-/** The Go release stores and forwards these fields, and ignores them otherwise. */
+/** Protobuf field numbers of a stamp. The Go release stores and forwards these fields, and ignores them otherwise. */
 const Fields = { seen: 1002, id: 1001 }
 const ID_SIZE = 8
 
-/** Further writes still compete, so the pin is kept until the change is repeated. */
+/**
+ * Maximum number of IDs that a stamp lists. Further writes still compete, so the pin is kept until the change is
+ * repeated.
+ */
 const MAX_SEEN = 4096
 
 /** Tag and length of the ID, which is the last field before the revision. */
 const ID_START = new ProtobufWriter().alwaysBytes(Fields.id, new Uint8Array(ID_SIZE)).finish().slice(0, -ID_SIZE)
 
-/** IDs are in hex. */
+/** The ID of a write, and the IDs of the writes that it overrides. IDs are in hex. */
 export interface Stamp {
   readonly id: string
   readonly seen: readonly string[]
 }
 
-/** A write that no other has overridden. */
+/** A write that no other write has overridden. */
 export interface Contender {
   readonly id: string
   readonly value: Uint8Array
@@ -73,7 +76,10 @@ export function isMergeable(value: Uint8Array): boolean {
   return isRevision(value) || stampOf(value) !== undefined
 }
 
-/** Records in a stamped value that it replaces another. It inherits the stamp of one that was never committed. */
+/**
+ * Records in a stamped value that it replaces `current`. If `current` was never committed, the value inherits its
+ * stamp.
+ */
 export function stampedAfter(value: Uint8Array, current: Uint8Array | undefined, isCommitted: boolean): Uint8Array {
   if (current === undefined) return value
   const inherited = isCommitted ? undefined : stampOf(current)
@@ -82,7 +88,7 @@ export function stampedAfter(value: Uint8Array, current: Uint8Array | undefined,
   return encodeStamped(decodePin(value), { ...stamp, seen: [...(inherited?.seen ?? [idOf(current)]), ...stamp.seen] })
 }
 
-/** False if the retention of a winner certainly stands beside another value. */
+/** False if the other value certainly cannot change the retention of the winner. */
 export function contestsRetention(winner: Uint8Array, other: Uint8Array): boolean {
   const a = retentionIn(winner)
   const b = retentionIn(other)
@@ -90,7 +96,11 @@ export function contestsRetention(winner: Uint8Array, other: Uint8Array): boolea
   return !(stampOf(winner) === undefined ? isSameRetention(a, b) : keepsAllOf(a, b))
 }
 
-/** @param ranked - the values of a pin that no removal has revoked, the highest first */
+/**
+ * Returns the writes that compete for the retention of a pin.
+ *
+ * @param ranked - the values of a pin that no removal has revoked, the highest first
+ */
 export function contendersAmong(ranked: readonly Uint8Array[]): Contender[] {
   const versions: Contender[] = []
   for (const value of ranked) {
@@ -102,7 +112,8 @@ export function contendersAmong(ranked: readonly Uint8Array[]): Contender[] {
   const { writes = [], copies = [] } = Object.groupBy(versions, ({ value }) =>
     isRevision(value) && stampOf(value) === undefined ? 'copies' : 'writes'
   )
-  // Other revisions only copy a retention. They stand in for their write if it was lost, but not if it was unpinned.
+  // A revision without a stamp only copies a retention. It stands in for its write if that write was lost, but not if
+  // it was unpinned.
   const kept = new Set(ranked.map(revisionOf).flatMap(({ original, survivesUnpin }) => (survivesUnpin ? original : [])))
   const known = writes.length === 0 ? undefined : writes.map(({ retention }) => retention).reduce(longest)
   const orphans = copies.filter(
@@ -112,7 +123,7 @@ export function contendersAmong(ranked: readonly Uint8Array[]): Contender[] {
   return [...writes, ...orphans].filter(({ id }) => !seen.has(id))
 }
 
-/** Undefined for a value that is no pin. */
+/** Returns the retention of an encoded pin, or undefined if the value is not a pin. */
 export function retentionIn(value: Uint8Array): Retention | undefined {
   try {
     return retentionOf(decodePin(value))

@@ -9,16 +9,16 @@ import { moveOf, withLabels } from '../../state/index.ts'
 /**
  * Position of a value in the history of a pin (docs/dev/decisions/0015-conflict-resolution.md).
  *
- * A pin as a user created it is an original. Every later change of it is a revision: the changed pin with this record in
- * an additional protobuf field. The counters tell which of two concurrent revisions has the newer placement, and which
- * has the newer name and metadata.
+ * A pin as a user created it is an original. Every later change of it is a revision: the changed pin with this record
+ * in an additional protobuf field. The counters show which of two concurrent revisions has the newer placement, and
+ * which has the newer name and metadata.
  */
 export interface Revision {
   /** Short hash of the original, in hex. */
   readonly original: string
   /** Number of changes of the placement by clients: conversions, and new replication factors. */
   readonly placements: number
-  /** Number of reallocations since the last of those. */
+  /** Number of reallocations since the last change that `placements` counts. */
   readonly moves: number
   /** Number of changes of the name, the metadata or the origins. */
   readonly edits: number
@@ -30,12 +30,15 @@ export interface Revision {
   readonly setsReplacement: boolean
 }
 
-/** The Go release never writes this field. It stores and forwards it, and ignores it otherwise. */
+/**
+ * Protobuf field number of the revision. The Go release never writes this field. It stores and forwards the field, and
+ * ignores it otherwise.
+ */
 const REVISION_FIELD = 1000
 
 /** Bytes of SHA2-256 that identify an original: enough to distinguish the few values that one pin ever had. */
 const HASH_SIZE = 8
-/** The hash, three counters of 32 bits, and a byte of flags. */
+/** Bytes of a revision record: the hash, three counters of 32 bits, and a byte of flags. */
 const RECORD_SIZE = HASH_SIZE + 13
 const Flags = { survivesUnpin: 1, isReplaced: 2, setsReplacement: 4 }
 const MAX_COUNT = 2 ** 32 - 1
@@ -92,7 +95,7 @@ export function asKept(revision: Uint8Array): Uint8Array {
   return withRevision(withoutRevision(revision), { ...revisionOf(revision), survivesUnpin: true })
 }
 
-/** True if a value has all changes that another has, or concurrent ones that are as recent. */
+/** True if `value` includes all changes of `other`, or concurrent changes that are as recent. */
 export function covers(value: Uint8Array, other: Uint8Array): boolean {
   const a = revisionOf(value)
   const b = revisionOf(other)
@@ -105,7 +108,7 @@ function successorIn(value: Uint8Array): string | undefined {
   try {
     return controlOf(decodePin(value)).replacedBy?.cid.toString()
   } catch {
-    // Another peer may have written a value that is no pin.
+    // Another peer may have written a value that is not a pin.
     return undefined
   }
 }
@@ -138,7 +141,7 @@ function fieldOf(record: Uint8Array): Uint8Array {
 
 function readRecord(value: Uint8Array): Buffer | undefined {
   const start = value.length - FIELD_START.length - RECORD_SIZE
-  // Fast path: excludes nearly every original without parsing it.
+  // This fast path excludes nearly every original without parsing it.
   if (FIELD_START.some((byte, i) => value[start + i] !== byte)) return undefined
   try {
     const reader = new ProtobufReader(value)
@@ -150,7 +153,7 @@ function readRecord(value: Uint8Array): Buffer | undefined {
       }
     }
   } catch {
-    // A malformed value is no revision.
+    // A malformed value is not a revision.
   }
   return undefined
 }

@@ -13,7 +13,7 @@ export interface ExpectedCommand extends Disposable {
 export class AppliedWatch {
   readonly #expected = new Map<ExpectedCommand, string>()
 
-  /** Call it before the command is sent. */
+  /** Starts watching for a command. Call this before the command is sent. */
   expect(op: LogOp): ExpectedCommand {
     const command: ExpectedCommand = { isApplied: false, [Symbol.dispose]: () => void this.#expected.delete(command) }
     this.#expected.set(command, keyOf(op))
@@ -26,13 +26,15 @@ export class AppliedWatch {
     for (const [command, key] of this.#expected) command.isApplied ||= keys.has(key)
   }
 
-  /** Commands that a snapshot includes never appear as entries. */
+  /** Marks all expected commands as applied, because the commands that a snapshot includes never appear as entries. */
   onRestored(): void {
     for (const command of this.#expected.keys()) command.isApplied = true
   }
 }
 
-/** The pin that each entry changes. After an election, all pending changes search the same entries. */
+/**
+ * Caches the key of the pin that each entry changes. After an election, all pending changes search the same entries.
+ */
 const pinKeys = new WeakMap<Entry, string>()
 
 /**
@@ -67,7 +69,7 @@ function commandOf({ type, data }: Entry): LogOp | undefined {
   try {
     return type === EntryType.command ? decodeLogOp(data) : undefined
   } catch {
-    // The state logs invalid commands.
+    // `RaftState` logs invalid commands.
     return undefined
   }
 }

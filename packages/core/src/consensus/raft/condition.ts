@@ -4,7 +4,7 @@ import type { LogOp } from './log-op.ts'
 
 /** Condition on the stored pin when a change is applied. */
 export interface Condition {
-  /** The pin has these bytes; undefined: it is absent or cannot be decoded. */
+  /** The expected bytes of the pin. Undefined expects a pin that is absent or cannot be decoded. */
   readonly value: Uint8Array | undefined
 }
 
@@ -23,11 +23,16 @@ export interface ConditionalChange {
 export function decide({ op, condition }: ConditionalChange, stored: Uint8Array | undefined): 'make' | 'drop' | 'done' {
   const { value } = condition
   const current = stored && normalize(stored, op.pin.cid)
-  if (value === undefined ? current === undefined : isSame(current, value)) return 'make'
+  const isMet = value === undefined ? current === undefined : isSame(current, value)
+  if (isMet) return 'make'
   return op.type === 'pin' && isSame(current, encodePin(op.pin)) ? 'done' : 'drop'
 }
 
-/** A snapshot of a Go peer can encode the same pin differently. @returns undefined if the pin cannot be decoded */
+/**
+ * Encodes a stored pin again, because the snapshot of a Go peer can encode the same pin differently.
+ *
+ * @returns undefined if the pin cannot be decoded
+ */
 function normalize(stored: Uint8Array, cid: CID): Uint8Array | undefined {
   try {
     return encodePin(decodePin(stored, cid))

@@ -10,12 +10,12 @@ const { boolean, bytes, field, optional, struct, text, uint } = msgpack
 const NO_VALUE = new Uint8Array(0)
 
 /**
- * A change that a follower sends to the leader; an extension that Go peers do not have. An abandoned attempt can arrive
+ * A change that a follower sends to the leader. Go peers do not support this extension. An abandoned attempt can arrive
  * long after its retry, and would then undo later changes. `term` and `id` prevent that.
  */
 export interface ForwardedChange {
   readonly op: LogOp
-  /** Absent: the change is made in any case. */
+  /** If absent, the change is unconditional. */
   readonly condition?: Condition | undefined
   /** Fencing token: only the leader of this term accepts the change. */
   readonly term: number

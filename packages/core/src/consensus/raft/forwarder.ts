@@ -11,7 +11,7 @@ import type { RaftServer } from '@ipfs-cluster/raft'
 
 const LEADER_LOST = 'the leader was lost before it confirmed the change, which may still be committed. Try again'
 
-/** Times are in milliseconds. */
+/** Options of a {@link Forwarder}. Times are in milliseconds. */
 export interface ForwarderInit {
   calls: LeaderCalls
   state: () => Pick<RaftState, 'applied' | 'appliedWatch' | 'value'>
@@ -26,7 +26,7 @@ export interface ForwarderInit {
   gracePeriod: number
 }
 
-/** The change is, or may still be, committed, so it must not be sent again. */
+/** Reports a change that is, or may still be, committed, and so must not be sent again. */
 export class UnconfirmedChangeError extends ClusterError {
   constructor(message: string) {
     super('ERR_NO_LEADER', message)
@@ -43,7 +43,11 @@ export class Forwarder {
     this.#init = init
   }
 
-  /** @returns false if the condition was not met */
+  /**
+   * Sends a change to the leader, and waits until this peer has applied it.
+   *
+   * @returns false if the condition was not met
+   */
   async change(leader: PeerId, change: Omit<ForwardedChange, 'term'>, options: AbortOptions): Promise<boolean> {
     const { calls, server, state } = this.#init
     const { term } = server().core
@@ -80,7 +84,7 @@ export class Forwarder {
   ): Promise<boolean> {
     const { calls, server, state, caughtUp, until, gracePeriod } = this.#init
     if (condition !== undefined) {
-      // It does not support conditions, so the local state decides.
+      // A Go leader does not support conditions, so the condition is checked against the local state.
       await caughtUp(options.signal)
       const decision = decide({ op, condition }, await state().value(pinKey(op.pin.cid)))
       if (decision !== 'make') return decision === 'done'
@@ -88,11 +92,13 @@ export class Forwarder {
     if (server().leader !== leader) throw new ClusterError('ERR_NO_LEADER', `${leader} is no longer the leader`)
     using command = state().appliedWatch.expect(op)
     const { term } = server().core
+    const method = op.type === 'pin' ? 'logPin' : 'logUnpin'
     try {
-      await this.#call((each) => calls[op.type === 'pin' ? 'logPin' : 'logUnpin'](leader, op.pin, each), false, options)
+      await this.#call((each) => calls[method](leader, op.pin, each), false, options)
     } catch (err) {
       if (!(err instanceof ClusterError) || err.code !== 'ERR_STREAM') throw err
-      // It would not recognize a retry, and only the log of a later term shows whether it has committed the change.
+      // A Go leader would not recognize a retry, and only the log of a later term shows whether it has committed the
+      // change.
       const isReplaced = (): boolean => server().core.term !== term
       await withDeadline(gracePeriod, options.signal, (each) => until(isReplaced, each)).catch(() => {})
       throw isReplaced() ? err : new UnconfirmedChangeError(LEADER_LOST)
@@ -102,8 +108,10 @@ export class Forwarder {
   }
 
   /**
-   * @param isFenced - true if a former leader refuses the call. Otherwise it relays the call to its successor, however
-   * late, so that a retry could be committed twice.
+   * Calls the leader, and aborts the call if that leader is lost.
+   *
+   * @param isFenced - true if a former leader refuses the call. Otherwise a former leader relays the call to its
+   *   successor, however late, so that a retry could be committed twice.
    */
   async #call<T>(send: (options: AbortOptions) => Promise<T>, isFenced: boolean, options: AbortOptions): Promise<T> {
     const { signal } = options
@@ -129,7 +137,10 @@ export class Forwarder {
     }
   }
 
-  /** A timeout is no error: a removed peer may get no further entries, and another change may have followed. */
+  /**
+   * Waits until the local configuration shows the membership change. A timeout is not an error: a removed peer may get
+   * no further entries, and another change may have followed.
+   */
   async #untilVoter(peer: PeerId, isVoter: boolean, { signal }: AbortOptions): Promise<void> {
     const { server, until, gracePeriod } = this.#init
     const isKnown = (): boolean => server().core.configuration.voters.includes(peer) === isVoter

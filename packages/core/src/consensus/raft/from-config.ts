@@ -17,7 +17,7 @@ export function raftInitFromConfig(
 ): RaftInit {
   return {
     ...raft,
-    // Unlike other paths, relative to the working directory, as in the Go release.
+    // Unlike other paths, this path is relative to the working directory, as in the Go release.
     dataFolder: raft.dataFolder ? resolve(raft.dataFolder) : resolve(directory, DATA_DIRECTORY),
     isStaging: bootstrap.length > 0,
     bootstrapPeers: bootstrap.flatMap((address) => /\/p2p\/([^/]+)$/.exec(address)?.[1] ?? [])

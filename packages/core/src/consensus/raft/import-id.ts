@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { StoredPin } from '../../state/index.ts'
 
 /**
- * Cluster ID of an imported pinset. All imports have the same index and term, so only their content tells them apart.
+ * Cluster ID of an imported pinset. All imports have the same index and term, so only their content distinguishes them.
  * The order of the pins does not count, because the Go release exports them unordered.
  */
 export class ImportId {

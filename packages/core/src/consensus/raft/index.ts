@@ -1,9 +1,9 @@
 /**
  * @packageDocumentation
  *
- * The Raft consensus: peers elect a leader, and a change is committed once a majority has it on disk. Messages, log
- * entries and snapshots are those of the Go release v1.1.6, so peers of both can form one cluster and use the same
- * directory.
+ * The Raft consensus: peers elect a leader, and a change is committed once a majority has stored it on disk. Messages,
+ * log entries and snapshots match the Go release v1.1.6, so peers of both implementations can form one cluster and use
+ * the same directory.
  *
  * @example
  * const consensus = raft({ dataFolder: '/home/me/.ipfs-cluster/raft' })({ peerId, datastore, hooks, logger, network })

@@ -9,9 +9,9 @@ import type { AskMembers, RaftNetwork } from '@ipfs-cluster/raft'
 export interface RaftInit {
   /** Directory of log, vote and snapshots, in the format of Go peers. The datastore only caches the pinset. */
   dataFolder: string
-  /** Members after an import besides this one: the peers in the peerstore file. Absent or empty: `initPeerset`. */
+  /** The other members after an import: the peers in the peerstore file. If absent or empty, `initPeerset` applies. */
   importPeerset?: readonly PeerId[]
-  /** Initial members of a new cluster besides this one. Must be the same for all of them. */
+  /** The initial members of a new cluster besides this peer. All members must be configured with the same set. */
   initPeerset?: readonly PeerId[]
   /**
    * Set for a peer that joins an existing cluster: it waits to be added, and deletes its data unless it is already in a
@@ -34,7 +34,8 @@ export interface RaftInit {
    */
   hasLostData?: boolean | undefined
   /**
-   * Peers that add this one. If only their addresses are known, this is empty, and any cluster of several peers counts.
+   * Peers that add this peer. If only their addresses are known, the list is empty, and any cluster of several peers
+   * counts.
    */
   bootstrapPeers?: readonly PeerId[]
   /**
@@ -62,7 +63,7 @@ export interface RaftInit {
    */
   commitRetryDelay?: number
   /**
-   * Number of copies of the folder that cleanups keep.
+   * Number of backups of the directory that cleanups keep.
    *
    * @default 6
    */
@@ -113,7 +114,7 @@ export interface LeaderCalls {
   /**
    * Asks the leader to make a change if its condition is met.
    *
-   * @returns undefined if the leader does not have this method, as Go peers
+   * @returns undefined if the leader does not support this method, like a Go peer
    */
   change(leader: PeerId, change: ForwardedChange, options: AbortOptions): Promise<ChangeResult | undefined>
   addPeer(leader: PeerId, peer: PeerId, options: AbortOptions): Promise<void>
@@ -129,17 +130,17 @@ export interface RaftComponents {
   hooks: ConsensusHooks
   logger: ComponentLogger
   metrics?: Metrics | undefined
-  /** Absent: this peer is the only one. */
+  /** If absent, this peer is the only member. */
   network?: RaftNetwork
-  /** Absent: changes can only be made on the leader. */
+  /** If absent, changes can only be made on the leader. */
   leaderCalls?: LeaderCalls
-  /** The peers that the configuration or the peerstore names. Absent: none. */
+  /** Returns the peers that the configuration or the peerstore lists. If absent, no peers are known. */
   knownPeers?: () => Promise<readonly PeerId[]>
-  /** Absent: this peer learns of its removal from the log only. */
+  /** Asks another peer for its members. If absent, this peer detects its removal only from the log. */
   askMembers?: AskMembers
   /**
    * Resolves when a peer responds to calls. A starting Go peer takes part in Raft before that, and applies entries by
-   * calls to itself, so it gets no entries until then. Absent: entries are sent at once.
+   * calls to itself, so it gets no entries until then. If absent, entries are sent at once.
    */
   ping?: (peer: PeerId, options: AbortOptions) => Promise<void>
 }

@@ -6,17 +6,17 @@ export interface JoinedInit {
   peerId: PeerId
   /** Voters known to this peer. */
   members: readonly PeerId[]
-  /** Peers that are to add this one; if empty, any of the members may be meant. */
+  /** Peers that are configured to add this peer. If the list is empty, any member may add it. */
   bootstrapPeers: readonly PeerId[]
-  /** @returns the members that a peer knows; empty if it does not respond */
+  /** Returns the members that a peer reports, or an empty list if it does not respond. */
   ask: (peer: PeerId) => Promise<readonly PeerId[]>
-  /** True if the cluster of a peer was forced from that of this one. */
+  /** True if the cluster of a peer was split off from this peer's cluster with `force-new-cluster`. */
   isInNewerCluster: (peer: PeerId) => Promise<boolean>
 }
 
 /**
- * True if a peer is already in one cluster with those that are to add it, and therefore keeps its data. Also true in
- * doubt: the peer that is to add it may be offline or have lost its disk, and then the other members need this one.
+ * True if a peer is already in one cluster with its bootstrap peers, and therefore keeps its data. The result is also
+ * true in doubt: a bootstrap peer may be offline or have lost its disk, and then the other members need this peer.
  */
 export async function isJoined(init: JoinedInit): Promise<boolean> {
   const { peerId, members, bootstrapPeers } = init
@@ -29,7 +29,8 @@ export async function isJoined(init: JoinedInit): Promise<boolean> {
   if (named.size === 0 || [...named.values()].some((theirs) => theirs.includes(peerId))) return true
   // A peer that was never a member here belongs to another cluster.
   if ([...named.keys()].some((peer) => !members.includes(peer))) return false
-  return membersWithout({ peerId, members, isInNewerCluster: () => false }, await answersOf(others, init)) === undefined
+  const answers = await answersOf(others, init)
+  return membersWithout({ peerId, members, isInNewerCluster: () => false }, answers) === undefined
 }
 
 async function answersOf(

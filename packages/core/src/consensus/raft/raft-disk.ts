@@ -45,7 +45,7 @@ export class RaftDisk {
   readonly #log: Logger
   /** The newest snapshot when the directory was read. */
   #snapshot: SnapshotFile | undefined
-  /** True if {@link store} has the content of the directory. */
+  /** True if {@link store} holds the content of the directory. */
   #isRead = false
 
   constructor(components: RaftComponents, init: RaftInit) {
@@ -58,7 +58,7 @@ export class RaftDisk {
   }
 
   /**
-   * Vote and log.
+   * Loads the vote and the log.
    *
    * @throws ClusterError `ERR_DATASTORE_CORRUPT` if they are damaged, and there are no other members to repair them
    */
@@ -93,7 +93,7 @@ export class RaftDisk {
     await this.state.clean()
   }
 
-  /** All peers of the cluster must import the same pins, or start empty and be added. */
+  /** Replaces the pinset. All peers of the cluster must import the same pins, or start empty and be added. */
   async replaceAll(pins: AsyncIterable<readonly StoredPin[]>): Promise<void> {
     const { dataFolder } = this.#init
     const before = this.state.applied.configuration.voters
@@ -118,7 +118,7 @@ export class RaftDisk {
       await syncDirectory(dataFolder)
     } finally {
       await rm(draft, { recursive: true, force: true })
-      // Only succeeds if a failed import has created the directory.
+      // The directory is empty, and so is removed, only if a failed import has created it.
       await rmdir(dataFolder).catch(() => {})
     }
     const { ballot } = await this.load()
@@ -127,7 +127,10 @@ export class RaftDisk {
     this.#logImportedMembers(position.configuration.voters, before)
   }
 
-  /** The peerstore file also lists peers that were removed or never joined, which would count for the quorum. */
+  /**
+   * Returns the other members after an import. The peerstore file also lists peers that were removed or never joined,
+   * which would count for the quorum.
+   */
   async #peersAfterImport(): Promise<PeerId[]> {
     const { importPeerset = [], initPeerset = [] } = this.#init
     const listed = (importPeerset.length > 0 ? importPeerset : initPeerset).filter((peer) => peer !== this.#peerId)
@@ -155,9 +158,9 @@ export class RaftDisk {
 
   /**
    * Makes this peer the only member of its cluster, with all changes in its log: the last resort when most other
-   * members are lost permanently. Remaining ones must delete their data and be added again.
+   * members are lost permanently. The remaining members must delete their data and be added again.
    *
-   * @returns the previous members besides this one
+   * @returns the previous members besides this peer
    * @throws ClusterError `ERR_NOT_SUPPORTED` if this peer was not a member of a cluster
    */
   async forceNewCluster(): Promise<PeerId[]> {
@@ -198,7 +201,10 @@ export class RaftDisk {
     ])
   }
 
-  /** Continues as a member that may have lost acknowledged entries. The stored ballot keeps {@link begin} from founding. */
+  /**
+   * Continues as a member that may have lost acknowledged entries. The stored ballot keeps {@link begin} from founding
+   * a cluster.
+   */
   async awaitLeader(): Promise<void> {
     const { ballot } = await this.load()
     this.#log.warn(
@@ -213,7 +219,8 @@ export class RaftDisk {
     const { log } = await this.load()
     await this.snapshots.removeUnfinished()
     await this.#discardForeignState(log)
-    // New in each run, because copies of a directory can continue with different entries at the same index and term.
+    // The ID is new in each run, because copies of a directory can continue with different entries at the same index
+    // and term.
     const runId = randomUUID()
     await this.store.saveRunId(runId)
     await this.state.saveRunId(runId)
@@ -243,7 +250,7 @@ export class RaftDisk {
   /**
    * Reads the directory into the store.
    *
-   * @returns the error if it is damaged; the store then has the intact part
+   * @returns the error if it is damaged; the store then holds the intact part
    */
   async #read(): Promise<ClusterError | undefined> {
     this.#isRead = false
@@ -299,8 +306,8 @@ export class RaftDisk {
   }
 
   /**
-   * Continues without a log that cannot be read: the other members have its content, and this peer may not vote before
-   * it has that, too.
+   * Continues without a log that cannot be read. The other members store its entries, and this peer may not vote before
+   * it has fetched them.
    *
    * @throws ClusterError `ERR_DATASTORE_CORRUPT` if there are no other members
    */
@@ -321,7 +328,7 @@ export class RaftDisk {
     this.#log.error(
       `${messageOf(err)}. This peer continues without the damaged data and fetches the missing entries from other peers`
     )
-    // Copied, because a directory without a log would found a new cluster after a crash.
+    // The log is copied instead of moved, because a peer without a log would found a new cluster after a crash.
     if ((await namesIn(dataFolder)).includes(DATABASE)) await copy(database, join(dataFolder, DAMAGED_DATABASE))
     const { ballot } = await this.store.load()
     await this.state.clean()
@@ -329,7 +336,7 @@ export class RaftDisk {
     this.#isRead = true
   }
 
-  /** True if the state results from this log, and has nothing that the log lacks. */
+  /** True if the state results from this log, and includes no entry that the log lacks. */
   async #isStateOf(log: RaftLog): Promise<boolean> {
     const { index, term } = this.state.applied.last
     return (
@@ -359,7 +366,7 @@ export class RaftDisk {
     await this.state.apply(log.slice(1, index))
   }
 
-  /** Empties the directory. Keeps a backup unless it has never had a pin. */
+  /** Empties the directory. Keeps a backup unless the directory has never contained a pin. */
   async #setAside(): Promise<void> {
     const { dataFolder, backupsRotate = 6 } = this.#init
     const damage = await this.#read()

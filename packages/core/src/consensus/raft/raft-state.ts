@@ -14,7 +14,7 @@ import { decodeStatePins, encodeStatePins } from './state-file.ts'
 
 const PREFIX = `${OWN_PREFIX}/raft/`
 const PINS = `${PREFIX}pins/`
-/** Pins of a snapshot while it replaces the state. */
+/** Key prefix for the pins of a snapshot while it replaces the state. */
 const NEXT = `${PREFIX}next/`
 const APPLIED = `${PREFIX}applied`
 const RUN_ID = `${PREFIX}run-id`
@@ -47,7 +47,7 @@ export interface RaftStateComponents {
 export class RaftState implements StateMachine {
   readonly pins: PinState
   readonly appliedWatch: AppliedWatch = new AppliedWatch()
-  /** Runs while the peer does. */
+  /** Compacts the pages of the index while the peer runs. */
   readonly compaction: RepeatingTask
   readonly #datastore: Datastore
   readonly #hooks: ConsensusHooks
@@ -95,7 +95,7 @@ export class RaftState implements StateMachine {
     if (this.#applied.pins > 0 && this.#applied.indexVersion !== INDEX_VERSION) await this.#rebuildIndex()
   }
 
-  /** The encoded pin; undefined if there is none. */
+  /** Returns the encoded pin, or undefined if there is none. */
   value(key: string): Promise<Uint8Array | undefined> {
     return this.#datastore.get(PINS + key)
   }
@@ -110,7 +110,7 @@ export class RaftState implements StateMachine {
     this.appliedWatch.onApplied(entries)
   }
 
-  /** Replaces the state by that of a snapshot. Can be repeated after a crash. */
+  /** Replaces the state with a snapshot. Can be repeated after a crash. */
   async restore({ position, read }: SnapshotFile): Promise<void> {
     this.#isRestoring = true
     const hadPins = this.size > 0
@@ -204,7 +204,11 @@ export class RaftState implements StateMachine {
     const changes = keys
       .map((key, i): PinChange => ({ key, before: before[i], after: values.get(key) }))
       .filter(({ before: old, after }) => !isSame(old, after))
-    const growth = changes.reduce((sum, { before: old, after }) => sum + Number(!!after) - Number(!!old), 0)
+    let growth = 0
+    for (const change of changes) {
+      if (change.after !== undefined) growth++
+      if (change.before !== undefined) growth--
+    }
     const writes: Write[] = changes.map(({ key, after }) =>
       after === undefined ? { type: 'del', key: PINS + key } : { type: 'put', key: PINS + key, value: after }
     )

@@ -28,7 +28,10 @@ const MAX_WAITING = 16_384
 /** Milliseconds that a commit waits under load for further changes, since it costs two syncs on each member. */
 const MAX_COALESCE_TIME = 10
 
-/** Milliseconds in which a busy client sends its next change. A follower that has forwarded one waits as much longer. */
+/**
+ * Milliseconds for which the leader delays announcing a commit, so that the next change of a busy client can carry it.
+ * A follower that has forwarded a change waits that much longer for its result.
+ */
 const COMMIT_DELAY = 3
 
 /** Milliseconds for the state to catch up before conditions are checked. */
@@ -45,13 +48,13 @@ interface Change {
   readonly condition?: Condition | undefined
   /** Term in which a forwarded change must be appended. */
   readonly term?: number
-  /** Set if that term is over. */
+  /** Set if `term` has ended. */
   isStale?: boolean
   /** Set if the condition was not met. */
   isDropped?: boolean
 }
 
-/** Raft consensus: peers follow a leader, and a change is committed once a majority has it. */
+/** Raft consensus: peers follow a leader, and a change is committed once a majority has stored it. */
 export class RaftConsensus implements Consensus, ImportTarget {
   readonly state: PinState
   readonly #components: RaftComponents
@@ -68,7 +71,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
   #revoked: ReadonlySet<PeerId> = new Set()
   /** See `Trust.only`. */
   #only: ReadonlySet<PeerId> | undefined
-  /** The only peers that can become members. Undefined: any peer can. */
+  /** The only peers that can become members. If undefined, any peer can. */
   #invited: ReadonlySet<PeerId> | undefined
   #server: RaftServer | undefined
   /** True if this peer was a member before; otherwise it waits to be added. */
@@ -268,7 +271,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
     return this.members()
   }
 
-  /** Trusts the members, unless they are revoked or of another epoch. */
+  /** Trusts the members, unless they are revoked or belong to another epoch. */
   isTrusted(peer: PeerId): boolean {
     if (peer === this.#components.peerId) return true
     const { voters, learners } = this.#server?.core.configuration ?? NO_SERVERS
@@ -385,21 +388,18 @@ export class RaftConsensus implements Consensus, ImportTarget {
       here: () => this.#group.add(change, options),
       there: async (forwarder, leader) => {
         id ??= randomUUID()
-        change.isDropped = !(await forwarder.change(
-          leader,
-          { op: change.op, condition: change.condition, id },
-          options
-        ))
+        const isMade = await forwarder.change(leader, { op: change.op, condition: change.condition, id }, options)
+        change.isDropped = !isMade
       }
     })
     return change.isDropped !== true
   }
 
   /**
-   * True if an attempt of an earlier term has committed a command. Otherwise none of them will.
+   * True if an attempt in an earlier term has committed the command. If false, no such attempt can still commit it.
    *
    * @param since - the commit index before the first attempt
-   * @throws UnconfirmedChangeError if this peer cannot tell
+   * @throws UnconfirmedChangeError if this peer cannot determine the outcome
    */
   async #isCommitted(op: LogOp, since: number, signal: AbortSignal | undefined): Promise<boolean> {
     const unconfirmed = new UnconfirmedChangeError(
@@ -413,7 +413,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
     const entries = this.#running.core.entriesAfter(since).filter(({ index }) => index <= last.index)
     const found = findCommand(entries, op)
     if (found === 'latest') return true
-    // A superseded command can be an equal one of another client, and a snapshot can have replaced the entry.
+    // A superseded command can be an identical command of another client, and a snapshot can have replaced the entry.
     if (found === 'superseded' || entries.length < last.index - since) throw unconfirmed
     return false
   }
@@ -422,7 +422,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
   async #onLeader(
     { signal }: AbortOptions,
     way: {
-      /** Asked before a retry, which would otherwise undo the changes that have followed the first attempt. */
+      /** Called before a retry, which would otherwise undo the changes that have followed the first attempt. */
       isCommitted?(): Promise<boolean>
       here(server: RaftServer): Promise<void>
       there(forwarder: Forwarder, leader: PeerId): Promise<void>
@@ -449,7 +449,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
         signal?.throwIfAborted()
         if (err instanceof UnconfirmedChangeError) throw err
         checkFault(this)
-        // An election is soon over.
+        // An election ends soon, so a lost leader is retried until the timeout, even beyond `commitRetries`.
         const isWaiting = isLeaderLost(err) && performance.now() < end
         if (attempt >= commitRetries && !isWaiting) throw err
         const isHere = leader === this.#components.peerId
@@ -491,10 +491,11 @@ export class RaftConsensus implements Consensus, ImportTarget {
     gauge('snapshot_index', ({ core }) => core.snapshotIndex)
   }
 
-  /** Groups are committed sequentially, so the state includes all earlier ones. */
+  /** Commits a group of changes. Groups are committed sequentially, so the state includes all earlier groups. */
   async #commit(changes: readonly Change[]): Promise<void> {
     const server = this.#running
-    const keys = new Set(changes.filter(({ condition }) => condition !== undefined).map(({ op }) => pinKey(op.pin.cid)))
+    const conditional = changes.filter(({ condition }) => condition !== undefined)
+    const keys = new Set(conditional.map(({ op }) => pinKey(op.pin.cid)))
     if (keys.size > 0) await this.#caughtUp(withTimeout(CATCH_UP_TIMEOUT))
     const { term } = server.core
     const values = new Map<string, Uint8Array | undefined>()
@@ -527,7 +528,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
     }
   }
 
-  /** True if the directory is empty, but a known peer has this one as a member. */
+  /** True if the directory is empty, but a known peer lists this peer as a member. */
   async #isListedWithoutData(): Promise<boolean> {
     const { peerId, knownPeers, askMembers } = this.#components
     await this.#disk.load()
@@ -541,7 +542,9 @@ export class RaftConsensus implements Consensus, ImportTarget {
     return lists.some((members) => members?.includes(peerId))
   }
 
-  /** False for a peer that has to be added first. Its stored members are enough evidence, even if it is the only one. */
+  /**
+   * False for a peer that has to be added first. Its stored members are enough evidence, even if it is the only one.
+   */
   async #mayStart(): Promise<boolean> {
     if (this.#init.join !== true || this.#init.hasLostData === true) return true
     const { log } = await this.#disk.load()
@@ -563,7 +566,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
       ask: async (peer) =>
         (await askMembers?.(peer, { signal: withTimeout(this.#leaderTimeout) }).catch(() => undefined)) ?? [],
       isInNewerCluster: async (peer) => {
-        // A pre-vote has no effect there, and a server of a newer cluster always refuses it.
+        // A pre-vote has no effect on the other peer, and a server of a newer cluster always refuses it.
         const request: Request = { type: 'preVote', term: ballot.term + 1, last: log.last }
         const answer = this.#transport?.request(peer, request)
         return answer?.then(() => false, isFromNewerCluster) ?? false
@@ -585,7 +588,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
     this.#nextChange = Promise.withResolvers()
   }
 
-  /** Resolves when everything is applied that was committed when this peer last caught up with the leader. */
+  /** Resolves when all entries are applied that were committed when this peer last caught up with the leader. */
   async #caughtUp(signal: AbortSignal | undefined): Promise<void> {
     const server = this.#running
     await this.#until(() => server.leader !== undefined && server.core.isCaughtUp, signal)

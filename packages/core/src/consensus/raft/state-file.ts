@@ -30,7 +30,9 @@ export async function* decodeStatePins(bytes: AsyncIterable<Uint8Array>): AsyncG
   for await (const piece of bytes) {
     framer.push(piece)
     const pins: StoredPin[] = []
-    for (let value = framer.next(); value !== undefined; value = framer.next()) {
+    for (;;) {
+      const value = framer.next()
+      if (value === undefined) break
       const pin = decodeMsgpack(codec, value)
       // Some datastores of the Go release add a leading slash.
       pins.push(pin.key.startsWith('/') ? { key: pin.key.slice(1), value: pin.value } : pin)

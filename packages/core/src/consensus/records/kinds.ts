@@ -30,12 +30,12 @@ import type { Change, Put, Removal } from '@ipfs-cluster/merkle-crdt'
 import { isDagSize } from '../../ipfs/dag-size.ts'
 import { findWebhookError } from './check-webhook.ts'
 
-/** The form of all keys. Datastore keys and backups rely on it. */
+/** The format of all keys. Datastore keys and backups rely on it. */
 const KEY = /^[a-z-]+:[\w.@+:-]{0,4096}$/
 
 /** A type of record. Its keys have the form `KIND:ID`, and its values are JSON. */
 export class RecordKind<T> {
-  /** Those of all kinds. */
+  /** The key prefixes of all kinds. */
   static readonly prefixes = new Set<string>()
 
   readonly prefix: string
@@ -92,38 +92,53 @@ export class RecordKind<T> {
 /** Names cannot contain the separators of keys, nor the colon that ends a name in Basic authentication. */
 export const USER_NAME = /^[a-z0-9][a-z0-9._@+-]{0,63}$/
 
-/** Owner of the aliases that belong to no user. It has no quotas, and is not a valid user name. */
+/** The owner of the aliases that belong to no user. This owner has no quotas, and is not a valid user name. */
 export const CLUSTER_OWNER = '_cluster'
 
-/** The creation time and a random number, so that the requests of a user are stored in chronological order. */
+/**
+ * The format of a request ID: the creation time and a random number, so that the requests of a user are stored in
+ * chronological order.
+ */
 export const REQUEST_ID = /^[0-9a-f]{24}$/
 
-/** By name. */
+/** Users, keyed by name. */
 export const USERS = new RecordKind('user', User, ({ name }, id) => name === id && USER_NAME.test(name))
 
-/** By user name. Overrides the role in the user, so that changing a quota cannot undo a concurrent demotion. */
+/**
+ * Roles, keyed by user name. A role record overrides the role in the user record, so that changing a quota cannot undo
+ * a concurrent demotion.
+ */
 export const ASSIGNED_ROLES = new RecordKind('role', RoleRecord)
 
-/** By user name. Separate from the user, so that publishing a key cannot undo a concurrent change of a quota. */
+/**
+ * Public keys, keyed by user name. They are separate from the user record, so that publishing a key cannot undo a
+ * concurrent change of a quota.
+ */
 export const PUBLIC_KEYS = new RecordKind('keys', StoredKeys)
 
-/** By webhook ID. Immutable. */
+/** Webhooks, keyed by webhook ID. Immutable. */
 export const WEBHOOKS = new RecordKind(
   'webhook',
   Webhook,
   (webhook, id) => webhook.id === id && findWebhookError(webhook) === undefined
 )
 
-/** By token ID. Immutable. */
+/** Tokens, keyed by token ID. Immutable. */
 export const TOKENS = new RecordKind('token', StoredToken, (token, id) => token.id === id)
 
-/** By peer ID. */
+/** The creators of peers, keyed by peer ID. */
 export const PEER_CREATORS = new RecordKind('peer-creator', PeerCreator)
 
-/** Characters of the ID of an identity that end the name of its account. So it cannot log in as any other user. */
+/**
+ * Number of characters of an identity's ID that end the name of its account. The suffix prevents the identity from
+ * logging in as any other user.
+ */
 export const IDENTITY_SUFFIX_LENGTH = 8
 
-/** By the SHA-256 hash of issuer and subject. Outlives its user, so that a removed user cannot get a new account. */
+/**
+ * External identities, keyed by the SHA-256 hash of issuer and subject. A record outlives its user, so that a removed
+ * user cannot get a new account.
+ */
 export const IDENTITIES = new RecordKind(
   'identity',
   IdentityRecord,
@@ -132,71 +147,87 @@ export const IDENTITIES = new RecordKind(
 
 // In the set, an addition wins over a concurrent removal. Withdrawing access must always win, so it adds a record.
 
-/** By user name. */
+/** Removed users, keyed by user name. */
 export const REMOVED_USERS = new RecordKind('removed', EventRecord)
 
-/** By token ID. */
+/** Revoked tokens, keyed by token ID. */
 export const REVOKED_TOKENS = new RecordKind('revoked', EventRecord)
 
-/** By the ID of the first token of a family. See `TokenInfo.family`. */
+/** Revoked token families, keyed by the ID of their first token. See `TokenInfo.family`. */
 export const REVOKED_FAMILIES = new RecordKind('revoked-family', EventRecord)
 
-/** By the name of a removed user. Revokes all tokens that name that user as a creator. */
+/** Keyed by the name of a removed user. A record revokes all tokens that name that user as a creator. */
 export const REVOKED_CREATORS = new RecordKind('revoked-creator', EventRecord)
 
-/** By {@link requestKey}. */
+/** Pin requests, keyed by {@link requestKey}. */
 export const REQUESTS = new RecordKind(
   'request',
   PinRequest,
   (request, id) => requestKey(request) === id && isRequest(request)
 )
 
-/** By the full name of an alias. */
+/** Failures to follow a source, keyed by the full name of the alias. */
 export const FOLLOW_FAILURES = new RecordKind('follow-failure', FollowFailure)
 
-/** By the full name of an alias. The highest number of its removed versions, so that no number is used twice. */
+/**
+ * The highest number among the removed versions of an alias, so that no number is used twice. Keyed by the full name of
+ * the alias.
+ */
 export const VERSION_NUMBERS = new RecordKind('version-number', NumberRecord)
 
-/** By `ALIAS:RULE:VALUE`, with the full name, so that no concurrent change overwrites another. */
+/**
+ * Alias rules, keyed by `ALIAS:RULE:VALUE` with the full alias name, so that no concurrent change overwrites another.
+ */
 export const ALIAS_RULES = new RecordKind(
   'alias-rule',
   NumberRecord,
   ({ value }, id) => value > 0 && id.endsWith(`:${value}`)
 )
 
-/** By {@link removedVersionKey}. */
+/** Removed alias versions, keyed by {@link removedVersionKey}. */
 export const REMOVED_VERSIONS = new RecordKind(
   'removed-version',
   RemovedVersion,
   ({ version }, id) => version.alias !== undefined && removedVersionKey(version) === id && isRequest(version)
 )
 
-/** By IPNS name, so that a key has one alias even after concurrent imports. Secret. */
+/** Secret IPNS keys, keyed by IPNS name, so that a key belongs to one alias even after concurrent imports. */
 export const IPNS_KEYS = new RecordKind('ipns-key', StoredIpnsKey, ({ name }, id) => name === id)
 
-/** By {@link signedNameKey}, so that the highest sequence number wins over a concurrent renewal of a lower one. */
+/**
+ * Signed IPNS records, keyed by {@link signedNameKey}, so that the highest sequence number wins over a concurrent
+ * renewal of a lower one.
+ */
 export const SIGNED_NAMES = new RecordKind('ipns-record', SignedName, (signed, id) => signedNameKey(signed) === id)
 
-/** By `OWNER:ALIAS:USER`. */
+/** Shares, keyed by `OWNER:ALIAS:USER`. */
 export const SHARES = new RecordKind('share', ShareRecord)
-/** By the ID of the share. Separate from it, so that a revocation wins over a concurrent change. */
+/**
+ * Revoked shares, keyed by share ID. They are separate from the shares, so that a revocation wins over a concurrent
+ * change.
+ */
 export const REVOKED_SHARES = new RecordKind('revoked-share', ShareRecord)
-/** By pin key. Evidence that the last request of a CID was removed. Without it, no peer removes the pin. */
+/**
+ * Evidence that the last request of a CID was removed, keyed by pin key. Without this record, no peer removes the pin.
+ */
 export const RELEASES = new RecordKind('released', ReleaseRecord)
 
-/** By pin key. */
+/** DAG sizes, keyed by pin key. */
 export const SIZES = new RecordKind('size', SizeRecord, ({ bytes }) => isDagSize(bytes))
 
-/** By name. A policy with a rule of a newer version counts as malformed, so that nothing is placed against that rule. */
+/**
+ * Policies, keyed by name. A policy with a rule of a newer version counts as malformed, so that nothing is placed
+ * against that rule.
+ */
 export const POLICIES = new RecordKind('policy', StoredPolicy, (_, id, json) => parsePolicy(json['policy']).name === id)
 
-/** A single record. */
+/** The default policy, in a single record. */
 export const DEFAULT_POLICIES = new RecordKind('default-policy', DefaultPolicy)
 
-/** By {@link blockId}. A denial wins over its concurrent removal. */
+/** Denials, keyed by {@link blockId}. A denial wins over its concurrent removal. */
 export const DENIALS = new RecordKind('deny', Denial, ({ cid }, id) => isDefined(cid) && blockId(cid) === id)
 
-/** By {@link blockId}. */
+/** Blocks whose loss was accepted, keyed by {@link blockId}. */
 export const ACCEPTED_LOSSES = new RecordKind(
   'lost-block',
   AcceptedLoss,

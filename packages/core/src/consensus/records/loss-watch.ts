@@ -41,7 +41,7 @@ export class LossWatch {
     return true
   }
 
-  /** Writes the current heads. The lost heads stay in the mark, so that a restart does not end the loss. */
+  /** Writes the current heads. The lost heads stay in the mark, so that a restart does not hide the loss. */
   record(): void {
     this.#mark?.write([...this.#lost, ...this.#set.heads.map(blockIdOf)].slice(0, MAX_HEADS).join(' '))
   }

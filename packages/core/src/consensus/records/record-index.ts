@@ -25,7 +25,10 @@ const NO_USAGE: Usage = { bytes: 0, pins: 0, inProgress: 0, failed: 0 }
 /** Steps of the grace period in which removals are summed, so that the list of a user stays short. */
 const REMOVAL_STEPS = 60
 
-/** Minimum milliseconds for which leftovers count. Automatic garbage collection keeps new blocks for that long. */
+/**
+ * Minimum milliseconds for which leftovers count toward the usage. Automatic garbage collection keeps new blocks for
+ * that long.
+ */
 const LEFTOVER_PERIOD = 3_600_000
 
 /** Content that a user no longer owns, but that the cluster still stores. */
@@ -34,7 +37,7 @@ export interface Removed {
   readonly pins: number
 }
 
-/** With the end of its period in Unix milliseconds. */
+/** Sums of removed content, each with the end of its period in Unix milliseconds. */
 type Removals = (Removed & { readonly end: number })[]
 
 type Counter = Exclude<keyof Usage, 'removedBytes' | 'removedPins'>
@@ -66,7 +69,10 @@ interface CidChange {
   size?: ValueChange
 }
 
-/** Data that each peer derives from the records. It is written in the same batches, so both always agree. */
+/**
+ * Data that each peer derives from the records. The index is written in the same batches as the records, so both always
+ * agree.
+ */
 export class RecordIndex {
   /** Milliseconds for which further removals count as `Usage.removedBytes`. With 0, they are not counted. */
   gracePeriod = 0
@@ -97,7 +103,10 @@ export class RecordIndex {
     }
   }
 
-  /** Counts what an upload or a fetch has stored without an owner, like a removal. Only this peer has that figure. */
+  /**
+   * Counts the content that an upload or a fetch has stored without an owner, like a removal. Only this peer stores
+   * that figure.
+   */
   addLeftovers(owner: string, leftovers: Removed): Promise<void> {
     const period = Math.max(this.gracePeriod, LEFTOVER_PERIOD)
     return this.#leftoverWrites.run(owner, async () =>
@@ -105,7 +114,7 @@ export class RecordIndex {
     )
   }
 
-  /** Users who have a request for a pin key that has not failed. */
+  /** Returns the users whose request for a pin key has not failed. */
   async owners(key: string): Promise<string[]> {
     return [...readOwners(await this.#datastore.get(this.#key('owners', key))).keys()]
   }
@@ -117,7 +126,7 @@ export class RecordIndex {
       yield keys.map((key) => key.slice(prefix.length))
   }
 
-  /** Those of some pin keys that have {@link owners}. */
+  /** Returns the subset of the pin keys that have {@link owners}. */
   async filterRequested(keys: readonly string[]): Promise<Set<string>> {
     const owners = await this.#datastore.getMany(keys.map((key) => this.#key('owners', key)))
     return new Set(keys.filter((_, i) => owners[i] !== undefined))
@@ -147,7 +156,8 @@ export class RecordIndex {
 
   /** IDs of all requests of a user that await their replacement. */
   async replacedIds(owner: string): Promise<string[]> {
-    return (await this.#below(this.#key('predecessors', owner, ''))).map((rest) => rest.slice(rest.indexOf('/') + 1))
+    const suffixes = await this.#below(this.#key('predecessors', owner, ''))
+    return suffixes.map((suffix) => suffix.slice(suffix.indexOf('/') + 1))
   }
 
   /** Record IDs of the requests that are versions of aliases. */
@@ -158,7 +168,7 @@ export class RecordIndex {
   /**
    * Record IDs of removed versions, sorted by their pin keys, in batches.
    *
-   * @param key - a pin key. Absent: all
+   * @param key - a pin key. If undefined, the versions of all pin keys are listed
    */
   async *removedVersions(key: string | undefined, options: AbortOptions): AsyncGenerator<string[]> {
     const prefix = this.#key('removed-versions', ...(key === undefined ? [] : [key]), '')
@@ -210,7 +220,7 @@ export class RecordIndex {
     return { key, dueAt: timeOfDigits(time), cause: cause as DueCause, subject }
   }
 
-  /** The request of a `removed` entry, as it was before. It may only have been edited. */
+  /** Returns the request of a `removed` entry as it was before the change. The change may have been only an edit. */
   async removedRequest({ key }: DueEntry): Promise<PinRequest | undefined> {
     const value = await this.#datastore.get(key)
     return value?.length ? PinRequest.fromJSON(readJson(value, {})) : undefined
@@ -294,7 +304,7 @@ export class RecordIndex {
     ]
   }
 
-  /** Updates the owners of each CID, and moves its size from the usage of its old owners to that of the new ones. */
+  /** Updates the owners of each CID, and moves its size from the usage of its old owners to its new owners. */
   async #ownerWrites(cids: ReadonlyMap<string, CidChange>, growth: UsageGrowth): Promise<Write[]> {
     if (cids.size === 0) return []
     const stored = await this.#datastore.getMany(
@@ -317,7 +327,10 @@ export class RecordIndex {
     })
   }
 
-  /** Keeps the versions of each user, and subtracts the bytes that they share from the usage, and from what was removed. */
+  /**
+   * Stores the version costs of each user, and subtracts the bytes that the versions share from the usage and from the
+   * removed bytes.
+   */
   async #versionWrites(changes: readonly ValueChange[], growth: UsageGrowth): Promise<Write[]> {
     const writes: Write[] = []
     const versions = changes.flatMap(({ key, before, after }) => {
@@ -345,7 +358,8 @@ export class RecordIndex {
 
   async #costs(owner: string): Promise<Map<string, VersionCost>> {
     const prefix = this.#key('costs', owner, '')
-    const values = await this.#datastore.getMany((await this.#below(prefix)).map((id) => prefix + id))
+    const ids = await this.#below(prefix)
+    const values = await this.#datastore.getMany(ids.map((id) => prefix + id))
     const costs = values.flatMap((value) => readJson<VersionCost | []>(value, []))
     return new Map(costs.map((cost) => [cost.id, cost]))
   }
@@ -357,7 +371,8 @@ export class RecordIndex {
     for (const change of changes) {
       const before = bytesOf(change.before)
       const after = bytesOf(change.after)
-      total.count += Number(after !== undefined) - Number(before !== undefined)
+      if (after !== undefined) total.count++
+      if (before !== undefined) total.count--
       total.bytes += (after ?? 0) - (before ?? 0)
     }
     return [writeJson(this.#key('sizes'), total.count === 0 ? undefined : total)]
@@ -388,14 +403,18 @@ export class RecordIndex {
     return writeJson(key, [...removals.filter((each) => each.end !== end), { ...sum, end }])
   }
 
-  /** Each entry has its own key, so that finishing one cannot drop a later entry for the same CID. */
+  /**
+   * Queues work. Each entry has its own key, so that finishing one entry cannot drop a later entry for the same CID.
+   */
   #enqueue(cause: DueCause, subject: string, request?: PinRequest): Write {
-    const key = this.#key('due', timeDigits(Date.now()), cause, subject, String(this.#sequence++))
+    const key = this.#key('due', timeDigits(Date.now()), cause, subject, String(this.#sequence))
+    this.#sequence++
     return { type: 'put', key, value: request === undefined ? EMPTY : Buffer.from(PinRequest.toText(request)) }
   }
 
   async #below(prefix: string): Promise<string[]> {
-    return (await Array.fromAsync(this.#datastore.keys({ prefix }))).flat().map((key) => key.slice(prefix.length))
+    const batches = await Array.fromAsync(this.#datastore.keys({ prefix }))
+    return batches.flat().map((key) => key.slice(prefix.length))
   }
 
   #key(...segments: string[]): string {
@@ -413,7 +432,7 @@ class UsageGrowth {
     this.removed.set(owner, addRemoved(this.removed.get(owner) ?? { bytes: 0, pins: 0 }, { bytes, pins: 1 }))
   }
 
-  /** @param bytes - the part of the removed content that other versions still have */
+  /** @param bytes - the part of the removed content that other versions still contain */
   lowerRemoved(owner: string, bytes: number): void {
     const removed = this.removed.get(owner)
     if (removed !== undefined) this.removed.set(owner, { ...removed, bytes: Math.max(0, removed.bytes - bytes) })

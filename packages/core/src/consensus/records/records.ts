@@ -25,10 +25,13 @@ import { RecordIndex } from './record-index.ts'
 /** Protocol over which trusted peers exchange the records. */
 export const RECORDS_PROTOCOL = '/ipfscluster-ts/records/1.0.0'
 
-/** Separate from the datastore, so that cleaning, importing or rebuilding the pinset keeps the records. */
+/**
+ * Directory of the records. The directory is separate from the datastore, so that cleaning, importing or rebuilding the
+ * pinset keeps the records.
+ */
 export const RECORDS_DIRECTORY = 'records'
 
-/** Records that a listing decodes at once. A page of 100 needs far fewer than the datastore returns. */
+/** Number of records that a listing decodes at once. A page of 100 needs far fewer than the datastore returns. */
 export const RECORD_BATCH_SIZE = 128
 
 /** Milliseconds for which a request waits for missing changes, and between two checks. */
@@ -47,24 +50,27 @@ export function recordsTopic(clusterName: string): string {
 export interface RecordsComponents {
   /** Must be open while the records are in use. */
   datastore: Datastore
-  /** Must be outside the directory of the datastore. Absent: lost records are not detected. */
+  /** Stores the heads outside the directory of the datastore. If absent, lost records are not detected. */
   mark?: HighWaterMark
   logger: ComponentLogger
-  /** Absent: the records are not replicated. */
+  /** If absent, the records are not replicated. */
   peers?: { network: ProtocolNetwork; topic: Broadcaster; isTrusted: (peer: PeerId) => boolean } | undefined
   /** Throws if this peer must not change the records. */
   checkWritable?: () => void
-  /** A peer that lacks a required feature writes only revocations. Absent: it lacks none. */
+  /** A peer that lacks a required feature writes only revocations. If absent, this peer supports all features. */
   facts?: { readonly unsupported: Unsupported | undefined; checkSupported(): void }
   /** See {@link RecordIndex.gracePeriod}. @default 0 */
   gracePeriod?: number
   /** Milliseconds for which old changes are kept. @default Infinity */
   history?: number | undefined
-  /** True if a peer is online or expected to return, so that old changes are kept for it. Absent: every peer is. */
+  /**
+   * True if a peer is online or expected to return, so that old changes are kept for it. If absent, every peer counts
+   * as a member.
+   */
   isMember?: (peer: PeerId) => boolean
   /** Called if the history base is damaged, which the checksums of the datastore need not show. */
   onBaseDamage?: (reason: string) => void
-  /** Replaces the open datastore by an empty one. Absent: damage that is found at the start fails the start. */
+  /** Replaces the open datastore by an empty one. If absent, damage that is found at the start fails the start. */
   discardStore?: (reason: string) => Promise<void>
 }
 
@@ -123,7 +129,10 @@ export class Records implements Startable {
       index: {
         version: 1,
         includes: () => true,
-        writesFor: (changes) => this.index.writesFor((this.#committing = changes), this.isJoining),
+        writesFor: (changes) => {
+          this.#committing = changes
+          return this.index.writesFor(changes, this.isJoining)
+        },
         rebuild: (entries) => this.index.rebuild(entries),
         bulk: () => {
           throw new ClusterError('ERR_NOT_SUPPORTED', 'the records cannot be replaced as a whole')
@@ -230,9 +239,10 @@ export class Records implements Startable {
 
   afterStart(): void {
     this.#set.afterStart()
-    // Starts the timeout for a peer that is alone, so that its first request does not have to wait for it.
+    // This starts the timeout for a peer that is alone, so that its first request does not have to wait for the
+    // timeout.
     void this.#set.caughtUp().then(() => {
-      // Removals have no time, so those that a peer merges at its start would all appear recent.
+      // Removals have no timestamp, so the removals that a peer merges at its start would all appear recent.
       this.index.gracePeriod = this.#components.gracePeriod ?? 0
     })
   }
@@ -259,14 +269,14 @@ export class Records implements Startable {
     return this.isComplete
   }
 
-  /** True if the store lacks changes that it had before the start, until another peer supplies them. */
+  /** True if the store lacks changes that it contained before the start, until another peer supplies them. */
   hasLoss(): Promise<boolean> {
     return this.#loss.hasLoss()
   }
 
   /**
-   * Returns the fault of this peer's store for which it rejects tokens. Checks a loss again in the background, so a later
-   * call notices the recovery. A stall is not included, because it can affect all peers at once.
+   * Returns the fault of this peer's store for which it rejects tokens. Checks a loss again in the background, so a
+   * later call notices the recovery. A stall is not included, because it can affect all peers at once.
    */
   pollFault(): 'lost' | 'damaged' | undefined {
     if (this.#isDamaged && this.isInUse) return 'damaged'
@@ -276,12 +286,12 @@ export class Records implements Startable {
     return 'lost'
   }
 
-  /** Makes the replica {@link isStalled} until the next start, because a damaged store can hide a revocation. */
+  /** Sets {@link isStalled} until the next start, because a damaged store can hide a revocation. */
   onDamage(): void {
     this.#isDamaged = true
   }
 
-  /** Stops waiting for changes that no peer has, including those that this peer has lost. */
+  /** Stops waiting for changes that no peer stores, including the changes that this peer has lost. */
   async giveUpUnavailable(): Promise<void> {
     await this.#set.giveUpUnavailable()
     this.#loss.accept()
@@ -332,7 +342,7 @@ export class Records implements Startable {
     }
   }
 
-  /** The IDs of a kind in sorted batches, including those of malformed records. */
+  /** Yields the IDs of a kind in sorted batches, including the IDs of malformed records. */
   async *ids<T>(kind: RecordKind<T>): AsyncGenerator<string[]> {
     for await (const keys of this.#components.datastore.keys({ prefix: KEYS.current + kind.prefix, suffix: '/v' }))
       yield keys.map((key) => KEYS.keyOfValue(key).slice(kind.prefix.length))
@@ -341,14 +351,15 @@ export class Records implements Startable {
   /** The kinds of the records that a newer version has written. */
   async unknownKinds(): Promise<string[]> {
     const kinds: string[] = []
-    for (let gte: string | undefined = KEYS.current; gte !== undefined;) {
+    let gte: string | undefined = KEYS.current
+    while (gte !== undefined) {
       const range: KeyRange = { prefix: KEYS.current, suffix: '/v', gte }
       gte = undefined
       for await (const [key] of this.#components.datastore.keys(range)) {
         if (key === undefined) continue
         const [kind = ''] = KEYS.keyOfValue(key).split(':')
         if (!RecordKind.prefixes.has(`${kind}:`)) kinds.push(kind)
-        // Skips the rest of the kind. A malformed key without a colon is passed too.
+        // The next range skips the rest of this kind. It also moves past a malformed key without a colon.
         gte = [`${KEYS.current}${kind};`, `${key}\0`].sort().at(-1)
         break
       }
@@ -356,7 +367,7 @@ export class Records implements Startable {
     return kinds
   }
 
-  /** A snapshot of the stored form of a kind, with malformed records, in batches. */
+  /** Yields a snapshot of the encoded records of a kind, in batches. Includes malformed records. */
   async *entries({ prefix }: Pick<RecordKind<unknown>, 'prefix'>, options?: AbortOptions): AsyncGenerator<Element[]> {
     const range = { prefix: KEYS.current + prefix, suffix: '/v' }
     for await (const entries of this.#components.datastore.entries(range, options))

@@ -3,17 +3,17 @@ import type { VersionBase } from '@ipfs-cluster/api'
 
 /** A live version of an alias, as far as it affects the quota of its owner. */
 export interface VersionCost {
-  /** ID of its request. */
+  /** The ID of the version's pin request. */
   readonly id: string
-  /** Its pin key. */
+  /** The pin key of the version's CID. */
   readonly key: string
   readonly base?: Pick<VersionBase, 'id' | 'sharedBytes'> | undefined
 }
 
 /**
- * The bytes by which the versions of one owner cost less than the sum of their distinct CIDs. Only the oldest version with
- * a CID counts, and only if its base is older and kept. Each chain of bases therefore ends with a version that costs its full
- * size, and no block is free.
+ * Returns the bytes by which the versions of one owner cost less than the sum of their distinct CIDs. Only the oldest
+ * version with a CID counts, and only if its base is older and kept. Each chain of bases therefore ends with a version
+ * that costs its full size, and no block is free.
  */
 export function sharedBytes(versions: Iterable<VersionCost>): number {
   const ids = new Set<string>()

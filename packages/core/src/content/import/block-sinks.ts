@@ -12,13 +12,15 @@ const MIN_OPTIONAL_RATE = 10_000
 /** Sinks whose success does not count, and that are dropped if they are slow. */
 export interface OptionalSinks {
   sinks: readonly BlockSink[]
-  /** Milliseconds to wait for all of them together, beyond the time that the content takes at the minimum rate. */
+  /**
+   * Milliseconds to wait for all optional sinks together, beyond the time that the content takes at the minimum rate.
+   */
   timeout: number
 }
 
 /**
- * Writes every block to several sinks, at the speed of the slowest. Sinks that fail are dropped; the whole fails with
- * the last one that is not optional.
+ * Writes every block to several sinks, at the speed of the slowest. Sinks that fail are dropped; the write fails when
+ * the last required sink fails.
  */
 export class BlockSinks implements BlockSink {
   readonly allocations: readonly PeerId[]

@@ -57,7 +57,7 @@ class AddRun {
   #open: OpenAdd | undefined
   /** Outputs that wait for the allocations, which they include. */
   #unallocated: AddedOutput[] = []
-  /** Losses that the content tolerates, in words. Set once it is decided whether it is erasure-coded. */
+  /** A description of the losses that the content tolerates. Set once replicas or an erasure code are chosen. */
   #redundancy: string | undefined
 
   constructor(components: AdderComponents, params: AddParams, options: AddOptions) {
@@ -108,7 +108,7 @@ class AddRun {
     onSize?.(root, bytes, count?.isAllLinked !== true)
   }
 
-  /** Yields outputs of the target before those of entries that were built after them. */
+  /** Yields the outputs of entries, each preceded by the outputs that the target has produced so far. */
   async *#outputs(
     target: AddTarget,
     outputs: AsyncIterable<AddedOutput>
@@ -177,7 +177,7 @@ class AddRun {
   }
 }
 
-/** Yields all pins of a source, but in place of the last one the pins that `end` returns for it. */
+/** Yields all values of a source, but replaces the last one with the values that `end` returns for it. */
 async function* replaceLast<T extends object>(
   source: AsyncIterable<T>,
   end: (last: T | undefined) => Promise<T[]>
@@ -189,7 +189,7 @@ async function* replaceLast<T extends object>(
       held = item
     }
   } catch (err) {
-    // It belongs to an entry that was complete before the failure. The Go release reports it as well.
+    // The held value belongs to an entry that was complete before the failure. The Go release reports it as well.
     if (held !== undefined) yield held
     throw err
   }

@@ -35,7 +35,8 @@ export class CountingTarget {
     this.#listeners.inspectBlock?.(block)
     this.#listeners.onBlock?.(sizeOf(block))
     if (this.#listeners.onSize === undefined) return this.#target.put(block)
-    const counted = (this.#dag ??= new DagCounter(this.#listeners.memory)).add(block)
+    this.#dag ??= new DagCounter(this.#listeners.memory)
+    const counted = this.#dag.add(block)
     return counted?.then(() => this.#target.put(block)) ?? this.#target.put(block)
   }
 

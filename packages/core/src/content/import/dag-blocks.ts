@@ -22,8 +22,8 @@ interface OpenNode {
 }
 
 /**
- * Reads the blocks of a DAG in the order in which an add creates them: children before their parents, and directories after
- * all files. Repeated subtrees are yielded once. Keeps some blocks and the CIDs of inner nodes in memory.
+ * Reads the blocks of a DAG in the order in which an add creates them: children before their parents, and directories
+ * after all files. Repeated subtrees are yielded once. Keeps some blocks and the CIDs of inner nodes in memory.
  *
  * @throws ClusterError `ERR_BAD_REQUEST` for an unsupported codec, `ERR_BAD_ENCODING` for an invalid node, and errors
  * of `readBlock`
@@ -75,7 +75,7 @@ async function* readAhead(
   for (let i = 0; i < cids.length; i++) {
     for (const cid of cids.slice(i + reading.length, i + READ_AHEAD)) {
       const block = readBlock(cid, options).then((data) => ({ cid, data }))
-      // Avoids an unhandled rejection if it fails before it is awaited.
+      // Avoids an unhandled rejection if the read fails before it is awaited.
       block.catch(() => {})
       reading.push(block)
     }

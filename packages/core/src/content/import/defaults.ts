@@ -1,4 +1,4 @@
-/** Maximum bytes of queued blocks per destination. Beyond, no more content is read. */
+/** Maximum bytes of queued blocks per destination. Reading pauses while a queue is full. */
 export const QUEUE_BYTES = 1024 * 1024
 
 /** Maximum number of roots that are pinned in one commit, whose size is limited to 1 MiB. */

@@ -1,10 +1,10 @@
 /**
  * @packageDocumentation
  *
- * Adds files, directories and CARs: converts them to blocks, stores these on peers and pins the roots. CIDs, outputs and
- * their order are those of the Go release. Building DAGs is pure and synchronous, and follows the pace of the sinks, so
- * that content of any size is added in a few MiB of memory. With `shard`, the blocks fill one shard after the other,
- * each on its own peers.
+ * Adds files, directories and CARs: converts them to blocks, stores these on peers and pins the roots. CIDs, outputs
+ * and their order are those of the Go release. Building DAGs is pure and synchronous, and follows the pace of the
+ * sinks, so that content of any size is added in a few MiB of memory. With `shard`, the blocks fill one shard after the
+ * other, each on its own peers.
  *
  * @example
  * const add = adder()({

@@ -27,7 +27,7 @@ export interface BlockSink {
 export interface AddTarget extends Pick<BlockSink, 'allocations' | 'failed' | 'put'> {
   /** Marks the last block as a root that will be pinned. */
   markRoot(cid: CID): void
-  /** Returns the outputs of the target itself, such as those of shards, since the last call. */
+  /** Returns the outputs that the target itself has produced since the last call, for example for shards. */
   takeOutputs(): AddedOutput[]
   /** Information for the user about how the content is stored. Final once {@link complete} has resolved. */
   readonly details?: string | undefined
@@ -88,9 +88,13 @@ export interface PinAddedOptions extends AbortOptions {
    * @default false
    */
   isConversion?: boolean
-  /** Set if the request names its policy, which then replaces that of an existing pin. @default false */
+  /** Set if the request names its policy, which then replaces the policy of an existing pin. @default false */
   isPolicyNamed?: boolean
-  /** Pins the roots of replicated content in place of the peer. @default they are pinned with the options of the add */
+  /**
+   * Pins the roots of replicated content in place of the peer.
+   *
+   * @default the peer pins the roots with the options of the add
+   */
   pinRoots?: ((roots: readonly CID[], allocations: readonly PeerId[]) => Promise<void>) | undefined
 }
 
@@ -109,7 +113,7 @@ export interface AdderComponents {
     allocations: readonly PeerId[],
     options: PinAddedOptions
   ): Promise<void>
-  /** Used by sharded and erasure-coded adds only. */
+  /** Shard operations, used by sharded and erasure-coded adds only. */
   shards: ShardComponents
 }
 
@@ -129,22 +133,22 @@ export interface AddOptions extends PinAddedOptions {
   /** Receives the bytes of each block before it is stored, including repeated blocks. An error fails the add. */
   onBlock?: ((bytes: number) => void) | undefined
   /**
-   * Receives the size of a DAG in bytes before it is pinned. Not called if it has missing blocks. With unrelated blocks, it
-   * is called only for the format `blocks`. With a `base`, the size can be unknown.
+   * Receives the size of a DAG in bytes before it is pinned. Not called if blocks of the DAG are missing. If the upload
+   * includes unrelated blocks, it is called only for the format `blocks`. With a `base`, the size can be unknown.
    */
   onSize?: ((root: CID, bytes: number | undefined, hasUnrelated: boolean) => void) | undefined
   /**
    * Required for the format `blocks`. Called before a root is pinned, if the upload has omitted some of its blocks.
    *
    * @returns the size of the DAG in bytes, if the check has measured it
-   * @throws an error that fails the add unless one of these peers has all blocks, and protects them
+   * @throws an error that fails the add unless one of these peers stores all blocks, and protects them
    */
   checkStored?: ((root: CID, peers: readonly PeerId[]) => Promise<number | undefined>) | undefined
   /** The previous version of the content, whose blocks need no check. @default none */
   base?: CID | undefined
   /** Called for each root as soon as it is known. An error fails the add. */
   onRoot?: (() => void) | undefined
-  /** Is charged for the bytes that grow with the number of entries and blocks. @default no limit */
+  /** The account that is charged for the memory that grows with the number of entries and blocks. @default no limit */
   memory?: Account | undefined
   /** Called with the roots just before they are pinned. */
   beforePin?: ((roots: readonly CID[]) => Promise<void>) | undefined
@@ -159,15 +163,15 @@ export interface RelocateOptions extends AbortOptions {
 
 export interface PinChildOptions extends AbortOptions {
   /**
-   * Set for an index pin, a child pin by which other child pins are found. Until the sharded pin is pinned an index pin has a lease,
-   * so that its child pins can be removed if this peer stops before.
+   * Set for an index pin, a child pin by which other child pins are found. An index pin holds a lease until the sharded
+   * pin is pinned, so that its child pins can be removed if this peer stops before then.
    *
    * @default false
    */
   isIndexPin?: boolean
 }
 
-/** The pin of a child pin, as an add created it. */
+/** A child pin, as an add created it. */
 export interface ChildPin {
   readonly pin: Pin
   /** See {@link PinChildOptions}. */
@@ -186,13 +190,13 @@ export interface ShardComponents {
    * @returns an empty list if there is no such peer
    */
   relocate(params: AddParams, options: RelocateOptions): Promise<PeerId[]>
-  /** Names a peer in messages. @default its ID */
+  /** Names a peer in messages. @default the peer ID */
   readonly nameOf?: ((peer: PeerId) => string) | undefined
   /** Stores nodes of a cluster DAG in the IPFS node of this peer. */
   putLocal(blocks: Iterable<Block>, options: AbortOptions): Promise<void>
   /**
-   * Stores the only block of a direct pin of the cluster in the IPFS node of this peer, and pins it there at once.
-   * Absent: the pin tracker pins it later.
+   * Stores the only block of a direct pin of the cluster in the IPFS node of this peer, and pins it there at once. If
+   * this method is absent, the pin tracker pins the block later.
    */
   pinLocal?(pin: Pin, block: Block, options: AbortOptions): Promise<void>
   /** Pins a shard or a cluster DAG before its sharded pin. @returns true if it was not pinned before */

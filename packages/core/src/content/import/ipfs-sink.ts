@@ -11,7 +11,7 @@ import type { BlockSink } from './interface.ts'
 export interface IpfsSinkInit {
   allocations: readonly PeerId[]
   /**
-   * True if the peer of the node is one of the allocations: then the node pins the root as soon as it is stored.
+   * True if the content is allocated to the node's peer. The node then pins the root as soon as it is stored.
    *
    * @default true
    */

@@ -12,7 +12,7 @@ export class ReplicatedTarget implements AddTarget {
   readonly #sink: BlockSink
   readonly #params: AddParams
   readonly #components: Pick<AdderComponents, 'pin'>
-  /** Held back until it is known if it is a root, which IPFS nodes pin as soon as it is stored. */
+  /** The latest block, held back until it is known whether it is a root. IPFS nodes pin a root as they store it. */
   #last: Block | undefined
 
   constructor(sink: BlockSink, params: AddParams, components: Pick<AdderComponents, 'pin'>) {

@@ -1,11 +1,13 @@
 /**
- * Tells content that was never stored, such as a mistyped CID, from content that is lost. That takes two kinds of evidence,
- * which peers report with their holdings (docs/dev/spec/wire.md#28-holdings-and-release):
+ * Distinguishes content that was never stored, such as a mistyped CID, from content that is lost. That takes two kinds
+ * of evidence, which peers report with their holdings (docs/dev/spec/wire.md#28-holdings-and-release):
  *
- * - A trusted peer has accepted the pin by CID, when it was not in the pinset. It names the peers that the pin was allocated to.
+ * - A trusted peer has accepted the pin by CID, when it was not in the pinset. The report names the peers that the pin
+ *   was allocated to.
  * - Each of those peers reports that it has never completed the pin (`Holdings.unfetched`).
  *
- * A report of damage, or of `LostPins`, overrides both. Any pin without both counts as stored, so the loss of either piece of evidence can only cause a false alarm.
+ * A report of damage, or of `LostPins`, overrides both. Any pin without both counts as stored, so the loss of either
+ * piece of evidence can only cause a false alarm.
  */
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
@@ -29,7 +31,7 @@ export interface AcceptedPinsComponents {
 /** The pins that this peer has accepted by CID, until one of their replicas is complete. */
 export class AcceptedPins implements Startable {
   readonly #components: AcceptedPinsComponents
-  /** By pin key: the allocated peers, separated by spaces. */
+  /** The allocated peers of each pin, separated by spaces, by pin key. */
   readonly #pins: LedgerMap
   /** Keys that the last review has found complete or absent. */
   #ending = new Set<string>()
@@ -70,15 +72,15 @@ export class AcceptedPins implements Startable {
     }
   }
 
-  /** For the holdings of this peer. */
+  /** Lists the accepted pins, grouped by their allocated peers, for this peer's holdings report. */
   list(): AcceptedGroup[] {
     const groups = Map.groupBy(this.#pins.keys(), (key) => this.#pins.get(key) ?? '')
     return Array.from(groups, ([peers, keys]) => ({ peers: peersIn(peers), keys }))
   }
 
   /**
-   * Forgets the pins that are complete or removed, and saves the others. A pin has to be so in two consecutive calls, because
-   * a peer that has not received it yet does not report it as missing.
+   * Drops the pins that are complete or removed, and saves the others. A pin is dropped only after two consecutive
+   * calls find it in that state, because a peer that has not received the pin yet does not report it as missing.
    */
   async review(holders: Holders, options: AbortOptions): Promise<void> {
     const ending = new Set<string>()
@@ -104,8 +106,8 @@ export class AcceptedPins implements Startable {
 }
 
 /**
- * Selects the pins that were never stored. It includes those that no peer is known to hold while a report is outstanding, so
- * that a new pin raises no alarm. The `replicas` check is `unknown` for those.
+ * Selects the pins that were never stored. The result includes pins that no peer is known to hold while a report is
+ * outstanding, so that a new pin raises no alarm. The `replicas` check is `unknown` for such pins.
  *
  * @param keys - keys of the pinset
  */

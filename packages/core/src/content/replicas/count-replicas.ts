@@ -7,24 +7,24 @@ import type { Holders, Replicas } from './holders.ts'
 import { replicationStateOf, doubtOf } from './holders.ts'
 import type { LastReport } from './interface.ts'
 
-/** Pins that are read at once. */
+/** Number of pins that are read in one batch. */
 const READ_SIZE = 1000
 
 /** Number of pins by their replicas, now or after the loss of peers. */
 export interface ReplicaCounts {
   readonly pins: PinsOverview
-  /** The unavailable pins that are so without the loss, too. */
+  /** Number of pins that are unavailable even without the loss. */
   readonly alreadyUnavailable: number
   /** Number of pins in `alreadyUnavailable` that have a damaged replica on a lost peer. */
   readonly damaged: number
-  /** Upper bound of further pins without a replica. With a loss, only of those that it may affect. */
+  /** Upper bound on further pins without a replica. With a loss, counts only the pins that the loss may affect. */
   readonly possiblyUnavailable: number
 }
 
-/** Pins that have the same replicas. */
+/** Pins whose replicas are on the same peers. */
 interface PinClass {
   readonly placement: Placement
-  /** Set for a single pin that some peer reports. */
+  /** The pin key. Set only if the class is a single pin that some peer reports. */
   readonly key?: string
   count: number
 }
@@ -32,11 +32,11 @@ interface PinClass {
 type CountedState = Pick<PinState, 'allocationCounts' | 'pinsPerPeer' | 'getStored'>
 
 /**
- * Counts the replicated pins by the replicas that exist. It reads the index of the pinset, and the pins that peers report
- * as exceptions, so its cost does not depend on the number of settled pins.
+ * Counts the replicated pins by the replicas that exist. It reads the index of the pinset, and the pins that peers
+ * report as exceptions, so its cost does not depend on the number of settled pins.
  *
- * @param options - `without`: peers to count as lost. `isBehind`: this peer cannot merge some changes, so the further pins
- *   of other peers count as uncertain
+ * @param options - `without`: peers to count as lost. `isBehind`: this peer cannot merge some changes, so the
+ *   additional pins in other peers' pinsets count as uncertain
  */
 export async function countReplicas(
   state: CountedState,
@@ -71,24 +71,20 @@ export async function countReplicas(
     tally.add({ replicas: left, count, isEverywhere: isPinnedEverywhere(placement), isAffected })
   }
   if (uncounted > 0) tally.addUncounted(uncounted, await uncountedLosses(state, allocations, after, options))
-  const unmerged = Math.max(
-    0,
-    ...holders
-      .reliable()
-      .values()
-      .map((each) => (isBehind && each.node === 'up' ? -each.lag : 0))
-  )
+  const reports = holders.reliable().values()
+  const extraPins = reports.map((each) => (isBehind && each.node === 'up' ? -each.lag : 0))
+  const unmerged = Math.max(0, ...extraPins)
   tally.addUncounted(unmerged, unmerged)
   const { pins, possiblyUnavailable } = tally.end()
   const allocatedEverywhere = allocations.sets.values().find(({ peers }) => peers === undefined)?.count ?? 0
   let retained = 0
   for (const each of reliable.values()) if (each.node === 'up') retained += each.retained.size + each.unlistedRetained
-  // A lost peer may have the only replica of a pin that it has not listed, or that this peer has not merged yet.
+  // A lost peer may hold the only replica of a pin that it has not listed, or that this peer has not merged yet.
   let unaccounted = 0
   for (const peer of new Set(without)) {
     const lost = holders.reliable().get(peer)
     if (lost?.node === 'up') unaccounted += lost.unlistedRetained + Math.max(0, -lost.lag)
-    // It may retain pins that seem to be unavailable.
+    // A lost peer with unknown holdings may retain pins that seem to be unavailable.
     else if (lost?.node === 'unknown') unaccounted += alreadyUnavailable
   }
   return {
@@ -102,18 +98,20 @@ export async function countReplicas(
 /** A peer that is being drained, and has no allocations left. */
 export interface DrainedHolder {
   readonly peer: PeerId
-  /** Without a report, the peer may hold any pin. */
+  /** The peer's last report. Without one, the peer may hold any pin. */
   readonly report: LastReport | undefined
   /** All peers that are being drained, this one included. Their replicas do not count. */
   readonly leaving: readonly PeerId[]
 }
 
 /**
- * Finds the pins that a drained peer may hold, and that no remaining peer confirms. It can still have the pins for every
- * peer, and those that it retains, erasure-coded shards among them. A peer that is down is judged by its last report.
+ * Finds the pins that a drained peer may hold, and that no remaining peer confirms. The drained peer can still hold
+ * pins that are allocated everywhere, and pins that it retains, including erasure-coded shards. A peer that is down is
+ * judged by its last report.
  *
- * @returns an upper bound of their number, how many are known to be pins for every peer, the keys of those that
- *   some peer reports, and the peers whose replicas do not count before they have verified them
+ * @returns `count`: an upper bound on the number of such pins. `everywhere`: how many are known to be allocated
+ *   everywhere. `keys`: the keys of the ones that some peer reports. `verifying`: the peers whose replicas do not count
+ *   until they are verified
  */
 export async function findLastReplicas(
   state: CountedState,
@@ -152,7 +150,8 @@ export async function findLastReplicas(
 /**
  * Splits the replicated pins into sets with the same allocations, and the single pins that peers report.
  *
- * @returns also the erasure-coded shards that peers report, which the index does not count
+ * @returns the classes, the number of pins in no class, and the erasure-coded shards that peers report, which the index
+ *   does not count
  */
 async function classify(
   state: CountedState,
@@ -226,16 +225,17 @@ interface Counted {
   readonly isAffected: boolean
 }
 
-/** Smallest for the pins that are worst off without their presumed replicas. */
+/** Returns a sort key that is smallest for the pins that are most at risk without their presumed replicas. */
 function marginOf({ replicas: { held, min, wanted }, isAffected }: Counted): number {
-  if (held.length === 0) return -Number(isAffected)
-  return 1 + Number(held.length >= min) + Number(held.length >= Math.max(min, wanted))
+  if (held.length === 0) return isAffected ? -1 : 0
+  if (held.length < min) return 1
+  return held.length < wanted ? 2 : 3
 }
 
 /**
- * Sums up pins by state. Peers with presumed replicas lack a bounded number of them: that many pins are counted without
- * these replicas, first the pins for which that is worst. This applies to each state separately, because all missing
- * replicas may belong to the pins of any one of them.
+ * Counts pins by state. A bounded number of the presumed replicas do not exist. That many pins are counted without
+ * their presumed replicas, starting with the pins that are most at risk. The bound applies to each state separately,
+ * because all missing replicas may belong to the pins of any one state.
  */
 class Tally {
   readonly #counts: Record<ReplicationState | 'complete' | 'everywhere', number> = {

@@ -8,7 +8,7 @@ import type { PinState } from '../../state/index.ts'
 import { MAX_DIRECT_CHECKS } from './defaults.ts'
 import type { HoldingsSource, PeerHoldings } from './interface.ts'
 
-/** Statuses of pins that need nothing of the IPFS node. */
+/** Statuses of pins that need no work from the IPFS node. */
 const SETTLED: ReadonlySet<string> = new Set(['pinned', 'remote', 'sharded'])
 
 /**
@@ -26,8 +26,8 @@ export async function goRepoSize(source: HoldingsSource, options: AbortOptions):
 }
 
 /**
- * Derives the holdings of a Go peer from the status of all its pins. The peer scans its pinset for that. `isFull` is only
- * a suspicion, because it comes from the text of errors.
+ * Derives the holdings of a Go peer from the status of all its pins. The peer scans its pinset for that. `isFull` is
+ * only a suspicion, because it comes from the text of errors.
  */
 export async function listGoHoldings(
   source: HoldingsSource,

@@ -3,7 +3,7 @@ import type { StorageTrust } from '../../allocation/allocator/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
 import type { Placement } from '../../state/index.ts'
 
-/** What is known about the IPFS node of a peer that is online. Pins are given by their keys in the pinset. */
+/** The last known state of the IPFS node of a peer that is online. Pins are given by their keys in the pinset. */
 export type HolderState =
   | { readonly node: 'down' | 'unknown' }
   | {
@@ -24,36 +24,39 @@ export type HolderState =
       readonly lost?: ReadonlySet<string> | undefined
       readonly provisional?: ReadonlySet<string> | undefined
       readonly verifiedDrains?: readonly PeerId[] | undefined
-      /** See `AcceptedPins`: the peers that each pin has been allocated to. Absent for an untrusted peer. */
+      /** The peers that each accepted pin has been allocated to (see `AcceptedPins`). Absent for an untrusted peer. */
       readonly accepted?: ReadonlyMap<string, readonly PeerId[]> | undefined
       readonly unlisted: number
       readonly unlistedRetained: number
-      /** Pins in the pinset of this peer, less those in the pinset of that one, at the time of its report. */
+      /** The size of the local pinset minus the size of the reporting peer's pinset, at the time of the report. */
       readonly lag: number
     }
 
 /** The peers that hold a pin, or may hold it. */
 export interface Replicas {
-  /** Their IPFS nodes are up, and hold it. */
+  /** Peers whose IPFS nodes are up and hold the pin. */
   readonly held: readonly PeerId[]
-  /** They hold most of their pins, but cannot list all that they lack. */
+  /** Peers that hold most of their pins, but cannot list all the pins that they lack. */
   readonly presumed: readonly PeerId[]
-  /** Their holdings are unknown, or they claim to hold it and are not trusted. */
+  /** Peers whose holdings are unknown, and untrusted peers whose claim to hold the pin does not count. */
   readonly unknown: readonly PeerId[]
-  /** The untrusted peers that claim to hold it. They are also in one of the lists above. */
+  /** The untrusted peers that claim to hold the pin. They are also in one of the lists above. */
   readonly claimed: readonly PeerId[]
-  /** Number of peers that should hold it. */
+  /** Number of peers that should hold the pin. */
   readonly wanted: number
   /** Minimum number of replicas, at least 1. */
   readonly min: number
-  /** True if there is evidence that no peer has ever had the content. */
+  /** True if there is evidence that no peer has ever stored the content. */
   readonly isNeverStored: boolean
 }
 
 export interface HoldersInit {
   /** Peers that are online, or may be. All others hold nothing. */
   readonly peers: ReadonlyMap<PeerId, HolderState>
-  /** Those of them that count for pins on every peer: followers come and go, so only trusted ones do. */
+  /**
+   * The online peers that count for pins allocated everywhere. Only trusted peers count, because followers join and
+   * leave often.
+   */
   readonly everywhere: readonly PeerId[]
   /**
    * Peers that count as lost.
@@ -63,7 +66,7 @@ export interface HoldersInit {
   readonly lost?: ReadonlySet<PeerId>
   /** Peers whose allocations do not count, by their full and their short IDs. See `PeerDirectory.isSupplementary`. */
   readonly supplementary?: ReadonlySet<string>
-  /** Absent: all peers are trusted. */
+  /** The untrusted peers, and how their claims count. Absent if all peers are trusted. */
   readonly untrusted?: UntrustedHolders | undefined
 }
 
@@ -74,12 +77,12 @@ export interface UntrustedHolders {
   readonly isTrustedToStore: StorageTrust
 }
 
-/** A snapshot of what the IPFS nodes of the cluster hold. Pure, and immutable. */
+/** A snapshot of the pins that the IPFS nodes of the cluster hold. Pure, and immutable. */
 export class Holders {
   readonly peers: ReadonlyMap<PeerId, HolderState>
   readonly untrusted: UntrustedHolders | undefined
   readonly #init: HoldersInit
-  /** Peers that hold some pins that are not allocated to them, or may. */
+  /** Peers that hold, or may hold, pins that are not allocated to them. */
   readonly #retaining: readonly PeerId[]
 
   constructor(init: HoldersInit) {
@@ -116,7 +119,7 @@ export class Holders {
     return new Map([...this.peers].filter(([peer]) => this.untrusted?.isTrustedToStore(peer) !== false))
   }
 
-  /** The peers that have yet to verify their pins for every peer, before a drained peer can be stopped. */
+  /** The peers that must still verify their pins allocated everywhere before a drained peer can be stopped. */
   verifyingFor(drained: PeerId): PeerId[] {
     return this.#init.everywhere.filter((peer) => {
       const state = this.peers.get(peer)
@@ -144,7 +147,7 @@ export class Holders {
     return reports.some(([, state]) => state.node === 'up' && state.acceptedLoss?.has(key) === true)
   }
 
-  /** Keys of all pins that some peer reports: for any other, {@link replicasOf} does not depend on the key. */
+  /** Keys of all pins that some peer reports: for any other pin, {@link replicasOf} does not depend on the key. */
   exceptions(): Set<string> {
     const keys = new Set<string>()
     for (const state of this.peers.values()) {
@@ -161,7 +164,7 @@ export class Holders {
     return keys
   }
 
-  /** @param key - undefined for a pin that is none of the {@link exceptions} */
+  /** @param key - undefined for a pin that is not among the {@link exceptions} */
   replicasOf(pin: Placement | Pin, key?: string): Replicas {
     const { everywhere, supplementary } = this.#init
     const isCounted = (peer: PeerId): boolean =>
@@ -178,11 +181,9 @@ export class Holders {
       if (presence !== 'missing') nodes.add(node)
       const isClaim = (presence === 'held' || presence === 'presumed') && this.untrusted?.peers.has(peer) === true
       if (isClaim) claimed.push(peer)
-      found[
-        isClaim && this.untrusted?.isTrustedToStore(peer, 'cid' in pin ? pin : undefined) === false
-          ? 'unknown'
-          : presence
-      ].push(peer)
+      const fullPin = 'cid' in pin ? pin : undefined
+      const isDistrusted = isClaim && this.untrusted?.isTrustedToStore(peer, fullPin) === false
+      found[isDistrusted ? 'unknown' : presence].push(peer)
     }
     const { held, presumed, unknown } = found
     const isNeverStored =
@@ -191,7 +192,7 @@ export class Holders {
     return { held, presumed, unknown, claimed, wanted: allocated.length, min, isNeverStored }
   }
 
-  /** A peer that only counts as lost still gives evidence. */
+  /** True if the reports show that no peer ever stored a pin. Reports of peers that only count as lost are included. */
   #isNeverStored(key: string, allocated: readonly PeerId[]): boolean {
     const { peers } = this.#init
     const accepted = [...peers.values()].map((state) => (state.node === 'up' ? state.accepted?.get(key) : undefined))

@@ -29,7 +29,7 @@ export interface HoldingsWatchComponents {
   heads(): readonly CID[]
   /** Peers that are online, this one included. */
   livePeers(): readonly PeerId[]
-  /** Peers whose replicas of pins for every peer never count, even if they are trusted. */
+  /** Peers whose replicas of pins allocated everywhere never count, even if they are trusted. */
   volunteers(): readonly PeerId[]
   /** See `PeerDirectory.supplementary`. @default none */
   supplementary?: () => readonly PeerId[]
@@ -45,9 +45,12 @@ export interface HoldingsWatchComponents {
 
 /** Times in milliseconds. */
 export interface HoldingsWatchInit {
-  /** Between two rounds of polls. */
+  /** Time between two rounds of polls. */
   interval: number
-  /** From the start until all peers that are online have sent their metrics. Until then, the others are unknown. */
+  /**
+   * Time from the start until all peers that are online have sent their metrics. Until then, peers without metrics
+   * count as unknown.
+   */
   settleTime: number
   isFollower: boolean
   /**
@@ -64,13 +67,15 @@ interface Watched {
   state: HolderState
   /** Number of changes of the pinset that `state` accounts for, as of its last report with a current pinset. */
   changes: number
-  /** Time since which it has reported that its IPFS node is not up. */
+  /** Time since which the peer has reported that its IPFS node is not up. */
   downSince: number | undefined
   load?: PeerLoad | undefined
   mergeFailedAt?: number | undefined
 }
 
-/** Polls the holdings of the peers in the background: of all trusted ones, and of others that pins are allocated to. */
+/**
+ * Polls the holdings of the peers in the background: all trusted peers, and untrusted peers that pins are allocated to.
+ */
 export class HoldingsWatch implements ClusterHoldings, Startable {
   readonly #components: HoldingsWatchComponents
   readonly #ledger: Ledger
@@ -78,7 +83,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
   readonly #task: RepeatingTask
   readonly #watched = new Map<PeerId, Watched>()
   readonly #lastMissing = new Map<PeerId, ReadonlySet<string>>()
-  /** Peers whose entry of that map is in the datastore. */
+  /** Peers whose entry in `#lastMissing` is saved in the datastore. */
   readonly #stored = new Set<PeerId>()
   readonly #lastReports = new LRUCache<PeerId, LastReport>({ max: MAX_LAST_REPORTS })
   /** The peers whose IPFS nodes cannot change pins, each with the time of its first such report. */
@@ -154,7 +159,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     )
   }
 
-  /** The loads of this peer and of the trusted ones, as of the last poll. */
+  /** The loads of this peer and of the trusted peers, as of the last poll. */
   loads(): Map<PeerId, PeerLoad> {
     const counts = (peer: PeerId): boolean => peer === this.#components.peerId || this.#components.isTrusted(peer)
     return new Map(
@@ -198,7 +203,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     return this.#lastReports.get(peer)
   }
 
-  /** @returns the polls by peer; each is deleted when it has ended */
+  /** @returns the polls by peer; each entry is deleted when its poll ends */
   async #pollAll(options: AbortOptions): Promise<ReadonlyMap<PeerId, Promise<unknown>>> {
     const { state, peerId } = this.#components
     this.#allocated = [...(await state.pinsPerPeer(options)).keys()].filter(isPeerId)
@@ -261,7 +266,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     // An untrusted peer could name the node of another one to hide its replicas.
     if (watched.state.node === 'up' && this.#components.isTrusted(peer))
       watched.state = { ...watched.state, nodeId: this.#components.nodeOf(peer) || undefined }
-    // It could also pass off lost content as never stored.
+    // An untrusted peer could also report lost content as never stored.
     if (watched.state.node === 'up' && (peer === this.#components.peerId || this.#components.isTrusted(peer)))
       watched.state = { ...watched.state, accepted: report?.holdings.accepted && acceptedIn(report.holdings.accepted) }
     if (report !== undefined) this.#setPinning(peer, report.holdings.pinning)
@@ -278,15 +283,15 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       watched.downSince = undefined
       this.#setFull(peer, watched.state.isFull || watched.mergeFailedAt !== undefined)
       const { retained, unverified, unlistedRetained, damaged = NONE } = watched.state
-      // A damaged replica does not count, but it must be protected like a whole one.
+      // A damaged replica does not count, but it must be protected like an intact one.
       const missing = watched.state.missing.difference(damaged)
       this.#lastMissing.set(peer, missing)
-      // A peer that is behind does not know yet which of its pins have moved.
+      // A peer that is behind cannot report yet which of its pins have been reallocated.
       const isComplete = isCurrent && unlistedRetained === 0
       this.#lastReports.set(peer, { missing, retained: isComplete ? retained.union(unverified) : undefined })
       if (this.#stored.delete(peer)) this.#logFailure(this.#ledger.delete(peer))
     } else if (report?.holdings.node === 'unreadable' || report?.holdings.node === 'busy') {
-      // Both can affect many peers at once, and lose no content, so they must not start a repair.
+      // Both states can affect many peers at once, and lose no content, so they must not start a repair.
       watched.downSince = undefined
     } else if (report !== undefined) watched.downSince ??= performance.now()
     this.#snapshot = undefined

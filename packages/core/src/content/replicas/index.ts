@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * The replicas that exist, as opposed to those that the pinset plans. Each peer reports where its IPFS node differs from
- * the pinset. All health reports are computed from a snapshot of these holdings.
+ * The replicas that exist, as opposed to those that the pinset plans. Each peer reports where its IPFS node differs
+ * from the pinset. All health reports are computed from a snapshot of these holdings.
  *
  * @example
  * const holders = await watch.refresh()

@@ -6,7 +6,7 @@ import type { Block } from '../../ipfs/interface.ts'
 import type { Holdings, MemberEntry } from '../../tracker/index.ts'
 import type { Holders } from './holders.ts'
 
-/** What a peer reports about its IPFS node. The lists are empty unless the node is `up`. */
+/** A peer's report about its IPFS node. The lists are empty unless the node is `up`. */
 export interface PeerHoldings extends Holdings {
   /** See `NodeAvailability`. */
   node: string
@@ -18,11 +18,15 @@ export interface PeerHoldings extends Holdings {
   isLimited?: boolean | undefined
   /** True if the peer may lack changes of the pinset, so that it cannot report their pins as missing. */
   isBehind: boolean
-  /** Unix milliseconds since which the peer cannot store the changes of the pinset, usually because its disk is full. */
+  /**
+   * Unix milliseconds since which the peer cannot store the changes of the pinset, usually because its disk is full.
+   */
   mergeFailedAt?: number | undefined
-  /** Absent for a Go peer, and unless the node is `up`. */
+  /** The load of the peer. Absent for a Go peer, and unless the node is `up`. */
   load?: PeerLoad | undefined
-  /** Drained peers for which the peer has verified its pins for every peer. Absent for a Go peer and a follower. */
+  /**
+   * Drained peers for which the peer has verified its pins allocated everywhere. Absent for a Go peer and a follower.
+   */
   verifiedDrains?: PeerId[] | undefined
   /** Pins of other peers that the node holds provisionally, after an upload. Absent if there are none. */
   provisional?: string[] | undefined
@@ -39,7 +43,7 @@ export interface AcceptedGroup {
   keys: string[]
 }
 
-/** Figures for the trends of a peer. They travel with its holdings, so they need no requests of their own. */
+/** Figures for the trends of a peer. They are sent with its holdings, so they need no requests of their own. */
 export interface PeerLoad {
   /** Size of the IPFS repository. */
   bytes: number
@@ -51,8 +55,8 @@ export interface PeerLoad {
 
 export interface HoldingsOptions extends AbortOptions {
   /**
-   * The CRDT heads of the caller. A peer that lacks them fetches them, and is behind until it has merged them. Otherwise it
-   * would not notice a lost broadcast until the next one.
+   * The CRDT heads of the caller. A peer that lacks them fetches them, and is behind until it has merged them.
+   * Otherwise it would not notice a lost broadcast until the next one.
    *
    * @default none
    */
@@ -69,18 +73,18 @@ export interface HoldingsSource {
   putBlocks(blocks: Iterable<Block>, options?: AbortOptions): Promise<void>
 }
 
-/** What a peer reported when its IPFS node was last up. Pins are given by their keys in the pinset. */
+/** The report of a peer from when its IPFS node was last up. Pins are given by their keys in the pinset. */
 export interface LastReport {
   readonly missing: ReadonlySet<string>
-  /** Pins that it may retain. Undefined if it could not list them all, or this peer has restarted since. */
+  /** Pins that the peer may retain. Undefined if it could not list them all, or the local peer has restarted since. */
   readonly retained: ReadonlySet<string> | undefined
 }
 
-/** What the IPFS nodes of the cluster hold. */
+/** Reports which pins the IPFS nodes of the cluster hold. */
 export interface ClusterHoldings {
-  /** As of the last poll. Makes no calls. Pins that have changed since are unknown. */
+  /** Returns the holdings as of the last poll. Makes no calls. Pins that have changed since are unknown. */
   latest(): Holders
-  /** Polls the peers now. The holdings of those that do not respond within two seconds are unknown. */
+  /** Polls the peers now. The holdings of peers that do not respond within two seconds are unknown. */
   refresh(options?: AbortOptions): Promise<Holders>
   /** Peers that cannot store further content, as of the last poll. */
   fullPeers(): readonly PeerId[]
@@ -96,8 +100,14 @@ export interface ClusterHoldings {
   addShardHolders(peers: Iterable<PeerId>): void
   /** Milliseconds for which a peer has reported that its IPFS node is not up; 0 if it is, or if that is unknown. */
   nodeDownFor(peer: PeerId): number
-  /** Keys of the pins of which a peer had no replica, not even a damaged one, when its IPFS node was last up. Kept while the peer is down, also across restarts. */
+  /**
+   * Keys of the pins of which a peer had no replica, not even a damaged one, when its IPFS node was last up. Kept while
+   * the peer is down, also across restarts.
+   */
   lastMissing(peer: PeerId): ReadonlySet<string>
-  /** Kept for recent peers, also once no pins are allocated to them. Undefined if this peer has seen no report. */
+  /**
+   * Returns the last report of a peer. Reports of recent peers are kept even after all their pins are reallocated.
+   * Undefined if this peer has seen no report.
+   */
   lastReport(peer: PeerId): LastReport | undefined
 }

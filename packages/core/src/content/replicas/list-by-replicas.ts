@@ -8,7 +8,8 @@ import { replicationStateOf } from './holders.ts'
 /**
  * Lists replicated pins that lack replicas. Reads the pinset only if there are such pins. Damaged pins match nothing.
  *
- * A peer with a long queue cannot list the pins that it lacks, so more pins may be listed as `uncertain` than are counted.
+ * A peer with a long queue cannot list the pins that it lacks, so more pins may be listed as `uncertain` than are
+ * counted.
  */
 export async function* listByReplicas(
   state: Pick<PinState, 'allocationCounts' | 'pinsPerPeer' | 'getStored' | 'listLines'>,

@@ -6,7 +6,7 @@ import type { LedgerStore, PinChange, PinState } from '../../state/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
 import type { Holders } from './holders.ts'
 
-/** Milliseconds for which a removed pin is remembered. */
+/** Milliseconds for which a removed pin stays on record. */
 const RETENTION = 30 * 24 * 3_600_000
 
 export interface LostPinsComponents {
@@ -17,12 +17,12 @@ export interface LostPinsComponents {
 }
 
 /**
- * The pins that were removed while their content was unavailable. If such a CID is pinned again, it looks like a mistyped one,
- * which raises no alarm. This peer therefore reports that the content was stored once.
+ * The pins that were removed while their content was unavailable. If such a CID is pinned again, it looks like a
+ * mistyped one, which raises no alarm. This peer therefore reports that the content was stored once.
  */
 export class LostPins implements Startable {
   readonly #components: LostPinsComponents
-  /** By pin key: the time of the removal in Unix milliseconds. */
+  /** The time of each removal in Unix milliseconds, by pin key. */
   readonly #pins: LedgerMap
   /** Keys that the last review has found with a replica. */
   #ending = new Set<string>()
@@ -44,12 +44,15 @@ export class LostPins implements Startable {
     return this.#pins.save()
   }
 
-  /** Their keys, for the holdings of this peer. */
+  /** Lists the keys of the lost pins, for this peer's holdings report. */
   list(): string[] {
     return this.#pins.keys()
   }
 
-  /** Call it before the changes reach the pin trackers, whose reports then omit the removed pins. */
+  /**
+   * Records the removed pins whose content is unavailable. Call it before the changes reach the pin trackers, whose
+   * reports then omit the removed pins.
+   */
   observe(changes: readonly PinChange[]): void {
     const removals = changes.filter(({ after }) => after === undefined)
     if (removals.length === 0) return
@@ -59,7 +62,10 @@ export class LostPins implements Startable {
     if (lost.length > 0) void this.#pins.save()
   }
 
-  /** Forgets the pins that are old, or have a replica in two consecutive calls. A peer that lags does not report a new pin as missing. */
+  /**
+   * Drops the expired records, and the pins for which two consecutive calls find a replica. One call is not enough,
+   * because a peer that lags does not report a new pin as missing.
+   */
   async review(holders: Holders, options: AbortOptions): Promise<void> {
     const ending = new Set<string>()
     for (const key of this.#pins.keys()) {
@@ -72,7 +78,10 @@ export class LostPins implements Startable {
     this.#ending = ending
   }
 
-  /** Without the reports of its peers, a pin can be new or healthy. */
+  /**
+   * True if a removed pin was stored once, but no replica is left. A pin whose peers have not reported is not lost,
+   * because it can be new or healthy.
+   */
   #isLost({ key, before }: PinChange, holders: Holders): boolean {
     try {
       const pin = before && decodePin(before)

@@ -14,7 +14,7 @@ export interface Stamp {
   /** Number of changes since the start. */
   readonly changes: number
   readonly pinsetSize: number
-  /** Empty for Raft. */
+  /** The CRDT heads. Empty with Raft. */
   readonly heads: readonly CID[]
 }
 
@@ -42,7 +42,7 @@ export class PeerPoll {
   #running: Promise<void> | undefined
   #next: Promise<void> | undefined
   #refusedAt = -Infinity
-  /** For a Go peer: its last listing, the time from which the next one may start, and one that is in progress. */
+  /** The last listing of a Go peer. `#listsAt` is the earliest start of the next one, `#listing` the running one. */
   #listed: (Report & { readonly repoSize: bigint }) | undefined
   #listsAt = 0
   #listing: Promise<void> | undefined
@@ -60,7 +60,10 @@ export class PeerPoll {
 
   /** Resolves when a request that starts after this call has ended. Never rejects. */
   poll(): Promise<void> {
-    if (this.#running === undefined) return (this.#running = this.#run())
+    if (this.#running === undefined) {
+      this.#running = this.#run()
+      return this.#running
+    }
     return (this.#next ??= this.#running.then(() => {
       this.#next = undefined
       return this.poll()
@@ -87,7 +90,7 @@ export class PeerPoll {
     const holdings = await source.holdings({ heads: stamp.heads, signal })
     if (holdings !== undefined) return { holdings, stamp }
     const repoSize = await goRepoSize(source, { signal })
-    // The node may come back with another repository, or have lost much of this one.
+    // The node may restart with another repository, or have lost much of this one.
     if (repoSize === undefined || repoSize * 2n < (this.#listed?.repoSize ?? 0n)) this.#listed = undefined
     if (repoSize === undefined) return { holdings: noHoldings('down'), stamp }
     const isDue = performance.now() >= this.#listsAt
@@ -103,7 +106,7 @@ export class PeerPoll {
     const startedAt = performance.now()
     try {
       const holdings = await listGoHoldings(source, this.#components.state, { signal })
-      // Its failed pins are moved away, which leaves no sign that the disk is still full.
+      // The failed pins of a full peer are reallocated, which leaves no sign that the disk is still full.
       if (holdings.isFull && (await this.#confirmFull(source))) this.#fullAt = startedAt
       this.#listed = { holdings: { ...holdings, isFull: startedAt - this.#fullAt < FULL_TIME }, stamp, repoSize }
     } catch (err) {

@@ -22,7 +22,7 @@ export interface CodedContentComponents extends Pick<ShardsComponents, 'logger' 
 
 export interface CodedOptions extends AbortOptions {
   /**
-   * Gets blocks by way of the own IPFS node where possible, instead of calls to other peers.
+   * Gets blocks through the local IPFS node where possible, instead of calling other peers.
    *
    * @default false
    */
@@ -30,7 +30,7 @@ export interface CodedOptions extends AbortOptions {
 }
 
 export interface SearchOptions extends AbortOptions {
-  /** Called after each group that was searched in vain. */
+  /** Called after each group that was searched without finding the block. */
   onProgress?: () => void
 }
 
@@ -40,10 +40,10 @@ export class CodedBlocks {
   readonly #manifest: Manifest
   readonly #manifestKey: string
   readonly #options: CodedOptions
-  /** By the numbers of the groups, the latest last. */
+  /** The open groups by number, the most recently used last. */
   readonly #open = new Map<number, Promise<GroupBlocks>>()
   readonly #caches = blockCaches()
-  /** The group that had the latest block. The root of an added DAG is in the last one. */
+  /** The number of the group that was read last. Starts at the last group, which contains the root of an added DAG. */
   #current: number
 
   private constructor(components: CodedContentComponents, cid: CID, manifest: Manifest, options: CodedOptions) {
@@ -85,7 +85,7 @@ export class CodedBlocks {
   /**
    * Returns the verified bytes of a block.
    *
-   * @returns undefined if the pin does not have the block
+   * @returns undefined if the pin does not contain the block
    * @throws ClusterError `ERR_SHARDS_LOST` if the block is lost and cannot be rebuilt
    */
   async getBlock(cid: CID, { onProgress, ...options }: SearchOptions = {}): Promise<Uint8Array | undefined> {
@@ -105,7 +105,10 @@ export class CodedBlocks {
     return undefined
   }
 
-  /** Yields the groups whose filters have a block, and then those without a filter. Both begin with the current group. */
+  /**
+   * Yields the groups whose filters match a block, then the groups without a filter. Both passes begin with the current
+   * group.
+   */
   *#candidates({ multihash }: CID): Generator<number, void, void> {
     const key = GroupFilter.keyOf(multihash.bytes)
     const count = this.#manifest.groups.length

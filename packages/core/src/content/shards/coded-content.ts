@@ -19,13 +19,13 @@ const FALLBACK_DELAY = 250
 type Fallback = (cid: CID, options: AbortOptions) => Promise<Uint8Array | undefined>
 
 export interface OpenOptions extends AbortOptions {
-  /** Is charged for the caches of the reader. @default no limit */
+  /** The account that is charged for the caches of the reader. @default no limit */
   memory?: Account | undefined
 }
 
 /**
  * Returns a source for the blocks below a root, for one reader. An erasure-coded pin is read from its shards, even if
- * some are lost, other content from the own IPFS node.
+ * some are lost. Other content is read from the local IPFS node.
  *
  * @param options - the signal aborts the read-ahead
  */
@@ -44,8 +44,8 @@ export function contentOf(
 }
 
 /**
- * Returns such a source for an erasure-coded pin with lost blocks, which IPFS nodes cannot find. Undefined for all
- * other content.
+ * Returns a source like {@link contentOf} for an erasure-coded pin with lost blocks, which IPFS nodes cannot find.
+ * Undefined for all other content.
  */
 export async function incompleteContent(
   components: CodedContentComponents,
@@ -100,8 +100,8 @@ class CodedContent implements ContentSource {
   }
 
   /**
-   * No node has all blocks of an erasure-coded pin. The embedded node fetches many at once for an export, while Kubo would wait for
-   * each one.
+   * Exports a DAG as a CAR, or yields nothing if an export would not help. No node stores all blocks of an
+   * erasure-coded pin. The embedded node fetches many at once for an export, while Kubo would wait for each one.
    */
   async *#export(root: CID, signal: AbortSignal): AsyncGenerator<Uint8Array, void, void> {
     const ipfs = this.#ipfs

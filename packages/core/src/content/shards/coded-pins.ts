@@ -17,7 +17,7 @@ const READS_AT_ONCE = 16
 
 export interface PinnedShard extends KeyedShard {
   readonly cid: CID
-  /** Undefined if the shard is not pinned, and so is lost. */
+  /** The pin of the shard. Undefined if the shard is not pinned, and so is lost. */
   readonly pin: Pin | undefined
 }
 
@@ -62,7 +62,7 @@ export class CodedPins {
   }
 
   /**
-   * @returns undefined if the pin is not that of an erasure-coded pin
+   * @returns undefined if the pin is not erasure-coded
    * @throws ClusterError `ERR_CONTENT_UNAVAILABLE`, `ERR_BAD_ENCODING` if the manifest cannot be read
    */
   async read(codedPin: Pin, options: AbortOptions): Promise<CodedPin | undefined> {

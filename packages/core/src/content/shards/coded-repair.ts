@@ -30,7 +30,7 @@ export async function collectDamage({ holder, livePeers }: Components, options: 
   return reports.flat()
 }
 
-/** Returns shards that the IPFS nodes of their peers have unpinned, like the embedded one does with damaged shards. */
+/** Returns shards that the IPFS nodes of their peers have unpinned, as the embedded node does with damaged shards. */
 export function unpinnedShards({ shards }: CodedStatusInfo): DamageReport[] {
   return shards.flatMap(({ shard, size, holders }) =>
     holders
@@ -65,10 +65,8 @@ export async function* repairCodedPin(
     // A peer that lacks its own shard has just been asked to rebuild it.
     if (state === 'healthy' || (state === 'repairing' && damage.has(cidToText(place.shard)))) continue
     const avoid = isIndex ? [] : (allocated[place.group] ?? [])
-    for (const change of await reallocateShard(components, { ...pinned, state, holders }, avoid, {
-      isDryRun,
-      ...options
-    })) {
+    const changes = await reallocateShard(components, { ...pinned, state, holders }, avoid, { isDryRun, ...options })
+    for (const change of changes) {
       avoid.push(change.peer)
       yield infoOf({ reason: 'lost', written: pinned.pin?.shardSize ?? 0, ...change })
     }
@@ -93,7 +91,7 @@ async function repairDamage(
   }
 }
 
-/** Reallocates a lost shard. @returns an outcome for each new peer, or a single one if there is none */
+/** Reallocates a lost shard. @returns an outcome for each new peer, or one outcome if there is no new peer */
 async function reallocateShard(
   { reallocateLost, isMaintained }: Components,
   { pin, state, holders }: PinnedShard & { state: ShardHealth['state']; holders: Holders },

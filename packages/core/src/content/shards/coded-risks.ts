@@ -28,7 +28,7 @@ const PINS_PER_TURN = 500
  */
 export class CodedRisks {
   readonly #codedPins = new Map<string, CodedLayout>()
-  /** The pins of each group, by index shard. Several roots of one add have the same groups. */
+  /** The pins of each group, by index shard. Several roots of one add share the same groups. */
   readonly #groups = new Map<string, readonly string[]>()
   /** Pins with equal allocations share one object. */
   readonly #placements = new Map<string, Placement>()
@@ -52,7 +52,7 @@ export class CodedRisks {
     return this.#codedPins.keys()
   }
 
-  /** The pins that have a group. */
+  /** Returns the keys of the pins that include the group of an index shard. */
   codedPinsWith(indexShard: string): readonly string[] {
     return this.#groups.get(indexShard) ?? []
   }
@@ -78,7 +78,7 @@ export class CodedRisks {
     this.#codedPins.delete(key)
   }
 
-  /** Frees allocations that no pin has any more. Afterwards all pins should be set again. */
+  /** Frees allocations that no pin uses any more. Afterwards all pins should be set again. */
   clearAllocations(): void {
     this.#placements.clear()
   }
@@ -89,7 +89,9 @@ export class CodedRisks {
     for (;;) {
       const batch: (readonly [string, Assessment])[] = []
       for (let next = codedPins.next(); next.done !== true; next = codedPins.next()) {
-        if (batch.push([next.value[0], assessCodedPin(next.value[1], holders)]) === PINS_PER_TURN) break
+        const [key, layout] = next.value
+        batch.push([key, assessCodedPin(layout, holders)])
+        if (batch.length === PINS_PER_TURN) break
       }
       yield batch
       if (batch.length < PINS_PER_TURN) return
@@ -107,9 +109,11 @@ export class CodedRisks {
         counts[riskOf(codedPin)]++
         const layout = this.#codedPins.get(key)
         if (codedPin.margin >= 0 || layout === undefined) continue
-        if (codedPin.mayBeReadable)
-          possiblyUnavailable += Number(without.length === 0 || isOn(layout, holders, without))
-        else if (without.length === 0 || !assessCodedPin(layout, holders).mayBeReadable) alreadyUnavailable++
+        if (codedPin.mayBeReadable) {
+          if (without.length === 0 || isOn(layout, holders, without)) possiblyUnavailable++
+        } else if (without.length === 0 || !assessCodedPin(layout, holders).mayBeReadable) {
+          alreadyUnavailable++
+        }
       }
     }
     const { none, ...atRisk } = counts

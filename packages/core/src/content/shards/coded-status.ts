@@ -31,7 +31,7 @@ export async function codedStatus(
       ...holder,
       damaged: damaged.find(({ peer }) => peer === holder.peer)?.blocks ?? 0
     }))
-    const kind = place.index < data ? 'data' : place.index < data + parity ? 'parity' : 'index'
+    const kind = kindOf(place.index, data, parity)
     return { ...place, kind, size: pinned.pin?.shardSize ?? 0, state: stateOf(pinned, holders, holdings), holders }
   }
   const shards = await pMap(placedShards(codedPin), statusOf, { concurrency: SHARDS_AT_ONCE })
@@ -50,6 +50,11 @@ export async function codedStatus(
     ...(domains.size > 1 && { toleratedDomains: tolerated(({ domain }) => domain) }),
     shards
   }
+}
+
+function kindOf(index: number, data: number, parity: number): 'data' | 'parity' | 'index' {
+  if (index < data) return 'data'
+  return index < data + parity ? 'parity' : 'index'
 }
 
 async function holdersOf(

@@ -31,7 +31,7 @@ const CATCH_UP_TIMEOUT = 2000
 export interface ErasureEvents {
   /** The redundancy of a pin is used up: it may be lost with the next peer, or is lost already. */
   'erasure:critical': CodedPinChange
-  /** A pin that was reported as critical has all of its shards again. */
+  /** A pin that was reported as critical has regained all of its shards. */
   'erasure:healthy': CodedPinChange
 }
 
@@ -61,7 +61,7 @@ export class CodedWatch implements Startable {
   #reading: ReadonlySet<string> = new Set()
   /** Pins whose list of shards could not be read. */
   readonly #unreadable = new Set<string>()
-  /** Critical pins; true after an event about that. */
+  /** The critical pins by key. The value is true if `erasure:critical` was emitted for the pin. */
   readonly #critical = new Map<string, boolean>()
   /** The holdings with which all pins were last assessed; undefined if a pin has changed since. */
   #assessed: Holders | undefined
@@ -106,12 +106,12 @@ export class CodedWatch implements Startable {
     this.#burst.flush()
   }
 
-  /** True if the pinset has erasure-coded pins, as far as it has been read. */
+  /** True if the pinset contains erasure-coded pins, as far as it has been read. */
   get hasCodedPins(): boolean {
     return this.#risks.size + this.#changed.size + this.#reading.size + this.#unreadable.size > 0
   }
 
-  /** Reads the pins that have changed. Waits for two seconds at most; those that are not read by then are unknown. */
+  /** Reads the pins that have changed. Waits for two seconds at most; pins that are not read by then are unknown. */
   async catchUp({ signal }: AbortOptions = {}): Promise<void> {
     if (this.#unsubscribe.length === 0 || (this.#isComplete && this.#changed.size + this.#reading.size === 0)) return
     await withDeadline(CATCH_UP_TIMEOUT, signal, (limited) =>
@@ -182,10 +182,11 @@ export class CodedWatch implements Startable {
     this.#risks.delete(key)
   }
 
-  /** Runs after any earlier call. */
+  /** Reads the changed pins, after any earlier call has finished. */
   #readChanges(): Promise<void> {
     const read = (): Promise<void> => this.#readAll({ signal: this.#stopped.signal })
-    return (this.#update = this.#update.then(read, read))
+    this.#update = this.#update.then(read, read)
+    return this.#update
   }
 
   async #readAll(options: AbortOptions): Promise<void> {
@@ -231,7 +232,7 @@ export class CodedWatch implements Startable {
       holdings.addShardHolders(codedPin.groups.flat().flatMap((shard) => shard.pin?.allocations ?? []))
     } catch {
       options.signal?.throwIfAborted()
-      // The shards that it had may be from before a conversion.
+      // The cached shards of the pin may predate a conversion.
       this.#risks.delete(key)
       this.#unreadable.add(key)
     }

@@ -17,7 +17,7 @@ export interface DamagedBlocksRequest {
 }
 
 /**
- * Rebuilds damaged blocks of a shard from other shards, and those of an index shard from its replicas.
+ * Rebuilds the damaged blocks of a shard from other shards. The blocks of an index shard are copied from its replicas.
  *
  * @yields batches of blocks
  * @throws ClusterError `ERR_SHARDS_LOST` if too few other shards can be read

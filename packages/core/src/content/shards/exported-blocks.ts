@@ -8,7 +8,7 @@ import { recentBlocks } from './recent-reads.ts'
 /** Limits for blocks that have arrived before they are requested. */
 const MAX_AHEAD_BYTES = 16 << 20
 const MAX_AHEAD_BLOCKS = 4096
-/** Size of the cache for blocks that occur again in the DAG, since an export has each block only once. */
+/** Size of the cache for blocks that occur again in the DAG, since an export contains each block only once. */
 const CACHE_BYTES = 4 << 20
 
 /** Milliseconds without a block after which an export has stalled. */
@@ -24,13 +24,13 @@ export const EXPORT_BYTES: number = MAX_AHEAD_BYTES + CACHE_BYTES
 export class ExportedBlocks {
   readonly #blocks: AsyncIterator<Block, void>
   readonly #ahead = new Map<string, Uint8Array>()
-  /** Blocks that were fetched, and are of no use if the export has them later. Oldest first. */
+  /** Keys of the blocks that were fetched separately, oldest first. The export's copies of them are discarded. */
   readonly #fetched = new Set<string>()
   readonly #recent = recentBlocks(CACHE_BYTES)
   #aheadBytes = 0
   readonly #received = { bytes: 0, blocks: 0 }
   #reading: Promise<void> | undefined
-  /** False if that read has stalled. */
+  /** Resolves to false if the read in `#reading` stalls. */
   #isPrompt: Promise<boolean> | undefined
   #hasEnded = false
 
@@ -45,13 +45,18 @@ export class ExportedBlocks {
     return this.#recent.get(key, async () => (await this.#take(key)) ?? fetch())
   }
 
-  /** Like {@link get}. @returns undefined if the export lacks the block, or stalls */
+  /**
+   * Returns a block like {@link get}, but never fetches it.
+   *
+   * @returns undefined if the export lacks the block, or stalls
+   */
   async takeSoon(cid: CID): Promise<Uint8Array | undefined> {
     const key = blockKey(cid)
     const mayWait = this.#allowance()
     while (!this.#ahead.has(key) && this.#recent.peek(key) === undefined && mayWait()) {
       this.#reading ??= this.#readNext()
-      if (!(await (this.#isPrompt ??= isPrompt(this.#reading)))) break
+      this.#isPrompt ??= isPrompt(this.#reading)
+      if (!(await this.#isPrompt)) break
     }
     const data = this.#remove(key)
     // A concurrent request for the same block can have taken it.
@@ -64,7 +69,10 @@ export class ExportedBlocks {
 
   async #take(key: string): Promise<Uint8Array | undefined> {
     const mayWait = this.#allowance()
-    while (!this.#ahead.has(key) && mayWait()) await (this.#reading ??= this.#readNext())
+    while (!this.#ahead.has(key) && mayWait()) {
+      this.#reading ??= this.#readNext()
+      await this.#reading
+    }
     const data = this.#remove(key)
     if (data === undefined && this.#fetched.add(key).size > MAX_AHEAD_BLOCKS) {
       const [oldest = key] = this.#fetched
@@ -74,8 +82,8 @@ export class ExportedBlocks {
   }
 
   /**
-   * Other requests can drain the buffer for as long as a large file takes. A prefetched block that follows the file would time
-   * out if it waited for its turn.
+   * Limits how long a request waits for the export. Other requests can drain the buffer for as long as a large file
+   * takes. A prefetched block that follows the file would time out if it waited for its turn.
    *
    * @returns a function that is true while a request that begins now can wait for the export
    */
@@ -113,7 +121,10 @@ export class ExportedBlocks {
 function isPrompt(read: Promise<void>): Promise<boolean> {
   const { promise, resolve } = Promise.withResolvers<boolean>()
   const timer = setTimeout(resolve, STALL_TIME, false)
-  void read.then(() => (clearTimeout(timer), resolve(true)))
+  void read.then(() => {
+    clearTimeout(timer)
+    resolve(true)
+  })
   return promise
 }
 

@@ -12,10 +12,13 @@ import type { RecentReads } from './recent-reads.ts'
 import type { FoundGroup, ShardFinder } from './shard-finder.ts'
 import { StoredGroup } from './stored-group.ts'
 
-/** Milliseconds for peers to report if they have a shard. Readers wait for it, and for an error if too few do. */
+/**
+ * Milliseconds for peers to report whether they store a shard. A reader can wait this long for its data, or for the
+ * error that too few shards are available.
+ */
 export const LOCATE_TIMEOUT = 3000
 
-/** Milliseconds for the own IPFS node to get a block by Bitswap, before it is requested from the peer. */
+/** Milliseconds for the local IPFS node to get a block by Bitswap, before it is requested from the peer. */
 export const BITSWAP_TIMEOUT = 2000
 
 /** Limits of the read-ahead, enough to use the bandwidth to several peers. */
@@ -57,7 +60,7 @@ export interface ListedGroup {
 /**
  * Finds the index shard of a group.
  *
- * @throws ClusterError `ERR_SHARDS_LOST` if no peer has it
+ * @throws ClusterError `ERR_SHARDS_LOST` if no peer stores the index shard
  */
 export async function findGroup(finder: ShardFinder, listed: ListedGroup, options: AbortOptions): Promise<FoundGroup> {
   finder.cache.assertNotInvalid(listed.indexShard)
@@ -66,7 +69,7 @@ export async function findGroup(finder: ShardFinder, listed: ListedGroup, option
     return await finder.group(listed.indexShard, limited)
   } catch (err) {
     options.signal?.throwIfAborted()
-    // Its peers have other shards as well, so the user may have to start more than one of them.
+    // The peers of the index shard store other shards as well, so the user may have to start more than one of them.
     finder.checkEnough(listed.code, await Promise.all(listed.shards.map((shard) => finder.locate(shard, limited))))
     throw err
   }
@@ -79,15 +82,18 @@ export async function findGroup(finder: ShardFinder, listed: ListedGroup, option
 export class GroupBlocks {
   readonly #found: FoundGroup
   readonly #components: GroupBlocksComponents
-  /** Undefined until the first block outside the index shard. The path to a file needs only that shard of most groups. */
+  /**
+   * The located shards. Undefined until a block outside the index shard is read: resolving the path to a file needs
+   * only the index shard of most groups.
+   */
   #located: Promise<StoredGroup> | undefined
   readonly #options: AbortOptions
-  /** Undefined once it has failed to get a block. */
+  /** The IPFS node to read from. Undefined once the node has failed to get a block. */
   #ipfs: GroupBlocksComponents['ipfs']
   readonly #layout: GroupLayout
-  /** The rank after that of the latest requested block. */
+  /** The rank of the latest requested block, plus one. */
   #next = 0
-  /** The rank after that of the last block of the read-ahead. */
+  /** The rank of the last block of the read-ahead, plus one. */
   #started = 0
   /** Current size of the read-ahead in bytes. */
   #ahead = 0
@@ -132,8 +138,8 @@ export class GroupBlocks {
   }
 
   /**
-   * Fails if any block fails that was requested in the same turn. A group that has lost too many shards still has some
-   * blocks, and a reader should fail before it sends the first part of a file that it cannot complete.
+   * Fails if any block fails that was requested in the same turn. A group that has lost too many shards can still serve
+   * some blocks, and a reader should fail before it sends the first part of a file that it cannot complete.
    */
   async #allOrNone(data: Promise<Uint8Array>): Promise<Uint8Array> {
     data.catch(() => {})
@@ -195,7 +201,7 @@ export class GroupBlocks {
         return await withDeadline(BITSWAP_TIMEOUT, signal, (limited) => getVerified(ipfs, cid, { signal: limited }))
       } catch {
         signal?.throwIfAborted()
-        // The IPFS node is not connected to one that has the block.
+        // The IPFS node is not connected to a node that stores the block.
         this.#ipfs = undefined
       }
     }

@@ -1,6 +1,7 @@
 /**
- * What a peer has parsed of erasure-coded pins, for all its readers and repairs. Each entry follows from verified blocks alone, and
- * has the CID of their root as its key. So it never becomes outdated, and no pin can change what another one reads.
+ * Caches the parsed metadata of erasure-coded pins for all readers and repairs of a peer. Each entry is derived from
+ * verified blocks alone, and is keyed by the CID of their root. An entry therefore never becomes outdated, and no pin
+ * can change the data that another pin reads.
  */
 import { ClusterError } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
@@ -12,13 +13,17 @@ import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { RecentReads } from './recent-reads.ts'
 
-/** Bytes of memory. The layouts suffice for about 500,000 blocks, and the filters for 8 million. */
+/**
+ * Memory limits of the caches in bytes. The layouts suffice for about 500,000 blocks, and the filters for 8 million.
+ */
 export const GROUP_CACHE_LIMITS = { layouts: 32 << 20, filters: 32 << 20, indexes: 8 << 20, manifests: 32 << 20 }
 
 /** Bytes of memory for a CID object, and for any other small object. */
 const OBJECT_BYTES = 600
 
-/** Milliseconds for reading one entry. Other readers may wait for it, so the reader that has started it cannot abort it. */
+/**
+ * Milliseconds for reading one entry. Other readers may wait for it, so the reader that has started it cannot abort it.
+ */
 const READ_TIMEOUT = 60_000
 
 const MAX_INVALID = 10_000
@@ -29,7 +34,7 @@ export class GroupCache {
   readonly #indexes: RecentReads<GroupIndex>
   readonly #layouts: RecentReads<GroupLayout>
   readonly #filters: LRUCache<string, GroupFilter>
-  /** Why the verified lists of a group are invalid. */
+  /** The error for each group whose verified lists are invalid, by index shard. */
   readonly #invalid = new LRUCache<string, ClusterError>({ max: MAX_INVALID })
 
   constructor(limits: typeof GROUP_CACHE_LIMITS = GROUP_CACHE_LIMITS) {

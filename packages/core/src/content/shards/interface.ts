@@ -23,7 +23,7 @@ export interface AskOptions extends AbortOptions {
   timeout?: number
 }
 
-/** Used to find, read and rebuild shards. */
+/** The dependencies for finding, reading and rebuilding shards. */
 export interface ShardsComponents {
   logger: ComponentLogger
   peerId: PeerId
@@ -78,11 +78,12 @@ export interface ClusterErasure {
 }
 
 /**
- * Calls to a peer that has shards. For peers of the Go release, all but `status` throw ClusterError `ERR_RPC_SERVER`.
+ * Calls to a peer that stores shards. For peers of the Go release, all but `status` throw ClusterError
+ * `ERR_RPC_SERVER`.
  */
 export interface ShardHolder {
   status(cid: CID, options?: AbortOptions): Promise<PinInfo>
-  /** Rebuilds the damaged blocks of a shard of the peer. @returns their number */
+  /** Rebuilds the damaged blocks of a shard of the peer. @returns the number of rebuilt blocks */
   repairShard(shard: CID, options?: AbortOptions): Promise<number>
   /** Shards in which the latest check has found damage that is not repaired. */
   damagedShards(options?: AbortOptions): Promise<readonly DamagedShard[]>
@@ -124,7 +125,7 @@ export interface ErasureComponents extends ShardsComponents {
   peername(peer: PeerId): string
   /** See `PeerOverview.trust`. */
   trustOf(peer: PeerId): string
-  /** Tags of a peer in one text, which identifies its failure domain. */
+  /** The tags of a peer as one string, which identifies its failure domain. */
   domain(peer: PeerId): string
   /**
    * Allocates a pin to other peers at once if too few of its peers are up. Peers under maintenance count as up.

@@ -62,7 +62,7 @@ export class LocalShards {
    * Reads and verifies all blocks of a shard.
    *
    * @throws ClusterError `ERR_NOT_PINNED` if the IPFS node has not pinned the shard, `ERR_IPFS_UNAVAILABLE` if it does
-   * not respond, `ERR_SHARDS_LOST` if no peer has the list of the blocks
+   *   not respond, `ERR_SHARDS_LOST` if no peer stores the list of the blocks
    */
   async check(shard: CID, options: ReadOptions = {}): Promise<ShardReading> {
     if (!(await this.#isPinned(shard, options))) {
@@ -120,7 +120,7 @@ export class LocalShards {
     return { blocks: list.length + 1, size, damaged }
   }
 
-  /** Reads the list of blocks of a shard, which the index shard has as well. */
+  /** Reads the list of blocks of a shard, from the local node or else from the copy in the index shard. */
   async #readNode(cid: CID, options: AbortOptions): Promise<Uint8Array> {
     const data = await checkBlock(this.#components, cid, options)
     if (typeof data !== 'string') return data

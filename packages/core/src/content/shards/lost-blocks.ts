@@ -16,7 +16,7 @@ const OPEN_TIME = 60_000
 /** Request for a block from the embedded IPFS node, another process, with CIDs as text. */
 export interface LostBlock {
   readonly cid: string
-  /** Index shard of the group that has the block. */
+  /** Index shard of the group that contains the block. */
   readonly indexShard: string
 }
 
@@ -39,9 +39,9 @@ export class LostBlocks {
   }
 
   /**
-   * @returns undefined if the group does not have the block
-   * @throws ClusterError `ERR_SHARDS_LOST` if the block cannot be rebuilt, `ERR_BAD_ENCODING` if `indexShard` is no
-   * index shard
+   * @returns undefined if the group does not contain the block
+   * @throws ClusterError `ERR_SHARDS_LOST` if the block cannot be rebuilt, `ERR_BAD_ENCODING` if `indexShard` is not an
+   *   index shard
    */
   async getBlock({ cid, indexShard }: LostBlock, options: AbortOptions = {}): Promise<Uint8Array | undefined> {
     return abortable(this.#read(CID.parse(cid), CID.parse(indexShard)), options)

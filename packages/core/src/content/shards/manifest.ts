@@ -12,8 +12,9 @@ const MANIFEST_TIMEOUT = 4000
 /**
  * Reads the manifest of a pin.
  *
- * @returns undefined if the pin is not that of an erasure-coded pin
- * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if no IPFS node has the manifest, `ERR_BAD_ENCODING` if it is invalid
+ * @returns undefined if the pin is not erasure-coded
+ * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if no IPFS node stores the manifest, `ERR_BAD_ENCODING` if it is
+ *   invalid
  */
 export async function readManifest(
   ipfs: Pick<IpfsConnector, 'getBlock'>,
@@ -27,7 +28,7 @@ export async function readManifest(
 /**
  * True if sharded content can be read from some of its child pins.
  *
- * @param childPins - all of them, with the cluster DAG
+ * @param childPins - all child pins, including the cluster DAG
  * @param manifest - undefined for content without an erasure code, which needs every shard
  */
 export function isReadableFrom(

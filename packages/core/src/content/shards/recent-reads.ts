@@ -1,6 +1,6 @@
 import { LRUCache } from 'lru-cache'
 
-/** Bytes that an entry counts at least, so that the number of tiny blocks is bounded too. */
+/** Minimum bytes that an entry is charged, so that the number of tiny blocks is bounded too. */
 const MIN_ENTRY_SIZE = 512
 
 /** Cache of active and recent reads, so that concurrent and repeated requests cause a single read. */
@@ -20,7 +20,7 @@ export class RecentReads<T> {
     return this.#completed.peek(key)
   }
 
-  /** Forgets a completed read. */
+  /** Evicts a completed read. */
   delete(key: string): void {
     this.#completed.delete(key)
   }

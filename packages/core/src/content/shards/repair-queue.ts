@@ -29,7 +29,7 @@ export class RepairQueue {
     try {
       await abortable(waiting.promise, options)
     } catch (err) {
-      // It was aborted after it had become the current repair, so hand over to the next one.
+      // If the repair was aborted after it had become the current one, hand over to the next repair.
       if (!this.#waiting.delete(waiting)) this.#startNext()
       throw err
     }

@@ -12,19 +12,19 @@ import type { AskOptions, ShardsComponents } from './interface.ts'
 /** Milliseconds for which `areAvailable` reuses the allocations of a pin. It always asks the peers. */
 const ALLOCATIONS_TTL = 30_000
 
-/** Pins of shards that it keeps for that time. */
+/** Maximum number of shard pins that `areAvailable` caches. */
 const MAX_SAMPLES = 10_000
 
 /** The peers of a shard. */
 export interface ShardLocation {
   readonly state: ShardState
-  /** Peers that respond. Those that have pinned the shard come first. */
+  /** Peers that respond. Peers that have pinned the shard come first. */
   readonly holders: readonly PeerId[]
   /** Peers that are down or do not respond. */
   readonly unreachable: readonly PeerId[]
 }
 
-/** The index shard of a group, and a function that reads its blocks from the peers that have it. */
+/** The index shard of a group, and a function that reads its blocks from the peers that store it. */
 export interface FoundGroup extends GroupIndex {
   readonly getNode: GetBlock
   /** @throws like `readLists` */
@@ -68,7 +68,8 @@ export class ShardFinder {
   }
 
   /**
-   * @throws ClusterError `ERR_SHARDS_LOST` if no peer has the index shard, `ERR_BAD_ENCODING` if it is no index shard
+   * @throws ClusterError `ERR_SHARDS_LOST` if no peer stores the index shard, `ERR_BAD_ENCODING` if the CID is not an
+   *   index shard
    */
   async group(indexShard: CID, { timeout, ...options }: AskOptions): Promise<FoundGroup> {
     const { holders, unreachable } = await this.locate(indexShard, { ...options, timeout })
@@ -81,7 +82,7 @@ export class ShardFinder {
     return { ...(await this.cache.index(indexShard, getNode, options)), getNode, layout }
   }
 
-  /** Asks the peers of a shard if they have it. */
+  /** Asks the peers of a shard whether they have pinned it. */
   async locate(shard: CID, options: AskOptions): Promise<ShardLocation> {
     const { state, livePeers, hasContent } = this.#components
     const up = livePeers()
@@ -91,7 +92,8 @@ export class ShardFinder {
     const answering = (answer: boolean | undefined): PeerId[] => listed.filter((_, i) => answers[i] === answer)
     const retaining = this.#components.retainersOf(shard).filter((peer) => up.includes(peer) && !listed.includes(peer))
     const pinned = [...answering(true), ...retaining]
-    const shardState = pinned.length > 0 ? 'healthy' : listed.length > 0 ? 'suspect' : 'lost'
+    const unpinnedState = listed.length > 0 ? 'suspect' : 'lost'
+    const shardState = pinned.length > 0 ? 'healthy' : unpinnedState
     const holders = [...pinned, ...answering(false)]
     return { state: shardState, holders, unreachable: allocations.filter((peer) => !holders.includes(peer)) }
   }
@@ -149,9 +151,9 @@ export class ShardFinder {
   }
 
   /**
-   * Reads and verifies a block from the first peer that has it.
+   * Reads and verifies a block from the first peer that stores it.
    *
-   * @throws ClusterError `ERR_SHARDS_LOST` if no peer has it
+   * @throws ClusterError `ERR_SHARDS_LOST` if no peer returns the block
    */
   async read(
     holders: readonly PeerId[],
@@ -182,13 +184,13 @@ export class ShardFinder {
     if (group === undefined) return undefined
     const others = group.shards.filter((shard) => !shard.equals(pin.cid))
     const pins = await Promise.all(others.map((shard) => this.#components.state.get(shard, options)))
-    // Beyond the maximum are peers that are being replaced.
+    // Allocations beyond the maximum replication factor are peers that are being replaced.
     const holders = pins.map((each) => (each?.allocations ?? []).slice(0, each?.replicationFactorMax))
     return { needed: group.code.data, holders }
   }
 }
 
-/** Errors of peers that respond, but do not have the block. */
+/** Errors of peers that respond, but do not return the block. */
 const RESPONSES: ReadonlySet<string> = new Set<ErrorCode>([
   'ERR_BAD_CAR',
   'ERR_IPFS',

@@ -8,8 +8,8 @@ import type { Placement } from '../../state/index.ts'
 export interface ShardHealth {
   readonly holders: readonly PeerId[]
   /**
-   * `healthy`, `repairing` and `lost` as in {@link CodedPinInfo}. `reduced`: replicas are lost, which is possible for index
-   * shards only.
+   * `healthy`, `repairing` and `lost` as in {@link CodedPinInfo}. `reduced`: replicas are lost, which is possible for
+   * index shards only.
    */
   readonly state: 'healthy' | 'repairing' | 'reduced' | 'lost'
 }
@@ -17,7 +17,7 @@ export interface ShardHealth {
 /** A shard by its key in the pinset. */
 export interface KeyedShard {
   readonly key: string
-  /** Undefined if the shard is not in the pinset. */
+  /** The placement of the shard. Undefined if the shard is not in the pinset. */
   readonly pin: Placement | undefined
 }
 
@@ -34,15 +34,16 @@ export type CodedCondition = Pick<CodedPinInfo, 'margin' | 'toleratedPeers' | 's
 
 /** The condition of a pin by the shards that are known to be held. */
 export interface Assessment extends CodedCondition {
-  /** False if it cannot be read even with all shards whose peers have unknown holdings. */
+  /** False if the pin cannot be read even with all shards whose peers have unknown holdings. */
   readonly mayBeReadable: boolean
 }
 
-/** @param isOptimistic - assumes that peers with unknown holdings have the shard */
+/** @param isOptimistic - assumes that peers with unknown holdings store the shard */
 export function shardHealth({ key, pin }: KeyedShard, holders: Holders, isOptimistic = false): ShardHealth {
   if (pin === undefined) return { holders: [], state: 'lost' }
   const { held, presumed, unknown, min } = holders.replicasOf(pin, key)
-  // Presumed replicas are in doubt only where a peer lacks more than it lists. A lag concerns new pins, whose blocks it has.
+  // Presumed replicas are in doubt only where a peer lacks more than it lists. A lag affects only new pins, whose
+  // blocks the peer already stores.
   const isListed = (peer: PeerId): boolean => {
     const state = holders.peers.get(peer)
     return state?.node === 'up' && state.unlisted === 0
@@ -54,7 +55,7 @@ export function shardHealth({ key, pin }: KeyedShard, holders: Holders, isOptimi
   return { holders: found, state: found.length > 0 ? 'reduced' : 'lost' }
 }
 
-/** The state is `unknown` if it depends on peers whose holdings are. */
+/** Assesses the redundancy of a pin. The state is `unknown` if it depends on peers with unknown holdings. */
 export function assessCodedPin(layout: CodedLayout, holders: Holders): Assessment {
   const conditionWith = (isOptimistic: boolean): CodedCondition =>
     codedCondition(

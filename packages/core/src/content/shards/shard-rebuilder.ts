@@ -17,8 +17,8 @@ export interface RebuildOptions extends AbortOptions {
 }
 
 /**
- * Rebuilds lost shards that are allocated to this peer. They follow from the pinset, so an interrupted repair continues
- * when the pin is retried.
+ * Rebuilds lost shards that are allocated to this peer. The repairs are derived from the pinset, so an interrupted
+ * repair continues when the pin is retried.
  */
 export class ShardRebuilder {
   readonly #components: ShardsComponents
@@ -33,7 +33,7 @@ export class ShardRebuilder {
   }
 
   /**
-   * Rebuilds a shard before it is pinned, if no peer has it. Has no effect for other pins.
+   * Rebuilds a shard before it is pinned, if no peer stores it. Has no effect for other pins.
    *
    * @throws ClusterError `ERR_SHARDS_LOST` if too many shards are lost, `ERR_SHARD_EXPECTED` while a peer of the shard
    * is under maintenance
@@ -53,7 +53,7 @@ export class ShardRebuilder {
       const wanted = await this.#missing(pin.cid, found, await group.lists(options), options)
       if (wanted === undefined) return
       const rebuilt = group.rebuild(wanted, options)
-      // A repair is throttled unless the next loss may be one too many.
+      // A repair is throttled unless one more loss could make the group unreadable.
       const blocks = plan.margin > 0 ? throttled(rebuilt, options) : rebuilt
       const node = { cid: pin.cid, data: await found.getNode(pin.cid, options), pin: true }
       await ipfs.putBlocks(counted(blocks, node, onProgress), options)
@@ -100,7 +100,7 @@ export class ShardRebuilder {
   }
 }
 
-/** Pauses after each block for as long as it has taken. */
+/** Pauses after each block for as long as the block took to rebuild and store. */
 async function* throttled(
   blocks: AsyncIterable<ShardBlock>,
   options: AbortOptions

@@ -11,7 +11,7 @@ import type { ShardsComponents } from './interface.ts'
 /** Bytes of intact copies that a repair keeps in memory. */
 export const REPAIR_BATCH_BYTES: number = 16 * 1024 * 1024
 
-/** Longest pause after a read, in milliseconds. A read that stalled says little about the load that it caused. */
+/** Longest pause after a read, in milliseconds. The duration of a stalled read is a poor measure of its load. */
 const MAX_PAUSE = 60_000
 
 export interface ReadOptions extends AbortOptions {
@@ -21,7 +21,11 @@ export interface ReadOptions extends AbortOptions {
    * @default 1
    */
   share?: number
-  /** Reads from the storage of the node, because a cached block can be intact while the stored one is not. @default false */
+  /**
+   * Reads from the storage of the node, because a cached block can be intact while the stored one is not.
+   *
+   * @default false
+   */
   isUncached?: boolean
 }
 
@@ -55,7 +59,8 @@ export function checkBlock(
       const data = await readBlock(peerId, cid, { signal: options.signal, isUncached: options.isUncached })
       return isIntact({ cid, data }) ? data : 'corrupt'
     } catch (err) {
-      // Other errors, the refusal of a denylist or of a password, and the outage of a bucket do not show whether the IPFS node has the block.
+      // Other errors, the refusal of a denylist or of a password, and the outage of a bucket do not show whether the
+      // IPFS node stores the block.
       if (err instanceof KuboError && !isNodeUnreachable(err) && !/blocked| in s3:|Code: 40[13]\b/.test(err.message))
         return 'missing'
       throw err

@@ -15,13 +15,13 @@ interface StoredGroupComponents {
   log: Logger
 }
 
-/** Reads the data and parity shards of a group from the peers that had them when it was opened. */
+/** Reads the data and parity shards of a group from the peers that stored them when the group was opened. */
 export class StoredGroup {
   readonly #finder: ShardFinder
   readonly #log: Logger
   readonly #group: FoundGroup
   readonly #locations: readonly ShardLocation[]
-  /** Peers that have stopped responding since. */
+  /** Peers that have stopped responding since the group was opened. */
   readonly #unreachable = new Set<PeerId>()
   /** Shards with blocks that could not be read. Other shards are preferred to them. */
   readonly #failed = new Set<number>()
@@ -70,7 +70,7 @@ export class StoredGroup {
   /**
    * Reads and verifies a block of a shard.
    *
-   * @throws ClusterError `ERR_SHARDS_LOST` if no peer has it
+   * @throws ClusterError `ERR_SHARDS_LOST` if no peer returns the block
    */
   async read(shard: number, cid: CID, options: AbortOptions): Promise<Uint8Array> {
     return this.#finder.read(this.#holders(shard), cid, {

@@ -7,7 +7,7 @@ import { ACCEPTED_LOSSES } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import type { ContentSource } from '../../ipfs/index.ts'
 
-/** Milliseconds for which a reader waits for an accepted block, in case it has returned. */
+/** Milliseconds for which a reader waits for a block whose loss is accepted, in case it is available again. */
 const READ_TIMEOUT = 2000
 
 /** The blocks whose loss is accepted, cached from the records (docs/dev/decisions/0068-verify.md). */
@@ -16,7 +16,7 @@ export class AcceptedLosses implements Startable {
   /** Number of acceptances that have ended since the start. */
   ended = 0
   readonly #records: Pick<Records, 'events' | 'list'>
-  /** By `blockKey`. */
+  /** The CIDs of the lost blocks, by `blockKey`. */
   readonly #blocks = new Map<string, CID>()
   #unsubscribe: (() => void) | undefined
 
@@ -55,7 +55,10 @@ export class AcceptedLosses implements Startable {
     return [...this.#blocks.values()]
   }
 
-  /** Returns a source that soon gives up on an accepted block, so that a restore continues with the other files. */
+  /**
+   * Returns a source with a short timeout for blocks whose loss is accepted, so that a restore continues with the other
+   * files.
+   */
   guard(source: ContentSource): ContentSource {
     if (this.size === 0) return source
     return {

@@ -49,7 +49,7 @@ export class BlockSources {
     }
   }
 
-  /** Like {@link get}, without a search of the network. @returns undefined if no peer has the block */
+  /** Reads a block like {@link get}, but does not search the network. @returns undefined if no peer sends the block */
   async getFromPeers(cid: CID, { signal }: AbortOptions): Promise<Uint8Array | undefined> {
     return this.#read(cid, { signal }).catch(() => void signal?.throwIfAborted())
   }
@@ -59,19 +59,19 @@ export class BlockSources {
     return this.#components.finder.read(this.#peers(), cid, { signal, onUnreachable })
   }
 
-  /** Holders first. Other trusted peers may have the block for another pin, or as garbage. */
+  /** Lists the peers to ask, holders first. Other trusted peers may store the block for another pin, or as garbage. */
   #peers(): PeerId[] {
     const { peerId, livePeers, retainersOf, isTrusted } = this.#components
     const retainers = retainersOf(this.#pin.cid)
     const isHolder = (peer: PeerId): boolean => !isRemotePin(this.#pin, peer) || retainers.includes(peer)
-    const rank = (peer: PeerId): number => 2 * Number(isHolder(peer)) + Number(isTrusted(peer))
+    const rank = (peer: PeerId): number => (isHolder(peer) ? 2 : 0) + (isTrusted(peer) ? 1 : 0)
     return livePeers()
       .filter((peer) => peer !== peerId && !this.#unreachable.has(peer) && rank(peer) > 0)
       .toSorted((a, b) => rank(b) - rank(a))
       .slice(0, MAX_SOURCES)
   }
 
-  /** The only source of a follower, whose calls the other peers refuse. */
+  /** Fetches a block over IPFS. This is the only source of a follower, whose calls the other peers refuse. */
   async #fetch(cid: CID, options: AbortOptions): Promise<Uint8Array | undefined> {
     if (!this.#usesNetwork) return undefined
     const fetch = (signal: AbortSignal): Promise<Uint8Array> => this.#components.ipfs.getBlock(cid, { signal })

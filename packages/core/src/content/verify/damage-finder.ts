@@ -14,7 +14,7 @@ export interface DamageFinderComponents {
 }
 
 export interface FindOptions extends AbortOptions {
-  /** Also reads the leaves that are not on record. @default false */
+  /** Reads all leaves, including the ones that are not in the damage record. @default false */
   readsLeaves?: boolean
 }
 
@@ -31,7 +31,8 @@ export class DamageFinder {
 
   /**
    * @param maxDepth - 0 for only the root
-   * @returns a block that is corrupt or missing. Its loss is accepted only if that holds for all such blocks
+   * @returns a block that is corrupt or missing. A block whose loss is accepted is returned only if there is no other
+   *   damage
    * @throws ClusterError if the IPFS node does not respond
    */
   async find(root: CID, maxDepth = -1): Promise<CID | undefined> {

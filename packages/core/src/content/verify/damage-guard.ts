@@ -13,11 +13,14 @@ import type { DamageRecord } from './damage-record.ts'
 import { MAX_RECORDED_BLOCKS } from './defaults.ts'
 
 export class DamageGuard {
-  /** The connector that heeds the record, and adds to it. */
+  /** The wrapped connector, which applies the damage record and adds new damage to it. */
   readonly ipfs: IpfsConnector
   readonly #ipfs: IpfsConnector
   readonly #damaged: DamageRecord
-  /** Keys of the blocks that a query has found damaged, so that its upload replaces them even if they are not on record. */
+  /**
+   * Keys of the blocks that a query has found damaged, so that the following upload replaces them even if they are not
+   * on record.
+   */
   readonly #refused = new LRUCache<string, true>({ maxSize: MAX_RECORDED_BLOCKS, sizeCalculation: () => 1 })
 
   constructor(ipfs: IpfsConnector, damaged: DamageRecord) {
@@ -40,7 +43,9 @@ export class DamageGuard {
     })
   }
 
-  /** True while the node may claim to have a damaged block. On its own disk, the embedded node drops such a block. */
+  /**
+   * True while the node may report a damaged block as stored. On its own disk, the embedded node drops such a block.
+   */
   async #mayHideDamage(options: AbortOptions): Promise<boolean> {
     if (this.#damaged.isEmpty) return false
     return (await this.#ipfs.scrubsItself?.(options)) !== true || this.#ipfs.bucketStat?.() !== undefined
@@ -85,8 +90,8 @@ export class DamageGuard {
   }
 
   /**
-   * Kubo and a bucket skip the write of a block that they list, whatever its bytes are. A replacement inside a running import
-   * would deadlock with a garbage collection, so the upload continues in a new import after each batch.
+   * Kubo and a bucket skip the write of a block that they list, whatever its bytes are. A replacement inside a running
+   * import would deadlock with a garbage collection, so the upload continues in a new import after each batch.
    */
   async #putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions = {}): Promise<void> {
     const { signal } = options
@@ -96,16 +101,21 @@ export class DamageGuard {
       yield* blocks
     })()
     let next: IteratorResult<Block> = await source.next()
+    // A block whose loss was accepted stays on record after its replacement, and must not be replaced in a loop.
+    let replacedRoot: Block | undefined
     async function* untilBatchIsDue(batch: Block[]): AsyncGenerator<Block, void, undefined> {
       for (let bytes = 0; next.done !== true; next = await source.next()) {
         const block = next.value
         // The node has to follow the links of intact blocks when it pins a root.
         if (bytes >= REPAIR_BATCH_BYTES || (block.pin === true && batch.length > 0)) return
-        if (await isDamaged(block)) {
+        if (block !== replacedRoot && (await isDamaged(block))) {
           // The caller may reuse its buffer.
           batch.push({ cid: block.cid, data: Uint8Array.from(block.data) })
           bytes += block.data.length
-          if (block.pin === true) return
+          if (block.pin === true) {
+            replacedRoot = block
+            return
+          }
         }
         yield block
       }
@@ -135,7 +145,7 @@ export class DamageGuard {
   async #pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
     const { signal } = options
     let lookup: Promise<unknown> | undefined
-    // Only a pin without progress pays for the lookup. A failure of the lookup is no evidence.
+    // Only a pin without progress incurs the lookup. A failure of the lookup is no evidence.
     const lookUp = (): Promise<unknown> => (lookup ??= this.#recordIfIncomplete(pin, { signal }).catch(() => {}))
     const onStall = (reason: string): void => {
       void lookUp()
@@ -162,7 +172,7 @@ export class DamageGuard {
     if (block !== undefined) await this.#damaged.link(pin.cid, block)
   }
 
-  /** The embedded node hides a pin that has lost blocks. @returns true for such a pin */
+  /** Records a pin that has lost blocks, which the embedded node hides. @returns true for such a pin */
   async #recordIfIncomplete(pin: Pick<Pin, 'cid' | 'maxDepth'>, { signal }: AbortOptions): Promise<boolean> {
     if ((await this.#ipfs.isEmbedded?.({ signal })) !== true) return false
     const found = await this.#ipfs.findPins(typeOf(pin), [cidToText(pin.cid)], { signal, incomplete: true })
@@ -175,8 +185,8 @@ export class DamageGuard {
 }
 
 /**
- * Makes a bucket count as unreadable while it has a damaged block that is not on record. Any pin may link that block, until a
- * verification finds it.
+ * Makes a bucket count as unreadable while it contains a damaged block that is not on record. Any pin may link that
+ * block, until a verification finds it.
  */
 export function distrustUnknownDamage(ipfs: IpfsConnector, isOnRecord: (block: CID) => boolean): IpfsConnector {
   if (ipfs.bucketStat === undefined) return ipfs

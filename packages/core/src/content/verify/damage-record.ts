@@ -1,12 +1,13 @@
 /**
  * The record of the damage in the IPFS node of this peer (docs/dev/decisions/0068-verify.md).
  *
- * Damage belongs to a block. An entry names a pin and the damaged blocks that it links, and all entries heal with such a block.
- * An entry outlives its pin, because the node can keep the bad bytes. It has one of these states:
+ * Damage belongs to a block. An entry names a pin and the damaged blocks that it links, and the repair of a block
+ * updates all entries that list it. An entry outlives its pin, because the node can keep the bad bytes. An entry is in
+ * one of these states:
  *
- * - `partial`: it can omit blocks, so only a verification of its pin ends it.
- * - `complete`: it lists all damaged blocks that are reachable.
- * - `accepted`: the loss of all its blocks is accepted, so its replica counts.
+ * - `partial`: the entry can omit blocks, so only a verification of its pin removes it.
+ * - `complete`: the entry lists all damaged blocks that are reachable.
+ * - `accepted`: the loss of all the entry's blocks is accepted, so the replica counts.
  */
 import { cidToText, tryParseCid } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
@@ -28,10 +29,10 @@ import { MAX_LISTED_BLOCKS, MAX_RECORDED_BLOCKS } from './defaults.ts'
 /** Maximum number of entries. With more damaged pins, the record {@link DamageRecord.hasOverflowed}. */
 const MAX_PINS = 10_000
 
-/** Milliseconds for which an entry stays once this peer has no use for its pin. */
+/** Milliseconds for which an entry is kept once its pin is neither allocated to this peer nor in its trash. */
 const RETENTION = 30 * 24 * 3_600_000
 
-/** The key in the ledger that marks an overflow. No key of the pinset has lowercase letters. */
+/** The key in the ledger that marks an overflow. No key of the pinset contains lowercase letters. */
 const OVERFLOW = 'overflow'
 
 const NOTHING_LOST: LostList = { blocks: [], count: 0 }
@@ -53,7 +54,7 @@ export interface DamageEvents {
   damage: string
   /** The key of a pin that a verification could not repair. */
   unrepaired: string
-  /** The key of a pin that may be whole again, or whose loss may be accepted now. */
+  /** The key of a pin that may be intact again, or whose loss may be accepted now. */
   recheck: string
   /** The key of a pin whose replica counts again. */
   healed: string
@@ -63,7 +64,7 @@ export interface DamageEvents {
 
 /** The damage of one pin. */
 export interface Damage {
-  /** By `blockKey`. */
+  /** The damaged blocks, by `blockKey`. */
   readonly blocks: ReadonlyMap<string, CID>
   readonly state: 'partial' | 'complete' | 'accepted'
   /** Number of lost blocks in the state `accepted`, including those that are not listed. */
@@ -96,7 +97,7 @@ export class DamageRecord {
   readonly #components: DamageRecordComponents
   readonly #ledger: Ledger
   readonly #log: Logger
-  /** By pin key. */
+  /** The entries, by pin key. */
   readonly #pins = new Map<string, Entry>()
   /** The keys of the pins that link each block, by `blockKey`. */
   readonly #linkedBy = new Map<string, Set<string>>()
@@ -119,7 +120,8 @@ export class DamageRecord {
       if (!isPinKey(key)) continue
       const [label = '', since, ...blocks] = value.split(' ')
       const lost = Number(/^accepted:(\d+)$/.exec(label)?.[1] ?? 0)
-      const state = lost > 0 ? 'accepted' : label === 'complete' ? label : 'partial'
+      const unacceptedState = label === 'complete' ? 'complete' : 'partial'
+      const state = lost > 0 ? 'accepted' : unacceptedState
       const entry: Entry = { blocks: new Map(), state, lost, unusedSince: Number(since) || undefined }
       this.#pins.set(key, entry)
       for (const block of blocks.flatMap((text) => tryParseCid(text) ?? [])) this.#link(key, entry, block)
@@ -163,7 +165,7 @@ export class DamageRecord {
   /**
    * Records a damaged pin. Its entry is partial until {@link complete} is called.
    *
-   * @param block - a damaged block that it links
+   * @param block - a damaged block that the pin links
    */
   async add(pin: CID, block?: CID): Promise<void> {
     const key = pinKey(pin)
@@ -191,9 +193,9 @@ export class DamageRecord {
   /**
    * Ends a verification that has left damage.
    *
-   * @param unrepaired - number of damaged blocks whose loss is not accepted; Infinity unless the verification has visited all
-   *   reachable blocks
-   * @param accepted - the other lost blocks that it has found
+   * @param unrepaired - number of damaged blocks whose loss is not accepted; Infinity unless the verification has
+   *   visited all reachable blocks
+   * @param accepted - the lost blocks found by the verification whose loss is accepted
    */
   async complete(pin: CID, unrepaired: number, accepted: LostList = NOTHING_LOST): Promise<void> {
     const key = pinKey(pin)
@@ -259,7 +261,7 @@ export class DamageRecord {
       const { state } = entry
       const listsAll = state === 'complete' || (state === 'accepted' && entry.blocks.size >= entry.lost)
       this.#unlink(key, entry, healed)
-      // The blocks below it were out of reach.
+      // The blocks below a damaged block were unreachable, so they are not verified yet.
       if (!listsAll || canLink(cid.code)) entry.state = 'partial'
       else if (state === 'accepted') entry.lost--
       const isExplained = entry.blocks.values().every((each) => this.isAccepted(each))
@@ -292,7 +294,7 @@ export class DamageRecord {
     this.events.emit('recheck', key)
   }
 
-  /** Ends the entry of a pin whose blocks are verified. */
+  /** Removes the entry of a pin whose blocks are verified. */
   async delete(pin: CID): Promise<void> {
     const key = pinKey(pin)
     const entry = this.#pins.get(key)
@@ -312,7 +314,7 @@ export class DamageRecord {
     return pins.filter(({ isAllocated, damage }) => isAllocated && damage.state !== 'accepted').map(({ cid }) => cid)
   }
 
-  /** Forgets the entries that have been of no use for 30 days, unless the node still has their pins or their blocks. */
+  /** Removes the entries that have been unused for 30 days, unless the node still stores their pins or blocks. */
   async expire(options: AbortOptions): Promise<void> {
     const { ipfs, localTrash } = this.#components
     const allocated = new Set(
@@ -321,7 +323,10 @@ export class DamageRecord {
     for (const [key, entry] of [...this.#pins]) {
       const isUsed = allocated.has(key) || (await localTrash?.get(key)) !== undefined
       const since = isUsed ? undefined : (entry.unusedSince ?? Date.now())
-      if (since !== entry.unusedSince) await this.#save(key, Object.assign(entry, { unusedSince: since }))
+      if (since !== entry.unusedSince) {
+        entry.unusedSince = since
+        await this.#save(key, entry)
+      }
       if (since === undefined || Date.now() - since < RETENTION) continue
       const cid = pinKeyToCid(key)
       const stored = (await ipfs.stored?.has([...entry.blocks.values()], options)) ?? []
@@ -341,7 +346,7 @@ export class DamageRecord {
     return pins
   }
 
-  /** @returns the keys of the pins that the node has, whole or not */
+  /** @returns the keys of the pins that the node holds, complete or not */
   async findHeld(cids: readonly CID[], options: AbortOptions): Promise<string[]> {
     if (cids.length === 0) return []
     const find = (type: 'recursive' | 'direct'): Promise<ReadonlySet<string>> =>
@@ -386,7 +391,7 @@ export class DamageRecord {
     this.#links--
   }
 
-  /** A full disk must not prevent the repair, so a failed write is left to the next call. */
+  /** Saves an entry. A full disk must not prevent the repair, so a failed write is left to the next call. */
   async #save(key: string, { blocks, state, lost, unusedSince = 0 }: Entry): Promise<void> {
     const label = state === 'accepted' ? `${state}:${lost}` : state
     try {

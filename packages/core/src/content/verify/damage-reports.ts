@@ -12,7 +12,7 @@ import type { Damage, DamageRecord } from './damage-record.ts'
 import { DAMAGE } from './defaults.ts'
 import { isIntact } from '../shards/stored-blocks.ts'
 
-/** Damaged blocks that one health report reads from Kubo. */
+/** Maximum number of damaged blocks that one health report reads from Kubo. */
 const MAX_PROBES = 16
 
 export interface DamageReportsComponents {
@@ -20,7 +20,7 @@ export interface DamageReportsComponents {
   ipfs: Pick<IpfsConnector, 'getBlock' | 'isEmbedded'>
 }
 
-/** Corrects the reports of the pin tracker, which takes every pin that the IPFS node lists for a whole replica. */
+/** Corrects the reports of the pin tracker, which treats every pin that the IPFS node lists as an intact replica. */
 export class DamageReports {
   readonly #damaged: DamageReportsComponents['damaged']
   readonly #ipfs: DamageReportsComponents['ipfs']
@@ -30,7 +30,10 @@ export class DamageReports {
     this.#ipfs = ipfs
   }
 
-  /** Other peers take `pinned` as the permission to release their replicas, which may be the only intact ones. */
+  /**
+   * Corrects the status of a damaged pin. Other peers treat `pinned` as permission to release their replicas, which may
+   * be the only intact ones.
+   */
   status(info: PinInfo): PinInfo {
     const damage = this.#damaged.isEmpty ? undefined : this.#damaged.entries.get(pinKey(info.cid))
     if (damage === undefined) return info
@@ -90,14 +93,15 @@ export class DamageReports {
     const corrected = { ...holdings, missing, retained, unfetched, acceptedLoss: [...held.intersection(accepted)] }
     if (!this.#damaged.hasOverflowed)
       return { ...corrected, damaged: [...damaged], unlisted: holdings.unlisted + unlisted.length }
-    // Any pin can be damaged then. The listed ones come first, because other peers would discard them.
+    // After an overflow, any pin can be damaged. The pins that are listed as missing come first, because other peers
+    // would discard them.
     const suspects = new Set(missing).difference(new Set(unfetched)).union(damaged)
     return { ...corrected, damaged: [...suspects].slice(0, MAX_LISTED_HOLDINGS), unlisted: holdings.pinsetSize }
   }
 
   /**
-   * Finds a pin that makes the garbage collections of Kubo fail, because it cannot read the links of a block. An accepted loss
-   * does not change that. The embedded node reports such a pin itself.
+   * Finds a pin that makes the garbage collections of Kubo fail, because it cannot read the links of a block. An
+   * accepted loss does not change that. The embedded node reports such a pin itself.
    */
   async gcBlockedBy(options: AbortOptions): Promise<string | undefined> {
     const suspects = new Map<string, CID[]>()
@@ -157,7 +161,10 @@ export class DamageReports {
   }
 }
 
-/** The embedded node hides a damaged pin, so the tracker then tries to pin it again. */
+/**
+ * Adds the damage of a pin to its status. The embedded node hides a damaged pin, so the tracker then tries to pin it
+ * again.
+ */
 function withDamage(info: PinInfo, { state, blocks, lost, mayBeWhole = false }: Damage): PinInfo {
   const isPinned = info.status === 'pinned'
   if (state === 'accepted')

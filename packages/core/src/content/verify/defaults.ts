@@ -1,13 +1,15 @@
-/** Damaged blocks of a replica that are listed. Further ones are only counted, and repaired as well. */
+/** Maximum number of damaged blocks that are listed for a replica. Further blocks are still counted and repaired. */
 export { MAX_LISTED_BLOCKS } from '@ipfs-cluster/api'
 
 /** Number of pins per page. A single listing would stay open for days. */
 export const PAGE_SIZE = 100
 
-/** Links from pins to damaged blocks that a peer records. */
+/** Maximum number of links from pins to damaged blocks that a peer records. */
 export const MAX_RECORDED_BLOCKS = 10_000
 
-/** Visited blocks (12 MiB) after which leaves are no longer remembered, so that a repeated leaf is read again. */
+/**
+ * Number of visited blocks (12 MiB) after which leaves are no longer tracked, so that a repeated leaf is read again.
+ */
 export const MAX_SEEN = 500_000
 
 /** Errors of IPFS nodes for a block that is missing or corrupt. */

@@ -9,7 +9,11 @@ export type ReplicaReading = Pick<
 >
 
 export interface VerifyOptions extends AbortOptions {
-  /** Calls with the same ID read a block that their pins share only once. @default a run of its own */
+  /**
+   * The ID of a run. Calls with the same ID read a block that their pins share only once.
+   *
+   * @default a separate run for this call
+   */
   run?: string | undefined
 }
 
@@ -18,7 +22,7 @@ export interface ReplicaHolder {
   /**
    * Verifies all blocks of a pin or shard on the peer, and repairs damaged ones. Takes as long as reading them does.
    *
-   * @throws ClusterError `ERR_NOT_PINNED` if the peer has no replica, `ERR_RPC_SERVER` if it is a Go peer
+   * @throws ClusterError `ERR_NOT_PINNED` if the peer holds no replica, `ERR_RPC_SERVER` if it is a Go peer
    */
   verify(cid: CID, options?: VerifyOptions): Promise<ReplicaReading>
 }

@@ -19,13 +19,13 @@ import { ReplicaWalk } from './replica-walk.ts'
 import type { WalkOptions } from './replica-walk.ts'
 import { RunBlocks } from './run-blocks.ts'
 
-/** Runs whose verified blocks are kept, and the milliseconds for which that outlasts their last pin. */
+/** Maximum number of runs whose verified blocks are cached, and the milliseconds to keep them after their last pin. */
 const RUNS = { max: 4, ttl: 10 * 60_000 }
 
-/** Replicas that this peer verifies at the same time, for all callers together. */
+/** Maximum number of replicas that this peer verifies at the same time, for all callers together. */
 const REPLICAS_AT_ONCE = 4
 
-/** Milliseconds for the IPFS node to report whether it has a pin, as for the read of a block. */
+/** Milliseconds for the IPFS node to report whether it holds a pin. Equals the timeout for reading a block. */
 const STATUS_TIMEOUT = 15_000
 
 export interface LocalReplicasComponents
@@ -78,7 +78,7 @@ export class LocalReplicas implements ReplicaHolder {
     const verifiedBlocks = known?.revision === revision ? known : new RunBlocks(revision)
     this.#runs.set(run, verifiedBlocks)
     const reading = await this.#verify(cid, { ...options, verifiedBlocks })
-    // The walk can have outlasted the entry.
+    // The walk may have outlasted the cache entry.
     this.#runs.set(run, this.#runs.get(run) ?? verifiedBlocks)
     return reading
   }
@@ -104,7 +104,10 @@ export class LocalReplicas implements ReplicaHolder {
     return reading
   }
 
-  /** The scrub has no deadline, because it would skip pins while the IPFS node is busy. */
+  /**
+   * True if the IPFS node holds a pin. The scrub runs without a deadline, because it would otherwise skip pins while
+   * the IPFS node is busy.
+   */
   async #isPinned(pin: Pin, options: ReadOptions): Promise<boolean> {
     const read = async (signal: AbortSignal | undefined): Promise<boolean> =>
       isPinnedAs(await this.#components.ipfs.pinStatus(pin, { signal, incomplete: true }), pin.maxDepth)
@@ -151,7 +154,8 @@ export class LocalReplicas implements ReplicaHolder {
     await this.#components.damaged.add(shard)
     const unpaced = { signal: options.signal }
     try {
-      // If nothing was rebuilt, the IPFS node has either repaired the shard itself, or unpinned it, which fails a check.
+      // If nothing was rebuilt, the IPFS node has either repaired the shard itself, or unpinned it, which fails a
+      // check.
       if ((await shards.repair(shard, unpaced)) === 0) await shards.check(shard, unpaced)
       return reading
     } catch (err) {

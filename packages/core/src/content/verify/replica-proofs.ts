@@ -2,8 +2,8 @@
  * Verifies replicas on which another peer wants to rely, before it releases its own
  * (docs/dev/decisions/0047-safe-release.md).
  *
- * A request starts the verification, which continues in the background. The releasing peer repeats its request until there is
- * a result. The walk repairs damage from that peer, which still retains the content.
+ * A request starts the verification, which continues in the background. The releasing peer repeats its request until
+ * there is a result. The walk repairs damage from that peer, which still retains the content.
  *
  * Restart: results are only in memory, so the next request verifies the replica again.
  */
@@ -22,7 +22,7 @@ import type { VerifiedBlocks } from './replica-walk.ts'
 
 const MINUTE = 60_000
 
-/** Milliseconds for which a request waits for the result. Below the timeout of the caller. */
+/** Milliseconds for which a request waits for the result. Shorter than the timeout of the caller. */
 const WAIT = 8000
 
 /**
@@ -32,10 +32,13 @@ const WAIT = 8000
 const LIFETIME = { unused: 30 * MINUTE, max: 24 * 60 * MINUTE }
 const MAX_RESULTS = 50_000
 
-/** Verifications that run or wait. */
+/** Maximum number of verifications that are running or queued. */
 const MAX_PENDING = 256
 
-/** Limits of the verified leaves and subtrees, which pins that share them need not read again. They take up to 12 MiB. */
+/**
+ * Limits of the cache of verified leaves and subtrees, which pins that share them need not read again. The cache takes
+ * up to 12 MiB.
+ */
 const LEAVES = { count: 500_000, age: 10 * MINUTE }
 
 const VERIFYING = 'verifying the blocks of its replica'
@@ -53,12 +56,14 @@ export class ReplicaProofs implements Startable {
   readonly #pending = new Map<string, Promise<void>>()
   /** Keys of the pending verifications whose replica was released meanwhile. */
   readonly #outdated = new Set<string>()
-  /** The running visit of each block, by pin key. It never rejects. */
+  /** The running visit of each block, by pin key. The promises never reject. */
   readonly #visits = new Map<string, Promise<unknown>>()
-  /** By pin key. Times are on the clock of `performance.now`. */
+  /** The results of verifications, by pin key. Times are on the clock of `performance.now`. */
   readonly #results = new LRUCache<string, { at: number; usedAt?: number; error: string }>({ max: MAX_RESULTS })
   #leaves = { set: new FingerprintSet(), since: 0 }
-  /** Increases when the leaves become invalid. A walk that began earlier adds none, since it may have read them before. */
+  /**
+   * Increases when the leaves become invalid. A walk that began earlier adds none, since it may have read them before.
+   */
   #epoch = 0
 
   constructor(components: ReplicaProofsComponents) {
@@ -68,7 +73,7 @@ export class ReplicaProofs implements Startable {
       this.#results.clear()
       this.#forgetLeaves()
     })
-    // If the pin returns, or another one shares its leaves, the node can have other copies of the blocks.
+    // If the pin returns, or another one shares its leaves, the node may store new, unverified copies of the blocks.
     components.events.on('pin:released', ({ cid }) => {
       const key = pinKey(cid)
       this.#results.delete(key)
@@ -119,8 +124,8 @@ export class ReplicaProofs implements Startable {
   }
 
   /**
-   * False for a node whose `pinned` has to count, like that of a Go peer: one without commands for blocks, and a child
-   * cluster, which reads from only one of its nodes.
+   * True if the blocks of the IPFS node can be verified. False for a node without block commands, and for a child
+   * cluster, which reads from only one of its nodes. Their `pinned` status counts unverified, as with a Go peer.
    */
   async #servesBlocks(cid: CID, options: AbortOptions): Promise<boolean> {
     const { ipfs } = this.#components
@@ -155,10 +160,14 @@ export class ReplicaProofs implements Startable {
     const epoch = this.#epoch
     const initial = this.#recentLeaves()
     const verifiedBlocks: VerifiedBlocks = {
-      addSubtree: (root) => void (epoch === this.#epoch && initial.add(root.bytes)),
+      addSubtree: (root) => {
+        if (epoch === this.#epoch) initial.add(root.bytes)
+      },
       exclusively: (block, visit) => this.#exclusively(block, visit),
       has: (leaf: CID) => this.#recentLeaves().has(leaf.bytes),
-      add: (leaf: CID) => void (epoch === this.#epoch && this.#recentLeaves().add(leaf.bytes))
+      add: (leaf: CID) => {
+        if (epoch === this.#epoch) this.#recentLeaves().add(leaf.bytes)
+      }
     }
     return (await this.#components.replicas.verify(cid, { signal, verifiedBlocks })).error
   }

@@ -10,10 +10,13 @@ import type { BlockSources } from './block-sources.ts'
 import { MAX_LISTED_BLOCKS, MAX_SEEN } from './defaults.ts'
 import type { ReplicaReading } from './interface.ts'
 
-/** Blocks that are read at the same time, unless the walk is paced. */
+/** Number of blocks that are read at the same time, unless the walk is paced. */
 const CONCURRENCY = 4
 
-/** Blocks with links that a walk remembers as verified subtrees. Further ones are read again by the next walk. */
+/**
+ * Maximum number of blocks with links that a walk caches as verified subtrees. Further subtrees are read again by the
+ * next walk.
+ */
 const MAX_SUBTREES = 10_000
 
 /** Further limits of a batch of intact copies: their number, and the milliseconds until they are stored. */
@@ -29,18 +32,18 @@ export interface ReplicaWalkComponents extends StoredBlocksComponents {
   onIntact(block: CID): Promise<void>
 }
 
-/** Blocks that need not be read again, nor those below them. Several walks share them. */
+/** Blocks that need not be read again, together with their descendants. Several walks share one set. */
 export interface VerifiedBlocks {
   has(cid: CID): boolean
   add(cid: CID): void
-  /** Adds a block with links, unless anything was forgotten since the start of the walk. */
+  /** Adds a block with links, unless the set was invalidated since the start of the walk. */
   addSubtree(cid: CID): void
   /** Runs the visits of one block one after the other, because walks of similar pins advance in step. */
   exclusively<T>(cid: CID, visit: () => Promise<T>): Promise<T>
 }
 
 export interface WalkOptions extends ReadOptions {
-  /** The walk adds the blocks that it verifies. @default none */
+  /** The blocks to skip. The walk adds the blocks that it verifies. @default none */
   verifiedBlocks?: VerifiedBlocks
 }
 
@@ -97,7 +100,8 @@ export class ReplicaWalk {
     const links = await decoding(cid, data, () =>
       Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes))
     )
-    // Otherwise a small DAG with shared subtrees could take exponential time.
+    // Blocks with links are tracked beyond the limit. Otherwise a small DAG with shared subtrees could take exponential
+    // time.
     if (links.length > 0) this.#seen.add(cid.bytes)
     else if (!isCopy) verifiedBlocks?.add(cid)
     if (links.length > 0 && this.#subtrees.length < MAX_SUBTREES) this.#subtrees.push(CID.decode(cid.bytes.slice()))
@@ -117,7 +121,8 @@ export class ReplicaWalk {
     const isAccepted = this.#components.isAccepted(cid)
     const returned = isAccepted ? await sources.getFromPeers(cid, this.#options) : undefined
     if (isAccepted && returned === undefined) {
-      if (this.#reading.accepted++ < MAX_LISTED_BLOCKS) this.accepted.push(CID.decode(cid.bytes.slice()))
+      if (this.#reading.accepted < MAX_LISTED_BLOCKS) this.accepted.push(CID.decode(cid.bytes.slice()))
+      this.#reading.accepted++
       return {}
     }
     await this.#components.onDamage(cid)

@@ -5,10 +5,13 @@ import { pinKey } from '../../state/codec/index.ts'
 import { MAX_SEEN } from './defaults.ts'
 import type { VerifiedBlocks } from './replica-walk.ts'
 
-/** Entries that are reserved for subtrees, each of which saves more reads than a leaf. */
+/** Number of entries that are reserved for subtrees, each of which saves more reads than a leaf. */
 const RESERVED = 100_000
 
-/** The blocks that one run of `verify` or of the scrub has verified on this peer. Once it is full, further ones are read again. */
+/**
+ * The blocks that one run of `verify` or of the scrub has verified on this peer. Once the set is full, further blocks
+ * are read again.
+ */
 export class RunBlocks implements VerifiedBlocks {
   /** `DamageRecord.revision` at the start. Later damage can affect any of these blocks. */
   readonly revision: number

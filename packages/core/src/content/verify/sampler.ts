@@ -1,7 +1,7 @@
 /**
- * An IPFS node lists its pins even if it has lost their blocks, for example with an unmounted disk. A *sample* reads the
- * root of a replica and a random path to a leaf, from the storage of the node. A failed sample marks that replica as
- * damaged, and puts all others *in doubt* until more samples pass.
+ * An IPFS node lists its pins even if it has lost their blocks, for example with an unmounted disk. A *sample* reads
+ * the root of a replica and a random path to a leaf, from the storage of the node. A failed sample marks that replica
+ * as damaged, and puts all others *in doubt* until more samples pass.
  */
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { cidToText } from '@ipfs-cluster/api'
@@ -19,16 +19,19 @@ import { isIntact } from '../shards/stored-blocks.ts'
 import type { DamageRecord } from './damage-record.ts'
 import { DAMAGE } from './defaults.ts'
 
-/** Samples that must pass in a row after a failure. An audit takes as many after a failure or a restart, and else one. */
+/**
+ * Number of consecutive samples that must pass after a failure. An audit takes this many samples after a failure or a
+ * restart, and otherwise one.
+ */
 const PROBATION = 8
 
 /** Milliseconds between two audits, and for the samples of one. A report of the holdings waits for them. */
 const AUDIT = { interval: 10_000, timeout: 1000 }
 
-/** Pins among which an audit looks for those of this peer. */
+/** Number of pins that an audit lists to find pins that are allocated to this peer. */
 const PAGE_SIZE = 200
 
-/** Blocks of one sample. Files are far shallower, but a DAG can be a long chain. */
+/** Maximum depth of the path of one sample. Files are far shallower, but a DAG can be a long chain. */
 const MAX_DEPTH = 32
 
 const IDENTITY = 0x00
@@ -43,11 +46,11 @@ export interface SamplerComponents {
 
 export class Sampler {
   readonly #components: SamplerComponents
-  /** Samples that still have to pass. */
+  /** Number of samples that must still pass before the doubt ends. */
   #doubt = 0
   /** Key of the last audited pin. */
   #after: string | undefined
-  /** On the clock of `performance.now`. 0 until the first audit. */
+  /** The time of the next audit, from `performance.now()`. 0 until the first audit. */
   #dueAt = 0
 
   constructor(components: SamplerComponents) {
@@ -99,7 +102,7 @@ export class Sampler {
       hasFailed ||= result === 'failed'
       if (--left === 0) return
     }
-    // Every replica of a small pinset has its own result by now.
+    // Every replica of a small pinset has been sampled by now.
     if (page.length < PAGE_SIZE && !hasFailed) this.#doubt = 0
   }
 
@@ -142,12 +145,13 @@ export class Sampler {
   }
 }
 
-/** Samples as it goes, because the links of one block can take 150 MB as objects. */
+/** Picks a random link by reservoir sampling, because the links of one block can take 150 MB as objects. */
 async function randomLink(cid: CID, data: Uint8Array, options: AbortOptions): Promise<CID | undefined> {
   let chosen = undefined as CID | undefined
   let count = 0
   for (const link of await decoding(cid, data, linksOf, options)) {
-    if (Math.random() * ++count < 1) chosen = link.cid
+    count++
+    if (Math.random() * count < 1) chosen = link.cid
     await yieldIfDue()
   }
   return chosen

@@ -11,7 +11,7 @@ import type { PinState } from '../../state/interface.ts'
 import { PAGE_SIZE } from './defaults.ts'
 import type { ReplicaHolder, ReplicaReading } from './interface.ts'
 
-/** Number of replicas that are verified at the same time. Those of a pin are on different peers. */
+/** Number of replicas that are verified at the same time. The replicas of one pin are on different peers. */
 const CHECKS_AT_ONCE = 8
 
 /** Milliseconds without a result after which a running check is reported. */
@@ -23,7 +23,7 @@ export interface VerifyComponents {
   peerId: PeerId
   state: Pick<PinState, 'get' | 'list'>
   livePeers: () => readonly PeerId[]
-  /** Peers that are expected to store a pin for every peer, including those that are down. */
+  /** Peers that are expected to store a pin that is allocated everywhere, including peers that are down. */
   everyPeer: () => readonly PeerId[]
   /** Peers that report a damaged replica, even if they only retain it. */
   withDamaged: (cid: CID) => readonly PeerId[]
@@ -62,7 +62,7 @@ class VerifyRun {
   readonly #components: VerifyComponents
   readonly #options: { signal: AbortSignal }
   readonly #id = randomUUID()
-  /** Oldest first. */
+  /** The running checks, oldest first. */
   readonly #running = new Set<ReplicaCheckInfo>()
 
   constructor(components: VerifyComponents, signal: AbortSignal) {
@@ -140,7 +140,7 @@ class VerifyRun {
     this.#options.signal.throwIfAborted()
     if (replica.state !== 'running') return replica
     if (!livePeers().includes(peer)) return unchecked(replica, DOWN)
-    // Its result would only be a claim.
+    // The result of an untrusted peer would only be a claim.
     if (peer !== peerId && !isTrusted(peer)) return unchecked(replica, 'the peer is not trusted')
     this.#running.add(replica)
     try {

@@ -1,20 +1,23 @@
 // Times are in milliseconds.
 
-/** Pins that one peer reallocates before the new peers have fetched their content. */
+/** Number of pins that one peer reallocates before the new peers have fetched their content. */
 export const DEFAULT_CONCURRENCY = 1000
 
 /** Time for which a peer may be down before its erasure-coded shards are rebuilt elsewhere. */
 export const DEFAULT_REBUILD_AFTER = 10 * 60 * 1000
 
-/** Pins that the progress of a drain names, of each kind. */
+/** Maximum number of pins of each kind that the progress of a drain lists. */
 export const MAX_NAMED_PINS = 50
 
-/** Pins that are processed in parallel. Each queries one peer at a time, and their changes are committed together. */
+/**
+ * Number of pins that are processed in parallel. Each pin queries one peer at a time, and their changes are committed
+ * together.
+ */
 export const MAX_PARALLEL_PINS = 24
 
 /**
- * Restored pins that are reallocated in parallel. No peer is queried for them, so this limits only the size of a
- * change.
+ * Number of restored pins that are reallocated in parallel. No peer is queried for them, so this limits only the size
+ * of a change.
  */
 export const MAX_PARALLEL_RESTORED = 500
 
@@ -30,10 +33,10 @@ export const MIN_TRANSFER_RATE = 250
 /** Maximum time between two checks of a transfer that counts toward `repair.max_bytes`. */
 export const MAX_TRANSFER_PAUSE = 30_000
 
-/** Transfers at which `repair.max_bytes` counts as reached, however small they are. */
+/** Number of transfers at which `repair.max_bytes` counts as reached, however small they are. */
 export const MAX_TRANSFERS = 10_000
 
-/** Failures that a rebalancing lists with their reasons. The others are only counted. */
+/** Number of failures that a rebalancing lists with their reasons. The others are only counted. */
 export const MAX_LOGGED_FAILURES = 5
 
 /** Time before a failed merge from which a peer may lack changes. It covers their delivery and clock skew. */
@@ -51,7 +54,7 @@ export const REMOVED_AFTER = 60 * 60 * 1000
 /** Maximum number of peers that are collected from an imported pinset. */
 export const MAX_IMPORTED_PEERS = 10_000
 
-/** Maximum number of peers of an imported pinset that are marked as lost. They fit into the cluster facts. */
+/** Maximum number of peers of an imported pinset that are marked as lost. This many fit into the cluster facts. */
 export const MAX_LOST = 500
 
 /** Time for which peers of an imported pinset are marked as lost. */
@@ -68,22 +71,29 @@ export const MAX_MOVES = 10_000
 /** Maximum number of scans of the pinset that select the moves of a plan. */
 export const MAX_PLAN_SCANS = 10
 
-/** Time for which a peer that failed to pin a shard gets no others, unless no other peer can store them. */
+/** Time for which a peer that failed to pin a shard gets no other shards, unless no other peer can store them. */
 export const FAILURE_TTL = 60 * 60 * 1000
 
-/** Erasure-coded groups whose placement is checked in one scan. They take some megabytes. */
+/** Number of erasure-coded groups whose placement is checked in one scan. They take some megabytes. */
 export const MAX_GROUPS = 5000
 
 /**
- * Erasure-coded groups with lost shards that are compared if several peers are down. They take some tens of megabytes.
+ * Number of erasure-coded groups with lost shards that are compared if several peers are down. They take some tens of
+ * megabytes.
  */
 export const MAX_DAMAGED_GROUPS = 100_000
 
-/** Shards that one scan moves away from other shards of their group. Not urgent, since none of them is lost. */
+/**
+ * Number of shards that one scan moves away from other shards of their group. These moves are not urgent, since none of
+ * the shards is lost.
+ */
 export const MAX_RELOCATIONS = 100
 
-/** Shards that one scan reallocates from a peer that failed to pin them. */
+/** Number of shards that one scan reallocates from a peer that failed to pin them. */
 export const MAX_FAILED_SHARDS = 1000
 
-/** Minimum milliseconds for which an IPFS node fails before the pins that it lacks move. Kubo also fails while it collects garbage. */
+/**
+ * Minimum milliseconds for which an IPFS node fails before the pins that it lacks move. Kubo also fails while it
+ * collects garbage.
+ */
 export const MIN_FAILING_TIME = 120_000

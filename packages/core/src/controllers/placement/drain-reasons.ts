@@ -9,7 +9,7 @@ type Components = Pick<RepairComponents, 'label' | 'schedulingStates' | 'statusO
   states: Pick<PeerStates, 'isOnline'>
 }
 
-/** Explains why a pin is still allocated to a drained peer. Asks the peers that it is being moved to. */
+/** Explains why a pin is still allocated to a drained peer. Queries the peers that the pin is being moved to. */
 export async function whyBlocking(
   components: Components,
   pin: Pin,
@@ -32,7 +32,9 @@ export async function whyBlocking(
   return `${isLast ? 'the drained peer is down and may have the only replica; ' : ''}${reasons.join('; ')}`
 }
 
-/** Sentence to append to a reason if `--to-minimum` would let a pin leave its drained peers; otherwise empty. */
+/**
+ * Returns a sentence to append to a reason if `--to-minimum` would let a pin leave its drained peers; otherwise empty.
+ */
 export function minimumAdvice(states: Components['schedulingStates'], pin: Pin): string {
   const allocations = pin.allocations ?? []
   const drained = allocations.filter((peer) => states.kindOf(peer) === 'drain')
@@ -41,7 +43,7 @@ export function minimumAdvice(states: Components['schedulingStates'], pin: Pin):
   return '. If no other peer can store the pin, add a peer or repeat the drain with --to-minimum'
 }
 
-/** @returns undefined if the peer has the content */
+/** Returns the reason why a peer lacks the content, or undefined if it stores the content. */
 async function obstacleOn(
   { states, statusOn }: Components,
   peer: PeerId,

@@ -1,8 +1,8 @@
 /**
  * Sets the scheduling states of peers, and reports the progress of drains. `reallocator.ts` moves the pins.
  *
- * Controller `drains`: a drained peer counts as removed once it has been offline for a while. Invariant: only if no pin is
- * allocated to it, and it has no last replica. Restart: that time starts again.
+ * Controller `drains`: a drained peer counts as removed once it has been offline for a while. Invariant: a peer is
+ * removed only if no pin is allocated to it, and it stores no last replica. Restart: that time starts again.
  */
 import { cidToText, ClusterError, peerIdToBytes } from '@ipfs-cluster/api'
 import type { PeerId, Pin, SchedulingAction } from '@ipfs-cluster/api'
@@ -34,7 +34,7 @@ export class Drains implements Controller {
   /** Pins that each drained peer lacked when its drain began. */
   readonly #lackedAtDrain = new Map<PeerId, ReadonlySet<string>>()
 
-  /** @param removedAfter - milliseconds */
+  /** @param removedAfter - milliseconds until a drained peer that is offline counts as removed */
   constructor(components: Components, removedAfter: number) {
     this.#components = components
     this.#removedAfter = removedAfter
@@ -74,7 +74,10 @@ export class Drains implements Controller {
     return this.#components.schedulingStates.set({ peer, kind: 'drain', until: 0, toMinimum, pins })
   }
 
-  /** Other peers obey a scheduling state even if this one is no longer in their cluster. */
+  /**
+   * Rejects an invalid peer ID, and any change while the consensus has a fault. Other peers obey a scheduling state
+   * even if this peer is no longer in their cluster.
+   */
   #checkSchedulingChange(peer: PeerId): void {
     peerIdToBytes(peer)
     checkFault(this.#components.consensus)
@@ -121,7 +124,7 @@ export class Drains implements Controller {
       counts.left++
       if (schedulingState?.kind === 'drain' && waiting.length < MAX_NAMED_PINS) waiting.push(pin)
       for (const each of allocations) if (each !== peer) otherHolders.add(each)
-      // The new peers are allocated in addition, until one of them has the content.
+      // The new peers are allocated in addition, until one of them stores the content.
       if (allocations.length > pin.replicationFactorMax) counts.moving++
     }
     if (counts.left === 0) {
@@ -148,7 +151,10 @@ export class Drains implements Controller {
     return true
   }
 
-  /** A peer without allocations may still have the last replica of a pin, also if it is down. */
+  /**
+   * Counts the content that a drained peer must still keep. A peer without allocations may store the last replica of a
+   * pin, even if it is down.
+   */
   async #stillHeld(
     peer: PeerId,
     options: AbortOptions
@@ -191,7 +197,7 @@ export class Drains implements Controller {
     return answers.length > 0 && !answers.includes(true)
   }
 
-  /** Remembers what drained peers lack, since they no longer report a pin once it has been moved. */
+  /** Records the pins that drained peers lack, since a peer no longer reports a pin once it has been moved. */
   #recordDrains(): void {
     const { schedulingStates, holdings } = this.#components
     for (const peer of this.#lackedAtDrain.keys())
@@ -202,8 +208,8 @@ export class Drains implements Controller {
   }
 
   /**
-   * Reports peers that hold up a drain: a replica is removed only once the other holders have confirmed theirs, and
-   * they reply only to peers that they trust.
+   * Reports peers that hold up a drain: a replica is removed only once the other holders have confirmed their replicas,
+   * and holders reply only to peers that they trust.
    */
   async #findDistrust(holders: ReadonlySet<PeerId>, options: AbortOptions): Promise<string[]> {
     const { peerTable, label } = this.#components

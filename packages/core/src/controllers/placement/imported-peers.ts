@@ -12,7 +12,7 @@ export function addAllocated(peers: Set<PeerId>, allocations: readonly Uint8Arra
 
 /**
  * Marks peers of an imported pinset as lost, in the facts file of a stopped peer. When the cluster runs, the pins of
- * those that do not come online are reallocated. Existing scheduling states are kept.
+ * the peers that do not come online are reallocated. Existing scheduling states are kept.
  */
 export async function markLost(peers: Iterable<PeerId>, path: string): Promise<void> {
   const facts = await loadFacts(path)

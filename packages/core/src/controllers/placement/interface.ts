@@ -19,7 +19,7 @@ import type { Consensus } from '../../consensus/interface.ts'
 import type { ClusterHoldings } from '../../content/replicas/index.ts'
 import type { ShardNeighbours } from '../../content/shards/index.ts'
 import type { MemberStatusOptions } from '../../members/member.ts'
-import type { Ownership } from '../../members/ownership.ts'
+import type { Coordination } from '../../members/coordination.ts'
 import type { PeerTable } from '../../members/peer-table.ts'
 import type { SchedulingState, SchedulingStates } from '../../members/scheduling-states.ts'
 import type { Facts } from '../../members/trust/facts.ts'
@@ -29,7 +29,7 @@ import type { RebalancePlan } from './rebalance-planner.ts'
 /** Settings of the repair: `cluster.disable_repinning` and the group `cluster.repair` of service.json. */
 export interface RepairInit {
   /**
-   * Keep the allocations of peers that go offline.
+   * Keeps the allocations of peers that go offline.
    *
    * @default true
    */
@@ -89,7 +89,7 @@ export interface RepairComponents extends MemberCalls {
   writer: PinWriter
   /** See `Pinning.withFactors`. */
   withFactors: (pin: Pin) => Pin
-  ownership: Pick<Ownership, 'isOwner' | 'writers' | 'candidates'>
+  coordination: Pick<Coordination, 'isCoordinator' | 'writers' | 'candidates'>
   runtime: Pick<ControllerRuntime, 'add'>
   allocator: Allocator
   policies: Pick<Policies, 'isEnabled' | 'find' | 'findFor' | 'of' | 'peers'>
@@ -110,7 +110,7 @@ export interface RepairComponents extends MemberCalls {
   >
 }
 
-/** What placement needs from the members of the cluster. */
+/** The information that placement needs from the members of the cluster. */
 export interface MemberCalls extends TagSource {
   peerId: PeerId
   isTrustedToStore: StorageTrust
@@ -128,9 +128,9 @@ export interface MemberCalls extends TagSource {
   refusing(): readonly PeerId[]
   repoStat(peer: PeerId, options?: AbortOptions): Promise<IpfsRepoStat>
   /**
-   * True if a peer has the content of a CID; false if it cannot be reached. The default proof is a sample.
+   * True if a peer stores the content of a CID; false if the peer cannot be reached. The default proof is a sample.
    *
-   * @throws ClusterError `ERR_NOT_TRUSTED` if it does not trust this peer
+   * @throws ClusterError `ERR_NOT_TRUSTED` if the peer does not trust this peer
    */
   hasContent(peer: PeerId, cid: CID, options?: MemberStatusOptions): Promise<boolean>
   /** Status of a pin on a peer. */
@@ -155,9 +155,9 @@ export interface RepairProgress {
   trimmed: number
   /** Number of pins that were reallocated, but whose new peers do not have the content yet. */
   waiting: number
-  /** Number of pins with too few replicas whose last repair has failed. */
+  /** Number of under-replicated pins whose last repair has failed. */
   failed: number
-  /** Reasons of the first failures, and of peers that do not report whether they have the content. */
+  /** Reasons of the first failures, and of peers that do not report whether they store the content. */
   reasons: string[]
 }
 
@@ -166,7 +166,10 @@ export interface DrainProgress {
   peer: PeerId
   /** Number of pins on the peer when the drain began; 0 if it is not drained. */
   total: number
-  /** Number of pins still allocated to the peer, and then of those that it retains. At 0, it can be removed. */
+  /**
+   * Number of pins still allocated to the peer, or, once there are none, of the pins that it retains. At 0, the peer
+   * can be removed.
+   */
   left: number
   /** Size of the pins still allocated to the peer. Absent once the drain is complete. */
   size?: SizeTotal | undefined
@@ -178,7 +181,7 @@ export interface DrainProgress {
   reasons: string[]
   /** The first pins that are left, each with the reason. */
   blocking: BlockingPinInfo[]
-  /** The first pins that were moved without a confirmation, because no peer has their content. */
+  /** The first pins that were moved without a confirmation, because no peer stores their content. */
   neverHeld: CID[]
 }
 
@@ -205,45 +208,45 @@ export interface ClusterRepair {
   /**
    * Lets a peer be offline without a reallocation of its pins.
    *
-   * @param options.until - Unix milliseconds at which the maintenance ends. Absent: it lasts until {@link uncordon}
+   * @param options.until - Unix milliseconds at which the maintenance ends. If absent, it lasts until {@link uncordon}
    * @throws ClusterError `ERR_SCHEDULING_LIMIT`, `ERR_BAD_PEER_ID`
    */
   setMaintenance(peer: PeerId, options?: AbortOptions & { until?: number }): Promise<SchedulingState>
   /**
-   * Excludes a peer from new allocations. It keeps its pins.
+   * Excludes a peer from new allocations. The peer keeps its pins.
    *
    * @throws ClusterError `ERR_SCHEDULING_LIMIT`, `ERR_BAD_PEER_ID`
    */
   cordon(peer: PeerId, options?: AbortOptions): Promise<SchedulingState>
   /**
-   * Moves all pins of a peer to others, each only once another peer has its content, and excludes it from new
+   * Moves all pins of a peer to others, each only once another peer stores its content, and excludes the peer from new
    * allocations. A drained peer that was stopped counts as removed after an hour.
    *
    * @param options.toMinimum - if there are too few other peers, reduce pins to their minimum number of replicas
    * @throws ClusterError `ERR_SCHEDULING_LIMIT`, `ERR_BAD_PEER_ID`
    */
   drain(peer: PeerId, options?: AbortOptions & { toMinimum?: boolean }): Promise<SchedulingState>
-  /** Scans the pinset. */
+  /** Computes the progress of a drain by scanning the pinset. */
   drainProgress(peer: PeerId, options?: AbortOptions): Promise<DrainProgress>
   /**
    * Ends maintenance, cordon or drain. Pins that were moved already stay on their new peers.
    *
-   * @param options.kind - the state to end. `drain` includes `lost`. Absent: any state
+   * @param options.kind - the state to end. `drain` includes `lost`. If absent, any state is ended
    * @throws ClusterError `ERR_SCHEDULING_CONFLICT` if the peer is in another state
    */
   uncordon(peer: PeerId, options?: AbortOptions & { kind?: SchedulingAction }): Promise<void>
   progress(): RepairProgress
 
-  /** Plans moves that correct policy violations, and make the peers equally full. Changes nothing. */
+  /** Plans moves that correct policy violations, and balance storage across peers. Changes nothing. */
   planRebalance(options?: AbortOptions): Promise<RebalancePlan>
   /**
-   * Executes a plan in the background. Each pin is added to its new peer first, and removed from the old one once the
-   * new one has the content. If this peer stops, the moves that it has started still finish.
+   * Executes a plan in the background. Each pin is added to its new peer first, and removed from the old peer once the
+   * new peer stores the content. If this peer stops, the moves that it has started still finish.
    *
    * @throws ClusterError `ERR_BUSY` while another plan is executed
    */
   startRebalance(plan: RebalancePlan, options?: AbortOptions): Promise<void> | void
   rebalanceProgress(): RebalanceProgress
-  /** Starts no more moves, completes or reverts those in progress, and resolves then. */
+  /** Starts no more moves, and completes or reverts the moves in progress. Resolves when they have ended. */
   stopRebalance(options?: AbortOptions): Promise<void>
 }

@@ -2,14 +2,14 @@
  * Finishes the moves that repair, drains, policies and rebalancing have started. No other background work removes an
  * allocation.
  *
- * States: a moving pin has its new peers beside the old ones, and `ControlState` has the rest of the intent. The owner polls
- * the new peers, removes the old ones, and clears that state. A step of a rebalancing is optional, so it is reverted if it
- * stalls. A pin that needs further peers passes back to the `repair` controller.
+ * States: a moving pin has its new peers beside the old ones, and `ControlState` stores the rest of the intent. The
+ * coordinator polls the new peers, removes the old ones, and clears that state. A step of a rebalancing is optional, so
+ * it is reverted if it stalls. A pin that needs further peers passes back to the `repair` controller.
  *
- * Invariant: an allocation that may have the content is removed only after other peers have confirmed their replicas, a
- * trusted one among them, and only from the version of the pin that was checked.
+ * Invariant: an allocation that may store the content is removed only after other peers have confirmed their replicas,
+ * a trusted peer among them, and only from the version of the pin that was checked.
  *
- * Restart: any peer that becomes the owner continues. The time until a step counts as stalled starts again.
+ * Restart: any peer that becomes the coordinator continues. The time until a step counts as stalled starts again.
  */
 import { controlOf } from '@ipfs-cluster/api'
 import type { ControlState, PeerId, Pin, Policy } from '@ipfs-cluster/api'
@@ -33,7 +33,9 @@ import type { Holder } from './plan.ts'
 import { isFetching } from './transfers.ts'
 import type { Transfers } from './transfers.ts'
 
-/** Milliseconds for which a rebalancing waits to remove a surplus replica. Peers may be processing its previous step. */
+/**
+ * Milliseconds for which a rebalancing waits to remove a surplus replica. Peers may be processing its previous step.
+ */
 const CONFIRMATION_TIMEOUT = 10_000
 
 type Step = NonNullable<ControlState['rebalance']>
@@ -51,13 +53,16 @@ export class Moves implements Controller {
   readonly concurrency = MAX_PARALLEL_PINS
   readonly backoff: { initial: number; max: number }
   readonly pins: PinSource
-  /** Removals of allocations since the start. */
+  /** Number of allocation removals since the start. */
   trimmed = 0
   readonly #components: MovesComponents
-  /** Peers that refused to report whether they have the content of a pin. */
+  /** Peers that refused to report whether they store the content of a pin. */
   readonly #refusing = new Set<PeerId>()
 
-  /** @param delay - milliseconds until the first check of a move. Each check queries other peers, so later ones back off */
+  /**
+   * @param delay - milliseconds until the first check of a move. Each check queries other peers, so later checks back
+   *   off
+   */
   constructor(components: MovesComponents, delay: number) {
     const { rules } = components
     this.#components = components
@@ -65,7 +70,7 @@ export class Moves implements Controller {
     this.pins = {
       debounce: delay,
       filter: () => rules.filter(),
-      select: (pin) => (isMoving(pin) || rules.plan(pin).action === 'trim') && rules.isOwner(pin)
+      select: (pin) => (isMoving(pin) || rules.plan(pin).action === 'trim') && rules.isCoordinator(pin)
     }
   }
 
@@ -73,20 +78,22 @@ export class Moves implements Controller {
     const { consensus, rules, transfers } = this.#components
     const pin = await consensus.state.get(pinKeyToCid(key), { signal })
     const isDone =
-      pin === undefined || !rules.isOwner(pin) || (await this.#advance(pin, age(pin.allocations?.join()), { signal }))
+      pin === undefined ||
+      !rules.isCoordinator(pin) ||
+      (await this.#advance(pin, age(pin.allocations?.join()), { signal }))
     return isDone ? transfers.freeSlot(key) : 'wait'
   }
 
   /**
    * Completes the step of a rebalancing if it is confirmed, and reverts it if it has stalled.
    *
-   * @param age - milliseconds since its start; Infinity to wait no longer
+   * @param age - milliseconds since the start of the step; Infinity to wait no longer
    * @returns false if the step has not ended
    */
   async endStep(pin: Pin, step: Step, age: number, options: AbortOptions): Promise<boolean> {
     const { writer, policies } = this.#components
     const policy = await policies.of(pin, options)
-    // In this order, because a fetch that has just succeeded is no longer running.
+    // The stall check comes first, because a fetch that has just succeeded is no longer running.
     const isStalled = await this.#isStalled(pin, step, age, options)
     const isConfirmed = await this.#isConfirmed(pin, step, policy, options)
     if (!isConfirmed && !isStalled && !this.#refusing.has(step.to)) return false
@@ -110,7 +117,11 @@ export class Moves implements Controller {
       )
   }
 
-  /** @returns false if the pin has to be checked again */
+  /**
+   * Takes the next step of a move.
+   *
+   * @returns false if the pin has to be checked again
+   */
   async #advance(pin: Pin, age: number, options: AbortOptions): Promise<boolean> {
     const { writer, rules, repair } = this.#components
     const { rebalance } = controlOf(pin)
@@ -134,7 +145,10 @@ export class Moves implements Controller {
     return isDone
   }
 
-  /** A new peer has to confirm its replica. Without one, the minimum of the policy among the other peers has to. */
+  /**
+   * True if the new peer has confirmed its replica. If the step has no new peer, or replaces a trusted peer with an
+   * untrusted one, the minimum of the policy among the other peers must confirm.
+   */
   async #isConfirmed(
     pin: Pin,
     { from, to }: Step,
@@ -160,15 +174,15 @@ export class Moves implements Controller {
   }
 
   /**
-   * The peers that a pin is allocated to. Those allocated last are queried first, since the others probably have the
-   * content. The queries end as soon as no peer can be removed, whatever the others would reply.
+   * Returns the peers that a pin is allocated to. The peers allocated last are queried first, since the others probably
+   * store the content. The queries end as soon as no peer can be removed, whatever the others would reply.
    */
   async #holders(pin: Pin, replicas: number, options: AbortOptions): Promise<Holder[]> {
     const holders = await Promise.all(
       (pin.allocations ?? []).map(async (peer): Promise<Holder> => {
         const state = this.#components.rules.stateOf(pin, peer)
         const lacksContent = state === 'leaving' && (await this.#lacksContent(peer, pin.cid, options))
-        // Assumes that all peers have the content, until they are queried.
+        // Each online peer is assumed to store the content until it is queried.
         return {
           peer,
           state,
@@ -186,21 +200,27 @@ export class Moves implements Controller {
     return holders
   }
 
-  /** True if a peer reported that it lacks the content, and has not pinned it since. It may be down by now. */
+  /** True if a peer reported that it lacks the content, and has not pinned it since. The peer may be down by now. */
   async #lacksContent(peer: PeerId, cid: CID, options: AbortOptions): Promise<boolean> {
     const { holdings, states } = this.#components
     if (!holdings.lastMissing(peer).has(pinKey(cid))) return false
     return !states.isOnline(peer) || !(await this.#hasContent(peer, cid, options))
   }
 
-  /** Most peers have the other replicas verified before they release theirs. A Go peer unpins as soon as its allocation ends. */
+  /**
+   * True if a peer confirms its replica. Most peers have the other replicas verified before they release their own, so
+   * a sample is enough. A Go peer unpins as soon as its allocation ends, so a full verification is needed.
+   */
   #confirms(peer: PeerId, { cid, allocations }: Pin, options: AbortOptions): Promise<boolean> {
     const retains = (each: PeerId): boolean => this.#components.peerTable.get(each).features.includes('safe-release')
     const others = (allocations ?? []).filter((each) => each !== peer)
     return this.#hasContent(peer, cid, { ...options, proof: others.every(retains) ? 'sample' : 'verification' })
   }
 
-  /** False as well for a peer that refuses to reply, so that a replica that may be the last one is not removed. */
+  /**
+   * True if a peer stores the content. False for a peer that refuses to reply, so that a replica that may be the last
+   * one is not removed.
+   */
   async #hasContent(peer: PeerId, cid: CID, options: MemberStatusOptions): Promise<boolean> {
     try {
       const hasContent = await this.#components.hasContent(peer, cid, options)
@@ -214,7 +234,10 @@ export class Moves implements Controller {
   }
 }
 
-/** A pin gets the factors of its policy only once its allocations match them, so an interrupted correction stays visible. */
+/**
+ * Returns the replication factors after a step. A pin gets the factors of its policy only once its allocations match
+ * them, so an interrupted correction stays visible.
+ */
 function factorsAfter(
   pin: Pin,
   { from, to }: Step,
@@ -224,7 +247,7 @@ function factorsAfter(
   if (policy === undefined || !isReplicated(pin)) return {}
   const factors = factorsOf(policy)
   if (length >= factors.replicationFactorMin && length <= factors.replicationFactorMax) return factors
-  // Otherwise, repair would undo this step before the next one.
+  // The factors follow the allocations, because repair would otherwise undo this step before the next one.
   if (from === '') return { replicationFactorMax: Math.max(pin.replicationFactorMax, length) }
   return to === ''
     ? {

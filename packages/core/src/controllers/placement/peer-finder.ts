@@ -20,12 +20,12 @@ export class PeerFinder {
   }
 
   /**
-   * Peers that a pin can be added to, best first.
+   * Returns the peers that a pin can be added to, best first.
    *
-   * @param staying - current peers that keep it
+   * @param staying - current peers that keep the pin
    */
   async find(pin: Pin, wanted: number, staying: readonly PeerId[], options: AbortOptions): Promise<PeerId[]> {
-    // Peers that retain the content need not fetch it, and may have its only replicas.
+    // Peers that retain the content need not fetch it, and may store its only replicas.
     const retainers = this.#components.holdings.retainersOf(pinKey(pin.cid))
     if (pin.type !== 'shard-pin') {
       return this.#allocateReplicas(
@@ -53,8 +53,8 @@ export class PeerFinder {
   }
 
   /**
-   * Records that a peer failed to pin a shard, for example because its disk is full. For a while, it gets others only
-   * if no other peer can store them.
+   * Records that a peer failed to pin a shard, for example because its disk is full. For a while, the peer gets other
+   * shards only if no other peer can store them.
    */
   onFailure(peer: PeerId): void {
     this.#failed.set(peer, performance.now())
@@ -85,7 +85,10 @@ export class PeerFinder {
     return true
   }
 
-  /** A lost shard has to be allocated to a peer that can rebuild it, but may be moved later. */
+  /**
+   * Selects the peers that suit a shard. A lost shard has to be allocated to a peer that can rebuild it, but may be
+   * moved later.
+   */
   #selectForShard({ shardSize }: Pin, able: readonly PeerId[], isLost: boolean): readonly PeerId[] {
     const components = this.#components
     const candidates = isLost ? able.filter((peer) => components.canRebuild(peer)) : able
@@ -95,7 +98,10 @@ export class PeerFinder {
     return [best, candidates, able].find(({ length }) => length > 0) ?? []
   }
 
-  /** Includes a trusted peer unless one stays. If there is none, untrusted ones only restore the minimum of replicas. */
+  /**
+   * Selects peers for replicas, including a trusted peer unless a trusted peer stays. If no trusted peer is available,
+   * untrusted peers only restore the minimum of replicas.
+   */
   async #allocateReplicas(
     pin: Pin,
     wanted: number,

@@ -13,8 +13,9 @@ export interface PeerStorage {
 }
 
 /**
- * Replaces the disk usage of each peer with its pinned bytes. Disk usage includes cached blocks, and moved pins until the
- * next garbage collection, so a second plan would move too much. It is still the better estimate if most sizes are unknown.
+ * Replaces the disk usage of each peer with its pinned bytes. Disk usage includes cached blocks, and moved pins until
+ * the next garbage collection, so a second plan would move too much. Disk usage is still the better estimate if most
+ * sizes are unknown.
  *
  * @returns the loads, and the bytes to assume for a pin of unknown size
  */

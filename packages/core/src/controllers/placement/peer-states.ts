@@ -3,26 +3,26 @@ import type { PeerRow } from '../../members/peer-row.ts'
 import type { PeerState } from './plan.ts'
 
 /**
- * Maximum number of offline peers, half of which is reserved for trusted ones. Pins may name any number of others,
- * which count as `expected`.
+ * Maximum number of offline peers, half of which is reserved for trusted peers. Pins may name any number of further
+ * peers, which count as `expected`.
  */
 const MAX_PEERS = 10_000
 
 /** Times until an offline peer counts as down, in milliseconds. */
 export interface PeerStatesInit {
-  /** Since it went offline, which is when the alert is raised. */
+  /** Counted from when the peer went offline, which is when the alert is raised. */
   after: number
-  /** The same for erasure-coded shards. @default `after` */
+  /** Like `after`, for erasure-coded shards. @default `after` */
   shardsAfter?: number
-  /** Since it was first needed, for a peer that has not been online since this one started. */
+  /** Applies to a peer that has not been online since this peer started. Counted from when it was first needed. */
   unseenAfter: number
-  /** Since it was first needed, for a peer that is marked as lost. */
+  /** Applies to a peer that is marked as lost. Counted from when it was first needed. */
   lostAfter: number
 }
 
 interface OfflinePeer {
   since: number
-  /** True if the peer has been online since this one started. */
+  /** True if the peer has been online since this peer started. */
   wasOnline: boolean
 }
 
@@ -32,7 +32,7 @@ type Row = Pick<PeerRow, 'scheduling' | 'liveness'>
 export class PeerStates {
   readonly #init: PeerStatesInit
   readonly #readRow: (peer: PeerId) => Row
-  /** A scan needs the rows for every pin. */
+  /** Caches the rows, because a scan needs them for every pin. */
   readonly #rows = new Map<PeerId, Row>()
   readonly #isTrusted: (peer: PeerId) => boolean
   #online = new Set<PeerId>()
@@ -69,14 +69,14 @@ export class PeerStates {
     this.#rows.clear()
   }
 
-  /** True while peers that are up may not have sent their first ping to this one. */
+  /** True while peers that are up may not have sent their first ping to this peer. */
   isStarting(now: number): boolean {
     return now - (this.#startedAt ?? now) < this.#init.lostAfter
   }
 
   /**
-   * A peer with clock skew never counts as down, unless it is drained: if the clock of this peer is the wrong one, it would
-   * move all replicas to itself.
+   * A peer with clock skew never counts as down, unless it is drained: if this peer's own clock is wrong, this peer
+   * would otherwise move all replicas to itself.
    */
   #isSkewed(peer: PeerId): boolean {
     const { liveness, scheduling } = this.#row(peer)
@@ -98,12 +98,12 @@ export class PeerStates {
     const kind = this.#row(peer).scheduling
     if (this.#online.has(peer)) return kind === 'drain' ? 'leaving' : 'online'
     if (kind === 'maintenance' || this.#isSkewed(peer)) return 'expected'
-    if (!this.#isDown(this.#offline.get(peer) ?? this.#addOffline(peer, now, false), kind, now, forShards))
-      return 'expected'
+    const entry = this.#offline.get(peer) ?? this.#addOffline(peer, now, false)
+    if (!this.#isDown(entry, kind, now, forShards)) return 'expected'
     return kind === 'drain' || kind === 'lost' ? 'leaving' : 'down'
   }
 
-  /** Peers that are online, this one included. */
+  /** Peers that are online, this peer included. */
   online(): PeerId[] {
     return [...this.#online]
   }
@@ -112,7 +112,7 @@ export class PeerStates {
     return this.#online.has(peer)
   }
 
-  /** True if a peer is online, or has been since this one started. */
+  /** True if a peer is online, or has been since this peer started. */
   isKnown(peer: PeerId): boolean {
     return this.#online.has(peer) || this.#offline.get(peer)?.wasOnline === true
   }
@@ -158,7 +158,7 @@ export class PeerStates {
   }
 
   /**
-   * While this peer has not seen any other, it is more likely offline itself, so no peer counts as down, unless an
+   * While this peer has not seen any other peer, it is more likely offline itself, so no peer counts as down, unless an
    * operator has set its scheduling state.
    */
   #isDown(entry: OfflinePeer, kind: SchedulingKind, now: number, forShards: boolean): boolean {
@@ -168,8 +168,9 @@ export class PeerStates {
 
   #gracePeriod({ wasOnline }: OfflinePeer, kind: SchedulingKind, forShards = false): number {
     const { shardsAfter = this.#init.after, unseenAfter, lostAfter } = this.#init
+    const configured = forShards ? shardsAfter : this.#init.after
     // An operator who drains a peer does not expect it back.
-    const after = kind === 'drain' ? 0 : forShards ? shardsAfter : this.#init.after
+    const after = kind === 'drain' ? 0 : configured
     if (wasOnline) return after
     return kind === 'lost' ? lostAfter : Math.max(after, unseenAfter)
   }

@@ -48,14 +48,14 @@ export class PeerWatcher {
   #metrics = new Map<string, ReadonlySet<PeerId>>()
   /** Peers that have come back online, and are still online. */
   #returned = new Set<PeerId>()
-  /** The candidates for ownership and the leader at the last check. */
-  #owners = ''
+  /** The candidates for coordinator and the leader at the last check. */
+  #candidates = ''
   #updating: Promise<void> | undefined
   /** Counts of the last summary in the log, and at the last check. */
   #logged = { placed: 0, failed: 0 }
   #counted = this.#logged
 
-  /** @param nodeTimeout - milliseconds for which an IPFS node is down before its peer counts as offline */
+  /** @param nodeTimeout - milliseconds for which an IPFS node may be down before its peer counts as offline */
   constructor(components: RepairComponents, placement: Placement, nodeTimeout: number) {
     this.#components = components
     this.#placement = placement
@@ -108,7 +108,7 @@ export class PeerWatcher {
     this.#downForShards = downForShards
     if (newlyDown.length > 0 || hasLostShards) this.#resync()
     const endangered = hasLostShards ? await this.#placement.survey.endangered(options) : []
-    // The resync finds them too, and reports their failures.
+    // The resync also finds the endangered shards, and reports their failures.
     const repairNow = (cid: CID): Promise<unknown> =>
       this.#placement.reallocator.reconcile(pinKey(cid), { ...options, isUrgent: true }).catch(() => {})
     await pMap(endangered, repairNow, { ...options, concurrency: MAX_PARALLEL_PINS })
@@ -157,7 +157,7 @@ export class PeerWatcher {
     )
   }
 
-  /** Peers with metrics that they did not have at the last call. They can be allocated pins now. */
+  /** Returns the peers with metrics that they did not have at the last call. They can be allocated pins now. */
   #peersWithNewMetrics(): PeerId[] {
     const components = this.#components
     const before = this.#metrics
@@ -172,20 +172,20 @@ export class PeerWatcher {
   }
 
   async #updateStates(): Promise<void> {
-    const { peerId, consensus, schedulingStates, holdings, ownership } = this.#components
+    const { peerId, consensus, schedulingStates, holdings, coordination } = this.#components
     const hasNode = (peer: PeerId): boolean => holdings.nodeDownFor(peer) < this.#nodeTimeout
     const members = (await this.#components.livePeers()).filter(hasNode)
     const now = performance.now()
     const returned = this.#states.update(peerId, members, now, hasNode(peerId))
-    const owners = [consensus.leader, ...ownership.candidates()].join()
-    if (returned.length > 0 || owners !== this.#owners) this.#resync()
-    this.#owners = owners
+    const candidates = [consensus.leader, ...coordination.candidates()].join()
+    if (returned.length > 0 || candidates !== this.#candidates) this.#resync()
+    this.#candidates = candidates
     for (const peer of returned) this.#placement.finder.onReturn(peer)
     this.#returned = new Set([...this.#returned, ...returned].filter((peer) => this.#states.isOnline(peer)))
     for (const { peer, kind } of schedulingStates.list()) {
       if (kind !== 'lost') continue
       if (this.#states.isKnown(peer)) await this.#placement.drains.uncordon(peer)
-      // Starts the time until it counts as down.
+      // This call starts the time until the peer counts as down.
       else this.#states.get(peer, now)
     }
   }

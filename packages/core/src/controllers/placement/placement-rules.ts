@@ -33,19 +33,25 @@ export class PlacementRules {
   constructor(components: RepairComponents & { states: PeerStates }, init: RepairInit) {
     this.#components = components
     this.isRepinning = !(init.disableRepinning ?? true)
-    // A peer notices the failure when it is polled.
+    // The margin includes a ping interval, because a peer notices the failure only when it is polled.
     this.#mergeMargin = MERGE_FAILURE_MARGIN + (init.monitorPingInterval ?? DEFAULT_PING_INTERVAL)
     this.#failingTime = this.isRepinning ? Math.max(init.repair?.after ?? 0, MIN_FAILING_TIME) : Infinity
   }
 
-  /** The peers that keep what they have, and give up what they lack: their IPFS nodes are full, or cannot change pins. */
+  /**
+   * Returns the peers whose IPFS nodes are full or cannot change pins. They keep the pins that they store, and give up
+   * the pins that they lack.
+   */
   blockedPeers(): readonly PeerId[] {
     const { holdings } = this.#components
     const failing = holdings.peersThatAre('failing').filter((peer) => holdings.failingFor(peer) >= this.#failingTime)
     return [...holdings.fullPeers(), ...failing]
   }
 
-  /** The next step for a pin. An intended surplus is always part of a move, so repair can remove any other. */
+  /**
+   * Returns the next step for a pin. An intended surplus of replicas is always part of a move, so repair can remove any
+   * other surplus.
+   */
   plan(pin: Pin): PinPlan {
     const repairs = this.repairs(pin)
     return planPin(pin, {
@@ -60,7 +66,10 @@ export class PlacementRules {
     })
   }
 
-  /** Returns a test that is false for pins that need no step. These are nearly all, and a scan does not decode them. */
+  /**
+   * Returns a test that is false for pins that need no step. Nearly all pins need none, and a scan does not decode
+   * them.
+   */
   filter(): (view: PinView) => boolean {
     const { states, holdings, policies, isSupplementary, isTrustedToStore: isTrusted } = this.#components
     const isOverloaded = (peer: PeerId): boolean =>
@@ -70,7 +79,7 @@ export class PlacementRules {
       byPlacement((placement) => {
         const stateOf = (peer: PeerId): PeerState => states.get(peer, performance.now(), forShards)
         const repairs = forShards || this.isRepinning
-        // The policy of the pin is unknown here, so any may apply.
+        // The policy of the pin is unknown here, so any policy may apply.
         const hasLostSpread = () => policies.isEnabled
         const hasSparePeer = () => this.#hasSparePeer(placement)
         const rules = { stateOf, isTrusted, isSupplementary, hasLostSpread, hasSparePeer, repairs, trims: repairs }
@@ -102,8 +111,8 @@ export class PlacementRules {
     return isCodedShard(pin) || this.isRepinning
   }
 
-  isOwner(pin: Pin): boolean {
-    return this.#components.ownership.isOwner(unitOf(pin))
+  isCoordinator(pin: Pin): boolean {
+    return this.#components.coordination.isCoordinator(unitOf(pin))
   }
 
   /** Number of replicas to keep while peers are leaving. */
@@ -126,7 +135,10 @@ export class PlacementRules {
     return mayBeUnmerged || holdings.lastMissing(peer).has(pinKey(pin.cid)) ? 'leaving' : state
   }
 
-  /** Number of values of the `spread` tag that a pin lacks without its peers that are down, and with further ones. */
+  /**
+   * Number of values of the `spread` tag that a pin lacks. Peers that are down do not count, and the `further` peers
+   * do.
+   */
   spreadDeficit(pin: Pin, further: readonly PeerId[] = []): number {
     const { policies } = this.#components
     const policy = policies.findFor(pin)
@@ -136,12 +148,15 @@ export class PlacementRules {
   }
 }
 
-/** One peer handles all shards of a group, which are identified by their index shard. */
+/**
+ * Returns the CID that selects the coordinator of a pin. One peer handles all shards of a group, which is identified by
+ * its index shard.
+ */
 export function unitOf({ cid, type, reference }: Pin): CID {
   return type === 'shard-pin' ? (reference ?? cid) : cid
 }
 
-/** The pin with other allocations, and changes to its move. */
+/** Returns the pin with new allocations, and with changes to its move. */
 export function reallocated(pin: Pin, allocations: PeerId[], move: MoveState = {}): Pin {
   return withMove({ ...pin, allocations, timestamp: Time.now() }, { ...moveOf(pin), ...move })
 }

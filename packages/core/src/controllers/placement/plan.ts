@@ -17,7 +17,7 @@ export type PlannedPin = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMa
 /** Next step for the replicas of a pin. */
 export type PinPlan =
   | { readonly action: 'none' }
-  /** Allocate up to `wanted` more peers. With fewer than `needed`, the pin has too few replicas. */
+  /** Allocate up to `wanted` more peers. With fewer than `needed`, the pin is under-replicated. */
   | {
       readonly action: 'allocate'
       readonly needed: number
@@ -25,7 +25,7 @@ export type PinPlan =
       /** True if the pin has enough replicas, so that only peers that improve its spread are of use. */
       readonly isForSpread?: boolean
     }
-  /** Remove peers that are no longer needed, depending on which peers have the content: see {@link trim}. */
+  /** Remove peers that are no longer needed, depending on which peers store the content: see {@link trim}. */
   | { readonly action: 'trim' }
 
 const NONE: PinPlan = { action: 'none' }
@@ -33,26 +33,27 @@ const NONE: PinPlan = { action: 'none' }
 /** Conditions of a plan besides the pin. */
 export interface PlanRules {
   stateOf(peer: PeerId): PeerState
-  /** True if the claim of a peer counts as a replica. Absent: that of every peer. */
+  /** True if the claim of a peer counts as a replica. If absent, the claim of every peer counts. */
   isTrusted?(peer: PeerId): boolean
-  /** True if the replica of a peer only fills a place that no other peer takes. Absent: that of no peer. */
+  /** True if the replica of a peer only fills a place that no other peer takes. If absent, no peer is supplementary. */
   isSupplementary?(peer: PeerId): boolean
   /** True if the peers that are not down have less spread than the policy of the pin requires. */
   hasLostSpread?(): boolean
   /** True if a peer that the pin is not allocated to could store it. */
   hasSparePeer?(): boolean
-  /** Replace lost replicas. Those of leaving peers are always replaced. */
+  /** If true, lost replicas are replaced. The replicas of leaving peers are always replaced. */
   repairs: boolean
-  /** Remove surplus peers even if none of them is down or leaving. */
+  /** If true, surplus peers are removed even if none of them is down or leaving. */
   trims: boolean
-  /** Number of replicas to keep while peers are leaving. Absent: the current number. */
+  /** Number of replicas to keep while peers are leaving. If absent, the current number is kept. */
   replicas?: number
 }
 
 /**
- * Plans the next step for a pin. A pin with too few replicas, or too little spread after a loss, gets its maximum, like
- * a new pin; each leaving peer is replaced by one other, and so is the last trusted one. Peers are removed only in a
- * later step, once there are enough other replicas. An imported pin can lack allocations. It gets them even without repair.
+ * Plans the next step for a pin. An under-replicated pin, or a pin with too little spread after a loss, gets its
+ * maximum, like a new pin. Each leaving peer is replaced by one other peer, and so is the last trusted peer. Peers are
+ * removed only in a later step, once there are enough other replicas. An imported pin can lack allocations, and gets
+ * them even without repair.
  */
 export function planPin(pin: PlannedPin, rules: PlanRules): PinPlan {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
@@ -76,7 +77,8 @@ export function planPin(pin: PlannedPin, rules: PlanRules): PinPlan {
   if (all.some((peer) => rules.stateOf(peer) === 'leaving')) return { action: 'trim' }
   if (rules.repairs && staying < max && count('down') > 0 && rules.hasLostSpread?.() === true)
     return { action: 'allocate', needed: 1, wanted: max - staying, isForSpread: true }
-  // Too few peers were available when the pin was allocated. An absent one may soon need a replacement, which comes first.
+  // Too few peers were available when the pin was allocated. An offline peer may soon need a replacement, which comes
+  // first.
   if (rules.repairs && allocations.length < max && count('expected') === 0 && rules.hasSparePeer?.() === true)
     return { action: 'allocate', needed: 0, wanted: max - allocations.length }
   const hasSurplus = all.length > max && (rules.trims || (rules.repairs && count('down') > 0))
@@ -92,21 +94,24 @@ export function replicasToKeep(pin: PlannedPin, current: number): number {
 export interface Holder {
   readonly peer: PeerId
   readonly state: PeerState
-  /** True if the peer has the content; false if it is offline. */
+  /** True if the peer stores the content; false if the peer is offline. */
   readonly isPinned: boolean
-  /** True if the peer is known not to have the content. */
+  /** True if the peer is known to lack the content. */
   readonly lacksContent?: boolean
-  /** True if its claim to have the content does not count as a replica. */
+  /** True if the peer's claim to store the content does not count as a replica. */
   readonly isUntrusted?: boolean
   /** See {@link PlanRules.isSupplementary}. */
   readonly isSupplementary?: boolean
 }
 
 /**
- * Removes the peers that are not needed any more, and returns the others: leaving peers once `replicas` others have the
- * content, or at once if they lack it themselves; and while there are more than the maximum, first peers that are down,
- * then supplementary ones, then those without the content, then those allocated last. At least the minimum of replicas on other peers remains
- * after each removal. A trusted peer is removed only once another trusted one has the content.
+ * Removes the peers that are no longer needed, and returns the others.
+ * - A leaving peer is removed once `replicas` other peers store the content, or at once if it lacks the content itself.
+ * - While there are more peers than the maximum, they are removed in this order: peers that are down, supplementary
+ *   peers, peers without the content, and the peers allocated last.
+ *
+ * At least the minimum of replicas remains on other peers after each removal. A trusted peer is removed only once
+ * another trusted peer stores the content.
  *
  * @param replicas - see {@link replicasToKeep}
  */
@@ -116,13 +121,15 @@ export function trim(pin: PlannedPin, holders: readonly Holder[], replicas: numb
   const pinnedWithout = (peer: PeerId): number =>
     kept.filter((each) => each.isPinned && isCounted(each) && each.peer !== peer).length
   const staying = (): number => kept.filter(({ state }) => state !== 'leaving').length
-  for (const { peer, state, lacksContent = false, isUntrusted = false } of [...holders]
-    .reverse()
-    .sort((a, b) => removalOrder(a) - removalOrder(b))) {
-    const isRemovable =
-      state === 'leaving'
-        ? (lacksContent ? kept.filter(isCounted).length : pinnedWithout(peer)) >= replicas
-        : staying() > max && pinnedWithout(peer) >= min
+  const candidates = [...holders].reverse().sort((a, b) => removalOrder(a) - removalOrder(b))
+  for (const { peer, state, lacksContent = false, isUntrusted = false } of candidates) {
+    let isRemovable: boolean
+    if (state === 'leaving') {
+      const remaining = lacksContent ? kept.filter(isCounted).length : pinnedWithout(peer)
+      isRemovable = remaining >= replicas
+    } else {
+      isRemovable = staying() > max && pinnedWithout(peer) >= min
+    }
     const isTrustedReplica = (each: Holder): boolean =>
       each.peer !== peer && each.isPinned && each.state !== 'leaving' && each.isUntrusted !== true
     const isLastTrusted = !isUntrusted && !lacksContent && !kept.some(isTrustedReplica)
@@ -135,7 +142,7 @@ function isCounted({ state, isSupplementary = false }: Holder): boolean {
   return state !== 'leaving' && !isSupplementary
 }
 
-/** Peers with smaller numbers are removed first. Peers that are expected back are assumed to have the content. */
+/** Peers with smaller numbers are removed first. Peers that are expected back are assumed to store the content. */
 function removalOrder({ state, isPinned, isSupplementary = false }: Holder): number {
   if (state === 'leaving') return 0
   if (state === 'down') return 1

@@ -35,7 +35,7 @@ export interface PolicyPlanInput {
   isTrustedToStore: StorageTrust
   /** True for a peer that is down for longer than its grace period, or is being drained. */
   isLost: (peer: PeerId) => boolean
-  /** Also balance the storage that results from the corrections. */
+  /** If true, the plan also balances the storage that results from the corrections. */
   balances: boolean
 }
 
@@ -65,7 +65,9 @@ export async function planPolicyMoves(input: PolicyPlanInput): Promise<Rebalance
   }
 }
 
-/** Returns the reason why a policy forbids a move. Clients can send any plan, and a policy can change after planning. */
+/**
+ * Returns the reason why a policy forbids a move. Clients can send any plan, and a policy can change after planning.
+ */
 export function whyForbidden(
   policy: Policy | undefined,
   peers: PeerProfiles,
@@ -136,10 +138,15 @@ class CorrectionPlanner {
     if (policy === undefined || !this.#isComplete || leavingPeersOf(pin).length > 0 || controlOf(pin).rebalance) return
     // A peer whose tags have not arrived yet may be eligible.
     const isAwaited = (peer: PeerId): boolean => !this.#input.peers.has(peer) && !this.#input.isLost(peer)
-    if (exclusionOf(policy, undefined) !== undefined && pin.allocations?.some(isAwaited) === true)
-      return void this.#blocked++
+    if (exclusionOf(policy, undefined) !== undefined && pin.allocations?.some(isAwaited) === true) {
+      this.#blocked++
+      return
+    }
     const allocations = isCodedShard(pin) ? this.#placeShard(policy, pin) : this.#placeReplicas(policy, pin)
-    if (allocations === undefined) return void this.#blocked++
+    if (allocations === undefined) {
+      this.#blocked++
+      return
+    }
     const current = this.#holders(pin)
     const added = allocations.filter((peer) => !current.includes(peer))
     // Ineligible peers are replaced first, so that no move reduces the spread.
@@ -147,15 +154,17 @@ class CorrectionPlanner {
     const removed = current
       .filter((peer) => !allocations.includes(peer))
       .sort((a, b) => Number(eligible.includes(a)) - Number(eligible.includes(b)))
-    // A replica is removed only if the minimum of other peers confirm theirs, which lost peers cannot.
+    // A replica is removed only if the minimum of other peers confirm their replicas, which lost peers cannot.
     const confirming = allocations.filter((peer) => !this.#input.isLost(peer))
     if (
       added.length === 0 &&
       removed.length > 0 &&
       isReplicated(pin) &&
       confirming.length < factorsOf(policy).replicationFactorMin
-    )
-      return void this.#blocked++
+    ) {
+      this.#blocked++
+      return
+    }
     const steps = isPinnedEverywhere(pin) ? [{ from: '', to: '' }] : stepsOf(added, removed)
     this.#isComplete = this.#moves.length + steps.length < MAX_MOVES
     if (!this.#isComplete) return
@@ -168,12 +177,15 @@ class CorrectionPlanner {
     else this.#size.bytes += added.length * this.#bytes(pin)
   }
 
-  /** The pins with their planned allocations. */
+  /** Yields the pins with their planned allocations. */
   async *corrected<T extends Pin>(pins: AsyncIterable<T>): AsyncGenerator<T> {
     for await (const pin of pins) yield { ...pin, allocations: this.#planned.get(keyOfCid(pin.cid)) ?? pin.allocations }
   }
 
-  /** The corrected pins that comply. Balancing moves them between peers with equal tags, which keeps them compliant. */
+  /**
+   * Yields the corrected pins that comply. Balancing moves them between peers with equal tags, which keeps them
+   * compliant.
+   */
   async *movable(pins: AsyncIterable<SizedPin>): AsyncGenerator<SizedPin> {
     for await (const pin of this.corrected(pins)) {
       const name = policyNameOf(pin)
@@ -191,10 +203,13 @@ class CorrectionPlanner {
       : undefined
   }
 
-  /** Keeps as many current peers as possible, and prefers those that are up. A lost one stays only if no other can replace it. */
+  /**
+   * Keeps as many current peers as possible, and prefers the peers that are up. A lost peer stays only if no other peer
+   * can replace it.
+   */
   #placeReplicas(policy: Policy, pin: SizedPin): PeerId[] | undefined {
     const { peers, isTrustedToStore, isLost } = this.#input
-    const rank = (peer: PeerId): number => Number(this.loads.has(peer)) + 2 * Number(isTrustedToStore(peer, pin))
+    const rank = (peer: PeerId): number => (this.loads.has(peer) ? 1 : 0) + (isTrustedToStore(peer, pin) ? 2 : 0)
     const kept = eligiblePeers(policy, peers, this.#holders(pin)).sort((a, b) => rank(b) - rank(a))
     const ranked = [...kept.filter((peer) => !isLost(peer)), ...this.#destinations(policy, pin), ...kept.filter(isLost)]
     const chosen = chooseSpread(policy, peers, { ranked, count: factorsOf(policy).replicationFactorMax })
@@ -223,7 +238,9 @@ class CorrectionPlanner {
     ]
   }
 
-  /** Other eligible peers with space for a pin, emptiest first. The claim of an untrusted peer cannot confirm a move. */
+  /**
+   * Other eligible peers with space for a pin, emptiest first. The claim of an untrusted peer cannot confirm a move.
+   */
   #destinations(policy: Policy, pin: SizedPin): PeerId[] {
     const holders = this.#holders(pin)
     const candidates = [...this.loads]

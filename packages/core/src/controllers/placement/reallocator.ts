@@ -1,11 +1,13 @@
 /**
- * Starts moves: adds peers to the pins that have lost replicas or never had their maximum, or whose peers are drained or full.
+ * Starts moves: adds peers to the pins that have lost replicas or never had their maximum, or whose peers are drained
+ * or full.
  *
  * States: a pin whose plan is `allocate` (see `plan.ts`) waits until it fits within `repair.concurrency` and
- * `repair.max_bytes`, gets new peers, and passes to the `moves` controller. Without enough peers, it fails and is retried.
+ * `repair.max_bytes`, gets new peers, and passes to the `moves` controller. Without enough peers, it fails and is
+ * retried.
  *
  * Invariant: no allocation is removed here. The controller also runs while the pinset is not up to date, because a lost
- * peer can be the reason for both, and a concurrent change by a client wins anyway.
+ * peer can be the reason for both the repair and the stale pinset, and a concurrent change by a client wins anyway.
  *
  * Restart: plans follow from the pinset and the states of the peers. The limits start again from zero.
  */
@@ -18,7 +20,7 @@ import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
 import { eligiblePeers, factorsOf } from '../../allocation/policies/index.ts'
 import type { ReallocateOptions } from '../../content/shards/index.ts'
-import { byDistance } from '../../members/ownership.ts'
+import { byDistance } from '../../members/coordination.ts'
 import type { SchedulingState } from '../../members/scheduling-states.ts'
 import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { isCodedShard, isReplicated, keyOfCid, withMove } from '../../state/index.ts'
@@ -50,7 +52,7 @@ export class Reallocator implements Controller {
   readonly name = 'repair'
   readonly concurrency = MAX_PARALLEL_RESTORED
   readonly pins: PinSource
-  /** Pins that got new peers since the start. */
+  /** Number of pins that got new peers since the start. */
   placed = 0
   readonly #components: ReallocatorComponents
   readonly #querying = pLimit(MAX_PARALLEL_PINS)
@@ -64,7 +66,7 @@ export class Reallocator implements Controller {
     this.pins = {
       debounce,
       filter: () => rules.filter(),
-      select: (pin) => rules.plan(pin).action === 'allocate' && rules.isOwner(pin)
+      select: (pin) => rules.plan(pin).action === 'allocate' && rules.isCoordinator(pin)
     }
   }
 
@@ -75,12 +77,13 @@ export class Reallocator implements Controller {
   ): Promise<WorkResult> {
     const { consensus, writer, rules, states, finish, withFactors } = this.#components
     const pin = await consensus.state.get(pinKeyToCid(key), { signal })
-    if (pin === undefined || !rules.isOwner(pin)) return
+    if (pin === undefined || !rules.isCoordinator(pin)) return
     const plan = rules.plan(pin)
     if (plan.action === 'trim') finish(key)
     if (plan.action !== 'allocate') return
     if (this.#isLeftToGo(pin)) return 'wait'
-    // It would get only the peers that are known so far, and without repair keep them.
+    // Right after the start, the pin would get only the peers that are known so far, and would keep them if repair is
+    // off.
     if (isUnallocated(pin) && states.isStarting(performance.now())) return 'wait'
     // An imported pin can lack its factors as well. The change queues it again.
     const complete = isUnallocated(pin) ? withFactors(pin) : pin
@@ -97,13 +100,13 @@ export class Reallocator implements Controller {
   async relocate(cid: CID, from: PeerId, options: AbortOptions): Promise<void> {
     const { consensus, rules } = this.#components
     const pin = await consensus.state.get(cid, options)
-    if (pin?.allocations?.includes(from) !== true || rules.stateOf(pin, from) !== 'online' || !rules.isOwner(pin))
+    if (pin?.allocations?.includes(from) !== true || rules.stateOf(pin, from) !== 'online' || !rules.isCoordinator(pin))
       return
     await this.#withinLimits(pin, 1, () => this.#allocate(pin, from, options), options)
   }
 
   /**
-   * Reallocates a pin at once if too few of its peers are online or under maintenance, whatever the settings are.
+   * Reallocates a pin at once if too few of its peers are online or under maintenance, regardless of the settings.
    *
    * @returns the new peers; with `isDryRun`, nothing is changed
    */
@@ -143,7 +146,7 @@ export class Reallocator implements Controller {
 
   async #withinLimits(pin: Pin, replicas: number, allocate: () => Promise<void>, options: AbortOptions): Promise<void> {
     const { transfers } = this.#components
-    // The content of a restored pin may be on no member, so the pin must not take the slot of another.
+    // The content of a restored pin may be on no member, so the pin must not take the slot of another pin.
     const isRestored = this.#isRestored(pin)
     if (!isRestored) await transfers.takeSlot(pinKey(pin.cid), options)
     try {
@@ -159,7 +162,8 @@ export class Reallocator implements Controller {
   }
 
   /**
-   * Plans again, because the pin may have waited for long. A conflict is left to the event of the other change.
+   * Adds peers to a pin. Plans again, because the pin may have waited for a long time. A conflict is left to the event
+   * of the other change.
    *
    * @param from - a further peer that the pin should leave
    */
@@ -177,9 +181,10 @@ export class Reallocator implements Controller {
         ['online', 'expected'].includes(rules.stateOf(pin, peer))
       )
       const offered = await finder.find(pin, plan.wanted, staying, options)
-      // Such peers would only displace the one that is down, whose return restores the spread.
+      // Peers that do not improve the spread would only displace the peer that is down, whose return restores the
+      // spread.
       const isUseless = plan.isForSpread === true && rules.spreadDeficit(pin, offered) >= rules.spreadDeficit(pin)
-      // Like a new pin, one without allocations waits for its minimum. Without repair, it would never get more peers.
+      // Like a new pin, a pin without allocations waits for its minimum. Without repair, it would never get more peers.
       if (isUnallocated(pin) && offered.length < plan.needed) throw this.#shortage(pin, plan.needed, offered.length)
       const found = isUseless ? [] : offered
       if (found.length > 0) {
@@ -192,7 +197,9 @@ export class Reallocator implements Controller {
     })
   }
 
-  /** Lists new peers before those that are replaced. Stores the move unless it follows from the replication factors. */
+  /**
+   * Lists new peers before the peers that are replaced. Stores the move unless it follows from the replication factors.
+   */
   #withPeers(pin: Pin, staying: readonly PeerId[], found: readonly PeerId[]): Pin {
     const { rules } = this.#components
     const replaced = (pin.allocations ?? []).filter((peer) => !staying.includes(peer))
@@ -239,7 +246,7 @@ export class Reallocator implements Controller {
     return true
   }
 
-  /** Lets a drain end with the minimum of replicas. @returns false if that is not allowed, or is no help */
+  /** Lets a drain end with the minimum of replicas. @returns false if that is not allowed, or does not help */
   async #reduceToMinimum(pin: Pin, options: AbortOptions): Promise<boolean> {
     const { writer, rules } = this.#components
     const reduced = withControl(pin, { replicas: pin.replicationFactorMin })
@@ -250,7 +257,7 @@ export class Reallocator implements Controller {
 
   /** A recent loss is left to a Go peer for a while if the rule of the Go release selects that peer. */
   #isLeftToGo(pin: Pin): boolean {
-    const { consensus, states, holdings, policies, ownership, rules } = this.#components
+    const { consensus, states, holdings, policies, coordination, rules } = this.#components
     const allocations = pin.allocations ?? []
     const down = allocations.map((peer) => states.downFor(peer, performance.now())).filter((time) => time > 0)
     if (!rules.isRepinning || down.length === 0 || down.some((time) => time >= OVERDUE_AFTER)) return false
@@ -258,10 +265,13 @@ export class Reallocator implements Controller {
     if (policies.findFor(pin) !== undefined || allocations.some((peer) => holdings.nodeDownFor(peer) > 0)) return false
     const trusted = states.online().filter((peer) => consensus.isTrusted(peer))
     const selected = trusted.find((peer) => peer === consensus.leader) ?? byDistance(pin.cid.bytes, trusted)[0]
-    return selected !== undefined && !ownership.writers().includes(selected)
+    return selected !== undefined && !coordination.writers().includes(selected)
   }
 
-  /** Content without a source may never arrive, so it must not delay the pins that can be repaired. */
+  /**
+   * True if the content of a pin has a source. Content without one may never arrive, so it must not delay the pins that
+   * can be repaired.
+   */
   #hasSource(pin: Pin): boolean {
     return isCodedShard(pin) || (pin.allocations ?? []).some((peer) => this.#components.states.isOnline(peer))
   }
@@ -287,7 +297,10 @@ function isUnallocated({ allocations }: Pin): boolean {
   return (allocations ?? []).length === 0
 }
 
-/** After a restore, pins wait only for a limited time for peers that have not started yet. */
+/**
+ * True if the pins of a peer may drop to their minimum. After a restore, pins wait only for a limited time for peers
+ * that have not started yet.
+ */
 function allowsMinimum(schedulingState: SchedulingState | undefined): boolean {
   return (
     schedulingState?.toMinimum === true ||

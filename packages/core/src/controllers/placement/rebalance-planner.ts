@@ -8,15 +8,18 @@ import type { PeerStorage } from './peer-loads.ts'
 /** Move of one replica of a pin. */
 export interface Move {
   readonly cid: CID
-  /** Empty if a policy adds a replica. */
+  /** The old peer. Empty if a policy adds a replica. */
   readonly from: PeerId
-  /** Empty if a policy removes a replica. If both are empty, the pin gets the replication factors of its policy. */
+  /**
+   * The new peer. Empty if a policy removes a replica. If both peers are empty, the pin gets the replication factors of
+   * its policy.
+   */
   readonly to: PeerId
   /** Name of the policy whose violation the move corrects. */
   readonly policy?: string | undefined
 }
 
-/** Moves that make the peers of each group equally full. */
+/** Moves that balance the storage of the peers in each group. */
 export interface RebalancePlan {
   readonly moves: readonly Move[]
   /** Size of the replicas to move. Not needed to start a plan. */
@@ -41,14 +44,15 @@ export interface PlannedPins {
 /** A pin that may be moved. */
 interface Candidate {
   readonly pin: SizedPin
-  /** Its size, or the average if that is unknown. */
+  /** The size of the pin, or the average size if its own is unknown. */
   readonly bytes: number
-  /** Its position in the scan, which orders pins of equal size. */
+  /** The position of the pin in the scan, which orders pins of equal size. */
   readonly position: number
 }
 
 /**
- * Plans moves, largest pin first. Each scan of the pinset selects the next `maxMoves` candidates, which bounds the memory.
+ * Plans moves, largest pin first. Each scan of the pinset selects the next `maxMoves` candidates, which bounds the
+ * memory.
  *
  * @param pinSize - bytes to assume for a pin of unknown size
  */
@@ -64,9 +68,11 @@ export async function planMoves(
     let largest: Candidate[] = []
     let position = 0
     for await (const pin of pins.all()) {
-      const candidate = { pin, bytes: replicaSize(pin) ?? pinSize, position: position++ }
+      const candidate = { pin, bytes: replicaSize(pin) ?? pinSize, position }
+      position++
       if ((last !== undefined && largestFirst(candidate, last) <= 0) || !planner.canMove(candidate)) continue
-      if (largest.push(candidate) === 2 * maxMoves) largest = largest.sort(largestFirst).slice(0, maxMoves)
+      largest.push(candidate)
+      if (largest.length === 2 * maxMoves) largest = largest.sort(largestFirst).slice(0, maxMoves)
     }
     largest = largest.sort(largestFirst).slice(0, maxMoves)
     const groups = new Set(largest.flatMap(({ pin }) => groupOf(pin) ?? []))
@@ -86,8 +92,8 @@ function largestFirst(a: Candidate, b: Candidate): number {
 }
 
 /**
- * Moves a replica only if neither peer crosses its share. A pin that cannot move therefore never becomes movable, and the
- * result of a plan needs no further moves.
+ * Moves a replica only if neither peer crosses its share. A pin that cannot move therefore never becomes movable, and
+ * the result of a plan needs no further moves.
  */
 class RebalancePlanner {
   /** False once a move has exceeded the limit. */
@@ -152,7 +158,7 @@ class RebalancePlanner {
     return true
   }
 
-  /** From the fullest peer that can give up the pin to the emptiest one that can take it. */
+  /** Finds a move from the fullest peer that can give up the pin to the emptiest peer that can take it. */
   #nextMove(candidate: Candidate, allocations: readonly PeerId[]): Move | undefined {
     const { pin, bytes } = candidate
     if (pin.replicationFactorMin < 1 || bytes === 0) return undefined

@@ -24,22 +24,23 @@ interface RebalancerComponents extends Pick<
   moves: Pick<Moves, 'endStep'>
 }
 
-/** Moves in progress, including those that wait for their content. */
+/** Maximum number of moves in progress, including the moves that wait for their content. */
 const MAX_PARALLEL_MOVES = 100
 
-/** Milliseconds between two looks at the moving pins. They query no peer. */
+/** Milliseconds between two checks of the moving pins. These checks query no peer. */
 const INTERVAL = 500
 
 /**
- * Starts the moves of one plan, a limited number at a time, and reports their results. Each is stored in its pin, and the
- * `moves` controller finishes it. Only the rest of the plan is lost with this peer, and a new plan contains it again.
+ * Starts the moves of one plan, a limited number at a time, and reports their results. Each move is stored in its pin,
+ * and the `moves` controller finishes it. Only the rest of the plan is lost with this peer, and a new plan contains it
+ * again.
  */
 export class Rebalancer {
   readonly #components: RebalancerComponents
   readonly #log: Logger
   readonly #task: RepeatingTask
   #queue: Move[] = []
-  /** With the start of each, on the clock of `performance.now`. */
+  /** The moves in progress, each with its start time on the clock of `performance.now`. */
   readonly #moving = new Map<Move, number>()
   readonly #restarted = new WeakSet<Move>()
   #ended = Promise.withResolvers<void>()
@@ -156,7 +157,11 @@ export class Rebalancer {
     if (move.to !== '') await transfers.track(pin, [move.to], options)
   }
 
-  /** The pin with a move. @throws Error with the reason if the move is not possible */
+  /**
+   * Returns the pin with the move started.
+   *
+   * @throws Error with the reason if the move is not possible
+   */
   async #started(pin: Pin | undefined, move: Move, options: AbortOptions): Promise<Pin> {
     const { policies } = this.#components
     const { from, to } = move
@@ -174,7 +179,7 @@ export class Rebalancer {
     return reallocated(pin, to === '' ? allocations : [...allocations, to], { rebalance: { from, to } })
   }
 
-  /** Moves a pin for every peer to the peers of its policy. */
+  /** Moves a pin that is allocated to every peer to the peers of its policy. */
   async #confined(pin: Pin, policy: Policy, options: AbortOptions): Promise<Pin> {
     const { finder, states, policies, isTrustedToStore } = this.#components
     const confined = reallocated({ ...pin, ...factorsOf(policy) }, [])
@@ -203,7 +208,7 @@ export class Rebalancer {
 
   /**
    * Queues the move of a policy again, once: it can lose against a concurrent repair. Other moves fail, because
-   * a user may have chosen the allocations. So does a move that has stalled, and would only stall again.
+   * a user may have chosen the allocations. A move that has stalled fails too, because it would only stall again.
    */
   #restart(move: Move, pin: Pin | undefined): void {
     const hasPolicy = move.policy !== undefined && pin !== undefined && policyNameOf(pin) === move.policy
@@ -234,7 +239,7 @@ export class Rebalancer {
     this.#state = 'idle'
     this.#log.info(`rebalancing finished: ${this.#done} of ${this.#total} moves are done, ${this.#failed} failed`)
     this.#ended.resolve()
-    // Not awaited, since the task itself calls this.
+    // The stop is not awaited, because the task itself calls this method.
     void this.#task.stop()
   }
 }

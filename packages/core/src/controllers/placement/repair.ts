@@ -27,13 +27,13 @@ import { supplementController } from './supplements.ts'
 /** Times in milliseconds. */
 export interface RepairTimes {
   /**
-   * Between two checks for peers that have gone offline or online.
+   * Time between two checks for peers that have gone offline or online.
    *
    * @default 2000, which is also the maximum
    */
   peerWatchInterval?: number
   /**
-   * Until a drained peer that is offline counts as removed.
+   * Time until a drained peer that is offline counts as removed.
    *
    * @default 3,600,000
    */
@@ -42,7 +42,7 @@ export interface RepairTimes {
 
 /** Missed pings until a peer that has not been seen since the start counts as down. */
 const UNSEEN_PINGS = 4
-/** The same for a peer that is marked as lost. */
+/** Missed pings until a peer that is marked as lost counts as down. */
 const LOST_PINGS = 2
 
 /** Creates the placement controllers, which pass keys to each other. See `ClusterRepair` for the methods. */
@@ -64,32 +64,33 @@ export class Repair {
     this.#components = components
     this.#log = logger.forComponent('repair')
     const { after, rebuildShardsAfter: shardsAfter = after ?? DEFAULT_REBUILD_AFTER } = init.repair ?? {}
-    const states = (this.#states = new PeerStates(
+    const states = new PeerStates(
       { after: after ?? 0, shardsAfter, unseenAfter: UNSEEN_PINGS * ping, lostAfter: LOST_PINGS * ping },
       (peer) => peerTable.get(peer),
       (peer) => components.isTrustedToStore(peer)
-    ))
+    )
+    this.#states = states
     const interval = Math.min(RECHECK_INTERVAL, ping)
     const withStates = { ...components, states }
     const finder = new PeerFinder(withStates)
     const rules = new PlacementRules(withStates, init)
-    const transfers = (this.#transfers = new Transfers(components, init.repair?.maxBytes, init.repair?.concurrency))
+    const transfers = new Transfers(components, init.repair?.maxBytes, init.repair?.concurrency)
+    this.#transfers = transfers
     const finish = (key: string): void => queues.moves.add(key, interval / 2)
     const repair = (key: string): void => queues.repair.add(key, interval)
     const refresh = (): Promise<void> => watcher.refresh()
-    const reallocator = (this.#reallocator = new Reallocator(
-      { ...withStates, rules, finder, transfers, finish, refresh },
-      interval
-    ))
+    const reallocator = new Reallocator({ ...withStates, rules, finder, transfers, finish, refresh }, interval)
+    this.#reallocator = reallocator
     this.#moves = new Moves({ ...withStates, rules, transfers, repair }, interval / 2)
     const survey = new ShardSurvey({ ...withStates, reallocator }, finder, this.#log)
     this.#rebalancer = new Rebalancer({ ...withStates, finder, transfers, moves: this.#moves }, this.#log)
-    const queues: Placement['queues'] = (this.#queues = {
+    const queues: Placement['queues'] = {
       supplements: runtime.add(supplementController({ ...withStates, rules }, interval)),
       repair: runtime.add(reallocator),
       moves: runtime.add(this.#moves),
       shards: runtime.add(survey)
-    })
+    }
+    this.#queues = queues
     this.drains = new Drains({ ...withStates, repairs: queues.repair }, init.removedAfter ?? REMOVED_AFTER)
     runtime.add(this.drains)
     const placement = { states, rules, finder, reallocator, survey, queues, drains: this.drains }

@@ -1,8 +1,8 @@
 /**
- * Moves erasure-coded shards away from peers that failed to pin them, or that have too many shards of one group.
+ * Moves erasure-coded shards away from peers that failed to pin them, or that store too many shards of one group.
  *
- * States: each scan surveys as many groups as fit into memory, and the next one others. A misplaced shard gets a new peer,
- * and its old one is marked as leaving. The `moves` controller does the rest.
+ * States: each scan surveys as many groups as fit into memory, and the next scan surveys other groups. A misplaced
+ * shard gets a new peer, and its old peer is marked as leaving. The `moves` controller does the rest.
  *
  * Invariant: no move starts without a new peer.
  *
@@ -33,7 +33,10 @@ interface SurveyComponents extends RepairComponents {
   reallocator: Pick<Reallocator, 'relocate'>
 }
 
-/** Milliseconds after which a finding is not retried, because it may be outdated. The next scan repeats it if not. */
+/**
+ * Milliseconds after which a finding is not retried, because it may be outdated. The next scan repeats a finding that
+ * still holds.
+ */
 const MAX_AGE = 60_000
 
 /** A shard that should be moved away from a peer. */
@@ -49,15 +52,17 @@ interface Copy {
 
 /** The shards of an erasure-coded group that the scan has seen. */
 interface Group {
-  /** Replicas of its index shard: one more than the number of shards that may be lost. */
+  /** The replicas of the group's index shard: one more than the number of shards that may be lost. */
   readonly index: Copy[]
-  /** Its data and parity shards. */
+  /** The data and parity shards of the group. */
   readonly shards: Copy[]
-  /** Name of its placement policy. */
+  /** The name of the group's placement policy. */
   readonly policy: string | undefined
 }
 
-/** Only pins are read, since a shard references its index shard. Its keys are a CID and the peer to leave. */
+/**
+ * Reads only pins, since a shard references its index shard. Each queue key consists of a CID and the peer to leave.
+ */
 export class ShardSurvey implements Controller {
   readonly name = 'shard-placement'
   readonly concurrency = 1
@@ -94,8 +99,8 @@ export class ShardSurvey implements Controller {
   }
 
   /**
-   * Lost shards of groups that have lost more than one, most endangered group first. They are repaired before the
-   * others, of which there may be many.
+   * Returns the lost shards of groups that have lost more than one shard, most endangered group first. They are
+   * repaired before the other lost shards, of which there may be many.
    */
   async endangered(options: AbortOptions): Promise<CID[]> {
     const { consensus, states } = this.#components
@@ -139,7 +144,8 @@ export class ShardSurvey implements Controller {
     const key = keyOfCid(cid)
     // While a shard is moved, its new peer is first.
     const replicas = (allocations ?? []).slice(0, replicationFactorMax).map((peer) => ({ key, peer }))
-    ;(reference === null ? group.index : group.shards).push(...replicas)
+    if (reference === null) group.index.push(...replicas)
+    else group.shards.push(...replicas)
     if (this.#groups.size < 2 * MAX_GROUPS) this.#groups.set(groupKey, group)
   }
 
@@ -166,23 +172,27 @@ export class ShardSurvey implements Controller {
         ({ peer }) => policy === undefined || exclusionOf(policy, peers.get(peer)) === undefined
       )
       const misplaced = [...misplacedOf(shards, able, limit), ...misplacedOf(index, able, limit)]
-      if (misplaced.length === 0 || !this.#components.ownership.isOwner(cidOfKey(groupKey))) continue
+      if (misplaced.length === 0 || !this.#components.coordination.isCoordinator(cidOfKey(groupKey))) continue
       for (const { key, peer } of misplaced) yield { cid: cidOfKey(key), peer }
       left -= misplaced.length
       if (left <= 0) return
     }
   }
 
-  /** Shards that a peer failed to pin: its disk is full, or they are lost and it cannot rebuild them. */
+  /**
+   * Yields the shards that a peer failed to pin, because its disk is full, or because they are lost and it cannot
+   * rebuild them.
+   */
   async *#failedOn(peer: PeerId, options: AbortOptions): AsyncGenerator<MisplacedShard, void, undefined> {
     const { consensus, states } = this.#components
     let left = MAX_FAILED_SHARDS
     try {
       for await (const cid of this.#components.failedPins(peer, options)) {
-        if (left-- === 0) return
+        if (left === 0) return
+        left--
         const pin = await consensus.state.get(cid, options)
         if (pin === undefined || !isCodedShard(pin) || pin.allocations?.includes(peer) !== true) continue
-        // The peer is expected back with the shard.
+        // A shard stays if one of its peers is expected back with it.
         const peerStates = pin.allocations.map((each) => states.get(each, performance.now(), true))
         if (peerStates.includes('expected')) continue
         const hasCopy = pin.allocations.some((each) => each !== peer && states.isOnline(each))

@@ -1,9 +1,9 @@
 /**
  * Gives the replicas that no trusted peer can store to invited followers with a storage budget, such as workstations.
  *
- * States: a pin has a *vacancy* while fewer of its peers than its maximum are up. Once its size is known and trusted peers
- * have its minimum, the follower with the most space fills it. The `moves` controller removes that follower again if the pin
- * exceeds its maximum, because a trusted peer has joined, or if the follower is down and was replaced.
+ * States: a pin has a *vacancy* while fewer of its peers than its maximum are up. Once its size is known and trusted
+ * peers store its minimum, the follower with the most space fills it. The `moves` controller removes that follower
+ * again if the pin exceeds its maximum, because a trusted peer has joined, or if the follower is down and was replaced.
  *
  * Invariant: one peer allocates for the whole cluster, so that its reservations keep each follower within its budget.
  *
@@ -27,7 +27,7 @@ export function supplementController(
   components: RepairComponents & { states: PeerStates; rules: PlacementRules },
   debounce: number
 ): Controller {
-  const { peerId, consensus, writer, ownership, states, rules, policies, sizes, space } = components
+  const { peerId, consensus, writer, coordination, states, rules, policies, sizes, space } = components
   const { holdings, schedulingStates, isSupplementary } = components
 
   const isAvailable = (peer: PeerId): boolean =>
@@ -38,7 +38,7 @@ export function supplementController(
     holdings.failingFor(peer) === 0
   const available = (): PeerId[] => {
     const followers = rules.isRepinning ? components.volunteers().filter(isAvailable) : []
-    return followers.length > 0 && ownership.writers().toSorted()[0] === peerId ? followers : []
+    return followers.length > 0 && coordination.writers().toSorted()[0] === peerId ? followers : []
   }
   const candidates = ({ allocations, replicationFactorMax }: Placement, followers = available()): PeerId[] => {
     const others = followers.filter((peer) => allocations?.includes(peer) === false)
@@ -72,7 +72,7 @@ export function supplementController(
       const allocations = pin.allocations ?? []
       const counted = allocations.filter((peer) => !isSupplementary(peer, pin))
       const replicas = await Promise.all(counted.map((peer) => components.hasContent(peer, pin.cid, { signal })))
-      // Clients that wait for the minimum cannot tell a follower from a trusted peer.
+      // Clients that wait for the minimum cannot distinguish a follower from a trusted peer.
       if (replicas.filter(Boolean).length < pin.replicationFactorMin) return 'wait'
       if (await writer.swap(pin, reallocated(pin, [...allocations, follower]), 'placement', { signal }))
         space.free.reserve([follower], { firm: size }, key)

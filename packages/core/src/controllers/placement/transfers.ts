@@ -21,7 +21,7 @@ export interface Transfer {
   readonly cid: CID
   readonly to: PeerId
   readonly bytes: number
-  /** On the clock of `performance.now`. */
+  /** The start time, on the clock of `performance.now`. */
   readonly since: number
 }
 
@@ -31,7 +31,7 @@ type TransfersComponents = Pick<RepairComponents, 'consensus' | 'sizes' | 'space
 export class Transfers {
   readonly #components: TransfersComponents
   readonly #maxBytes: number
-  /** With the time of the next check. */
+  /** The running transfers, each with the time of its next check. */
   readonly #running = new Map<Transfer, number>()
   /** Bytes of the pins that were admitted, but have no new peers yet. */
   readonly #admitted = new Map<CidKey, number>()
@@ -40,7 +40,7 @@ export class Transfers {
   #released = Promise.withResolvers<void>()
   #bytes = 0
   readonly #concurrency: number
-  /** Keys of the pins that count toward the concurrency, each with the time since when. */
+  /** Keys of the pins that count toward the concurrency, each with the time at which it took its slot. */
   readonly #slots = new Map<string, number>()
   readonly #slotsInOrder = pLimit(1)
 
@@ -56,7 +56,9 @@ export class Transfers {
     return this.#maxBytes === 0 ? undefined : this.#bytes
   }
 
-  /** Waits until another pin can be reallocated. It keeps its slot until {@link freeSlot}, or until it has stalled. */
+  /**
+   * Waits until another pin can be reallocated. The pin keeps its slot until {@link freeSlot}, or until it has stalled.
+   */
   async takeSlot(key: string, options: AbortOptions): Promise<void> {
     if (this.#slots.has(key)) return
     await this.#slotsInOrder(async () => {
@@ -106,7 +108,10 @@ export class Transfers {
     this.endAdmission(pin.cid)
   }
 
-  /** Releases the transfers that have ended. Checks each less often as it ages. Must not be called concurrently. */
+  /**
+   * Releases the transfers that have ended. Checks each transfer less often as it ages. Must not be called
+   * concurrently.
+   */
   async recheck(options: AbortOptions): Promise<void> {
     const limiter = new TaskLimiter(MAX_PARALLEL_PINS)
     const now = performance.now()
@@ -127,7 +132,7 @@ export class Transfers {
     this.#release(transfer.bytes)
   }
 
-  /** A pin that is larger than the limit moves alone. */
+  /** Admits the bytes of a pin if they fit. A pin that is larger than the limit moves alone. */
   #take(cid: CID, bytes: number): boolean {
     if (this.#running.size >= MAX_TRANSFERS || this.#admitted.has(keyOfCid(cid))) return false
     if (this.#bytes > 0 && this.#bytes + bytes > this.#maxBytes) return false
@@ -143,7 +148,9 @@ export class Transfers {
   }
 }
 
-/** False once a transfer has succeeded, failed or stalled. A peer that reports a fetch gets more time for a larger pin. */
+/**
+ * False once a transfer has succeeded, failed or stalled. A peer that reports a fetch gets more time for a larger pin.
+ */
 export async function isFetching(
   components: Pick<RepairComponents, 'statusOn'>,
   { cid, to, bytes, since }: Transfer,

@@ -1,8 +1,8 @@
 /**
  * Removes pins in the second in which they expire.
  *
- * States: a pin with `expireAt` or `claimedUntil` waits in the queue, and is expired afterwards. Its owner then removes it.
- * The other peers take over if it stays, because the owner may be down or have a wrong clock.
+ * States: a pin with `expireAt` or `claimedUntil` waits in the queue, and is expired afterwards. Its coordinator
+ * then removes it. The other peers take over if the pin stays, because the coordinator may be down or have clock skew.
  *
  * Invariant: see `Removals`.
  *
@@ -35,13 +35,13 @@ export function expiryController({ log, state, removals }: ExpiryComponents): Co
     backoff: { initial: 1000, max: 5000 },
     takeoverAfter: 3000,
     pins: { filter: () => (view) => view.expires || view.metadata.includes(CLAIM_KEY), select: timeLeft },
-    async reconcile(key, { signal, age, owns }) {
+    async reconcile(key, { signal, age, coordinates }) {
       const pin = await state.get(pinKeyToCid(key), { signal })
       const after = pin !== undefined && timeLeft(pin)
       if (pin === undefined || after === false) return
       age(String(after > 0))
       if (after > 0) return { after }
-      const result = owns(pin.cid) ? await removals.expire(pin, { signal }) : 'deferred'
+      const result = coordinates(pin.cid) ? await removals.expire(pin, { signal }) : 'deferred'
       if (result === 'removed')
         pinLog.info('expired', `Unpinning ${cidToText(pin.cid)}: pin expired at ${pin.expireAt.toString()}`)
       return result === 'deferred' ? 'wait' : undefined
@@ -49,7 +49,7 @@ export function expiryController({ log, state, removals }: ExpiryComponents): Co
   }
 }
 
-/** Milliseconds until a pin expires; false if it never does. Child pins go with their sharded pin instead. */
+/** Milliseconds until a pin expires; false if it never does. Child pins are removed with their sharded pin instead. */
 function timeLeft(pin: Pin): number | false {
   const deadline = deadlineOf(pin)
   return deadline < Infinity && deadline + 1 - Date.now()

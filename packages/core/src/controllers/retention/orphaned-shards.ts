@@ -1,20 +1,20 @@
 /**
  * Cleans up after adds and removals of sharded pins that were interrupted, or that overlapped.
  *
- * States: a child pin with a lease belongs to the peer that the lease names (see `ChildPins`). It is *orphaned* if that is
- * this peer and the operation has ended, or if that peer is not expected back. It is then removed, or loses its lease if a
- * sharded pin needs it.
+ * States: a child pin with a lease belongs to the peer that the lease names (see `ChildPins`). It is *orphaned* if the
+ * lease names this peer and the operation has ended, or if the named peer is not expected back. It is then removed, or
+ * loses its lease if a sharded pin needs it.
  *
- * Invariant: no child pin of a pinned CID is removed. Those that a concurrent removal has taken from a recent add are
- * pinned again.
+ * Invariant: no child pin of a pinned CID is removed. Child pins that a concurrent removal has taken from a recent add
+ * are pinned again.
  *
- * Restart: each scan finds the leases. Events are not used, which gives concurrent changes time to arrive. Recent adds are
- * only in memory.
+ * Restart: each scan finds the leases. Events are not used, which gives concurrent changes time to arrive. Recent adds
+ * are only in memory.
  */
 import { controlKey } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { PeerTable } from '../../members/peer-table.ts'
-import type { Ownership } from '../../members/ownership.ts'
+import type { Coordination } from '../../members/coordination.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { ChildPins } from '../../operations/pin/sharded/child-pins.ts'
 import type { RecentShards } from '../../operations/pin/sharded/recent-shards.ts'
@@ -25,13 +25,16 @@ import type { Controller } from '../runtime/index.ts'
 
 const LEASE_KEYS = [controlKey('adding'), controlKey('removing')]
 
-/** Orphans that one scan collects. They are removed together, because that takes a search of the pinset. */
+/**
+ * Maximum number of orphans that one scan collects. They are removed together, because that takes a search of the
+ * pinset.
+ */
 const MAX_ORPHANS = 1000
 
 export interface OrphanedShardsComponents {
   peerId: PeerId
   state: Pick<PinState, 'get'>
-  ownership: Pick<Ownership, 'isOwner'>
+  coordination: Pick<Coordination, 'isCoordinator'>
   peerTable: Pick<PeerTable, 'isForgotten'>
   childPins: Pick<ChildPins, 'isActive' | 'collect'>
   removalGate: Pick<RemovalGate, 'allows'>
@@ -40,7 +43,7 @@ export interface OrphanedShardsComponents {
 export function orphanedShardsController({
   peerId,
   state,
-  ownership,
+  coordination,
   peerTable,
   childPins,
   removalGate
@@ -48,7 +51,7 @@ export function orphanedShardsController({
   function isOrphan(pin: Pin): boolean {
     const peer = leaseHolderOf(pin)
     if (peer === peerId) return !childPins.isActive(pin.cid)
-    return peer !== undefined && ownership.isOwner(pin.cid) && peerTable.isForgotten(peer, pin.timestamp)
+    return peer !== undefined && coordination.isCoordinator(pin.cid) && peerTable.isForgotten(peer, pin.timestamp)
   }
 
   return {

@@ -1,15 +1,16 @@
 /**
  * Keeps the pinset consistent with the pin requests, which replicate independently of it.
  *
- * States: a pin request ends when it expires, or when its replacement is replicated. After the last one for a CID, the pin
- * is *released*: it gets an expiry, and a release record. A live pin request clears any expiry, and pins the CID again
- * if the pinset lacks it, whatever the cause. The pin follows the placement that its owners need.
+ * States: a pin request ends when it expires, or when its replacement is replicated. After the last request for a CID,
+ * the pin is *released*: it gets an expiry, and a release record. A live pin request clears any expiry, and pins the
+ * CID again if the pinset lacks it, whatever the cause. The pin follows the placement that its owners need.
  *
- * Invariant: replicas are added at once, but given up only behind the removal gate. A pin is released only after a peer has
- * seen the removal of a pin request. Their absence is no evidence, because records can be lost or late. Neither is a release
- * that is older than the `state import` of its pin.
+ * Invariant: replicas are added at once, but given up only behind the removal gate. A pin is released only after a peer
+ * has seen the removal of a pin request. The absence of requests is not evidence, because records can be lost or late.
+ * Neither is a release that is older than the `state import` of its pin.
  *
- * Restart: the record index stores the due work with each change, and releases and missing pins are listed periodically.
+ * Restart: the record index stores the due work with each change, and releases and missing pins are listed
+ * periodically.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { controlKey, controlOf, Time, withControl } from '@ipfs-cluster/api'
@@ -67,7 +68,7 @@ export interface PinRequestComponents {
   trash: Pick<Trash, 'restoreRequested'>
 }
 
-/** Follows the changes of pin requests. Its keys are the due entries of the record index. */
+/** Follows the changes of pin requests. The controller's keys are the due entries of the record index. */
 export function pinRequestController(components: PinRequestComponents): Controller {
   const { records } = components
   return {
@@ -90,7 +91,7 @@ export function pinRequestController(components: PinRequestComponents): Controll
   }
 }
 
-/** Follows the changes of requested pins, and deletes old releases. Its keys are those of pins. */
+/** Follows the changes of requested pins, and deletes old releases. The controller's keys are pin keys. */
 export function releaseController(components: PinRequestComponents): Controller {
   const { state, records, events, removalGate } = components
   return {
@@ -114,13 +115,16 @@ export function releaseController(components: PinRequestComponents): Controller 
     async reconcile(key, attempt) {
       const result = await reconcilePin(components, key, attempt)
       const deadline = ((await records.get(RELEASES, key))?.at.toMilliseconds() ?? Infinity) + RELEASE_RETENTION
-      if (result !== undefined || Date.now() < deadline || !attempt.owns(pinKeyToCid(key))) return result
+      if (result !== undefined || Date.now() < deadline || !attempt.coordinates(pinKeyToCid(key))) return result
       if (await removalGate.allows({ deadline, signal: attempt.signal })) await records.change([RELEASES.delete(key)])
     }
   }
 }
 
-/** False for a pin that can lack replicas without any change of its requests: an operator has written it, or it is raised. */
+/**
+ * False for a pin that can lack replicas without any change of its requests: an operator has written it, or it is
+ * raised.
+ */
 function isSettled({ value }: StoredPin): boolean {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength)
   return bytes.includes(controlKey('isRequested')) && !bytes.includes(controlKey('raised'))
@@ -130,7 +134,7 @@ function isSettled({ value }: StoredPin): boolean {
 function recordRemoval(
   { state, records, writer, requests, owners }: PinRequestComponents,
   request: PinRequest,
-  { signal, owns }: Attempt
+  { signal, coordinates }: Attempt
 ): Promise<WorkResult> {
   const { cid } = request
   const key = pinKey(request.cid)
@@ -142,7 +146,7 @@ function recordRemoval(
     const before = await records.get(RELEASES, key)
     const release = withRequests(before, isRestorable ? [request] : [])
     if (release === before) return
-    if (!owns(cid)) return 'wait'
+    if (!coordinates(cid)) return 'wait'
     if (controlOf(pin).isImported === true)
       await writer.update(cid, 'edit', (now) => now && withControl(now, { isImported: undefined }), { signal })
     await records.change([RELEASES.put(key, release)])
@@ -155,7 +159,7 @@ async function reconcilePin(components: PinRequestComponents, key: string, attem
   const [pin, hasOwners] = await Promise.all([state.get(cid), owners.exist(key)])
   if (hasOwners && (pin === undefined || sharedPin(pin, Infinity) !== pin)) return repin(components, cid, attempt)
   if (pin === undefined) return
-  // The pin of an operator returns to their placement after the last request.
+  // The pin of an operator returns to the operator's placement after the last request.
   const wasRaised = !isRequested(pin) && controlOf(pin).claimedPlacement !== undefined
   const result =
     hasOwners || (wasRaised && (await records.has(RELEASES, key)))
@@ -163,18 +167,18 @@ async function reconcilePin(components: PinRequestComponents, key: string, attem
       : undefined
   if (result !== undefined || hasOwners || !isHeldForRequests(pin) || controlOf(pin).isImported === true) return result
   if (!(await records.has(RELEASES, key))) return
-  return attempt.owns(cid) && (await removals.release(pin, { signal: attempt.signal })) ? undefined : 'wait'
+  return attempt.coordinates(cid) && (await removals.release(pin, { signal: attempt.signal })) ? undefined : 'wait'
 }
 
 /** Gives a pin the highest redundancy that one of its owners asks for. */
 async function followOwners(
   { requests, placements, pinning, removalGate }: PinRequestComponents,
   pin: Pin,
-  { signal, owns }: Attempt
+  { signal, coordinates }: Attempt
 ): Promise<WorkResult> {
   const planned = await placements.share(pin)
   if (isPlacedAs(pin, planned)) return
-  if (!owns(pin.cid)) return 'wait'
+  if (!coordinates(pin.cid)) return 'wait'
   // This peer may lack the request that has raised the pin.
   const isLowered = !hasReplicasOf(planned, pin) || policyNameOf(planned) !== policyNameOf(pin)
   if (isLowered && !(await removalGate.allows({ signal }))) return 'wait'
@@ -184,7 +188,9 @@ async function followOwners(
   })
 }
 
-/** The factors of a pin follow a changed policy only when the operator rebalances. A sharded pin can get only a policy. */
+/**
+ * The factors of a pin follow a changed policy only when the operator rebalances. A sharded pin can get only a policy.
+ */
 function isPlacedAs(pin: Pin, shared: Pin): boolean {
   const policy = policyNameOf(shared)
   if (pin.type === 'meta-pin') return policy === undefined || policy === policyNameOf(pin) || !isRequested(pin)
@@ -192,20 +198,20 @@ function isPlacedAs(pin: Pin, shared: Pin): boolean {
   return policy === policyNameOf(pin) && hasSameControl && (policy !== undefined || haveSameFactors(pin, shared))
 }
 
-/** Gives a live owner their pin. Keeping needs no majority. */
+/** Pins a CID again for a live owner. Keeping content needs no majority. */
 async function repin(
   { state, records, requests, pinning, owners, trash, removalGate }: PinRequestComponents,
   cid: CID,
-  { signal, age, owns }: Attempt
+  { signal, age, coordinates }: Attempt
 ): Promise<WorkResult> {
   const key = pinKey(cid)
   if (!(await state.has(cid))) {
-    // The pin of a new request is still on its way, and a second one would compete with its placement.
+    // The pin of a new request is still on its way, and a second pin would compete with its placement.
     const created = (await requests.oldest(key))?.created.toMilliseconds() ?? 0
     if (Date.now() - created < PIN_LAG && age() < PIN_LAG && !(await records.has(RELEASES, key))) return 'wait'
     owners.reportUnpinned(key)
   }
-  if (!owns(cid)) return 'wait'
+  if (!coordinates(cid)) return 'wait'
   await removalGate.sync({ signal })
   await requests.exclusively(key, async () => {
     if (!(await owners.exist(key))) return
@@ -223,11 +229,11 @@ async function repin(
 async function removeIfEnded(
   { state, records, requests, placements, confirmations, removalGate }: PinRequestComponents,
   id: string,
-  { signal, owns }: Attempt
+  { signal, coordinates }: Attempt
 ): Promise<WorkResult> {
   const request = await records.get(REQUESTS, id)
   if (request === undefined) return
-  if (!owns(request.cid)) return 'wait'
+  if (!coordinates(request.cid)) return 'wait'
   if (isExpired(request, Time.now())) {
     const deadline = request.expireAt.toMilliseconds()
     if (!(await removalGate.allows({ deadline, signal }))) return 'wait'

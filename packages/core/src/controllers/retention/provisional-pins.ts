@@ -2,11 +2,11 @@
  * Protects added blocks from garbage collection until the cluster pins them, with a provisional pin in the IPFS node of
  * this peer.
  *
- * States: a provisional pin passes to the pin tracker when the pin of the cluster arrives. If it never does, because the
- * add failed elsewhere, it is removed after a timeout.
+ * States: a provisional pin passes to the pin tracker when the pin of the cluster arrives. If it never does, because
+ * the add failed elsewhere, it is removed after a timeout.
  *
  * Invariant: the timeout pauses while the pin could not have arrived, for example in a partition. The add may have
- * succeeded, and this peer may have the only replica.
+ * succeeded, and this peer may store the only replica.
  *
  * Restart: provisional pins are in a ledger, and their timeout starts again.
  */
@@ -34,7 +34,7 @@ import type { Controller } from '../runtime/index.ts'
 /** Depth of a recursive pin. */
 const RECURSIVE = -1
 
-/** Provisional pins that one report of the holdings examines. */
+/** Maximum number of provisional pins that one report of the holdings examines. */
 const MAX_LISTED = 200
 
 export interface ProvisionalPinsComponents {
@@ -72,9 +72,9 @@ interface ProvisionalPin {
   /** The peers whose adds may have pinned the content. */
   readonly uploaders: ReadonlySet<PeerId>
   readonly since: Time
-  /** On the clock `performance.now()`. */
+  /** Time of the last check, on the clock `performance.now()`. */
   checkedAt: number
-  /** Milliseconds of the timeout. */
+  /** Milliseconds left until the timeout. */
   timeLeft: number
 }
 
@@ -85,7 +85,7 @@ export class ProvisionalPins implements Controller, Startable {
   readonly #components: ProvisionalPinsComponents
   readonly #ledger: Ledger
   readonly #timeout: number
-  /** By the text of the CID. */
+  /** The provisional pins, keyed by CID text. */
   readonly #pins = new Map<string, ProvisionalPin>()
   #unsubscribe: (() => void) | undefined
 
@@ -141,7 +141,7 @@ export class ProvisionalPins implements Controller, Startable {
     return Array.from(pinned, (text) => pinKey(parseCid(text)))
   }
 
-  /** Stores blocks, and pins those with `pin` set. */
+  /** Stores blocks, and pins the blocks with `pin` set. */
   async putBlocks(
     blocks: AsyncIterable<Block> | Iterable<Block>,
     { uploader = this.#components.peerId, ...options }: PutBlocksOptions = {}
@@ -160,11 +160,15 @@ export class ProvisionalPins implements Controller, Startable {
     }
   }
 
-  /** @returns false if the IPFS node has pinned the CID already; that pin must not be removed later */
+  /**
+   * Records a provisional pin.
+   *
+   * @returns false if the IPFS node has pinned the CID already; that pin must not be removed later
+   */
   async #record(cid: CID, uploader: PeerId, options: AbortOptions): Promise<boolean> {
     const text = cidToText(cid)
     const { ipfs, localTrash } = this.#components
-    // The pin of trash is no protection, because it can be purged during the upload.
+    // The pin of trashed content does not protect the blocks, because it can be purged during the upload.
     const isTrash = (await localTrash.get(pinKey(cid))) !== undefined
     const status = await ipfs.pinStatus({ cid, maxDepth: RECURSIVE }, options)
     if (isPinnedAs(status, RECURSIVE) && !isTrash && !this.#pins.has(text)) return false
@@ -189,12 +193,12 @@ export class ProvisionalPins implements Controller, Startable {
   #mayLackPin({ uploaders, since }: ProvisionalPin): boolean {
     const { consensus, freshness, peerId } = this.#components
     const isBehind = freshness.whyStale('pinset') !== undefined
-    // A Raft leader has all committed changes, whichever peer made them.
+    // A Raft leader stores all committed changes, whichever peer made them.
     if (consensus.quorum !== undefined) return isBehind
     return uploaders.values().some((peer) => peer !== peerId && (isBehind || this.#components.isDown(peer, since)))
   }
 
-  /** True as well for a pin that cannot be decoded. */
+  /** True if the pinset allocates a CID to this peer, or if its pin cannot be decoded. */
   async #isPinned(cid: CID, options: AbortOptions): Promise<boolean> {
     const { state } = this.#components
     const pin = await state.lookup(cid, options)

@@ -2,13 +2,15 @@
  * Finishes `pin update --unpin`.
  *
  * States: a pin with `replacedBy` waits until its successor has its minimum of replicas, and is then removed, or handed
- * over to its pin requests. Its own predecessors get its successor first. Pinning it again, also concurrently, or
- * unpinning the successor cancels the replacement. Moves, edits and transitions do not, unless they look like a
- * re-pin (see `isRepinned`).
+ * over to its pin requests. Its own predecessors are first redirected to its successor. Pinning it again, also
+ * concurrently, or unpinning the successor cancels the replacement. Moves, edits and transitions do not, unless they
+ * look like a re-pin (see `isRepinned`).
  *
- * Invariant: a pin is removed only while the successor is confirmed. Replacements that lead into a cycle remove nothing.
+ * Invariant: a pin is removed only while the successor is confirmed. Replacements that lead into a cycle remove
+ * nothing.
  *
- * Restart: the intent is in the pinset, so any peer continues. All peers check it, so that each can report the obstacle.
+ * Restart: the intent is in the pinset, so any peer continues. All peers check it, so that each can report the
+ * obstacle.
  */
 import { cidToText, controlKey, controlOf } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
@@ -26,7 +28,7 @@ import type { Attempt, Controller } from '../runtime/index.ts'
 
 const KEY = controlKey('replacedBy')
 
-/** Successors that are followed in search of a cycle. A longer chain shrinks from its end. */
+/** Maximum number of successors that are followed in search of a cycle. A longer chain shrinks from its end. */
 const MAX_CHAIN = 100
 
 const DEFERRED = 'waiting for the latest changes of the other peers. Run "ipfs-cluster-ctl health checks"'
@@ -62,9 +64,9 @@ export function replacementController(components: ReplacementComponents): Contro
     return (await replacements.isRepinned(pin)) ? 'it was pinned again' : undefined
   }
 
-  async function advance(pin: Pin, pending: PendingReplacement, { signal, owns }: Attempt): Promise<void> {
+  async function advance(pin: Pin, pending: PendingReplacement, { signal, coordinates }: Attempt): Promise<void> {
     // Only this peer may have seen that the successor was absent for a moment.
-    const isActing = owns(pin.cid) || pending.hasLostSuccessor === true
+    const isActing = coordinates(pin.cid) || pending.hasLostSuccessor === true
     const cancellation = isActing ? await whyCanceled(pin, pending) : undefined
     if (cancellation !== undefined) return replacements.cancel(pending, cancellation, { signal })
     const obstacle = await findObstacle(pending.to, { signal })
@@ -73,11 +75,14 @@ export function replacementController(components: ReplacementComponents): Contro
     if (!isActing || obstacle !== undefined || !isIndexed || (await whyCanceled(pin, pending))) return
     for (const earlier of replacements.predecessorsOf(pin.cid))
       await replacements.redirect(earlier, pending.to, { signal })
-    // The sync before the removal can reveal further predecessors, which would take it for an unpin.
+    // The sync before the removal can reveal further predecessors, which would mistake the removal for an unpin.
     const isStillDue = async (): Promise<boolean> =>
       !(await replacements.mayHavePredecessors(pin.cid)) && !(await whyCanceled(pin, pending))
     const result = await removals.retire(pin, { signal, isStillDue })
-    if (result === 'deferred') return void (pending.reason = DEFERRED)
+    if (result === 'deferred') {
+      pending.reason = DEFERRED
+      return
+    }
     const subject = `${cidToText(pin.cid)}, which ${cidToText(pending.to)} has replaced`
     log.info(result === 'kept' ? `kept ${subject}, because users have requested it` : `unpinned ${subject}`)
   }
@@ -109,7 +114,7 @@ export function replacementController(components: ReplacementComponents): Contro
         pending.reason = messageOf(err)
         throw err
       })
-      // Also after the end, which the next attempt removes from the list.
+      // The key is retried even after the replacement has ended, because the next attempt removes it from the list.
       return 'wait'
     }
   }

@@ -1,8 +1,9 @@
 /**
  * Purges the trash of this peer.
  *
- * States: an entry is *due* after `trash_retention` of running time, or after a takedown. Above a watermark, a Kubo also
- * loses entries early. The embedded node asks for that itself, after it has dropped its cached blocks.
+ * States: an entry is *due* after `trash_retention` of running time, or after a takedown. Above a watermark, entries
+ * are also purged early on a Kubo node. The embedded node requests that purge itself, after it has dropped its cached
+ * blocks.
  *
  * Invariant: content that is in the pinset again stays pinned. No garbage collection is started.
  *
@@ -15,7 +16,7 @@ import type { Capacity } from '../../ipfs/index.ts'
 import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
 import type { Controller } from '../runtime/interface.ts'
 
-/** Percent of the capacity. Kubo's default for `StorageGCWatermark`. */
+/** Percent of the capacity above which trash is purged early. This is Kubo's default for `StorageGCWatermark`. */
 const WATERMARK = 90n
 
 /** Bounds of the milliseconds between two scans of a small trash. */

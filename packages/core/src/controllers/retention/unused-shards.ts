@@ -1,13 +1,15 @@
 /**
  * Removes a cluster DAG and its shards once their content is stored in another way: after a conversion or a second add,
- * and after a conversion that lost against a concurrent change. Also removes those of a pin that was removed automatically.
+ * and after a conversion that lost against a concurrent change. Also removes the cluster DAG and shards of a pin that
+ * was removed automatically.
  *
- * States: a cluster DAG is a candidate if it lists `converted` pins, or if it has `roots` and its sharded pin does not refer
- * to it. It waits for a grace period, because a peer that has not seen the conversion can bring the old pin back. Then it
- * is removed, or is found to be in use. If its pins have left the pinset, it waits for every member that can write instead.
+ * States: a cluster DAG is a candidate if it lists `converted` pins, or if it has `roots` and its sharded pin does not
+ * refer to it. It waits for a grace period, because a peer that has not seen the conversion can bring the old pin back.
+ * Then it is removed, or is found to be in use. If its pins have left the pinset, it waits for every member that can
+ * write instead.
  *
- * Invariant: the shards stay until the replicas of the current pins are confirmed. Cluster DAGs of Go peers, and those with
- * the lease of an add or a removal, are left alone.
+ * Invariant: the shards stay until the replicas of the current pins are confirmed. Cluster DAGs of Go peers, and
+ * cluster DAGs with the lease of an add or a removal, are left alone.
  *
  * Restart: the first scan finds the candidates, and their grace period starts again.
  */
@@ -82,7 +84,7 @@ export function unusedShardsController(
     concurrency: MAX_PARALLEL_CHANGES,
     backoff: { initial: bounded(BACKOFF.initial), max: bounded(BACKOFF.max) },
     pins: { filter: () => (view) => view.type === 'clusterdag-pin', select: (pin) => rootsOf(pin).length > 0 },
-    async reconcile(key, { signal, age, owns }) {
+    async reconcile(key, { signal, age, coordinates }) {
       const clusterDag = await state.get(pinKeyToCid(key), { signal })
       const roots = clusterDag === undefined ? [] : rootsOf(clusterDag)
       if (clusterDag === undefined || roots[0] === undefined) return
@@ -90,13 +92,13 @@ export function unusedShardsController(
       if (!isConverted && (await state.get(roots[0], { signal }))?.reference?.equals(clusterDag.cid) === true) return
       const pinned = await filterPinned(roots)
       const isEarly = age(roots.join()) < gracePeriod && (pinned.length > 0 || !isConverted)
-      if (isEarly || !owns(clusterDag.cid)) return { after: bounded(BACKOFF.initial) }
+      if (isEarly || !coordinates(clusterDag.cid)) return { after: bounded(BACKOFF.initial) }
       return settle(clusterDag, roots, pinned, { signal })
     }
   }
 }
 
-/** The pins that may no longer need a cluster DAG. Empty if it is no candidate. */
+/** Returns the pins that may no longer need a cluster DAG. The list is empty if the cluster DAG is not a candidate. */
 function rootsOf(pin: Pin): readonly CID[] {
   if (pin.type !== 'clusterdag-pin' || leaseHolderOf(pin) !== undefined) return []
   const converted = convertedPinsOf(pin)

@@ -4,7 +4,7 @@ import { pauseAfterScan, WorkQueue } from '@ipfs-cluster/runtime'
 import type { EventSource, Logger, Startable, WorkResult } from '@ipfs-cluster/runtime'
 import type { Freshness } from '../../consensus/index.ts'
 import type { ClusterEvents } from '../../members/events.ts'
-import type { Ownership } from '../../members/ownership.ts'
+import type { Coordination } from '../../members/coordination.ts'
 import type { Facts } from '../../members/trust/facts.ts'
 import { cidTextOfKey, isPinKey, pinKey } from '../../state/codec/index.ts'
 import type { PinState, PinView } from '../../state/index.ts'
@@ -17,7 +17,7 @@ export interface ControllerRuntimeComponents {
   events: EventSource<ClusterEvents>
   freshness: Pick<Freshness, 'whyStale'>
   facts: Pick<Facts, 'unsupported'>
-  ownership: Pick<Ownership, 'rank'>
+  coordination: Pick<Coordination, 'rank'>
 }
 
 export interface ControllerRuntimeInit {
@@ -29,8 +29,8 @@ export interface ControllerRuntimeInit {
 
 /**
  * Gives each {@link Controller} a queue, and fills it from events and from *resyncs*, which list all its keys. A resync
- * runs at the start, periodically, and after an overflow. It waits for its own queue, but never holds up the shared scan
- * of the pinset: it leaves the scan, and continues later from the same key.
+ * runs at the start, periodically, and after an overflow. It waits for its own queue, but never holds up the shared
+ * scan of the pinset: it leaves the scan, and continues later from the same key.
  *
  * The workers are listed from `start` on, but are paused until {@link resume}.
  */
@@ -40,11 +40,11 @@ export class ControllerRuntime implements Startable {
   readonly #isFollower: boolean
   readonly #scan: PinsetScan
   readonly #controllers = new Map<string, { controller: Controller; queue: WorkQueue }>()
-  /** Its keys are the names of controllers. */
+  /** The queue of resyncs. Its keys are the names of controllers. */
   readonly #resyncs: WorkQueue
   readonly #subscriptions: (() => void)[] = []
   #whyPaused: string | undefined = 'the peer is not ready'
-  /** On the clock of `performance.now`. */
+  /** Time of the next shared scan, on the clock of `performance.now`. */
   #nextScanAt = 0
 
   constructor(components: ControllerRuntimeComponents, { interval, isFollower = false }: ControllerRuntimeInit) {
@@ -66,7 +66,7 @@ export class ControllerRuntime implements Startable {
 
   /** Registers a controller. Call it before the start. @throws Error if the name is taken */
   add(controller: Controller): Queue {
-    const { log, freshness, facts, ownership } = this.#components
+    const { log, freshness, facts, coordination } = this.#components
     const { name, concurrency, capacity, backoff, needs = [], takeoverAfter = Infinity } = controller
     if (this.#controllers.has(name)) throw new Error(`two controllers have the name ${quote(name)}`)
     const whyUnsupported = (): string | undefined =>
@@ -81,7 +81,7 @@ export class ControllerRuntime implements Startable {
         controller.reconcile(key, {
           signal,
           age,
-          owns: (cid, preferred) => ownership.rank(cid, preferred) <= age() / takeoverAfter
+          coordinates: (cid, preferred) => coordination.rank(cid, preferred) <= age() / takeoverAfter
         }),
       whyPaused: () => this.#whyPaused ?? whyUnsupported() ?? freshness.whyStale(...needs),
       label: (key) => (isPinKey(key) ? cidTextOfKey(key) : key),
@@ -130,7 +130,8 @@ export class ControllerRuntime implements Startable {
   }
 
   async #scanInto(queue: WorkQueue, pins: PinSource, signal: AbortSignal): Promise<void> {
-    for (let cursor: string | undefined = ''; cursor !== undefined;) {
+    let cursor: string | undefined = ''
+    while (cursor !== undefined) {
       await queue.untilQuiet({ signal })
       const after = cursor
       const filter = pins.filter()
@@ -148,7 +149,7 @@ export class ControllerRuntime implements Startable {
     }
   }
 
-  /** All controllers get the same time, so that they share the scan. */
+  /** Returns the milliseconds until the next scan. All controllers get the same time, so that they share the scan. */
   #untilNextScan(): number {
     const now = performance.now()
     if (this.#nextScanAt <= now) this.#nextScanAt = now + pauseAfterScan(this.#interval, this.#scan.duration)

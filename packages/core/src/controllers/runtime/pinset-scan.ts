@@ -13,7 +13,10 @@ interface Visitor {
   readonly done: PromiseWithResolvers<void>
 }
 
-/** Reads the pinset once for all controllers that ask at the same time. Those that ask during a scan share the next one. */
+/**
+ * Reads the pinset once for all controllers that ask at the same time. Controllers that ask during a scan share the
+ * next one.
+ */
 export class PinsetScan {
   /** Milliseconds that the last scan has taken. */
   duration = 0
@@ -32,14 +35,14 @@ export class PinsetScan {
   }
 
   /**
-   * Visits the readable pins in batches, sorted by key. An error of a visitor affects no other.
+   * Visits the readable pins in batches, sorted by key. An error of a visitor affects no other visitor.
    *
    * @param after - the key after which to start; empty for all pins
    * @param visit - returns false to leave the scan
    */
   visit(after: string, visit: Visitor['visit'], signal: AbortSignal): Promise<void> {
     const done = Promise.withResolvers<void>()
-    // The timers of the controllers fire a moment apart.
+    // The timers of the controllers fire a moment apart, so a short window collects their requests.
     this.#window ??= new Promise((resolve) => setTimeout(resolve, SLICE)).then(() => (this.#window = undefined))
     this.#window.then(() => this.#scans.add({ after, signal, visit, done })).then(done.resolve, done.reject)
     return done.promise

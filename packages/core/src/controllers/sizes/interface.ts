@@ -6,7 +6,7 @@ import type { Consensus } from '../../consensus/interface.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import type { ClusterEvents } from '../../members/events.ts'
-import type { Ownership } from '../../members/ownership.ts'
+import type { Coordination } from '../../members/coordination.ts'
 import type { Statuses } from '../../members/status/statuses.ts'
 import type { PinRequests } from '../../operations/requests/index.ts'
 
@@ -35,5 +35,5 @@ export interface SizesComponents {
   ipfs: Pick<IpfsConnector, 'pin' | 'pinStatus' | 'getBlock' | 'dagSize'>
   statuses: Pick<Statuses, 'status'>
   freshness: Pick<Freshness, 'whyStale'>
-  ownership: Pick<Ownership, 'rank'>
+  coordination: Pick<Coordination, 'rank'>
 }

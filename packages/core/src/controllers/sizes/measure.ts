@@ -18,7 +18,9 @@ export async function measureStored(
   return measureDag(ipfs, pin.cid, { ...options, isLocal: true })
 }
 
-/** Sums the data shards, because the content may not fit on one node. A block in several shards counts several times. */
+/**
+ * Sums the data shards, because the content may not fit on one node. A block in several shards counts several times.
+ */
 async function measureShards(
   { ipfs, consensus: { state } }: SizesComponents,
   pin: Pin,

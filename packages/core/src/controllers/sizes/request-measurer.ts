@@ -1,8 +1,8 @@
 /**
  * Measures the CIDs of pin requests whose size no add or fetch has supplied.
  *
- * States: such a CID is *unsized*, and counts as in progress for the quota. It waits until a peer has the content, and is
- * then measured. The allocated peers come first, because the others have to download it.
+ * States: such a CID is *unsized*, and counts as in progress for the quota. It waits until a peer stores the content,
+ * and is then measured. The allocated peers come first, because the others have to download it.
  *
  * Invariant: a download stops at the quotas of the owners, like a fetch.
  *
@@ -21,19 +21,19 @@ import { isMeasurable } from '../../allocation/recorded-sizes.ts'
 import { measureStored } from './measure.ts'
 import type { SizeRecorder } from './size-recorder.ts'
 
-/** CIDs that are listed each second. */
+/** Number of CIDs that are listed each second. */
 const PAGE_SIZE = 1000
 
 /** Milliseconds that a peer that must download the content leaves to each peer before it. */
 const REMOTE_TAKEOVER = 600_000
 
 export function measuringController(components: SizesComponents, recorder: SizeRecorder): Controller {
-  const { peerId, consensus, records, ownership } = components
+  const { peerId, consensus, records, coordination } = components
   let cursor: string | undefined
   return {
     name: 'measuring',
     needs: ['records'],
-    // More than one, so that a large DAG does not delay all others.
+    // Several measurements run at once, so that a large DAG does not delay all others.
     concurrency: 4,
     capacity: 100_000,
     takeoverAfter: 30_000,
@@ -44,22 +44,26 @@ export function measuringController(components: SizesComponents, recorder: SizeR
       cursor = keys[PAGE_SIZE - 1]
       yield* keys
     },
-    async reconcile(key, { signal, age, owns }) {
+    async reconcile(key, { signal, age, coordinates }) {
       if (recorder.has(key) || (await records.get(SIZES, key)) !== undefined) return
       if ((await records.index.owners(key)).length === 0) return
-      // Content can arrive at any time, so this stays far below the backoff after errors.
+      // Content can arrive at any time, so this delay stays far below the backoff after errors.
       const later = { after: Math.min(Math.max(age() / 4, 1000), 30_000) }
       const pin = await consensus.state.get(pinKeyToCid(key), { signal })
-      if (pin === undefined || !isMeasurable(pin) || !owns(pin.cid, pin.allocations)) return later
+      if (pin === undefined || !isMeasurable(pin) || !coordinates(pin.cid, pin.allocations)) return later
       const isRemote = operationFor(pin, peerId) === 'remote'
-      if (isRemote && age() < ownership.rank(pin.cid, pin.allocations) * REMOTE_TAKEOVER) return later
+      if (isRemote && age() < coordination.rank(pin.cid, pin.allocations) * REMOTE_TAKEOVER) return later
       const bytes = await (isRemote ? measureRemote : measureStored)(components, pin, { signal })
       return bytes === undefined ? later : recorder.record(key, bytes)
     }
   }
 }
 
-/** Go peers and followers cannot record sizes. @returns undefined if no peer has the content yet */
+/**
+ * Measures a pin that is allocated to other peers, because Go peers and followers cannot record sizes.
+ *
+ * @returns undefined if no peer stores the content yet
+ */
 async function measureRemote(
   components: SizesComponents,
   pin: Pin,

@@ -18,7 +18,7 @@ const TAKEOVER_AFTER = 3000
 /** Milliseconds until the first search for sizes without a pin, and between searches. A crash leaves such sizes. */
 const SWEEP = { delay: 10 * 60_000, interval: 6 * 3_600_000, isScan: true }
 
-/** Updates that wait in memory. Further updates are dropped. */
+/** Maximum number of updates that wait in memory. Further updates are dropped. */
 const MAX_PENDING = 100_000
 
 const BATCH_SIZE = 5000
@@ -30,14 +30,17 @@ interface Update {
   readonly isInDoubt?: boolean
   /** True to drop the size if the CID has no request. A request that arrives later would escape the quota check. */
   readonly needsOwner?: boolean
-  /** On the clock of `performance.now`. */
+  /** The due time, on the clock of `performance.now`. */
   readonly dueAt: number
 }
 
-/** Writes sizes in batches, and removes them with their pins. Of the peers with the same update, the owner writes it first. */
+/**
+ * Writes sizes in batches, and removes them with their pins. Of the peers with the same update, the coordinator writes
+ * it first.
+ */
 export class SizeRecorder {
   readonly #components: SizesComponents
-  /** By pin key. */
+  /** The pending updates, keyed by pin key. */
   readonly #pending = new Map<string, Update>()
   readonly #inOrder = pLimit(1)
   readonly #tasks: readonly RepeatingTask[]
@@ -86,8 +89,10 @@ export class SizeRecorder {
   }
 
   /**
+   * Queues a size to be written.
+   *
    * @param key - a pin key
-   * @param fetched - the pin whose fetch supplied the size. Its other allocated peers learn the size too
+   * @param fetched - the pin whose fetch supplied the size. Its other allocated peers get the size too
    */
   record(key: string, bytes: number, fetched?: Pin): void {
     const dueAt = fetched === undefined ? 0 : this.#dueAt(fetched.cid, fetched.allocations)
@@ -113,14 +118,14 @@ export class SizeRecorder {
     })
   }
 
-  /** Removes the size if the CID has neither a pin nor a request. Otherwise, restores it. */
+  /** Removes the size if the CID has neither a pin nor a request. Otherwise, restores the size. */
   #verify(key: string, bytes: number | undefined = this.#pending.get(key)?.bytes): void {
     this.#queue(key, { bytes, isInDoubt: true, dueAt: isPinKey(key) ? this.#dueAt(pinKeyToCid(key), null) : 0 })
   }
 
   /** @param peers - the peers with the same update. Null or empty for all peers */
   #dueAt(cid: CID, peers: Pin['allocations']): number {
-    return performance.now() + TAKEOVER_AFTER * this.#components.ownership.rank(cid, peers)
+    return performance.now() + TAKEOVER_AFTER * this.#components.coordination.rank(cid, peers)
   }
 
   #queue(key: string, update: Update): void {

@@ -135,7 +135,8 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
       if (pin.size !== undefined || !isMeasurable(pin) || operationFor(pin, peerId) === 'remote') continue
       const size = await measureStored(this.#components, pin, options).catch((err: unknown) => {
         if (options.signal?.aborted === true || isNodeUnreachable(err)) throw err
-        if (failures++ === 0) firstFailure = `${cidToText(pin.cid)}: ${messageOf(err)}`
+        failures++
+        if (failures === 1) firstFailure = `${cidToText(pin.cid)}: ${messageOf(err)}`
         return undefined
       })
       if (size === undefined) continue

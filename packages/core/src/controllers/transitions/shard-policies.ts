@@ -1,8 +1,8 @@
 /**
- * Gives shards the policy of their sharded pin again. They are separate pins, so a crash or a concurrent change can leave
- * them with another one, which repair and rebalancing would follow.
+ * Gives shards the policy of their sharded pin again. Shards are separate pins, so a crash or a concurrent change can
+ * leave them with another policy, which repair and rebalancing would follow.
  *
- * States: each resync checks the next page of sharded pins. One whose shards differ is corrected an interval later,
+ * States: each resync checks the next page of sharded pins. A pin whose shards differ is corrected an interval later,
  * because a change of its policy may be in progress.
  *
  * Invariant: a shard that several pins share keeps its policy.
@@ -18,7 +18,7 @@ import { policyNameOf, withPolicyName } from '../../state/index.ts'
 import type { PinState } from '../../state/index.ts'
 import type { Controller } from '../runtime/index.ts'
 
-/** Sharded pins that each resync lists. The peers share them, and read one cluster DAG for each. */
+/** Number of sharded pins that each resync lists. The peers share them, and read one cluster DAG for each pin. */
 const PAGE_SIZE = 1000
 
 const MAX_CACHED_SHARDS = 10_000
@@ -34,7 +34,7 @@ export function shardPolicyController(
   { state, policies, childPins }: ShardPolicyComponents,
   interval: number
 ): Controller {
-  /** Finding the shared shards takes a search of all sharded pins. */
+  /** Caches the shared shards, because finding them takes a search of all sharded pins. */
   const shared = new BoundedCache<string, true>(MAX_CACHED_SHARDS)
   let cursor = ''
   return {
@@ -51,9 +51,9 @@ export function shardPolicyController(
       cursor = page[PAGE_SIZE - 1] ?? ''
       yield* page
     },
-    async reconcile(key, { signal, age, owns }) {
+    async reconcile(key, { signal, age, coordinates }) {
       const root = await state.get(pinKeyToCid(key), { signal })
-      if (root === undefined || !owns(root.cid)) return
+      if (root === undefined || !coordinates(root.cid)) return
       const policy = policyNameOf(root)
       const differing: CID[] = []
       for await (const pin of childPins.pinsOf(root, { signal })) {

@@ -1,11 +1,12 @@
 /**
  * Gives old pins the next policy, and converts content between replicas and erasure coding as its policy requires.
  *
- * States: a pin needs work if it is older than the `after` of its policy, or is not stored as that specifies. Its owner
- * converts it if necessary, and then selects the policy. That only starts a move, which the `moves` controller finishes.
+ * States: a pin needs work if it is older than the `after` of its policy, or is not stored as the policy specifies. Its
+ * coordinator converts it if necessary, and then selects the policy. That only starts a move, which the `moves`
+ * controller finishes.
  *
- * Invariant: the peers together make at most `changes_per_hour` attempts for a policy, and a concurrent change by a client
- * wins.
+ * Invariant: the peers together make at most `changes_per_hour` attempts for a policy, and a concurrent change by a
+ * client wins.
  *
  * Restart: each scan spends the budget of the time before it, so restarts cannot exceed the budget. An interrupted
  * conversion starts again.
@@ -21,7 +22,7 @@ import { factorsOf, haveSameFactors, isDue, policyPins } from '../../allocation/
 import type { Policies, PolicyPin } from '../../allocation/policies/index.ts'
 import { SIZES } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
-import type { Ownership } from '../../members/ownership.ts'
+import type { Coordination } from '../../members/coordination.ts'
 import type { ClusterAdder } from '../../operations/add/cluster-adder.ts'
 import type { Confirmations } from '../../operations/pin/confirmations.ts'
 import type { Pinning } from '../../operations/pin/pinning.ts'
@@ -35,7 +36,7 @@ import type { Sizes } from '../sizes/index.ts'
 const DEFAULT_CHANGES_PER_HOUR = 1000
 const HOUR = 3_600_000
 
-/** For each policy. Bounds the memory of a scan. */
+/** Maximum number of changes per policy in one scan. Bounds the memory of a scan. */
 const MAX_CHANGES_PER_SCAN = 10_000
 
 /** Milliseconds without progress after which a conversion fails, so that it does not block all others. */
@@ -51,7 +52,7 @@ export interface TransitionsComponents {
   adder: Pick<ClusterAdder, 'convert' | 'codeFor'>
   sizes: Pick<Sizes, 'measure'>
   confirmations: Pick<Confirmations, 'confirm'>
-  ownership: Pick<Ownership, 'isOwner' | 'candidates'>
+  coordination: Pick<Coordination, 'isCoordinator' | 'candidates'>
 }
 
 /** The work of this peer for one policy. */
@@ -73,7 +74,7 @@ export class Transitions implements Controller {
   readonly #interval: number
   readonly #log: BurstLog
   readonly #budgets = new Map<string, Budget>()
-  /** On the clock of `performance.now`. */
+  /** Time at which the budgets last accrued, on the clock of `performance.now`. */
   #accruedAt: number | undefined
 
   /** @param interval - milliseconds between two scans of the pinset */
@@ -89,10 +90,10 @@ export class Transitions implements Controller {
     if (this.#budgets.values().some(({ allowance }) => allowance >= 1)) yield* await this.#select(scan, { signal })
   }
 
-  async reconcile(key: string, { signal, owns }: Attempt): Promise<void> {
+  async reconcile(key: string, { signal, coordinates }: Attempt): Promise<void> {
     const cid = pinKeyToCid(key)
     try {
-      if (!owns(cid) || !(await this.#process(cid, { signal }))) return
+      if (!coordinates(cid) || !(await this.#process(cid, { signal }))) return
       this.counts.done++
       this.#log.info('transitioned or converted', `applied the placement policy to ${cidToText(cid)}`)
     } catch (err) {
@@ -101,11 +102,14 @@ export class Transitions implements Controller {
     }
   }
 
-  /** Only the fraction of an unused allowance carries over, which prevents bursts. */
+  /**
+   * Adds the allowance that was earned since the last scan. Only the fraction of an unused allowance carries over,
+   * which prevents bursts.
+   */
   #accrueBudgets(): void {
-    const { policies, ownership } = this.#components
+    const { policies, coordination } = this.#components
     const now = performance.now()
-    const share = Math.min(now - (this.#accruedAt ?? now), this.#interval) / HOUR / ownership.candidates().length
+    const share = Math.min(now - (this.#accruedAt ?? now), this.#interval) / HOUR / coordination.candidates().length
     this.#accruedAt = now
     for (const { policy } of policies.all()) {
       const { allowance = 0, cursor = '' } = this.#budgets.get(policy.name) ?? {}
@@ -119,7 +123,7 @@ export class Transitions implements Controller {
 
   /** Selects as many pins as the budgets allow. */
   async #select(scan: Resync['scan'], options: AbortOptions): Promise<string[]> {
-    const { policies, records, ownership } = this.#components
+    const { policies, records, coordination } = this.#components
     const planned = structuredClone(this.#budgets)
     const selected: string[] = []
     let codes: Map<string, ErasureCode | undefined> | undefined
@@ -146,7 +150,8 @@ export class Transitions implements Controller {
       )
       for (const pin of pins.filter((each, i) => needsChange(each, sizes[i]?.bytes))) {
         const budget = planned.get(pin.policy)
-        if (budget === undefined || !isAffordable(pin) || !ownership.isOwner(pinKeyToCid(pin.view.key))) continue
+        if (budget === undefined || !isAffordable(pin) || !coordination.isCoordinator(pinKeyToCid(pin.view.key)))
+          continue
         budget.allowance--
         budget.cursor = pin.view.key
         selected.push(pin.view.key)
@@ -169,7 +174,11 @@ export class Transitions implements Controller {
     return codes
   }
 
-  /** @returns false if the pin needs no work any more, or is left to a later scan because the budget is spent */
+  /**
+   * Applies the policy to a pin.
+   *
+   * @returns false if the pin needs no work any more, or is left to a later scan because the budget is spent
+   */
   async #process(cid: CID, options: AbortOptions): Promise<boolean> {
     const { state, policies, pinning, sizes } = this.#components
     const pin = await state.get(cid, options)
@@ -195,7 +204,9 @@ export class Transitions implements Controller {
     return true
   }
 
-  /** False if a policy has erasure coding, but another owner of the pin needs more replicas than that can replace. */
+  /**
+   * False if a policy uses erasure coding, but another owner of the pin needs more replicas than the code can replace.
+   */
   async #suitsAllOwners(pin: Pin, policy: Policy): Promise<boolean> {
     if (policy.redundancy === undefined || isCodedPin(pin)) return true
     const { placements, policies } = this.#components

@@ -10,7 +10,7 @@ import { createMessage } from './message.ts'
 export function aliasChange(event: AliasEvent, previous: string | undefined, isHistory: boolean): StateChange[] {
   const { name, version } = event
   if (version === previous) return []
-  // Peers can skip versions, so the ID includes the previous one only where it could otherwise repeat.
+  // Peers can skip versions, so the ID includes the previous version only where it could otherwise repeat.
   const isFallback = version === undefined || Number.parseInt(version, 10) < Number.parseInt(previous ?? '0', 10)
   const identity = [name, version ?? '', isFallback ? (previous ?? '') : '']
   const message = isHistory ? undefined : createMessage('alias:changed', identity, AliasEvent.toJSON(event))
@@ -20,7 +20,8 @@ export function aliasChange(event: AliasEvent, previous: string | undefined, isH
 /**
  * Compares a health check with its last published state.
  *
- * @param isOurs - false if another peer reports this check. A peer still reports the end of a problem that it has reported.
+ * @param isOurs - false if another peer reports this check. A peer still reports the end of a problem that it has
+ *   reported.
  */
 export function checkChange(event: CheckEvent, isOurs: boolean): StateChange[] {
   const { peer, name, state, previous, since } = event

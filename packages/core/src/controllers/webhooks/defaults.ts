@@ -10,17 +10,17 @@ export const MAX_WEBHOOKS = 16
 /** Bytes of pending messages for each webhook: about a million events of pins with short names. */
 export const MAX_OUTBOX_BYTES: number = 256 * 2 ** 20
 
-/** Between two batches of a queue. With the batch size, it limits the load that a bulk load of pins causes. */
+/** Time between two batches of a queue. With the batch size, it limits the load that a bulk load of pins causes. */
 export const BATCH_INTERVAL = 200
 export const BATCH_SIZE = 128
 
-/** Concurrent requests to one receiver, and concurrent checks of pins. */
+/** Number of concurrent requests to one receiver, and of concurrent checks of pins. */
 export const CONCURRENCY = 8
 
-/** For the response headers of a receiver. Standard Webhooks recommends 15 to 30 seconds. */
+/** Timeout for the response headers of a receiver. Standard Webhooks recommends 15 to 30 seconds. */
 export const RECEIVER_TIMEOUT = 15_000
 
-/** For the response of another peer. A peer that misses it can cause a duplicate, but no loss. */
+/** Timeout for the response of another peer. A peer that misses it can cause a duplicate, but no loss. */
 export const PEER_TIMEOUT = 3000
 
 export const RETRY: BackoffOptions = { initial: 2000, max: 5 * MINUTE }

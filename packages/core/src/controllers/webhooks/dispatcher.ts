@@ -2,7 +2,7 @@ import type { PeerId, Webhook } from '@ipfs-cluster/api'
 import { backoff, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import pMap from 'p-map'
-import { byDistance } from '../../members/ownership.ts'
+import { byDistance } from '../../members/coordination.ts'
 import { BATCH_INTERVAL, BATCH_SIZE, CONCURRENCY, MAX_AGE, MINUTE, PEER_TIMEOUT, RETRY } from './defaults.ts'
 import { nextPoll } from './due-queue.ts'
 import type { Due } from './due-queue.ts'
@@ -12,16 +12,16 @@ import { isFailing } from './outbox.ts'
 import type { Outbox, Outcome, PendingMessage } from './outbox.ts'
 import { post } from './post.ts'
 
-/** Peers that are queried before a batch is sent. */
+/** Number of peers that are queried before a batch is sent. */
 const QUERIED_PEERS = 3
 
 /** Milliseconds for a preferred peer to observe the same event. */
 const HEAD_START = 5000
 
-/** Milliseconds of failures after which the other peers try too, because only this one may lack a route. */
+/** Milliseconds of failures after which the other peers try too, because only this peer may lack a route. */
 const FAILOVER_AFTER = 15 * MINUTE
 
-/** Milliseconds without a batch after one that made no progress, so that the load does not grow with the backlog. */
+/** Milliseconds to pause after a batch that made no progress, so that the load does not grow with the backlog. */
 const PAUSE = 5000
 
 export interface DispatcherComponents {
@@ -30,12 +30,14 @@ export interface DispatcherComponents {
   senders: Senders
 }
 
-/** Ranks peers like the owners of a CID. The first one is the preferred sender for the webhook. */
+/**
+ * Ranks peers like the candidates for the coordinator of a CID. The first peer is the preferred sender for the webhook.
+ */
 export function rankSenders(webhook: string, peers: readonly PeerId[]): PeerId[] {
   return byDistance(Buffer.from(webhook), peers)
 }
 
-/** Delivers the outbox of one webhook, except for messages that a preferred peer has too. */
+/** Delivers the outbox of one webhook, except for messages that a preferred peer also holds. */
 export class Dispatcher {
   readonly webhook: Webhook
   readonly outbox: Outbox
@@ -84,7 +86,7 @@ export class Dispatcher {
     this.#task.runNow()
   }
 
-  /** The states of messages for another peer. `pending` is a promise to deliver. */
+  /** Returns the states of messages to another peer. `pending` is a promise to deliver. */
   async lookUp(ids: readonly string[]): Promise<MessageState[]> {
     const canDeliver = this.#isRunning && !this.#isStuck && !isFailing(this.outbox.deliveries, FAILOVER_AFTER)
     return (await this.outbox.lookUp(ids)).map((state) => (state === 'pending' && !canDeliver ? 'unknown' : state))
@@ -111,7 +113,7 @@ export class Dispatcher {
     this.#isStuck = false
   }
 
-  /** Omits the peers that do not respond. */
+  /** Queries other peers for the states of a batch. Omits the peers that do not respond. */
   async #queryPeers(
     batch: readonly Due<PendingMessage>[],
     stopping: AbortSignal
@@ -131,7 +133,7 @@ export class Dispatcher {
     return responses.flatMap((response) => (response.status === 'fulfilled' ? [response.value] : []))
   }
 
-  /** Messages that a pause skips stay due. */
+  /** Sends a batch. Messages that a pause skips stay due. */
   async #send(batch: readonly Due<PendingMessage>[], signal: AbortSignal): Promise<void> {
     let consecutiveFailures = 0
     const send = async (entry: Due<PendingMessage>): Promise<void> => {
@@ -144,7 +146,7 @@ export class Dispatcher {
         const due = Date.now() + backoff(entry.item.failures + 1, RETRY, Math.random())
         if (!isExpired(entry.item)) return this.outbox.record({ ...entry, result: 'failed', due, error })
       }
-      // Expires only after a failure, so that a peer that was down for a day still delivers.
+      // A message expires only after a failure, so that a peer that was down for a day still delivers it.
       if (!isExpired(entry.item)) return
       this.#warn('dropped', 'dropping events that could not be delivered for a day')
       await this.outbox.record({ ...entry, result: 'expired' })

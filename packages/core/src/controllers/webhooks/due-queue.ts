@@ -8,7 +8,7 @@ export interface Due<T> {
   readonly removal: Write
 }
 
-/** JSON items in the datastore, sorted by due time. The caller commits the writes, atomically with its own. */
+/** JSON items in the datastore, sorted by due time. The caller commits the writes, atomically with its own writes. */
 export class DueQueue<T extends { readonly id: string }> {
   readonly #datastore: Pick<Datastore, 'entries'>
   readonly #prefix: string
@@ -26,7 +26,7 @@ export class DueQueue<T extends { readonly id: string }> {
     return { type: 'put', key: this.#prefix + timeDigits(due) + item.id, value: Buffer.from(JSON.stringify(item)) }
   }
 
-  /** Call it after new items were committed. */
+  /** Makes the next {@link due} read the datastore. Call it after new items were committed. */
   wake(): void {
     this.#earliest = 0
     this.#changes++
@@ -52,7 +52,10 @@ export class DueQueue<T extends { readonly id: string }> {
   }
 }
 
-/** The next time to poll for something that began at `since`. It adds at most a fifth to the wait, up to `maxDelay`. */
+/**
+ * Returns the next time to poll for something that began at `since`. The delay adds at most a fifth to the wait, up to
+ * `maxDelay`.
+ */
 export function nextPoll(since: number, maxDelay: number): number {
   const now = Date.now()
   return now + Math.min(Math.max((now - since) / 5, 500), maxDelay)

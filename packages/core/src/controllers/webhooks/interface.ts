@@ -46,7 +46,7 @@ export interface WebhookPeer {
 export interface Senders {
   /** The other peers that are connected. */
   connected(): PeerId[]
-  /** The peers with a valid ping, including this one, in the same order on all peers. */
+  /** The peers with a valid ping, including this peer, in the same order on all peers. */
   live(): PeerId[]
   remote(peer: PeerId): WebhookPeer
 }

@@ -15,7 +15,9 @@ export interface StateChange {
   readonly message: Message | undefined
 }
 
-/** The last published state of each alias or health check. Comparing with it finds the changes that a crash has hidden. */
+/**
+ * The last published state of each alias or health check. Comparing with it finds the changes that a crash has hidden.
+ */
 export class LastStates {
   readonly #components: LastStatesComponents
   readonly #prefix: string

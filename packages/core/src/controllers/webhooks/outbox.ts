@@ -10,18 +10,24 @@ import type { Due } from './due-queue.ts'
 import type { MessageState } from './interface.ts'
 import type { Message } from './message.ts'
 
-/** Receipts are grouped by day. They must outlive the events that a returning peer derives again, and their retries. */
+/**
+ * Number of days for which receipts are kept, grouped by day. Receipts must outlive the events that a returning peer
+ * derives again, and their retries.
+ */
 const RECEIPT_DAYS = 3
 
 const PRESENT = Uint8Array.of(1)
 
 export interface PendingMessage extends Message {
-  /** Unix milliseconds. */
+  /** Time at which the message was queued, in Unix milliseconds. */
   readonly queuedAt: number
   readonly failures: number
 }
 
-/** What happened to a message that was due. `settled`: by another peer. `deferred`: another peer is to send it. */
+/**
+ * The outcome of a message that was due. `settled` means that another peer has settled it, and `deferred` that another
+ * peer is to send it.
+ */
 export type Outcome = Due<PendingMessage> &
   (
     | { readonly result: 'delivered' | 'expired' | 'settled' }
@@ -29,7 +35,9 @@ export type Outcome = Due<PendingMessage> &
     | { readonly result: 'failed'; readonly due: number; readonly error: string }
   )
 
-/** The pending messages of one webhook on this peer, and receipts of the settled ones. Only counters are in memory. */
+/**
+ * The pending messages of one webhook on this peer, and receipts of the settled messages. Only counters are in memory.
+ */
 export class Outbox {
   readonly #datastore: Datastore
   readonly #prefix: string
@@ -82,7 +90,7 @@ export class Outbox {
     })
   }
 
-  /** Adds the messages that are neither pending nor settled. Drops those that do not fit. */
+  /** Adds the messages that are neither pending nor settled. Drops the messages that do not fit. */
   async add(messages: readonly Message[]): Promise<void> {
     const distinct = new Map(messages.map((message) => [message.id, message]))
     await this.#commit({ sync: true }, async (next) => {
@@ -106,7 +114,7 @@ export class Outbox {
     this.#queue.wake()
   }
 
-  /** Not synced to disk, because losing an outcome only repeats an attempt. */
+  /** Records an outcome without syncing it to disk, because losing an outcome only repeats an attempt. */
   record(outcome: Outcome): Promise<void> {
     return this.#outcomes.add(outcome)
   }
@@ -162,7 +170,11 @@ export class Outbox {
     return `${this.#prefix}pending/${id}`
   }
 
-  /** @param age - in days */
+  /**
+   * Returns the key prefix of the receipts of one day.
+   *
+   * @param age - in days
+   */
   #receipts(age: number): string {
     return `${this.#prefix}settled/${timeDigits((Math.floor(Date.now() / DAY) - age) * DAY)}/`
   }

@@ -26,7 +26,7 @@ const MAX_DAYS = 7
 
 const MAX_POLL_DELAY = 5 * MINUTE
 
-/** Tolerated between the peer that added a webhook and the peer that accepted a pin. */
+/** The clock skew that is tolerated between the peer that added a webhook and the peer that accepted a pin. */
 const CLOCK_SKEW = 5 * MINUTE
 
 interface WatchedPin {
@@ -35,9 +35,11 @@ interface WatchedPin {
   readonly isRequest?: boolean
   /** True if the request had failed permanently when it was queued. */
   readonly isRejected?: boolean
-  /** Unix seconds. A repair changes the timestamp of the pin, but must not change the ID of its event. */
+  /**
+   * Creation time in Unix seconds. A repair changes the timestamp of the pin, but must not change the ID of its event.
+   */
   readonly created: number
-  /** Unix milliseconds. */
+  /** Time at which the watch began, in Unix milliseconds. */
   readonly watchedAt: number
   readonly hasFailed?: boolean
 }
@@ -106,7 +108,10 @@ export class PinWatch implements Startable {
     await this.#task.stop()
   }
 
-  /** Watches the pins from that time on, also during the next start, before the records are open. Infinity: none. */
+  /**
+   * Watches the pins from that time on, also during the next start, before the records are open. Infinity watches no
+   * pins.
+   */
   async watchSince(since: number): Promise<void> {
     if (since === this.#since) return
     await this.#components.datastore.put(SINCE, Buffer.from(String(since)), { sync: true })
@@ -126,7 +131,10 @@ export class PinWatch implements Startable {
     })
   }
 
-  /** A request for content that is pinned already does not change the pinset, and neither does its failure. */
+  /**
+   * Watches a new or failed pin request. A request for content that is pinned already does not change the pinset, and
+   * neither does its failure.
+   */
   #watchRequest({ key, before, after }: PinChange): void {
     const { log, datastore } = this.#components
     const horizon = this.#horizon(true)
@@ -143,7 +151,10 @@ export class PinWatch implements Startable {
     )
   }
 
-  /** Older pins are history that a new or rebuilt peer merges, and cause no events. */
+  /**
+   * Returns the Unix milliseconds from which pins are watched. Older pins are history that a new or rebuilt peer
+   * merges, and cause no events.
+   */
   #horizon(isRequest = false): number {
     const { events } = this.#components
     const hasListeners = isRequest
@@ -194,7 +205,9 @@ export class PinWatch implements Startable {
     return { writes, result: await result(error) }
   }
 
-  /** Returns undefined if the pin or the request was removed, or if a later item of the queue represents the request. */
+  /**
+   * Returns undefined if the pin or the request was removed, or if a later item of the queue represents the request.
+   */
   async #read({ id, isRequest = false, isRejected, created }: WatchedPin): Promise<Subject | undefined> {
     const { state, records } = this.#components
     if (!isRequest) {
@@ -214,7 +227,9 @@ export class PinWatch implements Startable {
   }
 }
 
-/** The time in Unix seconds if a change pins content. Undefined for an unpin, an edit, a repair or a child pin. */
+/**
+ * Returns the time in Unix seconds if a change pins content. Undefined for an unpin, an edit, a repair or a child pin.
+ */
 function pinnedAt({ before, after }: PinChange): number | undefined {
   if (after === undefined) return undefined
   try {

@@ -16,7 +16,7 @@ export interface Attempt extends WebhookAttempt {
   readonly retryAfter?: number
 }
 
-/** Sends a message once. Follows no redirect, and returns nothing of the response body. Rejects only when aborted. */
+/** Sends a message once. Follows no redirect, and discards the response body. Rejects only when aborted. */
 export async function post(
   { url, secret }: Pick<Webhook, 'url' | 'secret'>,
   message: Message,

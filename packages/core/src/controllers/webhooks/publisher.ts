@@ -33,7 +33,7 @@ export interface PublisherComponents extends DispatcherComponents, Pick<PinWatch
 
 /** Runs a {@link Dispatcher} for each webhook in the records, and passes the events of this peer to them. */
 export class Publisher implements Startable {
-  /** Starts separately, before the consensus. */
+  /** The watch of new pins. It starts separately, before the consensus. */
   readonly pins: PinWatch
   readonly #components: PublisherComponents
   readonly #dispatchers = new Map<string, Dispatcher>()
@@ -68,7 +68,7 @@ export class Publisher implements Startable {
     events.on('alias:changed', (event) => this.#enqueue(() => this.#publishAliases([event], 0)))
   }
 
-  /** By the ID of their webhook. */
+  /** The dispatchers, keyed by webhook ID. */
   get dispatchers(): ReadonlyMap<string, Dispatcher> {
     return this.#dispatchers
   }
@@ -101,7 +101,7 @@ export class Publisher implements Startable {
   /**
    * Receives each round of the periodic health checks.
    *
-   * @param isShared - true for a check that all peers evaluate alike, so that only one reports it
+   * @param isShared - true for a check that all peers evaluate alike, so that only one peer reports it
    */
   onChecks(checks: readonly HealthCheck[], isShared: (name: string) => boolean): void {
     const { peerId: peer, senders } = this.#components
@@ -151,10 +151,11 @@ export class Publisher implements Startable {
     if (this.#phase === 'sending') for (const dispatcher of this.#dispatchers.values()) dispatcher.start()
   }
 
-  /** Reads one key of each outbox. */
+  /** Deletes the outboxes of removed webhooks. Reads only one key of each outbox. */
   async #deleteUnusedOutboxes(): Promise<void> {
     const { datastore } = this.#components
-    for (let gt = OUTBOXES; ;) {
+    let gt = OUTBOXES
+    for (;;) {
       const [key] = (await Array.fromAsync(datastore.keys({ prefix: OUTBOXES, gt, limit: 1 }))).flat()
       if (key === undefined) return
       const [id = ''] = key.slice(OUTBOXES.length).split('/')
@@ -163,7 +164,9 @@ export class Publisher implements Startable {
     }
   }
 
-  /** @param since - Unix milliseconds. The first version that this peer sees of an alias is no event if it is older. */
+  /**
+   * @param since - Unix milliseconds. The first version that this peer sees of an alias causes no event if it is older.
+   */
   async #publishAliases(events: readonly AliasEvent[], since: number): Promise<void> {
     if (this.#since('alias:changed') === Infinity) return
     await this.#aliases.commit(

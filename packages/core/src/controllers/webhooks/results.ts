@@ -29,7 +29,10 @@ export function pinResult(
   return { type, event, message: createMessage(type, [pinKey(cid), created], data) }
 }
 
-/** The event has no field of the shared pin, because its owner receives it. */
+/**
+ * Builds the result of a pin request. The event includes no field of the shared pin, because the owner of the request
+ * receives it.
+ */
 export function requestResult(request: PinRequest, pin: Pin | undefined, error: string): Result {
   const { id, owner, cid, name, metadata, created, failure } = request
   const result = { type: typeOf(error), event: { cid, name, metadata, created: created.truncate(), error }, owner }

@@ -73,7 +73,7 @@ export class Webhooks implements Omit<ClusterWebhooks, 'add'>, WebhookPeer {
 
   async remove(webhook: string): Promise<void> {
     const { records } = this.#components
-    // That of a newer version is not listed here.
+    // A webhook that a newer version has written is not listed here, so its ID is looked up in the records.
     const id = (await records.has(WEBHOOKS, webhook)) ? webhook : this.#get(webhook).webhook.id
     await records.change([WEBHOOKS.delete(id)])
     await this.publisher.refresh()

@@ -32,7 +32,7 @@ export class CallTimeout {
       const onTimer = (): void => {
         if (!this.#isPaused) this.abort(createError())
       }
-      // Not needed to keep the process alive: the connection does that.
+      // The timer does not need to keep the process alive, because the connection does.
       this.#timer = setTimeout(onTimer, Math.min(milliseconds, MAX_DELAY)).unref()
     }
   }

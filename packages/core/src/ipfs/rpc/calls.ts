@@ -49,7 +49,7 @@ export const CALL_LIMITS = {
   'routing/put': SHORT,
   'swarm/connect': SHORT,
   'swarm/peers': SHORT,
-  // Only the embedded node has the following commands.
+  // Only the embedded node supports the following commands.
   'cluster/accepted-losses': SHORT,
   'cluster/compare': STREAMED,
   'cluster/ipns-get': SHORT,

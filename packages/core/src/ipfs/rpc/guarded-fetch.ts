@@ -26,7 +26,7 @@ interface Message {
   trailers: Buffer[]
 }
 
-/** Tells the request of one call from those of concurrent calls. */
+/** Distinguishes the request of one call from the requests of concurrent calls. */
 const currentCall = new AsyncLocalStorage<object>()
 
 /** Thrown if `fetch` refuses to send a request, as it does for the ports of some other protocols. */
@@ -63,7 +63,7 @@ export async function guardFetch<T>(
   let trailers: Trailers = {}
   const errorBody: Buffer[] = []
   const statusError = (): Error => responseError(path, status, Buffer.concat(errorBody))
-  // Deferred, because undici is in the middle of handling the response.
+  // The abort is deferred, because undici is in the middle of handling the response.
   const abort = (reason: Error): void => queueMicrotask(() => timeout.abort(reason))
   const observers: Record<string, (message: Message) => void> = {
     headers: ({ response }) => {

@@ -24,7 +24,7 @@ const CONNECT_TIMEOUT = 10_000
 /** Trailer with the error of a command that failed after the response had begun. */
 const STREAM_ERROR = 'x-stream-error'
 
-/** Responses that are read as a whole are blocks, configurations and lists of connected peers. */
+/** Size limits for the responses that are read as a whole: blocks, configurations and lists of connected peers. */
 export const RESPONSE_LIMITS: ResponseLimits = { success: 32 << 20, error: 64 << 10 }
 
 export interface CallOptions extends AbortOptions {
@@ -47,9 +47,9 @@ export interface KuboRpcInit {
   /** `auth_secret`. @default none */
   authSecret?: string
   timeouts: Timeouts
-  /** Milliseconds. @default {@link READER_TIMEOUT} */
+  /** Milliseconds for which a reader can pause a response that blocks pins. @default {@link READER_TIMEOUT} */
   readerTimeout?: number
-  /** Absent: calls are not traced. */
+  /** If absent, calls are not traced. */
   tracer?: Tracer | undefined
 }
 
@@ -113,7 +113,7 @@ export class KuboRpc {
   }
 
   /**
-   * Returns status and body of any response, also of an error.
+   * Returns the status and the body of any response, including an error response.
    *
    * @param onData - receives the body of a response with status 200 in place of the caller. Its errors end the call
    */

@@ -5,9 +5,9 @@ export type Trailers = Readonly<Record<string, string | string[] | undefined>>
 
 /** Largest response bodies in bytes. */
 export interface ResponseLimits {
-  /** With status 200. A larger body ends the call. */
+  /** The limit for status 200. A larger body ends the call. */
   success: number
-  /** With any other status. The rest of the body is ignored. */
+  /** The limit for any other status. The rest of the body is ignored. */
   error: number
 }
 
@@ -44,7 +44,7 @@ export class ResponseCollector implements Dispatcher.DispatchHandler {
     this.response = this.#settle.promise
   }
 
-  /** Ends the call, also while it waits for a connection. */
+  /** Ends the call, even while it waits for a connection. */
   cancel(reason: Error): void {
     this.#cancelled = reason
     this.#settle.reject(reason)

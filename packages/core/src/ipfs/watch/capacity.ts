@@ -9,7 +9,7 @@ import { isOutOfSpace, KuboError } from '../kubo-error.ts'
 import { isPinnedAs } from '../pin-status.ts'
 import { overrideConnector } from './override.ts'
 
-/** Milliseconds for which the size of the repository is not requested again while pins and adds run. */
+/** Milliseconds for which the size of the repository is cached while pins and adds run. */
 const STAT_TTL = 200
 
 /** Bytes of an add between two checks of the limit. */
@@ -18,7 +18,10 @@ const CHECK_BYTES = 4 << 20
 /** Bytes that a probe writes: the largest usual block. */
 const PROBE_SIZE = 1 << 20
 
-/** Minimum milliseconds between two probes that failed writes trigger. A later suspicion waits for the periodic probe. */
+/**
+ * Minimum milliseconds between two probes that failed writes trigger. A failure within that time waits for the periodic
+ * probe.
+ */
 const PROBE_GAP = 1000
 
 /** Kubo's error for a pin whose fetched blocks it could not store. It does not name the cause. */
@@ -60,7 +63,10 @@ export interface CapacityInit {
  * triggers a probe, because errors can quote content.
  */
 export class Capacity implements Startable {
-  /** The connector with the limit: it reports no more space than is left, and starts no pin or add without any. */
+  /**
+   * The connector with the storage limit applied. It reports no more space than the limit leaves, and refuses pins and
+   * adds when the node is full.
+   */
   readonly ipfs: IpfsConnector
   /** True if writes fail beyond the reported capacity. Kubo does not enforce its `Datastore.StorageMax`. */
   readonly isLimited: boolean
@@ -114,7 +120,7 @@ export class Capacity implements Startable {
     await this.#task.stop()
   }
 
-  /** Why the IPFS node cannot store further content; undefined if it can. */
+  /** The reason why the IPFS node cannot store further content; undefined if it can. */
   get fullReason(): string | undefined {
     if (this.#limit === undefined || this.withoutTrash(this.#repoSize) < this.#limit) return this.#writeError
     return `the storage limit is reached: ${readableSize(Number(this.#repoSize))} of ${readableSize(Number(this.#limit))} are used (limits.storage)`
@@ -139,7 +145,7 @@ export class Capacity implements Startable {
   async #check(): Promise<ClusterError | undefined> {
     if (this.#limit !== undefined) {
       const now = performance.now()
-      // The call that follows reports a node that is down.
+      // Errors are ignored here, because the call that follows reports a node that is down.
       if (now - (this.#stat?.at ?? -Infinity) > STAT_TTL)
         this.#stat = { at: now, done: this.#repoStat().catch(() => {}) }
       await this.#stat?.done
@@ -243,11 +249,11 @@ export class Capacity implements Startable {
 
 function mayBeFull(err: unknown): boolean {
   if (err instanceof KuboError && err.kuboMessage.endsWith(FETCH_FAILED)) return true
-  // The blocks of an add come from elsewhere, and so may its error.
+  // The blocks of an add come from another source, which can also be the origin of the error.
   return err instanceof ClusterError && err.code === 'ERR_IPFS' && isOutOfSpace(err.message)
 }
 
-/** A block that no node has, and that no client has chosen. */
+/** Returns a random block, which no node stores and no client has chosen. */
 export function testBlock(bytes: number): Block {
   return rawBlock(randomBytes(bytes))
 }
@@ -255,7 +261,7 @@ export function testBlock(bytes: number): Block {
 /**
  * Interprets the write of a {@link testBlock}.
  *
- * @returns the reason if it has failed for lack of space
+ * @returns the reason if the write has failed for lack of space
  * @throws any other error of the write
  */
 export async function whyFull(write: Promise<void>): Promise<string | undefined> {

@@ -1,5 +1,5 @@
 /**
- * Runs the garbage collections of this peer, and makes them visible.
+ * Runs the garbage collections of this peer, and reports their state.
  *
  * Kubo starts a collection only after its running pins and uploads have ended, and blocks all new ones until then. That wait
  * cannot be canceled, so one long download would stall the node even after the client has left. A collection therefore
@@ -21,12 +21,15 @@ export interface CollectionsComponents {
 }
 
 interface Collection {
-  /** On the clock of `performance.now`. */
+  /** The time of the request, from `performance.now`. */
   readonly requestedAt: number
   isWaiting: boolean
 }
 
-/** How often a collection waits for the calls that have started meanwhile. On a busy node, there always are some. */
+/**
+ * The maximum number of times that a collection waits for the calls that have started meanwhile. A busy node always has
+ * such calls.
+ */
 const MAX_WAITS = 5
 
 const WAITING = 'waiting for running pins and uploads'
@@ -39,7 +42,7 @@ export class Collections {
     reason: this.#active.size > 0 && !this.isRunning ? WAITING : ''
   }))
 
-  /** Time at which a client has left a collection that the node had received. */
+  /** The time at which a client last abandoned a collection that the node had already received. */
   #abandonedAt = -Infinity
 
   constructor(components: CollectionsComponents) {

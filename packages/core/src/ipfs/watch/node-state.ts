@@ -1,31 +1,31 @@
-/** The one rule for the state of an IPFS node, without I/O. Health checks, allocation and repair all read its result. */
+/** Derives the state of an IPFS node, without I/O. Health checks, allocation and repair all read this one result. */
 
 /**
  * Whether the replicas on a node can be counted:
  *
- * - `up`: they can;
+ * - `up`: the replicas can be counted;
  * - `busy`: a long listing delays other calls;
- * - `unreadable`: its bucket fails;
- * - `unresponsive`: it fails, or does not respond in time;
- * - `down`: it cannot be reached.
+ * - `unreadable`: the node's bucket fails;
+ * - `unresponsive`: the node fails, or does not respond in time;
+ * - `down`: the node cannot be reached.
  *
- * Only the last two lead to a repair of its replicas.
+ * Only `unresponsive` and `down` lead to a repair of the node's replicas.
  */
 export type NodeAvailability = 'up' | 'busy' | 'unreadable' | 'unresponsive' | 'down'
 
 /**
  * Whether a node can take new pins:
  *
- * - `ok`: it can, unless it is full;
+ * - `ok`: the node takes pins, unless it is full;
  * - `collecting`: a garbage collection of this peer delays pins, so other peers are preferred;
- * - `failing`: it cannot list or change pins, and gets no new ones.
+ * - `failing`: the node cannot list or change pins, and gets no new ones.
  */
 export type NodePinning = 'ok' | 'collecting' | 'failing'
 
 export interface NodeState {
   readonly node: NodeAvailability
   readonly pinning: NodePinning
-  /** The error that `pinning` is based on; empty if it is `ok`. */
+  /** The error that `pinning` is based on; empty if `pinning` is `ok`. */
   readonly reason: string
 }
 
@@ -33,20 +33,23 @@ export interface NodeState {
 export interface NodeFailure {
   readonly reason: string
   readonly isUnreachable: boolean
-  /** False at first, because a restart of the node or one slow response must not make a small cluster refuse pins. */
+  /**
+   * True once the failure has persisted. A restart of the node or one slow response must not make a small cluster
+   * refuse pins.
+   */
   readonly isLasting: boolean
 }
 
-/** What a peer has observed of its node. */
+/** A peer's observations of its node. */
 export interface NodeEvidence {
-  /** Set if the last read of its size and of some pins has failed. */
+  /** Set if the last read of the node's size and of some pins has failed. */
   readonly readFailure: NodeFailure | undefined
-  /** Set if the last probe of its pin commands has failed. */
+  /** Set if the last probe of the node's pin commands has failed. */
   readonly probeFailure: NodeFailure | undefined
   /** True while a listing of all pins makes progress. Kubo blocks other pin commands meanwhile. */
   readonly isListing: boolean
   readonly isCollecting: boolean
-  /** True if it is full, or if its bucket has a fault. Both have their own checks and remedies. */
+  /** True if the node is full, or if its bucket has a fault. Both conditions have their own checks and remedies. */
   readonly lacksStorage: boolean
   readonly isUnreadable: boolean
 }

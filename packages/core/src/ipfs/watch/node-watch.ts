@@ -1,7 +1,7 @@
 /**
- * Collects the evidence for the state of the IPFS node (`node-state.ts`). It has three sources: the reads for the holdings of
- * this peer, a periodic probe, and the calls that pass through its connector. A stalled pin alone is no evidence, because
- * its content may be unavailable. It only makes the next probe thorough.
+ * Collects the evidence for the state of the IPFS node (`node-state.ts`). There are three sources: the reads for the
+ * holdings of this peer, a periodic probe, and the calls that pass through its connector. A stalled pin alone is no
+ * evidence, because its content may be unavailable. It only makes the next probe thorough.
  */
 import { ClusterError, plainReason } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
@@ -37,20 +37,20 @@ export interface NodeWatchInit {
 /** A running call that changes the node. Times are on the clock of `performance.now`. */
 interface Change {
   readonly kind: 'pin' | 'unpin' | 'upload'
-  /** Time of the last block, at first that of the start. */
+  /** The time of the last block, or of the start until a block arrives. */
   progressAt: number
-  /** True if Kubo delays a garbage collection for it. It does not while it searches for the root of a pin. */
+  /** True if Kubo delays a garbage collection for this call. Kubo does not while it searches for the root of a pin. */
   blocksCollection: boolean
   /** Resolves when the call has ended, whatever its result. */
   readonly ended: Promise<void>
-  /** An unpin is never aborted. */
+  /** Aborts a pin or an upload. An unpin is never aborted. */
   readonly abort: AbortController
 }
 
 /** The last of a series of failures. */
 interface Failure {
   readonly error: unknown
-  /** Time of the first one. */
+  /** The time of the first failure in the series. */
   readonly since: number
 }
 
@@ -71,7 +71,7 @@ export class NodeWatch implements Startable {
   #hangsOnListing = false
   /** True if a change has failed since the last probe. */
   #hasFailedChange = false
-  /** Time at which the node last completed a pin that it did not have. */
+  /** The time at which the node last completed a new pin. */
   #pinnedAt = -Infinity
   /** Time of the last batch of a listing that has run for longer than the interval of the probe. */
   #listedAt = -Infinity
@@ -143,7 +143,7 @@ export class NodeWatch implements Startable {
       this.#readFailure = undefined
       return result
     } catch (error) {
-      // A failure counts only from the end of a listing that can have caused it.
+      // A failure counts only from the end of a listing that may have caused it.
       const isExcused = this.#isListing && !isNodeUnreachable(error)
       const earlier = isExcused ? undefined : this.#readFailure
       this.#readFailure = { error, since: earlier?.since ?? performance.now() }
@@ -224,7 +224,7 @@ export class NodeWatch implements Startable {
       if (kind === 'pin' && progressAt < since) abort.abort(error)
   }
 
-  /** The node gets the time of a whole probe to show that it has recovered. */
+  /** After a collection, clears the probe failure, so that the node gets a whole probe timeout to recover. */
   #onCollected(): void {
     if (this.#reported !== 'collecting') return
     this.#probeFailure = undefined
@@ -243,7 +243,7 @@ export class NodeWatch implements Startable {
     this.#components.onChange(pinning)
   }
 
-  /** An upload to several peers continues without this one, instead of waiting for it. */
+  /** Aborts the running uploads, so that an upload to several peers continues without this one instead of waiting. */
   #abortUploads(reason: string): void {
     const error = new ClusterError('ERR_IPFS', `the IPFS node cannot change pins: ${reason}`)
     for (const { kind, abort } of this.#changes) if (kind === 'upload') abort.abort(error)
@@ -267,7 +267,10 @@ export class NodeWatch implements Startable {
     })
   }
 
-  /** The usual explanation of a timeout is that no provider has the content. */
+  /**
+   * Blames a timeout on the node if the node is faulty. The usual message would suggest that no provider stores the
+   * content.
+   */
   #explainTimeout(error: unknown): unknown {
     const { pinning, reason } = this.state
     if (pinning === 'ok' || !(error instanceof ClusterError) || error.code !== 'ERR_IPFS_TIMEOUT') return error
@@ -317,7 +320,10 @@ export class NodeWatch implements Startable {
     return call()
   }
 
-  /** Otherwise, a status of the whole cluster would wait for `ipfs_request_timeout`. */
+  /**
+   * Fails at once while the node hangs on listings. Otherwise, a status of the whole cluster would wait for
+   * `ipfs_request_timeout`.
+   */
   #checkListing(): void {
     if (this.#hangsOnListing) throw new ClusterError('ERR_IPFS_TIMEOUT', 'the IPFS node hangs when it lists pins')
   }

@@ -23,11 +23,11 @@ export interface ConnectionsComponents {
   logger: ComponentLogger
   metrics?: Metrics | undefined
   peerId: PeerId
-  /** True for peers that are exempt from the limits for untrusted ones. */
+  /** True for peers that are exempt from the limits for untrusted peers. */
   isTrusted: (peer: PeerId) => boolean
-  /** Number of pins in the pinset of this peer, which bounds the listings of untrusted ones. */
+  /** Number of pins in the pinset of this peer, which bounds the listings of untrusted peers. */
   pinCount: () => Promise<number>
-  /** Absent: calls do not tell other peers which trace they belong to. */
+  /** If absent, calls do not propagate their trace context to other peers. */
   tracer?: Tracer | undefined
 }
 

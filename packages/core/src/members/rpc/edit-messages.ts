@@ -3,19 +3,19 @@ import type { ErrorCode, PeerId } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { msgpack } from '../../state/codec/index.ts'
 
-/** An admitted edit on its way to the peer that owns its alias. */
+/** An admitted edit on its way to the coordinator of its alias. */
 export interface ForwardedEdit {
-  /** The full name. */
+  /** The full name of the alias. */
   readonly alias: string
   /** `replace` for a tree that the client has edited. */
   readonly action: 'put' | 'move' | 'remove' | 'replace'
-  /** Empty for `replace`. */
+  /** The path to edit. Empty for `replace`. */
   readonly path: string
-  /** The settings. `target` is the CID to put or to replace the tree with, or the path to move. */
+  /** The settings of the new version. `target` is the CID to put or to replace the tree with, or the path to move. */
   readonly version: NewAliasVersion
-  /** The peers that have the new content. */
+  /** The peers that store the new content. */
   readonly allocations: PeerId[]
-  /** Empty for an operator. */
+  /** The user who made the edit. Empty for an operator. */
   readonly author: string
 }
 
@@ -50,7 +50,7 @@ const versionJson: msgpack.MsgpackCodec<NewAliasVersion> = {
   read: (reader) => NewAliasVersion.fromJSON(parseJSON(text.read(reader)))
 }
 
-/** An error of a newer version still has its message. */
+/** Decodes an unknown code as `ERR_RPC_REMOTE`, so that an error of a newer version keeps its message. */
 const errorCode: msgpack.MsgpackCodec<ErrorCode> = {
   ...oneOf(Object.keys(ERRORS) as ErrorCode[]),
   read(reader) {

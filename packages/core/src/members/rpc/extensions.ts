@@ -14,13 +14,13 @@ import type { Comparison, DagSizes, Transfer, TransferState, Versions } from '..
 /** IPFS nodes exchange blocks of up to 2 MiB. */
 const MAX_BLOCK_REPLY = 4 * 1024 * 1024
 
-/** Enough for `MAX_LISTED_HOLDINGS` keys of unusually long CIDs. */
+/** Maximum bytes of a holdings reply: enough for `MAX_LISTED_HOLDINGS` keys of unusually long CIDs. */
 const MAX_HOLDINGS_REPLY = 4 * 1024 * 1024
 
-/** Enough for 1,000 entries of 2,000 characters. */
+/** Maximum bytes of a log reply: enough for 1,000 entries of 2,000 characters. */
 const MAX_LOGS_REPLY = 8 * 1024 * 1024
 
-/** Enough for the largest facts, with a configuration and addresses. */
+/** Maximum bytes of a facts reply: enough for the largest facts, with a configuration and addresses. */
 const MAX_FACTS_REPLY = 8 * 1024 * 1024
 
 const logLineMsgpack: msgpack.MsgpackCodec<LogLine> = msgpack.struct<LogLine>({
@@ -58,12 +58,12 @@ const comparisonMsgpack: msgpack.MsgpackCodec<Comparison> = msgpack.struct<Compa
   isComplete: msgpack.field('c', msgpack.boolean)
 })
 
-/** RPC methods that only peers of this implementation have. They have a protocol of their own. */
+/** RPC methods that only peers of this implementation support. They use a protocol of their own. */
 export const EXTENSIONS = {
   Cluster: defineService('Cluster', {
     Report: unary(msgpack.empty, peerReportMsgpack, 'trusted'),
     Sync: unary(syncMsgpack, syncMsgpack, 'trusted'),
-    /** Both carry `ClusterFacts` as JSON. The argument of the first is the epoch of the caller. */
+    /** `Facts` and `AddFacts` carry `ClusterFacts` as JSON. The argument of `Facts` is the epoch of the caller. */
     Facts: unary(msgpack.int, msgpack.text, 'open', { maxReplyBytes: MAX_FACTS_REPLY }),
     AddFacts: unary(msgpack.text, msgpack.empty, 'trusted'),
     /** The argument is the code of an invitation. */
@@ -74,7 +74,7 @@ export const EXTENSIONS = {
     Logs: unary(msgpack.empty, msgpack.list(logLineMsgpack), 'trusted', { maxReplyBytes: MAX_LOGS_REPLY })
   }),
   IPFSConnector: defineService('IPFSConnector', {
-    /** There is one argument. The blocks stay protected until the caller closes its direction. */
+    /** The caller sends one argument. The blocks stay protected until the caller closes its direction. */
     Receive: streaming(transferMsgpack, transferStateMsgpack, 'trusted'),
     /** The next five are the methods of `StoredBlocks`. */
     Has: unary(msgpack.list(msgpack.cid), msgpack.list(msgpack.boolean), 'trusted'),

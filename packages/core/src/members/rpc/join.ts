@@ -12,8 +12,8 @@ export interface JoinComponents {
   network: Pick<Network, 'connect'>
   rpc: RpcClient
   /**
-   * Called for each peer that was joined. It counts as a member before its first ping, and needs the metrics of this
-   * peer.
+   * Called for each peer that was joined. That peer counts as a member before its first ping, and needs the metrics of
+   * this peer.
    */
   onJoined: (peer: PeerId) => void
 }
@@ -21,16 +21,16 @@ export interface JoinComponents {
 /** Milliseconds between two checks whether this peer has become a member. */
 const CHECK_INTERVAL = 50
 
-/** Milliseconds for a peer to add this one. Raft replicates its log first, which continues if the call is repeated. */
+/** Milliseconds for a peer to add this peer. Raft replicates its log first, which continues if the call is repeated. */
 const ADD_TIMEOUT = 120_000
 
 /** Milliseconds for a peer to send its ID. */
 const ID_TIMEOUT = 30_000
 
-/** Addresses of members that are dialled; the others are found later. */
+/** Maximum number of member addresses that are dialled. The other members are found later. */
 const MAX_DIALLED = 400
 
-/** Makes an attempt to become a member every 5 seconds. */
+/** Number of checks between two attempts to become a member: one attempt every 5 seconds. */
 const CHECKS_PER_ATTEMPT = 100
 
 /**
@@ -55,7 +55,7 @@ export async function joinThroughAll(
 
 /**
  * Joins the cluster of another peer: connects, announces this peer, and connects to the members that the other peer
- * knows. Failures are only logged, since the other peer may be offline.
+ * lists. Failures are only logged, since the other peer may be offline.
  */
 export async function joinCluster(
   components: JoinComponents,

@@ -4,13 +4,13 @@ import { isPinKey, msgpack, pinKeyToCid } from '../../state/codec/index.ts'
 import type { MemberEntry, StatusSource } from '../../tracker/index.ts'
 import { detailedEntry, infoOf, settledStatuses } from '../../tracker/index.ts'
 
-// Peers of this implementation list their pins in messages of many: a settled pin is its key, its time and one byte, a
-// fraction of what the call of the Go release sends (docs/dev/decisions/0031-compact-status-messages.md).
+// Peers of this implementation list many pins in one message. A settled pin takes its key, its time and one byte, a
+// fraction of the bytes that the Go release sends (docs/dev/decisions/0031-compact-status-messages.md).
 
 /** Pins to list, sorted by key. */
 export interface ListingQuery {
   filter: StatusFilter
-  /** Keys of the pins in the pinset; empty: all. */
+  /** Keys of the pins in the pinset. An empty list selects all pins. */
   keys: readonly string[]
   /** Set if the caller lacks the pins. */
   withPins: boolean
@@ -59,7 +59,7 @@ const KEY = /^[A-Z2-7]+$/
 /**
  * Encodes a listing.
  *
- * @param withPins - true: sends every pin with all details, for a receiver that lacks them
+ * @param withPins - if true, sends every pin with all details, for a receiver that lacks them
  */
 export async function* encodeListing(
   batches: AsyncIterable<readonly MemberEntry[]>,
@@ -99,7 +99,7 @@ function isSame(a: Header, b: Header): boolean {
   return a.peername === b.peername && a.ipfsPeerId === b.ipfsPeerId && addresses(a) === addresses(b)
 }
 
-/** Unreadable pins are left out: the receiver has the same pinset, and reports them itself. */
+/** Encodes a batch. Unreadable pins are omitted: the receiver stores the same pinset, and reports them itself. */
 function encodePins(pins: readonly MemberEntry[], withPins: boolean): Pins {
   const keys: string[] = []
   const times: number[] = []
@@ -116,7 +116,7 @@ function encodePins(pins: readonly MemberEntry[], withPins: boolean): Pins {
     statuses.push(STATUSES.indexOf(status.status))
   }
   return {
-    // A column at a time: V8 joins and splits them faster than a loop reads and writes rows.
+    // The fields are sent as columns, because V8 joins and splits columns faster than a loop reads and writes rows.
     keys: keys.join(),
     times: new Uint8Array(new Float64Array(times).buffer),
     statuses: Uint8Array.from(statuses),
@@ -124,7 +124,7 @@ function encodePins(pins: readonly MemberEntry[], withPins: boolean): Pins {
   }
 }
 
-/** @returns nothing for a pin that cannot be decoded */
+/** Encodes a pin with its details. Returns an empty list for a pin that cannot be decoded. */
 function tryEncodePin(entry: MemberEntry): Uint8Array[] {
   try {
     const value = msgpack.encodeMsgpack(msgpack.pinInfoMsgpack, infoOf(entry))

@@ -8,7 +8,7 @@ import type { Network } from '../../network/index.ts'
 import { SERVICES } from '../../network/rpc/services.ts'
 import { MEMBER_TIMEOUT } from '../defaults.ts'
 
-/** Start of every version of the protocol. */
+/** The prefix of every version of the extension protocol. */
 const ANY_EXTENSIONS = EXTENSION_PROTOCOL.replace(/[^/]+$/, '')
 
 interface Components {
@@ -17,12 +17,13 @@ interface Components {
 }
 
 /**
- * Selects the protocol for a call. A stored role could be outdated, and the replies of the Go protocol say less.
+ * Selects the protocol for a call. A stored role could be outdated, and the replies of the Go protocol carry less
+ * information.
  *
- * A starting peer serves RPC before identify has announced that, so a missing announcement is no evidence, and the peer
- * is asked instead. It serves the extensions before and after the RPC of the Go release.
+ * A starting peer serves RPC before identify has announced that, so a missing announcement is not evidence, and the
+ * peer is asked instead. A peer serves the extensions before and after the RPC of the Go release.
  *
- * @throws ClusterError if it has to be asked, and does not serve RPC
+ * @throws ClusterError if the peer has to be asked, and does not serve RPC
  */
 export async function offersExtensions(
   { network, rpc }: Components,

@@ -14,16 +14,16 @@ import { decodeListing } from './listing-messages.ts'
 
 type Batches = AsyncIterable<readonly MemberEntry[]>
 
-/** Status requests in parallel to a peer that cannot list some pins only. */
+/** Number of parallel status requests to a peer that cannot list selected pins. */
 const STATUS_CONCURRENCY = 32
 
-/** Operations that are sorted here for a peer that lists them in no order. */
+/** Maximum number of operations that are sorted here for a peer that lists them in no order. */
 const MAX_SORTED_HERE = 10_000
 
 export interface RemoteListingComponents {
   peer: PeerId
   rpc: RpcClient
-  /** Client for the methods that Go peers do not have. Absent for a Go peer. */
+  /** Client for the methods that Go peers do not support. Absent for a Go peer. */
   extensions?: RpcClient | undefined
 }
 
@@ -73,8 +73,9 @@ async function* listOneByOne(
 }
 
 /**
- * Go peers list operations in no order. A few are sorted here. A peer with many is asked for its pinset, which is sorted,
- * but lacks unpins of CIDs that are not in it any more.
+ * Lists the pins of a Go peer in key order. Go peers list operations in no order, so a few operations are sorted here.
+ * A peer with many operations is asked for its pinset, which is sorted, but lacks unpins of CIDs that are not in it any
+ * more.
  *
  * @param list - lists the pins that match a filter
  */

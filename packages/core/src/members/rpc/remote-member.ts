@@ -24,11 +24,11 @@ const { Cluster, PinTracker, IPFSConnector } = SERVICES
 /** Statuses of pins that do not protect their blocks. Kubo finishes a running pin before it collects garbage. */
 const UNPROTECTED = parseStatusFilter('unexpectedly_unpinned,pin_queued,pin_error')
 
-/** RPC methods that Go peers do not have. */
+/** RPC methods that Go peers do not support. */
 export interface Extensions {
   readonly rpc: RpcClient
   /**
-   * True if a peer supports them, and false for a Go peer.
+   * True if a peer supports the extensions, and false for a Go peer.
    *
    * @throws ClusterError if that is unknown, and the peer cannot be asked
    */
@@ -37,7 +37,7 @@ export interface Extensions {
 
 /**
  * Another member, called over RPC. As in the Go release, its ID and the status of one CID have a timeout of 15 seconds,
- * and requests for all of its pins have none. But all of these end soon if the member hangs, see
+ * and requests for all of its pins have no timeout. But all calls end soon if the member hangs, see
  * {@link DeadPeerDetection}. Replies are attributed to the peer of the connection, whichever peer they name.
  */
 export class RemoteMember implements Member {
@@ -57,7 +57,7 @@ export class RemoteMember implements Member {
   readonly #suspects: Set<PeerId>
 
   /**
-   * @param extensions - absent: only methods of the Go release are called
+   * @param extensions - if absent, only methods of the Go release are called
    * @param suspects - members that did not respond lately, shared by all calls
    */
   constructor(rpc: RpcClient, peer: PeerId, extensions?: Extensions, suspects: Set<PeerId> = new Set()) {
@@ -190,12 +190,8 @@ export class RemoteMember implements Member {
       await released.promise
     }
     try {
-      for await (const state of extensions?.stream(
-        this.#peer,
-        EXTENSIONS.IPFSConnector.Receive,
-        untilReleased(),
-        options
-      ) ?? []) {
+      const states = extensions?.stream(this.#peer, EXTENSIONS.IPFSConnector.Receive, untilReleased(), options) ?? []
+      for await (const state of states) {
         yield state
         if (state.stored !== undefined) released.resolve()
       }
@@ -205,9 +201,9 @@ export class RemoteMember implements Member {
   }
 
   /**
-   * A Go peer collects without a check, and does not report which blocks it stores.
+   * Collects garbage on a Go peer, which makes no check itself, and does not report which blocks it stores.
    *
-   * @throws ClusterError `ERR_BUSY` if its IPFS node lacks a pin, whose blocks may be the last ones
+   * @throws ClusterError `ERR_BUSY` if the peer's IPFS node lacks a pin, whose blocks may be the last replica
    */
   async #collectOnGoPeer(options: AbortOptions): Promise<RepoGc> {
     for await (const { cid, status } of this.statusAll(UNPROTECTED, options)) {
@@ -220,12 +216,16 @@ export class RemoteMember implements Member {
     return this.#rpc.call(this.#peer, Cluster.RepoGCLocal, {}, options)
   }
 
-  /** The client for the methods that Go peers lack; undefined unless the member has them. */
+  /** The client for the methods that Go peers lack; undefined unless the member supports them. */
   async #extensionRpc(options: AbortOptions): Promise<RpcClient | undefined> {
     return (await this.#extensions?.offeredBy(this.#peer, options)) === true ? this.#extensions?.rpc : undefined
   }
 
-  /** @throws ClusterError `ERR_BAD_ENCODING` if the status is that of another CID */
+  /**
+   * Attributes a status to this member.
+   *
+   * @throws ClusterError `ERR_BAD_ENCODING` if the status belongs to another CID
+   */
   #statusOf(cid: CID, info: PinInfo): PinInfo {
     if (!info.cid.equals(cid))
       throw new ClusterError('ERR_BAD_ENCODING', 'the peer returned the status of a different CID')
@@ -254,7 +254,7 @@ export class RemoteMember implements Member {
     return (await this.#requireExtensions(options)).call(this.#peer, method, argument, options)
   }
 
-  /** For a call that reads a whole DAG. It can take hours, so a short stall must not end it. */
+  /** Calls a method that reads a whole DAG. Such a call can take hours, so a short stall must not end it. */
   async #callWithoutTimeout<A, R>(method: UnaryMethod<A, R>, argument: A, options?: AbortOptions): Promise<R> {
     const tolerance = { pingTimeout: 2 * MEMBER_TIMEOUT, suspects: new Set<PeerId>() }
     using detection = new DeadPeerDetection({ ...this.#detection(options), ...tolerance })

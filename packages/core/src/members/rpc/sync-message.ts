@@ -4,13 +4,13 @@ import type { CID } from 'multiformats/cid'
 
 /** The state of a peer, as two removal gates exchange it. */
 export interface SyncMessage {
-  /** Unix milliseconds. */
+  /** The peer's clock, in Unix milliseconds. */
   time: number
   /** CRDT heads of the pinset. Empty with Raft. */
   pinset: CID[]
   /** Heads of the records. Empty while they hold no users or pin requests. */
   records: CID[]
-  /** The members that it knows to be able to write. */
+  /** The members that can write, according to this peer. */
   writers: PeerId[]
   /** In a reply: true if the peer has merged the heads of the caller. */
   hasMerged: boolean

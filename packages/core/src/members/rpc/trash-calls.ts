@@ -12,19 +12,22 @@ import type { Member } from '../member.ts'
 
 /** An entry of the trash of a peer. */
 export interface PeerEntry extends Pick<KeyedEntry, 'key' | 'pin' | 'removedAt' | 'isHeld' | 'bytes'> {
-  /** Milliseconds of running time until it is due. */
+  /** Milliseconds of running time until the entry is due. */
   timeLeft: number
 }
 
-/** The trash of this peer or of another one. Empty `keys` stand for all entries. */
+/** The trash of this peer or of another peer. Empty `keys` stand for all entries. */
 export interface TrashHolder {
-  /** In batches. All entries are sorted by key. For given keys, `isHeld` is checked with the IPFS node. */
+  /**
+   * Lists entries in batches. A listing of all entries is sorted by key. For given keys, `isHeld` is checked with the
+   * IPFS node.
+   */
   list(keys: string[], options: AbortOptions): AsyncIterable<PeerEntry[]>
   empty(keys: string[], options: AbortOptions): Promise<TrashUsage>
   untracked(options: AbortOptions): AsyncIterable<CID[]>
 }
 
-/** Entries in one message. */
+/** Number of entries in one message. */
 const BATCH_SIZE = 100
 
 /** Milliseconds that are reported for an entry that is never due: a century. */
@@ -58,10 +61,9 @@ export function localHolder(trash: LocalTrash): TrashHolder {
         while (batch.length > 0) yield batch.splice(0, BATCH_SIZE).map(reported)
       for (const key of keys) {
         const entry = await trash.get(key)
-        if (entry !== undefined)
-          yield [
-            reported({ key, ...entry, isHeld: await trash.holds(trashedPin(pinKeyToCid(key), entry.pin), options) })
-          ]
+        if (entry === undefined) continue
+        const isHeld = await trash.holds(trashedPin(pinKeyToCid(key), entry.pin), options)
+        yield [reported({ key, ...entry, isHeld })]
       }
     },
     empty: (keys, options) => trash.empty(keys, options),

@@ -12,8 +12,8 @@ const CODED_STATUSES = TrackerStatusBits.pinned | TrackerStatusBits.pin_error | 
 export type CodedStatus = Pick<PinInfo, 'status' | 'error'>
 
 /**
- * The status of an erasure-coded pin, which is the same on all peers. Between peers it stays `sharded`, as in the Go
- * release: `pinned` would confirm a replica.
+ * The status of an erasure-coded pin, which is the same on all peers. In RPC between peers, the status stays `sharded`,
+ * as in the Go release: `pinned` would confirm a replica.
  */
 export function codedStatusOf(cid: CID, { state, margin, toleratedPeers }: Assessment): CodedStatus {
   const advice = `Run "ipfs-cluster-ctl ec show ${cidToText(cid)}"`

@@ -7,13 +7,13 @@ import type { PinView } from '../../state/interface.ts'
 
 /** Sources of pins that are missing in a listing. */
 export interface CompleteEntriesInit {
-  /** Pins in the pinset of this peer, whose listing may lack them because of its filter. */
+  /** Reads pins from the pinset of this peer, whose listing may lack them because of its filter. */
   ownPins: (keys: readonly string[]) => AsyncIterable<readonly PinView[]>
-  /** Pins as a member has them, with all details. */
+  /** Requests pins from a member, with all details. */
   details: (peer: PeerId, keys: readonly string[]) => AsyncIterable<readonly MemberEntry[]>
   /** Status of a pin on a peer whose listing failed. */
   failure: (cid: CID, peer: PeerId, err: unknown) => PinInfo
-  /** Absent: all members are trusted. */
+  /** The untrusted members. If absent, all members are trusted. */
   untrusted?: { peers: ReadonlySet<PeerId> } | undefined
 }
 
@@ -31,7 +31,7 @@ export async function completeEntries(
   const own = new Map<string, PinView>()
   for await (const pins of init.ownPins(keys)) for (const pin of pins) if (!pin.isDamaged) own.set(pin.key, pin)
   const known = batch.map(({ key, pin = own.get(key), peers }) => {
-    // Untrusted members must not add pins that this peer does not have.
+    // Untrusted members must not add pins that this peer does not store.
     return {
       key,
       pin,
@@ -57,7 +57,7 @@ function matched(status: PeerStatus, pin: PinView): PeerStatus {
   return isUnmatched(status) && status.unmatched.pinnedAt === pin.seconds ? status.unmatched.peers[0] : status
 }
 
-/** Requests what is still missing, once from each peer. */
+/** Requests the details that are still missing, once from each peer. */
 async function requestDetails(
   batch: readonly StatusEntry[],
   { details, failure }: CompleteEntriesInit

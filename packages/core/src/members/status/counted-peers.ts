@@ -8,7 +8,7 @@ export interface CountedPeersComponents {
   peers: Pick<PeerDirectory, 'peerId' | 'trustOf' | 'volunteers' | 'isSupplementary'>
 }
 
-/** The peers of a status whose replicas count toward the minimum of its pin. Clients wait only for those. */
+/** The peers of a status whose replicas count toward the minimum of its pin. Clients wait only for these peers. */
 export async function countedPeers(
   { state, peers }: CountedPeersComponents,
   { cid, peerMap }: GlobalPinInfo,

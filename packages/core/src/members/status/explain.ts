@@ -3,7 +3,7 @@ import { trustAdvice } from '../../consensus/trust-advice.ts'
 import { settledDetail } from '../../tracker/explain.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 
-/** Statuses of a pin whose content the peer does not have yet. */
+/** Statuses of a pin whose content the peer does not store yet. */
 const UNFINISHED: readonly TrackerStatus[] = ['pinning', 'pin_queued', 'pin_error', 'unexpectedly_unpinned']
 const IN_PINSET: readonly TrackerStatus[] = ['pinned', 'remote', 'sharded', ...UNFINISHED]
 
@@ -24,7 +24,11 @@ export function explainStatuses(info: GlobalPinInfo, ids: readonly Id[], consens
   }
 }
 
-/** @param isPrivate - true if no IPFS node of the cluster uses the public network */
+/**
+ * Explains that no peer has ever stored the content of a pin.
+ *
+ * @param isPrivate - true if no IPFS node of the cluster uses the public network
+ */
 export function neverStoredReason(isPrivate: boolean): string {
   const problem = 'no peer has fetched this content yet'
   return isPrivate
@@ -43,7 +47,7 @@ class StatusExplainer {
     this.#ids = new Map(ids.map((id) => [id.id, id]))
   }
 
-  /** @returns undefined if the status is sufficient */
+  /** Returns the reason for a status, or undefined if the status needs no further explanation. */
   reason(peer: PeerId, { status }: PinInfoShort): string | undefined {
     if (status === 'remote') return this.#explainRemote()
     return status === 'unpinned' ? this.#explainUnpinned(peer) : undefined
@@ -62,7 +66,7 @@ class StatusExplainer {
     if (others.length === 0) return undefined
     const fact = `the pin is in the pinset on ${this.#names(others)}, but not on this peer`
     const distrusted = others.filter((other) => this.#ids.get(peer)?.distrusts?.includes(other))
-    // Followers have the pin too, and trusting one would let a stranger change the pinset.
+    // Followers list the pin too, and trusting a follower would let an outsider change the pinset.
     const deserving = distrusted.filter((other) => this.#consensus.isTrusted(other))
     if (deserving.length > 0) {
       const advice = trustAdvice(this.#name(peer), deserving, this.#consensus.quorum !== undefined)

@@ -11,7 +11,7 @@ export function emptyGlobalPinInfo(cid: CID, name: string = ''): GlobalPinInfo {
 }
 
 /**
- * Adds the status on one peer. The fields that all peers have in common are those of the last peer without
+ * Adds the status on one peer. The fields that all peers have in common come from the last peer without
  * `cluster_error` (docs/dev/spec/wire.md#26-semantics-of-remote-methods).
  */
 export function addPinInfo(global: GlobalPinInfo, info: PinInfo): void {
@@ -25,7 +25,7 @@ export function addPinInfo(global: GlobalPinInfo, info: PinInfo): void {
   global.peerMap[info.peer] = shortPinInfo(info)
 }
 
-/** The status on one peer as that of the whole cluster. */
+/** Converts the status on one peer to the status of the whole cluster. */
 export function globalPinInfoOf(info: PinInfo): GlobalPinInfo {
   const { cid, name, allocations, origins, created, metadata } = info
   return { cid, name, allocations, origins, created, metadata, peerMap: { [info.peer]: shortPinInfo(info) } }

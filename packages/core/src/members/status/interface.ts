@@ -9,6 +9,6 @@ export interface PinExplanation {
   readonly allocation?: AllocationExplanation
   /** Absent if the pin has no placement policy. */
   readonly policy?: PolicyCompliance
-  /** Set if no peer has ever had the content: the cause, and the next step. */
+  /** Set if no peer has ever stored the content: the cause, and the next step. */
   readonly neverStored?: string | undefined
 }

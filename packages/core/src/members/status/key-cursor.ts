@@ -30,7 +30,7 @@ export class KeyCursor<T extends { readonly key: string }> {
   /**
    * Waits for the next item or the end of the list.
    *
-   * @param keepsLate - false: discards items that arrive out of order
+   * @param keepsLate - if false, discards items that arrive out of order
    * @throws the error of the list, which ends it, and ClusterError `ERR_BAD_ENCODING` if the list is not sorted
    */
   async fill(keepsLate = true): Promise<void> {
@@ -53,7 +53,7 @@ export class KeyCursor<T extends { readonly key: string }> {
     this.#skipLate()
   }
 
-  /** Does not wait for a list that hangs: that ends when its next batch arrives. */
+  /** Closes the list without waiting. A list that hangs ends when its next batch arrives. */
   close(): void {
     this.#isDone = true
     void Promise.resolve(this.#batches.return?.()).catch(() => {})
@@ -67,7 +67,9 @@ export class KeyCursor<T extends { readonly key: string }> {
   }
 
   #skipLate(): void {
-    for (let item = this.item; item !== undefined && item.key <= this.#lastKey; item = this.item) {
+    for (;;) {
+      const { item } = this
+      if (item === undefined || item.key > this.#lastKey) return
       this.late.push(item)
       this.#index++
     }

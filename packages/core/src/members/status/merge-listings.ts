@@ -24,7 +24,7 @@ export interface MergeListingsInit extends CompleteEntriesInit {
   onFailure(peer: PeerId, err: unknown): boolean
   /**
    * The pinset after a key. Read once a member has failed, because only that member may have reported some of the pins.
-   * Absent: such pins are omitted.
+   * If absent, such pins are omitted.
    */
   expected?(after: string | undefined): AsyncIterable<readonly PinView[]>
   /** True if a pin is allocated to that peer. */
@@ -35,7 +35,7 @@ export interface MergeListingsInit extends CompleteEntriesInit {
 /** Members that only add their status to the pins of this peer, and delay the listing for a limited time. */
 export interface UntrustedListings {
   peers: ReadonlySet<PeerId>
-  /** Time to wait for them after the trusted members have sent their next batch. */
+  /** Time to wait for the untrusted members after the trusted members have sent their next batch. */
   budget: WaitBudget
   /** Milliseconds that each pin of a trusted member adds to the budget. */
   timePerPin: number
@@ -48,7 +48,9 @@ export interface UntrustedListings {
 export async function* mergeListings(init: MergeListingsInit): AsyncGenerator<readonly StatusEntry[], void, undefined> {
   const merger = new Merger(init)
   try {
-    for (let batch = await merger.next(); batch !== undefined; batch = await merger.next()) {
+    for (;;) {
+      const batch = await merger.next()
+      if (batch === undefined) break
       const entries = await completeEntries(batch, init)
       if (entries.length > 0) yield entries
     }
@@ -68,7 +70,7 @@ interface MemberListing {
 
 class Merger {
   readonly #init: MergeListingsInit
-  /** Sorted by peer ID. */
+  /** The listings of the members, sorted by peer ID. */
   readonly #members: readonly MemberListing[]
   /** The settled statuses of untrusted members, with bounded fields. */
   readonly #claims = new WeakMap<SettledStatus, SettledStatus>()
@@ -87,7 +89,7 @@ class Merger {
       .sort((a, b) => compareText(a.peer, b.peer))
   }
 
-  /** The next pins, as far as they are known without waiting for a member; undefined at the end. */
+  /** Returns the next pins, as far as they are known without waiting for a member; undefined at the end. */
   async next(): Promise<readonly StatusEntry[] | undefined> {
     await this.#fillAll()
     if (this.#failed.length > 0) this.#expected ??= new KeyCursor(this.#init.expected?.(this.#lastKey) ?? nothing())
@@ -95,15 +97,16 @@ class Merger {
     const batch: StatusEntry[] = []
     let key = this.#nextKey()
     if (key === undefined) return undefined
-    for (; key !== undefined && batch.length < BATCH_SIZE; key = this.#nextKey()) {
+    while (key !== undefined && batch.length < BATCH_SIZE) {
       this.#lastKey = key
       const entry = this.#take(key)
       if (entry.peers.length > 0) batch.push(entry)
+      key = this.#nextKey()
     }
     return batch
   }
 
-  /** Pins that arrived after the pins around them had been returned. */
+  /** Returns the pins that arrived after the pins around them had been returned. */
   late(): StatusEntry[] {
     const entries = new Map<string, StatusEntry['peers']>()
     for (const { cursor } of this.#members.filter(({ isTrusted }) => isTrusted)) {
@@ -135,7 +138,9 @@ class Merger {
     if (errors.size > 0) this.#failed = this.#members.filter(({ failure }) => failure !== undefined)
   }
 
-  /** @returns undefined at the end, and while the next batch of a listing is needed */
+  /**
+   * Returns the smallest pending key. Returns undefined at the end, and while the next batch of a listing is needed.
+   */
   #nextKey(): string | undefined {
     if (this.#expected !== undefined && this.#expected.item === undefined && !this.#expected.isDone) return undefined
     let least = this.#expected?.item?.key
@@ -162,14 +167,15 @@ class Merger {
     return this.#failed.length === 0 ? { key, pin, peers } : this.#withFailures({ key, pin, peers })
   }
 
-  /** The status on an untrusted member, whatever its version of the pin is. */
+  /** Returns the status on an untrusted member, regardless of the member's version of the pin. */
   #claimOf({ peers: [status] }: MemberEntry): PeerStatus {
     if (status.info !== undefined) return { info: claimedStatus(status.info) }
     let claim = this.#claims.get(status)
     if (claim === undefined) {
       const { source } = status
       const bounded = { peername: clip(source.peername), ipfsPeerAddresses: clipAddresses(source.ipfsPeerAddresses) }
-      this.#claims.set(status, (claim = { source: { ...source, ...bounded }, status: status.status }))
+      claim = { source: { ...source, ...bounded }, status: status.status }
+      this.#claims.set(status, claim)
     }
     return claim
   }

@@ -68,7 +68,7 @@ export class Statuses {
     const query: Query = (member, each) => member.status(cid, each)
     const pin = await this.#find(cid, options)
     if (pin !== undefined) return (await this.#codedStatus(pin, options)) ?? this.#queryHolders(pin, query, options)
-    // As in the Go release, a running unpin counts as done. Only this peer is queried for a failed one, so that the
+    // As in the Go release, a running unpin counts as done. Only this peer is queried for a failed unpin, so that the
     // reply never waits for a peer that is offline. With `unpin_disable`, the operator expects the content to stay.
     const own = await query(this.#components.member(this.#components.peerId), options)
     const hasFailed = own.status === 'unpin_error' && own.error !== UNPIN_DISABLED
@@ -76,7 +76,7 @@ export class Statuses {
   }
 
   /**
-   * Like {@link status}, but queries every member, whatever the pinset of this peer says. Members that do not trust
+   * Like {@link status}, but queries every member, regardless of this peer's pinset. Members that do not trust
    * this peer have the status `cluster_error`, with the reason as its detail.
    */
   async statusEverywhere(cid: CID, options: AbortOptions = {}): Promise<GlobalPinInfo> {
@@ -88,7 +88,7 @@ export class Statuses {
     const query: Query = (member, each) => member.status(cid, each)
     const infos = await this.#queryAll(pin, peers, query, { ...options, showRefusals: true })
     const global = emptyGlobalPinInfo(cid, pin.name)
-    // The last peer determines the common fields, so those that have the pin are added last.
+    // The last peer determines the common fields, so the peers that list the pin are added last.
     const pinnedLast = infos.toSorted((a, b) => Number(b.status === 'unpinned') - Number(a.status === 'unpinned'))
     for (const info of pinnedLast) addPinInfo(global, info)
     return global
@@ -141,7 +141,10 @@ export class Statuses {
     })
   }
 
-  /** @returns undefined for other pins than erasure-coded pins, and on a follower, which may not ask the holders */
+  /**
+   * Returns the status of an erasure-coded pin. Returns undefined for other pins, and on a follower, which may not
+   * query the holders.
+   */
   async #codedStatus(pin: Pin, options: AbortOptions): Promise<GlobalPinInfo | undefined> {
     if (this.#followerMode || !isCodedPin(pin)) return undefined
     const status = codedStatusOf(pin.cid, await this.#components.erasure.conditionOf(pin, options))
@@ -183,7 +186,7 @@ export class Statuses {
   ): AsyncGenerator<readonly StatusEntry[]> {
     const { state } = this.#components
     const showsErrors = matchesFilter('cluster_error', filter)
-    // The status of all pins on a failed peer differs in the CID only.
+    // The failure of a peer is cached, because the statuses of its pins differ only in the CID.
     const failures = new Map<PeerId, PinInfo>()
     yield* mergeListings({
       untrusted: await this.#untrustedListings(members),
@@ -225,7 +228,10 @@ export class Statuses {
     }
   }
 
-  /** Pins of the only member while its IPFS node is unavailable: the status of all without an operation is unknown. */
+  /**
+   * Lists the pins of the only member while its IPFS node is unavailable. The status of each pin without an operation
+   * is unknown.
+   */
   async *#listWithoutIpfs(
     peer: PeerId,
     err: unknown,
@@ -255,7 +261,7 @@ export class Statuses {
     return this.#followerMode ? [this.#components.peerId] : this.#components.consensus.peers(options)
   }
 
-  /** The pin of a CID. One that cannot be decoded may be allocated to any peer. */
+  /** Returns the pin of a CID. A pin that cannot be decoded may be allocated to any peer. */
   async #find(cid: CID, options: AbortOptions): Promise<Pin | undefined> {
     const { state } = this.#components
     const pin = await state.lookup(cid, options)
@@ -263,7 +269,7 @@ export class Statuses {
     return { ...emptyPin(cid), replicationFactorMin: -1, replicationFactorMax: -1 }
   }
 
-  /** Queries the peers that the pin is allocated to. The others are `remote`. */
+  /** Queries the peers that the pin is allocated to. The other peers are `remote`. */
   async #queryHolders(pin: Pin, query: Query, options: AbortOptions): Promise<GlobalPinInfo> {
     const members = await this.#members(options)
     const everyone = isPinnedEverywhere(pin) || this.#followerMode
@@ -277,7 +283,7 @@ export class Statuses {
     return global
   }
 
-  /** Status of a CID that is not in the pinset: `unpinned` on all peers with a few exceptions. */
+  /** Status of a CID that is not in the pinset: `unpinned` on all peers apart from the given exceptions. */
   async #unpinned(cid: CID, exceptions: readonly PinInfo[], options: AbortOptions): Promise<GlobalPinInfo> {
     const pin: Pin = { ...emptyPin(cid), origins: null }
     const global = emptyGlobalPinInfo(cid)
@@ -288,7 +294,7 @@ export class Statuses {
     return global
   }
 
-  /** Queries peers in parallel. Peers that do not trust this one are omitted, unless `showRefusals` is set. */
+  /** Queries peers in parallel. Peers that do not trust this peer are omitted, unless `showRefusals` is set. */
   async #queryAll(
     pin: Pin,
     peers: readonly PeerId[],
@@ -309,7 +315,7 @@ export class Statuses {
     return (await Promise.all(infos)).flat()
   }
 
-  /** Merges what was recovered on several members. */
+  /** Merges the results of a recover on several members. */
   async *#recoverOn(
     members: readonly PeerId[],
     query: StreamQuery,
@@ -329,7 +335,9 @@ export class Statuses {
           if (isTrusted(peer)) yield info
           else if (claims < MAX_UNTRUSTED_RECOVERED) {
             const pin = await components.state.get(info.cid, options)
-            if (pin !== undefined && claims++ < MAX_UNTRUSTED_RECOVERED) yield withPin(info, pin)
+            if (pin === undefined) continue
+            claims++
+            if (claims <= MAX_UNTRUSTED_RECOVERED) yield withPin(info, pin)
           }
         }
       } catch (err) {
@@ -338,8 +346,13 @@ export class Statuses {
     }
     for await (const batch of mergeUnsorted(members.map(recoveredOn))) {
       for (const [peer, failure] of failures) {
-        for (const global of batch)
-          if (isTrusted(peer) || claims++ < MAX_UNTRUSTED_RECOVERED) addPinInfo(global, failure)
+        for (const global of batch) {
+          if (!isTrusted(peer)) {
+            claims++
+            if (claims > MAX_UNTRUSTED_RECOVERED) continue
+          }
+          addPinInfo(global, failure)
+        }
       }
       yield* batch
     }
@@ -381,7 +394,7 @@ export class Statuses {
     }
   }
 
-  /** Status of a pin on a peer that was not queried. Its name and IPFS node are those of its latest ping. */
+  /** Status of a pin on a peer that was not queried. The peer's name and IPFS node come from its latest ping. */
   #assumed(pin: Pin, peer: PeerId, status: TrackerStatus, timestamp: Time): PinInfo {
     const { peername, ipfsId, ipfsAddresses } = pingOf(this.#components.metrics, peer)
     const ipfsPeerAddresses = this.#isTrusted(peer) ? ipfsAddresses : clipAddresses(ipfsAddresses)
@@ -392,7 +405,7 @@ export class Statuses {
 
 /** Statuses of operations, which are known while the IPFS node is unavailable. */
 const OPERATIONS = bitsOf('pin_error', 'unpin_error', 'pin_queued', 'unpin_queued', 'pinning', 'unpinning')
-/** The ones that a listing without a filter includes. */
+/** The statuses of operations that a listing without a filter includes. */
 const DEFAULT_OPERATIONS = bitsOf('pin_error', 'unpin_error', 'pin_queued', 'pinning')
 
 function bitsOf(...statuses: TrackerStatus[]): StatusFilter {
@@ -401,7 +414,7 @@ function bitsOf(...statuses: TrackerStatus[]): StatusFilter {
 
 const UNPIN_STATUSES: readonly TrackerStatus[] = ['unpin_queued', 'unpinning', 'unpin_error']
 
-/** The claim of an untrusted member, with the fields of the pin as this peer has it. */
+/** The claim of an untrusted member, with the fields of the pin from this peer's pinset. */
 function withPin(info: PinInfo, { name, allocations, origins, timestamp, metadata }: Pin): PinInfo {
   return { ...info, name, allocations, origins, created: timestamp, metadata }
 }

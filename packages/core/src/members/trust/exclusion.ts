@@ -6,13 +6,15 @@ import { epochAdvice } from './epochs.ts'
 import type { Facts } from './facts.ts'
 import type { TrustWatch } from './trust-watch.ts'
 
-/** Changes that are of use without the other peers. */
+/** Changes that are useful without the other peers. */
 const ALLOWED: ReadonlySet<Change['kind']> = new Set<Change['kind']>(['recover', 'verify', 'repo-gc', 'set-log-levels'])
 
 /** Changes that can end the exclusion of a peer that is not revoked. */
 const REMEDIES: ReadonlySet<Change['kind']> = new Set<Change['kind']>(['trust-peer', 'remove-peer'])
 
-/** Changes for a peer that lacks a required feature. None can remove content or grant access. */
+/**
+ * Changes that are allowed on a peer that lacks a required feature. None of them can remove content or grant access.
+ */
 const VERSION_INDEPENDENT: ReadonlySet<Change['kind']> = new Set<Change['kind']>([
   'revoke-token',
   'revoke-user-tokens',
@@ -29,7 +31,9 @@ export interface ExclusionComponents {
   trust: Pick<TrustWatch, 'findRejection'>
 }
 
-/** Keeps a peer from acknowledging changes that the cluster ignores, and from accepting content that it would publish. */
+/**
+ * Keeps a peer from acknowledging changes that the cluster ignores, and from accepting content that it would publish.
+ */
 export class Exclusion {
   readonly #components: ExclusionComponents
 
@@ -37,7 +41,7 @@ export class Exclusion {
     this.#components = components
   }
 
-  /** @returns why this peer refuses changes, with the next step; undefined if it accepts them */
+  /** Returns the reason why this peer refuses changes, with the next step, or undefined if it accepts them. */
   async reason(options?: AbortOptions): Promise<string | undefined> {
     return this.#components.facts.unsupported?.reason ?? this.#whyExcluded(options)
   }

@@ -2,13 +2,13 @@
  * The cluster facts: the trusted and revoked peers, their tags and scheduling states, and the access requirements
  * (docs/dev/decisions/0077-joining.md).
  *
- * In an *exchange*, a peer reads the facts of another, and sends its own if they add anything. Each side merges them only if
- * it trusts the other, so followers read facts but cannot add any. A change is sent to all trusted peers at once. Periodic exchanges
- * reach the peers that have missed it. The facts of an older epoch are ignored (`epochs.ts`).
+ * In an *exchange*, a peer reads the facts of another, and sends its own if they add anything. Each side merges them
+ * only if it trusts the other, so followers read facts but cannot add any. A change is sent to all trusted peers at
+ * once. Periodic exchanges reach the peers that have missed it. The facts of an older epoch are ignored (`epochs.ts`).
  *
- * Restart: the facts are in a file of their own, so a lost or restored database neither opens nor isolates the peer. The
- * database has a copy of the trusted and revoked peers, for a lost or restored file. The first exchange precedes the start of
- * the consensus, so that a peer that was revoked meanwhile cannot write through this one.
+ * Restart: the facts are in a file of their own, so a lost or restored database neither opens nor isolates the peer.
+ * The database stores a copy of the trusted and revoked peers, for a lost or restored file. The first exchange precedes
+ * the start of the consensus, so that a peer that was revoked meanwhile cannot write through this peer.
  */
 import { hash } from 'node:crypto'
 import {
@@ -36,14 +36,17 @@ import { EXTENSIONS } from '../rpc/extensions.ts'
 
 /** Milliseconds for an exchange, including the dial. */
 const EXCHANGE_TIMEOUT = 3000
-/** The same for a periodic exchange, which has to transfer full facts even over a slow link. */
+/** Milliseconds for a periodic exchange, which has to transfer full facts even over a slow link. */
 const PERIODIC_TIMEOUT = 30_000
 const MAX_PARALLEL_EXCHANGES = 16
 
-/** Peers whose epochs are remembered, apart from the listed ones. */
+/** Maximum number of peers whose epochs are stored, apart from the listed peers. */
 const MAX_EPOCHS = 1000
 
-/** Peers that are asked before the consensus starts. A compromised peer can list thousands that do not exist. */
+/**
+ * Maximum number of peers that are queried before the consensus starts. A compromised peer can list thousands that do
+ * not exist.
+ */
 const MAX_FIRST_EXCHANGES = 4 * MAX_PARALLEL_EXCHANGES
 
 export interface FactsComponents {
@@ -58,9 +61,12 @@ export interface FactsComponents {
 }
 
 export interface FactsInit {
-  /** File for the facts. Absent: they are stored in the datastore. */
+  /** File for the facts. If absent, they are stored in the datastore. */
   path?: string | undefined
-  /** Records the format that the cluster requires in the peer directory. Precedes each write of the facts. Absent: there is none. */
+  /**
+   * Records the format that the cluster requires in the peer directory. Precedes each write of the facts. Absent if
+   * there is no peer directory.
+   */
   raiseFormat?: ((format: number) => Promise<void>) | undefined
   /** The facts that the configuration adds. */
   configured?: Partial<ClusterFacts> | undefined
@@ -79,11 +85,14 @@ export class Facts implements Startable {
   readonly #task: RepeatingTask
   readonly #writes = new KeyedQueue<'facts'>()
   readonly #stopping = new AbortController()
-  /** The first exchange with each connected peer. A failed one is repeated by the periodic task. */
+  /** The first exchange with each connected peer. A failed exchange is repeated by the periodic task. */
   readonly #contacts = new Map<PeerId, Promise<boolean>>()
-  /** The epoch that each source of facts has reported. Go peers count as having ours. */
+  /** The epoch that each source of facts has reported. Go peers count as being in this peer's epoch. */
   readonly #epochs = new Map<PeerId, number>()
-  /** The digest of the reply in the last exchange with each peer. Merging padded facts again would take most of the CPU time. */
+  /**
+   * The digest of the reply in the last exchange with each peer. Merging padded facts again would take most of the CPU
+   * time.
+   */
   readonly #merged = new Map<PeerId, string>()
   #current: ClusterFacts
   #saved = ClusterFacts.zero()
@@ -110,7 +119,7 @@ export class Facts implements Startable {
     const { connections } = this.#components
     const copy = parseFacts((await this.#ledger.get('facts')) ?? '{}')
     const stored = path === undefined ? copy : await loadFacts(path)
-    // Unless both are current, the periodic task writes them again.
+    // Unless the file and the database copy are both current, the periodic task writes them again.
     if (haveSameFacts(copy, this.#copyOf(stored))) this.#saved = stored
     const facts = mergeCopies(stored, copy, this.#current)
     const confirmed = facts.epoch === 0 ? undefined : await this.#ledger.get(confirmedKey(facts.epoch))
@@ -127,7 +136,7 @@ export class Facts implements Startable {
     this.#task.start()
     this.#components.connections?.network.on('peer:connect', ({ peer }) => {
       this.#contacts.delete(peer)
-      // The reserve can now take the entries of that peer.
+      // The digests are cleared, because the reserve can now take the entries of that peer.
       this.#merged.clear()
       if (this.#isSource(peer)) this.refresh()
     })
@@ -153,12 +162,15 @@ export class Facts implements Startable {
     return this.#current.requiresCredentials && !this.#init.isFollower
   }
 
-  /** A requirement of the cluster that this peer cannot meet. It then only replicates, votes and accepts revocations. */
+  /**
+   * A requirement of the cluster that this peer cannot meet. The peer then only replicates, votes and accepts
+   * revocations.
+   */
   get unsupported(): Unsupported | undefined {
     return this.#unsupported
   }
 
-  /** @throws ClusterError `ERR_PEER_EXCLUDED` while there is one that is {@link unsupported} */
+  /** @throws ClusterError `ERR_PEER_EXCLUDED` while a requirement is {@link unsupported} */
   readonly checkSupported = (): void => {
     if (this.#unsupported !== undefined)
       throw new ClusterError('ERR_PEER_EXCLUDED', `this peer refuses changes: ${this.#unsupported.reason}`)
@@ -172,7 +184,7 @@ export class Facts implements Startable {
   /** True if a peer is trusted by its ID. Its changes can still be refused, because of its epoch or by Raft. */
   isListed(peer: PeerId): boolean {
     const { requiresInvitation, trusted } = this.#current
-    // Otherwise, the configuration names only the first members of Raft.
+    // Unless invitations are required, the configuration of a Raft cluster names only its first members.
     const trustsConfigured = this.#components.consensus.quorum === undefined || requiresInvitation
     return this.#trusted.has(peer) && (trustsConfigured || trusted.includes(peer))
   }
@@ -182,7 +194,10 @@ export class Facts implements Startable {
     return new Map([...this.#epochs].filter(([peer, epoch]) => epoch !== this.#current.epoch && this.#isSource(peer)))
   }
 
-  /** The newer epoch of most of the trusted peers that are connected, apart from Go peers; undefined if they have none. */
+  /**
+   * The newer epoch of most of the trusted peers that are connected, apart from Go peers; undefined if most are not in
+   * a newer epoch.
+   */
   get newerEpoch(): number | undefined {
     if (this.otherEpochs.size === 0) return undefined
     const hasEpoch = (peer: PeerId): boolean =>
@@ -204,7 +219,7 @@ export class Facts implements Startable {
   }
 
   /**
-   * Changes a peer. Resolves when the change is on disk, and the peers that can be reached have it.
+   * Changes a peer. Resolves when the change is on disk, and the peers that can be reached have received it.
    *
    * @param changes - an empty value removes a tag
    * @throws ClusterError `ERR_BAD_REQUEST` for a revoked peer, an invalid tag, or if there are too many facts
@@ -235,13 +250,13 @@ export class Facts implements Startable {
     return this.add({ revoked: [peer] }, peer)
   }
 
-  /** Handles the first call of an exchange. A starting peer makes it before it can send any change. */
+  /** Handles the first call of an exchange. A starting peer makes that call before it can send any change. */
   answer(epoch: number, caller: PeerId): string {
     this.#setEpoch(caller, epoch)
     return formatFacts(this.#current)
   }
 
-  /** True if the facts have room for a scheduling state of that peer. */
+  /** True if the facts have space for a scheduling state of that peer. */
   accepts(peer: PeerId, fact: SchedulingFact): boolean {
     return this.isRevoked(peer) || this.#merge({ scheduling: { [peer]: fact } }).scheduling[peer] !== undefined
   }
@@ -277,7 +292,8 @@ export class Facts implements Startable {
       if (!sources.includes(peer) || !(await contact)) this.#contacts.delete(peer)
     await this.untilCurrent()
     // A peer that gets its first facts sends them to the others, but not to followers.
-    const next = sources[this.#rounds++ % sources.length]
+    const next = sources[this.#rounds % sources.length]
+    this.#rounds++
     if (next !== undefined && (!this.#isEmpty || this.#init.isFollower)) await this.#exchange(next, PERIODIC_TIMEOUT)
     await this.#save()
   }
@@ -295,7 +311,7 @@ export class Facts implements Startable {
         'this peer is configured to be in follower mode. Write operations are disabled'
       )
     this.#add(added, urgent)
-    // In this order, so that a full disk does not keep a revocation from the other peers.
+    // The save comes last, so that a full disk does not keep a revocation from the other peers.
     if (added.revoked !== undefined) await this.#announce(added.revoked)
     await this.#exchangeWith(this.#connectedSources())
     await this.#save().catch((cause: unknown) => {
@@ -324,7 +340,11 @@ export class Facts implements Startable {
     await pMap(peers, (peer) => this.#exchange(peer), { concurrency: MAX_PARALLEL_EXCHANGES })
   }
 
-  /** @returns false if the facts of that peer could not be read */
+  /**
+   * Exchanges facts with a peer.
+   *
+   * @returns false if the facts of that peer could not be read
+   */
   async #exchange(peer: PeerId, timeout = EXCHANGE_TIMEOUT): Promise<boolean> {
     const { log, connections } = this.#components
     try {
@@ -351,7 +371,11 @@ export class Facts implements Startable {
     }
   }
 
-  /** @returns true if the facts have changed */
+  /**
+   * Merges and applies facts.
+   *
+   * @returns true if the facts have changed
+   */
   #add(added: Partial<ClusterFacts>, urgent?: PeerId): boolean {
     const before = this.#current
     const merged = this.#merge(added, urgent)
@@ -451,7 +475,10 @@ export class Facts implements Startable {
     })
   }
 
-  /** The part for the database. It lacks the requirements, so that an operator can remove them from the file. */
+  /**
+   * Returns the part of the facts for the database. That part lacks the requirements, so that an operator can remove
+   * them from the file.
+   */
   #copyOf(facts: ClusterFacts): ClusterFacts {
     const { epoch, trusted, followers, revoked } = facts
     return this.#init.path === undefined ? facts : { ...ClusterFacts.zero(), epoch, trusted, followers, revoked }
@@ -461,7 +488,10 @@ export class Facts implements Startable {
     return this.#components.connections?.network.connectedPeers().filter((peer) => this.#isSource(peer)) ?? []
   }
 
-  /** Raft trusts only its current members, which a peer that has just started or joined does not have yet. */
+  /**
+   * True if this peer accepts facts from a peer. Raft trusts only its current members, which a peer that has just
+   * started or joined has not loaded yet.
+   */
   #isSource(peer: PeerId): boolean {
     return this.#components.consensus.isTrusted(peer) || this.#current.trusted.includes(peer)
   }
@@ -478,7 +508,7 @@ export function parseFacts(text: string): ClusterFacts {
   return ClusterFacts.fromJSON(parseJSON(text))
 }
 
-/** Key in the ledger for the peers that are known to have an epoch. */
+/** Key in the ledger for the peers that are known to be in an epoch. */
 function confirmedKey(epoch: number): string {
   return `epoch-${epoch}`
 }

@@ -1,6 +1,6 @@
 /**
- * The text of an invitation: the prefix, and in base64url a checksum (4 bytes), flags (1), the cluster secret (32), the code
- * (16), and the ID and the addresses of the inviting peer, separated by spaces.
+ * The text of an invitation: the prefix, and in base64url a checksum (4 bytes), flags (1), the cluster secret (32), the
+ * code (16), and the ID and the addresses of the inviting peer, separated by spaces.
  */
 import { hash } from 'node:crypto'
 import { ClusterError, INVITATION_PREFIX, parseMultiaddr, VERSION } from '@ipfs-cluster/api'
@@ -19,7 +19,7 @@ const KNOWN_FLAGS = FLAGS.isFollower | FLAGS.isPrivate
 export interface InvitationToken {
   /** The inviting peer, which alone can redeem the code. */
   readonly peer: PeerId
-  /** Its addresses, without `/p2p/`. */
+  /** The addresses of the inviting peer, without `/p2p/`. */
   readonly addresses: readonly Multiaddr[]
   readonly secret: Uint8Array
   readonly code: Uint8Array
@@ -63,7 +63,7 @@ export function parseInvitation(text: string): InvitationToken {
 /**
  * Removes the ID of the inviting peer from its addresses.
  *
- * @throws ClusterError `ERR_BAD_REQUEST` if one cannot be dialed, or names another peer
+ * @throws ClusterError `ERR_BAD_REQUEST` if an address cannot be dialed, or names another peer
  */
 export function addressesOfInviter(peer: PeerId, addresses: readonly Multiaddr[]): Multiaddr[] {
   return addresses.map((address) => {

@@ -1,9 +1,9 @@
 /**
  * The merge of cluster facts. Peers converge in any order, as long as no kind of fact is full.
  *
- * Any trusted peer can add facts, so each kind has a budget of its own. Its oldest entries fill that budget, and are never
- * displaced. A reserve of the same size is only for the peers that this one has met. So invented IDs can neither displace
- * earlier facts, nor block the revocation or the invitation of a real peer.
+ * Any trusted peer can add facts, so each kind has a budget of its own. Its oldest entries fill that budget, and are
+ * never displaced. A reserve of the same size is only for the peers that this peer has met. So invented IDs can neither
+ * displace earlier facts, nor block the revocation or the invitation of a real peer.
  */
 import {
   ClusterFacts,
@@ -18,18 +18,21 @@ import {
 import type { AssignedTags, JsonObject, JsonValue, PeerId } from '@ipfs-cluster/api'
 
 /**
- * Characters of JSON. An ID takes 55, and a scheduling state about 150. The reserve for revocations has room for all trusted
- * peers, whose revocations are always accepted.
+ * The budget of each kind, in characters of JSON. An ID takes 55, and a scheduling state about 150. The reserve for
+ * revocations has space for all trusted peers, whose revocations are always accepted.
  */
 const BUDGETS = { trusted: 128_000, followers: 64_000, revoked: 512_000, tags: 256_000, scheduling: 256_000 }
 
 /** Characters of JSON for the required features, for unknown requirements, and for other unknown facts. */
 const NAMED_BUDGET = 64_000
 
-/** Characters of the largest entry. */
+/** Maximum characters of an entry. */
 const MAX_ENTRY = 8000
 
-/** Milliseconds for which a scheduling state is kept after its end, so that a peer that was down cannot restore an older one. */
+/**
+ * Milliseconds for which a scheduling state is kept after its end, so that a peer that was down cannot restore an older
+ * state.
+ */
 const ENDED_STATE_TTL = 30 * 24 * 60 * 60 * 1000
 
 /** The latest time with an RFC 3339 form, in which scheduling states are shown. */
@@ -49,7 +52,9 @@ export interface MergeOptions {
   readonly now?: number
 }
 
-/** Appends the new facts to ours, and keeps our epoch. A revocation wins over trust, tags and scheduling states. */
+/**
+ * Appends the new facts to our facts, and keeps our epoch. A revocation wins over trust, tags and scheduling states.
+ */
 export function mergeFacts(
   ours: ClusterFacts,
   added: Partial<ClusterFacts>,
@@ -84,14 +89,20 @@ export function mergeFacts(
   return withUnknownFields(merged, mergeUnknown(unknownFieldsOf(ours), unknownFieldsOf(theirs)))
 }
 
-/** Requirements have a budget of their own, so that other facts cannot keep them out. */
+/**
+ * Merges the facts that this version does not know. Requirements have a budget of their own, so that other facts cannot
+ * keep them out.
+ */
 function mergeUnknown(ours: JsonObject, theirs: JsonObject): JsonObject {
   const part = (all: JsonObject, ofRequirements: boolean): JsonObject =>
     Object.fromEntries(Object.entries(all).filter(([name]) => isRequirement(name) === ofRequirements))
   return { ...mergeNamed(part(ours, true), part(theirs, true)), ...mergeNamed(part(ours, false), part(theirs, false)) }
 }
 
-/** Adds to our map what fits, sorted by name. Of two values, the greater JSON text wins, which is `true` for a requirement. */
+/**
+ * Adds the entries that fit to our map, sorted by name. Of two values, the greater JSON text wins, which is `true` for
+ * a requirement.
+ */
 function mergeNamed<T extends JsonValue>(ours: Record<string, T>, theirs: Record<string, T>): Record<string, T> {
   const all = new Map(Object.entries(ours))
   let left = NAMED_BUDGET - stringify(ours).length
@@ -112,7 +123,7 @@ export function haveSameFacts(a: ClusterFacts, b: ClusterFacts): boolean {
 
 const texts = new WeakMap<ClusterFacts, string>()
 
-/** JSON of facts that no longer change. It is cached, because full facts take about a megabyte. */
+/** Returns the JSON of facts that no longer change. The text is cached, because full facts take about a megabyte. */
 export function formatFacts(facts: ClusterFacts): string {
   const text = texts.get(facts) ?? ClusterFacts.toText(facts)
   texts.set(facts, text)
@@ -146,7 +157,7 @@ export function withoutInvalid(facts: ClusterFacts): ClusterFacts {
     )
   return {
     ...facts,
-    // The decoder has checked these IDs, but accepts an empty one.
+    // The decoder has checked these IDs, but accepts an empty ID.
     trusted: facts.trusted.filter(Boolean),
     followers: facts.followers.filter(Boolean),
     revoked: facts.revoked.filter(Boolean),
@@ -156,7 +167,8 @@ export function withoutInvalid(facts: ClusterFacts): ClusterFacts {
 }
 
 /**
- * A full reserve drops its oldest entries, and those of met peers last.
+ * Returns the entries that fit into the budget and the reserve. A full reserve drops its oldest entries, and the
+ * entries of met peers last.
  *
  * @param entries - oldest first
  */
@@ -174,7 +186,14 @@ function withinBudget<T>(
 
 function firstThatFit<T>(entries: readonly Entry<T>[], budget: number): Set<Entry<T>> {
   let left = budget
-  return new Set(entries.filter((entry) => costOf(entry) <= MAX_ENTRY && (left -= costOf(entry)) >= 0))
+  const fitting = new Set<Entry<T>>()
+  for (const entry of entries) {
+    const cost = costOf(entry)
+    if (cost > MAX_ENTRY) continue
+    left -= cost
+    if (left >= 0) fitting.add(entry)
+  }
+  return fitting
 }
 
 function costOf([peer, value]: Entry<unknown>): number {

@@ -34,11 +34,12 @@ export interface Joined {
 }
 
 /**
- * Redeems an invitation, and saves the identity and the cluster facts in the directory of the new peer. The identity is on
- * disk before the code is sent, so an interrupted call can be repeated with it. A refusal leaves no files behind.
+ * Redeems an invitation, and saves the identity and the cluster facts in the directory of the new peer. The identity is
+ * on disk before the code is sent, so an interrupted call can be repeated with it. A refusal leaves no files behind.
  *
- * @param options - its `addresses` are those of the inviting peer, which are tried before those in the token
- * @throws ClusterError `ERR_BAD_INVITATION`, `ERR_BAD_REQUEST`, `ERR_INVITER_UNREACHABLE`, `ERR_FILE_ACCESS`, `ERR_NEWER_FORMAT`
+ * @param options - `addresses` lists addresses of the inviting peer, which are tried before the addresses in the token
+ * @throws ClusterError `ERR_BAD_INVITATION`, `ERR_BAD_REQUEST`, `ERR_INVITER_UNREACHABLE`, `ERR_FILE_ACCESS`,
+ *   `ERR_NEWER_FORMAT`
  */
 export async function redeemInvitation(
   token: InvitationToken,
@@ -62,7 +63,8 @@ export async function redeemInvitation(
     const message = `the inviting peer at ${reached} did not respond: ${messageOf(cause)}`
     throw new ClusterError('ERR_INVITER_UNREACHABLE', message, { cause })
   }
-  // Precedes the admission, which uses up the invitation. A peer that repeats the call may be admitted already.
+  // This check precedes the admission, which uses up the invitation. A peer that repeats the call may be admitted
+  // already.
   if (!hadIdentity) {
     const asked = rpc.call(token.peer, EXTENSIONS.Cluster.Facts, 0, { signal: withTimeout(REPLY_TIMEOUT) })
     checkSupported(parseFacts(await asked.catch(unreachable)))
@@ -97,7 +99,7 @@ function checkSupported(facts: ClusterFacts): void {
     throw new ClusterError('ERR_NEWER_FORMAT', `${unsupported.reason}, and repeat the command`)
 }
 
-/** @returns the address at which the inviting peer was reached */
+/** Connects to the inviting peer, and returns the address at which it was reached. */
 async function connect(net: Network, { peer, addresses }: InvitationToken): Promise<Multiaddr> {
   const failures: unknown[] = []
   for (const address of addresses.map((each) => `${each}/p2p/${peer}`)) {

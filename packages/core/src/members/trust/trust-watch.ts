@@ -20,7 +20,7 @@ export interface TrustWatchComponents {
   peerId: PeerId
   consensus: Pick<Consensus, 'peers' | 'isTrusted' | 'isRevoked' | 'quorum'>
   member(peer: PeerId): Pick<Member, 'status'>
-  /** True for a peer that is not meant to write, or to trust every writer. @default none is */
+  /** True for a peer that is not meant to write, or to trust every writer. @default no peer is a follower */
   isFollower?: (peer: PeerId) => boolean
   /** Members that are down. @default none */
   down?: () => readonly PeerId[]
@@ -37,8 +37,8 @@ const EMPTY_CID = CID.parse('bafkqaaa')
  * Detects members that do not trust each other. They receive each other's changes only through other peers, if at all,
  * and do not report their pins to each other, but show no other symptoms.
  *
- * The peers that this one does not trust follow from its configuration. A peer that does not trust this one refuses its
- * calls, also if it is a Go peer.
+ * The peers that this peer does not trust follow from its configuration. A peer that does not trust this peer refuses
+ * its calls, even if it is a Go peer.
  */
 export class TrustWatch implements Startable {
   readonly #components: TrustWatchComponents
@@ -58,7 +58,7 @@ export class TrustWatch implements Startable {
     this.#now = components.now ?? ((): number => performance.now())
     this.#task = new RepeatingTask({
       name: 'trust-watch',
-      // Peers that start together are reported in one line.
+      // The first check is delayed, so that peers that start together are reported in one line.
       delay: init.interval,
       interval: init.interval,
       run: (signal) => this.check({ signal }),
@@ -80,8 +80,8 @@ export class TrustWatch implements Startable {
   }
 
   /**
-   * Names the members that refuse this peer, if they are most of the writers that it trusts. Its changes would then
-   * reach few peers or none. Asks them again, because an operator may have trusted this peer since.
+   * Names the members that refuse this peer, if they are most of the writers that it trusts. This peer's changes would
+   * then reach few peers or none. Queries those members again, because an operator may have trusted this peer since.
    */
   async findRejection(options: AbortOptions = {}): Promise<string | undefined> {
     if (this.#majorityOfRefusals().length === 0) return undefined
@@ -108,7 +108,10 @@ export class TrustWatch implements Startable {
       : members.filter((peer) => !consensus.isTrusted(peer) && consensus.isRevoked?.(peer) !== true)
   }
 
-  /** Adds this peer to the `distrusts` of a Go peer that refuses its calls. Go peers do not report whom they trust. */
+  /**
+   * Adds this peer to the `distrusts` of a Go peer that refuses its calls. Go peers do not report which peers they
+   * trust.
+   */
   complete(id: Id): Id {
     if (id.distrusts !== undefined || !this.#refusing.has(id.id)) return id
     return { ...id, distrusts: [this.#components.peerId] }

@@ -1,4 +1,6 @@
-/** The explicit step of an upgrade (docs/dev/spec/formats.md#required-features). Nothing else adds a required feature. */
+/**
+ * The explicit step of an upgrade (docs/dev/spec/formats.md#required-features). Nothing else adds a required feature.
+ */
 import { ClusterError, UPGRADE_FEATURES, VERSION } from '@ipfs-cluster/api'
 import type { ClusterUpgrade, PeerId } from '@ipfs-cluster/api'
 import { plainLine, withDeadline } from '@ipfs-cluster/runtime'
@@ -22,9 +24,9 @@ export interface UpgradeOptions extends AbortOptions {
 }
 
 /**
- * Requires the features of this version of all peers. A peer that is down counts with what it has declared last.
+ * Makes the features of this version mandatory for all peers. A peer that is down counts with its last declaration.
  *
- * @throws ClusterError `ERR_UPGRADE_BLOCKED` if a trusted peer that is neither a Go peer nor a follower lacks one
+ * @throws ClusterError `ERR_UPGRADE_BLOCKED` if a trusted peer that is neither a Go peer nor a follower lacks a feature
  */
 export async function upgradeCluster(
   { facts, peerTable, peers, removalGate }: UpgradeComponents,
@@ -32,13 +34,13 @@ export async function upgradeCluster(
 ): Promise<ClusterUpgrade> {
   const added = UPGRADE_FEATURES.filter((name) => !Object.hasOwn(facts.current.requiredFeatures, name))
   if (added.length === 0) {
-    // An earlier attempt may have failed to save them.
+    // An earlier attempt may have failed to save the required features.
     if (!dryRun) await facts.add({})
     return { version: VERSION, added }
   }
   const outdated = await removalGate.whyOutdated({ signal })
   if (outdated !== undefined) throw blocked(`${outdated}. Start the peers that are down, or use another peer`)
-  // A production cluster revokes the peers that it removes, so a trusted one that this peer has never met can return.
+  // A production cluster revokes the peers that it removes, so a trusted peer that this peer has never met can return.
   const { requiresInvitation, trusted } = facts.current
   const ids = new Set([...peerTable.members().map(({ id }) => id), ...(requiresInvitation ? trusted : [])])
   const writers = Array.from(ids, (id) => peerTable.get(id)).filter(

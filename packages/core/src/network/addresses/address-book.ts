@@ -7,16 +7,16 @@ export interface AddressBookInit {
   ttl: number
   /** Monotonic clock in milliseconds. */
   now(): number
-  /** A number from 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   random(): number
-  /** True for peers that are dropped last, and dialled first. Absent: no peer. */
+  /** True for peers that are dropped last, and dialled first. By default, no peer is trusted. */
   isTrusted?(peer: PeerId): boolean
 }
 
 interface Entry {
-  /** Configured by the user: kept as long as this peer runs. */
+  /** The addresses that the user has configured. They are kept as long as this peer runs. */
   configured: Set<Multiaddr>
-  /** Discovered through the peer itself or others. */
+  /** The addresses that the peer itself or other peers have reported. */
   discovered: readonly Multiaddr[]
   confirmedAt: number
   /** True if discovered addresses do not expire either. */
@@ -27,7 +27,9 @@ interface Entry {
 /** Maximum number of peers; the least recently seen one is dropped first. */
 const MAX_PEERS = 10_000
 
-/** Characters of the discovered addresses of one peer, which chooses them itself: about 60 addresses. */
+/**
+ * The maximum total length of the discovered addresses of one peer, which chooses them itself. About 60 addresses fit.
+ */
 const MAX_DISCOVERED_LENGTH = 2048
 
 /**
@@ -38,7 +40,7 @@ export const UNREACHED_PRIORITY = 9999
 /** Known peers with their addresses and dial priority: 0 comes before 1. Synchronous, unlike libp2p's peer store. */
 export class AddressBook {
   readonly #init: AddressBookInit
-  /** The least recently seen peer first. */
+  /** The entries, least recently seen peer first. */
   readonly #entries = new Map<PeerId, Entry>()
   #revision = 0
 
@@ -62,7 +64,10 @@ export class AddressBook {
   /** Replaces the discovered addresses of a peer. */
   setDiscovered(peer: PeerId, all: readonly Multiaddr[]): void {
     let length = 0
-    const addresses = all.filter((address) => (length += address.length) <= MAX_DISCOVERED_LENGTH)
+    const addresses = all.filter((address) => {
+      length += address.length
+      return length <= MAX_DISCOVERED_LENGTH
+    })
     if (addresses.length === 0) return
     const entry = this.#touch(peer)
     const known = new Set(entry.discovered)

@@ -10,7 +10,7 @@ export interface AddressDiscoveryInit {
   /** Addresses without a peer ID. */
   addresses: readonly Multiaddr[]
   log: Logger
-  /** True if this peer listens there, or is connected to the peer that does. */
+  /** True if this peer listens on the address, or is connected to the peer that does. */
   isReached(address: Multiaddr): boolean
   dial(address: Multiaddr, options: { signal: AbortSignal }): Promise<PeerId>
   onReached(peer: PeerId): void
@@ -21,7 +21,7 @@ const FAMILIES: Readonly<Record<string, 0 | 4 | 6>> = { dns: 0, dns4: 4, dns6: 6
 
 /**
  * Finds peers by addresses without a peer ID. A DNS name stands for every address behind it, and is resolved
- * periodically: the peers of a Kubernetes StatefulSet need to know nothing of each other but their headless service.
+ * periodically: the peers of a Kubernetes StatefulSet need only the name of their headless service to find each other.
  */
 export class AddressDiscovery implements Startable {
   readonly #init: AddressDiscoveryInit
@@ -67,7 +67,7 @@ export class AddressDiscovery implements Startable {
     else if (resolved !== undefined) this.#failures.delete(address)
   }
 
-  /** @returns the failure, if nothing could be reached there */
+  /** @returns the error, if no peer could be reached at the address */
   async #dial(address: Multiaddr, signal: AbortSignal): Promise<unknown> {
     const init = this.#init
     if (init.isReached(address)) return undefined
@@ -90,9 +90,9 @@ export class AddressDiscovery implements Startable {
 }
 
 /**
- * The addresses behind a DNS name; an address without one is returned as it is.
+ * Resolves the DNS name in an address. An address without a DNS name is returned unchanged.
  *
- * @throws Error of the lookup
+ * @throws Error if the lookup fails
  */
 export async function resolveHost(address: Multiaddr): Promise<Multiaddr[]> {
   const [{ protocol = '', value: host = '' } = {}] = parseMultiaddr(address)

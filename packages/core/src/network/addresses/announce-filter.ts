@@ -10,7 +10,8 @@ import type { Multiaddr } from '@ipfs-cluster/api'
  */
 export function announceFilter(denied: readonly Multiaddr[]): (address: Multiaddr) => boolean {
   const exact = new Set<string>()
-  // In one list, an IPv6 network such as ::/3 would also match all IPv4 addresses, by their mapped form.
+  // The families need separate lists. In a shared list, an IPv6 network such as ::/3 would also match all IPv4
+  // addresses, by their mapped form.
   const networks = { ipv4: new BlockList(), ipv6: new BlockList() }
   for (const address of denied) {
     if (!addMask(networks, address)) exact.add(address)

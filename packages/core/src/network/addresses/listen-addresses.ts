@@ -9,7 +9,7 @@ const SUPPORTED = 'use /tcp/PORT or /tcp/PORT/ws'
 /**
  * Selects the addresses that a host can listen on, TCP and WebSocket, and logs the others.
  *
- * @throws ClusterError `ERR_LISTEN` if there are only others
+ * @throws ClusterError `ERR_LISTEN` if all addresses are unsupported
  */
 export function servableAddresses(addresses: readonly Multiaddr[], log: Logger): Multiaddr[] {
   const servable = addresses.filter((address) =>
@@ -20,7 +20,7 @@ export function servableAddresses(addresses: readonly Multiaddr[], log: Logger):
     throw new ClusterError('ERR_LISTEN', `cannot listen on ${skipped.join(', ')}: unsupported transport; ${SUPPORTED}`)
   }
   for (const address of skipped) {
-    // The default configuration has an address of draft QUIC, which the Go release skips as well.
+    // The default configuration includes a draft QUIC address, which the Go release skips as well.
     log[address.endsWith('/quic') ? 'debug' : 'warn'](
       `not listening on ${address}: unsupported transport; ${SUPPORTED}`
     )

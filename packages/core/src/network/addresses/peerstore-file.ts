@@ -4,7 +4,7 @@ import { parseMultiaddr, parsePeerId } from '@ipfs-cluster/api'
 /** A peer and its addresses. */
 export interface KnownPeer {
   peer: PeerId
-  /** Without the trailing `/p2p/`. */
+  /** The addresses, without the trailing `/p2p/`. */
   addresses: Multiaddr[]
 }
 

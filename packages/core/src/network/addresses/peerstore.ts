@@ -7,10 +7,10 @@ import type { AddressBook } from './address-book.ts'
 import { INITIAL_SAVE_INTERVAL, INITIAL_SAVES, SAVE_INTERVAL } from '../defaults.ts'
 import { formatPeerstore, parsePeerstore, splitPeer } from './peerstore-file.ts'
 
-/** World-readable, as in the Go release. */
+/** The file is world-readable, as in the Go release. */
 const FILE_MODE = 0o644
 
-/** Peers in the file. Any peer with the secret can add identities to the address book. */
+/** The maximum number of peers in the file. Any peer with the secret can add identities to the address book. */
 const MAX_SAVED_PEERS = 1000
 
 /** Options of a {@link Peerstore}. */
@@ -33,8 +33,8 @@ export function addConfiguredAddresses(book: AddressBook, addresses: readonly Mu
 }
 
 /**
- * Persists an address book, whose peers are dialled after the next start. Written while the peer runs, because a peer
- * that loses power must find the others again too.
+ * Persists an address book, whose peers are dialled after the next start. The file is written while the peer runs,
+ * because a peer that loses power must find the others again too.
  */
 export class Peerstore implements Startable {
   readonly #init: PeerstoreInit
@@ -64,7 +64,7 @@ export class Peerstore implements Startable {
     this.#saving.start()
   }
 
-  /** Call it while connections are still open. */
+  /** Saves the address book. Call it while connections are still open. */
   async stop(): Promise<void> {
     await this.#saving.stop()
     await this.#save()

@@ -9,7 +9,7 @@ const stopNothing = (): (() => void) => nothing
 const SINK = { update: nothing, increment: nothing, decrement: nothing, reset: nothing, observe: nothing }
 const TIMED_SINK = { ...SINK, timer: stopNothing }
 
-/** Metrics of a host: its bandwidth by protocol, and those of libp2p if they are collected. */
+/** Metrics of a host: its bandwidth by protocol, and the metrics of libp2p if they are collected. */
 export class BandwidthMetrics implements Metrics {
   readonly #bandwidth: BandwidthCounter
   readonly #metrics: Metrics | undefined

@@ -1,7 +1,7 @@
 import type { Bandwidth } from '@ipfs-cluster/api'
 import { RateCounter } from './rate-counter.ts'
 
-/** Maximum number of protocols that are counted separately; a peer has some twenty. */
+/** Maximum number of protocols that are counted separately; a peer uses about twenty. */
 const MAX_PROTOCOLS = 256
 
 /** Counters for both directions of a protocol. */

@@ -1,11 +1,12 @@
 import { MAX_HALF_OPEN_PER_HOST } from '../defaults.ts'
 
-/** Closes a connection that has not proved that it knows the secret. */
+/** Closes a connection that has not proved that it uses the secret. */
 type Close = (reason: Error) => void
 
 /**
- * Inbound connections that have not sent a valid message yet. A host may have some of them at once, for example when
- * many peers behind one address reconnect; beyond, its oldest are closed, so that no host can occupy all slots.
+ * Inbound connections that have not sent a valid message yet. A host may keep several open at once, for example when
+ * many peers behind one address reconnect. Beyond the limit, its oldest connections are closed, so that no host can
+ * occupy all slots.
  */
 export class HalfOpenConnections {
   readonly #byHost = new Map<string, Set<Close>>()

@@ -15,7 +15,7 @@ import type { MuxedStream } from '@ipfs-cluster/p2p/muxer'
 
 /** Options of {@link limitUntrusted}. */
 export interface UntrustedLimitsInit {
-  /** Connections above which some are trimmed. The host accepts at least twice as many. */
+  /** The number of connections above which some are trimmed. The host accepts at least twice as many. */
   highWater: number
   isTrusted: (peer: PeerId) => boolean
   log: Logger
@@ -35,14 +35,14 @@ export function limitUntrusted(libp2p: Libp2p, { highWater, ...init }: Untrusted
   const bans = new Bans(init)
 
   const limitStream = (stream: MuxedStream, connection: Connection, peer: PeerId): void => {
-    // Not within a call of the stream, which may be the one to abort.
+    // The abort is deferred, because it can be triggered within a call of the very stream to abort.
     const abort = (reason: Error): void => queueMicrotask(() => stream.abort(reason))
     const slot = streams.lease(peer, (reason) => stream.abort(reason))
     const bytes = buffers.lease(peer, abort)
     stream.addEventListener('close', ({ local }) => {
       slot[Symbol.dispose]()
       bytes[Symbol.dispose]()
-      // Later, since a connection that fails resets its streams first.
+      // The check is deferred, because a failing connection resets its streams before it closes.
       if (local === true && isWasted(stream)) setImmediate(() => bans.onWasted(connection))
     })
     if (stream.direction === 'inbound') slot.resize(1)
@@ -66,14 +66,19 @@ export function limitUntrusted(libp2p: Libp2p, { highWater, ...init }: Untrusted
   libp2p.addEventListener('connection:open', ({ detail }) => limitConnection(detail))
 }
 
-/** True for a large request that this peer has reset. Calls are exempt: a peer may not know that it is untrusted. */
+/**
+ * True for a large request that this peer has reset. RPC calls are exempt, because an honest peer can send them without
+ * being trusted.
+ */
 function isWasted({ direction, status, protocol, received }: MuxedStream): boolean {
   return direction === 'inbound' && status === 'aborted' && received > BAN.wastedBytes && !protocol.includes('/rpc')
 }
 
 const BANNED = 'too many oversized or incomplete messages'
 
-/** Disconnects untrusted peers whose streams are reset again and again: each would cost memory and CPU time. */
+/**
+ * Disconnects untrusted peers whose streams are reset repeatedly, because each such stream costs memory and CPU time.
+ */
 class Bans {
   readonly #isTrusted: UntrustedLimitsInit['isTrusted']
   readonly #warn: ReturnType<typeof peerWarnings>
@@ -99,7 +104,10 @@ class Bans {
   }
 }
 
-/** The caller limits these: a listing of many honest followers fills one buffer for each. */
+/**
+ * True for an RPC call that this peer has made. The caller limits these calls, since a listing of many honest followers
+ * fills one buffer for each.
+ */
 function isOwnCall({ direction, protocol }: MuxedStream): boolean {
   return direction === 'outbound' && protocol.includes('/rpc')
 }

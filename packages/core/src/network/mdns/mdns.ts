@@ -15,7 +15,7 @@ export interface MdnsInit {
   interval: number
   /** Addresses on which this peer listens, each ending in `/p2p/<id>`. */
   addresses(): readonly Multiaddr[]
-  /** Called for each announcement of a peer. Whether it belongs to this cluster is known only after dialling it. */
+  /** Called for each announcement of a peer. Only dialling the peer shows whether it belongs to this cluster. */
   onPeer: (known: KnownPeer) => void
   /** Called with the addresses of another process that has the identity of this peer. */
   onDuplicate: (addresses: readonly Multiaddr[]) => void
@@ -23,7 +23,7 @@ export interface MdnsInit {
 
 /**
  * Discovers peers in the local network, and announces this one. Failures are logged at debug level only: many networks
- * have no multicast, and peers are known from elsewhere.
+ * do not support multicast, and peers are also discovered in other ways.
  */
 export class Mdns implements Startable {
   readonly #init: MdnsInit

@@ -10,7 +10,7 @@ export const SERVICE = '_ipfs-cluster-discovery._udp.local'
 /** Seconds for which records may be cached. */
 const TTL = 120
 
-/** Required by the record format; peers use the addresses only. */
+/** The record format requires a port, but peers use only the addresses. */
 const PORT = 4001
 
 const PREFIX = 'dnsaddr='

@@ -89,11 +89,11 @@ export class AutoNatServer {
     signal: AbortSignal
   ): Promise<Multiaddr | 'unreachable' | 'unknown'> {
     if (!direct || isPrivate(remoteAddr)) return 'unknown'
-    // This peer has dialled it already, possibly by a DNS name.
+    // This peer has already dialled the requester, possibly by a DNS name.
     if (direction === 'outbound') return remoteAddr.decapsulate(`/p2p/${remotePeer.toString()}`)
     const ip = publicIp(remoteAddr)
     const peer = remotePeer.toString()
-    // Only at the address that the request came from, so that a peer cannot direct dials at a third party.
+    // Only the IP address that the request came from is dialled, so that a peer cannot direct dials at a third party.
     const host = `/ip${ip?.includes(':') === true ? 6 : 4}/${ip}`
     const ports = [...new Set(addresses.flatMap(portOf))].slice(0, MAX_DIAL_BACK_ADDRESSES)
     if (ip === undefined || ports.length === 0) return 'unknown'

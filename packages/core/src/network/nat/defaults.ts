@@ -4,17 +4,20 @@ export const AUTONAT_PROTOCOL = '/libp2p/autonat/1.0.0'
 /** Largest AutoNAT message in bytes, as in go-libp2p. */
 export const MAX_AUTONAT_MESSAGE = 4096
 
-/** Addresses in a request, which keeps it below that size on a machine with many interfaces. */
+/**
+ * The maximum number of addresses in a request. It keeps the request below {@link MAX_AUTONAT_MESSAGE} on a machine
+ * with many interfaces.
+ */
 export const MAX_TESTED_ADDRESSES = 16
 
-/** Milliseconds for an AutoNAT request. A Go peer reports a failed dial only after 15 seconds. */
+/** The timeout of an AutoNAT request in milliseconds. A Go peer reports a failed dial only after 15 seconds. */
 export const AUTONAT_TIMEOUT = 30_000
 
-/** Ports that one dial-back tries, and milliseconds for each. */
+/** The number of ports that one dial-back tries, and the timeout for each in milliseconds. */
 export const MAX_DIAL_BACK_ADDRESSES = 4
 export const DIAL_BACK_TIMEOUT = 5000
 
-/** Dial-backs for one peer and for all together, as in go-libp2p. */
+/** Rate limits for dial-backs, per peer and in total, as in go-libp2p. */
 export const DIAL_BACKS_PER_PEER = { perSecond: 3 / 60, burst: 3 }
 export const DIAL_BACKS = { perSecond: 30 / 60, burst: 30 }
 
@@ -33,5 +36,5 @@ export const GATEWAY_SEARCH_INTERVAL = 300_000
  */
 export const MEMBER_RELAY_LIMITS = { defaultDurationLimit: 3_600_000, defaultDataLimit: 1n << 32n }
 
-/** Peers that may have a reservation on our relay, as in go-libp2p. */
+/** The maximum number of reservations on our relay, as in go-libp2p. */
 export const MAX_RESERVATIONS = 128

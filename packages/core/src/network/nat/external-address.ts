@@ -4,8 +4,9 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 /**
- * Announces the public IPv4 address of the NAT router with the ports on which this peer listens, as a Go peer does. It
- * works if the ports are forwarded. Even if not, a Go peer asks only peers with a public address for a dial-back.
+ * Announces the public IPv4 address of the NAT router with the ports on which this peer listens, as a Go peer does. The
+ * address works if the ports are forwarded. It is useful even if they are not, because a Go peer asks only peers with a
+ * public address for a dial-back.
  */
 export class ExternalAddress {
   readonly #addresses: UPnPNATComponents['addressManager']

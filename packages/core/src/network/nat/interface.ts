@@ -16,7 +16,7 @@ export interface NatTraversalInit extends DialBackInit {
   isManual: boolean
 }
 
-/** A direct connection with a public IP address at one end at least, and the results of identify on it. */
+/** A direct connection with a public IP address on at least one end, and the results of identify on it. */
 export interface PublicConnection {
   readonly connection: Connection
   readonly protocols: readonly string[]

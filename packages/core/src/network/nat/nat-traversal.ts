@@ -26,7 +26,8 @@ export class NatTraversal implements Startable {
 
   async start(): Promise<void> {
     this.#isStarted = true
-    // From the start, so that the first identify has it: a push right after it may be overtaken.
+    // The handler is registered at the start, so that the first identify includes it. An identify push right after that
+    // may be overtaken.
     await this.#components.registrar.handle(AUTONAT_PROTOCOL, (stream, from) => this.#serve(stream, from), {
       maxInboundStreams: 2
     })
@@ -42,7 +43,7 @@ export class NatTraversal implements Startable {
     await this.#components.registrar.unhandle(AUTONAT_PROTOCOL)
   }
 
-  /** libp2p aborts the stream if this throws. */
+  /** Serves an AutoNAT request. libp2p aborts the stream if this method throws. */
   async #serve(stream: Stream, connection: Connection): Promise<void> {
     const traversal = this.#isStarted ? await (this.#traversal ??= this.#load()) : undefined
     if (traversal === undefined) throw new Error('AutoNAT is not running')
@@ -51,7 +52,7 @@ export class NatTraversal implements Startable {
 
   async #onIdentify({ connection, protocols, observedAddr }: IdentifyResult): Promise<void> {
     if (!this.#isStarted || !connection.direct || connection.status !== 'open') return
-    // An identify push has no observed address.
+    // An identify push includes no observed address.
     const observedIp = publicIp(observedAddr) ?? this.#connections.get(connection)?.observedIp
     if (observedIp === undefined && publicIp(connection.remoteAddr) === undefined) return
     this.#connections.set(connection, { connection, protocols, observedIp })

@@ -84,13 +84,15 @@ export class Traversal implements Startable {
     await this.#testIfDue(signal)
     if (this.#reachability === 'reachable') await this.#reservation.release()
     if (this.#reachability !== 'unreachable') return
-    // First, since the relay is needed until a gateway is found, and most networks have none.
+    // The reservation comes first, since the relay is needed until a gateway is found, and most networks have no
+    // gateway.
     await this.#reserve().finally(() => this.#mapPorts())
   }
 
   async #testIfDue(signal: AbortSignal): Promise<void> {
     const { addressManager, peerId } = this.#components
-    // The server replaces the host by the one that it sees. Public ones first, since it tries only a few ports.
+    // The server replaces the host by the address that it observes. Public addresses come first, since it tries only a
+    // few ports.
     const addresses = addressManager.getAddresses().filter(isDialable).reverse()
     const server = this.#anyWith(AUTONAT_PROTOCOL)
     const isDue = addresses.join() !== this.#lastTest.addresses || performance.now() >= this.#lastTest.due

@@ -12,7 +12,7 @@ export interface ValidatingGossipSub extends GossipSub {
   readonly opts: Required<GossipsubOpts>
   /** Peers by topic. */
   readonly mesh: Map<string, Set<string>>
-  /** By peer. `push()` sends an encoded `RPC`, and throws if the stream is not writable. */
+  /** The outbound streams by peer. `push()` sends an encoded `RPC`, and throws if the stream is not writable. */
   readonly streamsOutbound: ReadonlyMap<string, { push(rpc: Uint8Array): void }>
   /** Peers that get each message, whether they are in the mesh or not. */
   readonly direct: Set<string>
@@ -27,7 +27,10 @@ export const MESSAGE_OVERHEAD = 1024
 /** Unsent bytes at which a peer that does not read is dropped. */
 const MAX_UNSENT = 8 * 1024 * 1024
 
-/** Bytes of the subscriptions of one neighbour, each counted with 1 KiB more. A cluster peer has a handful. */
+/**
+ * The maximum bytes of the subscriptions of one neighbour. Each counts with an overhead of 1 KiB, and a cluster peer
+ * needs only a handful.
+ */
 const MAX_TOPIC_BYTES = 64 * 1024
 
 /** Maximum number of items of one kind in a message between neighbours; Go announces up to 10,000 messages at once. */
@@ -70,7 +73,7 @@ export function gossipOptions(
       return messageId(message.from.toMultihash().bytes, message.sequenceNumber)
     },
     msgIdToStrFn: textOfId,
-    // Must equal msgIdToStrFn(msgIdFn()): both are looked up in the same cache.
+    // This ID must equal msgIdToStrFn(msgIdFn()), because both are looked up in the same cache.
     fastMsgIdFn: ({ from, seqno }) =>
       from !== undefined && seqno?.length === 8 ? textOfId(messageId(from, Buffer.from(seqno).readBigUInt64BE())) : '',
     emitSelf: false,
@@ -99,7 +102,7 @@ export function gossipOptions(
       },
       outboundTransform: (_topic, data) => data
     },
-    // GossipPubsub says when a message is forwarded.
+    // GossipPubsub decides when a message is forwarded.
     asyncValidation: true,
     // Handles the messages of a neighbour one by one, with back-pressure.
     awaitRpcHandler: true,

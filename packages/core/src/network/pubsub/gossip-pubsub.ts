@@ -10,14 +10,15 @@ import type { Pubsub, PubsubMessage, Topic, TopicOptions } from './interface.ts'
 import { forward, LazyForwarder } from './lazy-forwarder.ts'
 
 /**
- * Limit for new messages of one neighbour, in bytes: some hundred times the traffic of a large cluster. Accepted
+ * Limit for new messages of one neighbour, in bytes: several hundred times the traffic of a large cluster. Accepted
  * messages stay in memory for a minute.
  */
 const NEIGHBOUR_RATE = { perSecond: 2 * 1024 * 1024, burst: 32 * 1024 * 1024 }
 
 /**
- * Limits for the messages that untrusted peers sign, in the same unit: for each of them, for all together, and for all
- * together beyond a follower's usual traffic. So those that send much cannot use up the share of those that do not.
+ * Limits in bytes for the messages that untrusted peers sign. `usual` is a follower's normal traffic, and `total` caps
+ * its sum. Traffic beyond that is capped by `perPeer` and `totalUnusual`, so heavy senders cannot use up the share of
+ * the others.
  */
 const UNTRUSTED_RATES = {
   usual: { perSecond: 512, burst: 16 * 1024 },
@@ -26,7 +27,7 @@ const UNTRUSTED_RATES = {
   totalUnusual: { perSecond: 64 * 1024, burst: 2 * 1024 * 1024 }
 }
 
-/** A topic may have several subscriptions. */
+/** One subscription to a topic. A topic may have several. */
 interface Subscription {
   handler: (message: PubsubMessage) => void
   accept: ((from: PeerId) => boolean) | undefined
@@ -39,11 +40,13 @@ export class GossipPubsub implements Pubsub {
   readonly #isTrusted: (peer: PeerId) => boolean
   readonly #flow: RateLimiter<PeerId>
   readonly #untrusted: Record<keyof typeof UNTRUSTED_RATES, RateLimiter<PeerId>>
-  /** Frames that were charged for. A cached message keeps its whole frame in memory, with any padding. */
+  /**
+   * Frames that already count toward a rate limit. A cached message keeps its whole frame in memory, with any padding.
+   */
   readonly #charged = new WeakSet<ArrayBufferLike>()
   readonly #subscriptions = new Map<string, Set<Subscription>>()
   readonly #subscribers = new EventBus<Record<string, PeerId>>((err) => this.#log.error(messageOf(err)))
-  /** By topic, for those whose messages are not forwarded at once. */
+  /** The forward delay of each topic whose messages are not forwarded at once. */
   readonly #forwardDelays = new Map<string, number>()
   readonly #forwarders = new Map<string, LazyForwarder>()
   #gossip: ValidatingGossipSub | undefined
@@ -88,8 +91,9 @@ export class GossipPubsub implements Pubsub {
   }
 
   /**
-   * Suppresses unsubscribe messages while the host stops: neighbours would refuse us for ten seconds after one, and for
-   * a minute more if we tried to rejoin before, so a peer that only restarts would miss messages.
+   * Suppresses unsubscribe messages while the host stops. After such a message, neighbours would refuse this peer for
+   * ten seconds, and for another minute if it tried to rejoin earlier. A peer that only restarts would then miss
+   * messages.
    */
   beginStop(): void {
     this.#isEnding = true
@@ -129,7 +133,8 @@ export class GossipPubsub implements Pubsub {
       return
     }
     const outside = this.#trustedOutsideMesh(gossip, name)
-    // Only for this message: gossipsub refuses direct peers a place in the mesh, on which Go peers rely.
+    // The peers are direct only for this message, because gossipsub keeps direct peers out of the mesh, on which Go
+    // peers rely.
     for (const peer of outside) gossip.direct.add(peer)
     try {
       await gossip.publish(name, data)
@@ -138,7 +143,10 @@ export class GossipPubsub implements Pubsub {
     }
   }
 
-  /** Trusted subscribers that would depend on untrusted ones, which may have filled the mesh and forward nothing. */
+  /**
+   * Returns the trusted subscribers outside the mesh, if it includes untrusted peers. Untrusted peers may have filled
+   * the mesh, and may forward nothing.
+   */
   #trustedOutsideMesh(gossip: ValidatingGossipSub, name: string): PeerId[] {
     const mesh = gossip.getMeshPeers(name)
     if (mesh.every(this.#isTrusted)) return []
@@ -184,7 +192,8 @@ export class GossipPubsub implements Pubsub {
       this.#log.debug(`rejected a message from ${from}, which is not trusted`)
       return TopicValidatorResult.Reject
     }
-    // Separate limits, because a message that is ignored once is ignored from all neighbours.
+    // Trusted and untrusted signers have separate limits, because a message that is ignored once is ignored from all
+    // neighbours.
     const isTrusted = this.#isTrusted(from)
     const isWithinLimit = isTrusted
       ? this.#flow.tryConsume(neighbour, message.data.length + MESSAGE_OVERHEAD)

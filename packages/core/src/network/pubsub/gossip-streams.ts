@@ -24,7 +24,7 @@ export type GossipStreamsComponents = GossipSubComponents & { events: TypedEvent
 /** Milliseconds before an outbound stream is opened again. A peer may reset each one. */
 const REOPEN_BACKOFF = { initial: 100, max: 60_000 }
 
-/** Bytes of incomplete messages from untrusted peers. */
+/** Limits for the bytes of incomplete messages from untrusted peers. */
 const UNTRUSTED_BYTES = { perPeer: 2 * MAX_MESSAGE_BYTES, total: 4 * MAX_MESSAGE_BYTES }
 
 /** Options of {@link reconnectingGossipsub}. */
@@ -38,7 +38,7 @@ export interface GossipStreamsInit {
 /** The outbound stream to a connected peer. */
 interface Outbound {
   stream: Stream | undefined
-  /** Streams that were lost or could not be opened since the last connection closed. */
+  /** The number of streams that were lost or could not be opened since the last connection closed. */
   failures: number
   timer: NodeJS.Timeout | undefined
 }
@@ -82,7 +82,8 @@ class GossipStreams {
         registrar.handle(protocol, (stream, connection) => this.#accept(stream, connection, handler), limits),
       register: (protocol: string, topology: Topology) => {
         this.#topology = topology
-        // Without `onDisconnect`, which the registrar calls late, possibly after the next connection has opened.
+        // `onDisconnect` is omitted, because the registrar calls it late, possibly after the next connection has
+        // opened.
         return registrar.register(protocol, { onConnect: (peer) => this.#connect(peer) })
       }
     }
@@ -122,14 +123,14 @@ class GossipStreams {
     }
   }
 
-  /** For a peer that has disconnected or has withdrawn the protocol. */
+  /** Removes a peer that has disconnected or has withdrawn the protocol. */
   #remove(peer: Libp2pPeerId): void {
     clearTimeout(this.#outbound.get(peer.toString())?.timer)
     this.#outbound.delete(peer.toString())
     void this.#topology?.onDisconnect?.(peer)
   }
 
-  /** The members of a connection that gossipsub uses. */
+  /** Returns a stand-in for a connection, with only the members that gossipsub uses. */
   #intercept({ remotePeer, remoteAddr, direction, status }: Connection): Connection {
     const outbound = this.#outbound.get(remotePeer.toString()) ?? { stream: undefined, failures: 0, timer: undefined }
     this.#outbound.set(remotePeer.toString(), outbound)
@@ -145,7 +146,7 @@ class GossipStreams {
       stream.addEventListener('close', () => {
         if (outbound.stream === stream) this.#reopenLater(peer, outbound)
       })
-      // Gossipsub has not stored the stream yet.
+      // The call is deferred, because gossipsub has not stored the stream yet.
       if (outbound.timer !== undefined) setImmediate(() => this.#afterReopen(peer.toString()))
       return stream
     } catch (err) {
@@ -158,7 +159,8 @@ class GossipStreams {
     outbound.stream = undefined
     clearTimeout(outbound.timer)
     if (this.#outbound.get(peer.toString()) !== outbound) return
-    const delay = backoff(++outbound.failures, REOPEN_BACKOFF, Math.random())
+    outbound.failures++
+    const delay = backoff(outbound.failures, REOPEN_BACKOFF, Math.random())
     outbound.timer = setTimeout(() => this.#connect(peer), delay).unref()
   }
 
@@ -167,7 +169,9 @@ class GossipStreams {
     this.#onReopened(peer)
   }
 
-  /** Repeats our subscriptions, and a GRAFT for each mesh that has the peer (`RPC` of the pubsub specification). */
+  /**
+   * Repeats our subscriptions, and a GRAFT for each mesh that includes the peer (`RPC` of the pubsub specification).
+   */
   #sendState(peer: PeerId): void {
     const stream = this.#outbound.get(peer)?.stream
     if (stream?.writeStatus !== 'writable') return
@@ -191,19 +195,23 @@ class GossipStreams {
   }
 }
 
-/** The members of an inbound stream that gossipsub uses. If the stream breaks, it only falls silent. */
+/**
+ * Returns a stand-in for an inbound stream, with only the members that gossipsub uses. If the stream breaks, the
+ * stand-in stops yielding instead of failing.
+ */
 function withoutErrors(stream: Stream, peer: PeerId, quota: Quota): Stream {
   async function* read(): AsyncGenerator<unknown> {
     let hasEnded = false
     try {
       using lease = quota.lease(peer, (reason) => stream.abort(reason))
       const messages = readFrames(libp2pByteStream(stream), MAX_MESSAGE_BYTES, (bytes) => lease.resize(bytes))
-      // Copied, so that a message that gossipsub caches keeps no others in memory.
+      // Each message is copied, so that a message that gossipsub caches keeps no others in memory.
       for await (const message of messages) yield frame(message)
       hasEnded = true
     } catch (err) {
       stream.abort(toError(err))
-      // An end within a message would be an error too. The pending reader is garbage collected.
+      // The reader never ends, because an end within a message would be an error too. The pending reader is garbage
+      // collected.
       await new Promise(() => {})
     } finally {
       // The peer opens another stream after a reset.

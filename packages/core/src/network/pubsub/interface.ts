@@ -23,8 +23,8 @@ export interface Topic {
    * Subscribes until the returned function is called. The handler receives messages of other peers, and returns at
    * once.
    *
-   * @param accept - true if messages of this signer are valid; others are not forwarded either. All are valid when
-   * absent.
+   * @param accept - true if messages of this signer are valid; others are not forwarded either. By default, all signers
+   *   are valid.
    */
   subscribe(handler: (message: PubsubMessage) => void, accept?: (from: PeerId) => boolean): () => void
 

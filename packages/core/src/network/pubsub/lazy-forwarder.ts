@@ -5,7 +5,7 @@ import { RPC } from '@libp2p/gossipsub/message'
 import { idOfText, MAX_MESSAGE_BYTES, MESSAGE_OVERHEAD } from './gossip-options.ts'
 import type { ValidatingGossipSub } from './gossip-options.ts'
 
-/** Time for which an announcement collects messages, as a multiple of the forward delay. */
+/** The time for which messages are collected into one announcement, as a multiple of the forward delay. */
 const ANNOUNCE_DELAY = { min: 2, max: 3 }
 
 /** Half of the control messages per heartbeat after which a Go peer ignores `IHAVE` (`MaxIHaveMessages`). */
@@ -32,7 +32,7 @@ export function forward(gossip: ValidatingGossipSub, { msgId, propagationSource 
  *
  * A message that comes directly from its publisher has probably reached the neighbors too. They receive only its ID
  * (`IHAVE`), and request the message if they lack it (`IWANT`). Other messages are forwarded in full after a random
- * delay, so that only one of two neighbors sends a message that both have.
+ * delay, so that only one of two neighbors sends a message that both have received.
  */
 export class LazyForwarder {
   readonly #gossip: ValidatingGossipSub
@@ -71,7 +71,8 @@ export class LazyForwarder {
     const bytes = messages.reduce((sum, { msg }) => sum + msg.data.length + MESSAGE_OVERHEAD, 0)
     if (mesh === undefined || bytes > MAX_ANNOUNCED_BYTES) return this.#forward(messages)
 
-    // Gossipsub advertises only accepted messages outside the mesh, and cannot accept one without forwarding it.
+    // Gossipsub advertises only accepted messages outside the mesh, and cannot accept one without forwarding it. The
+    // mesh is therefore hidden while the messages are accepted.
     this.#gossip.mesh.delete(topic)
     try {
       this.#forward(messages)
@@ -97,7 +98,8 @@ type Batcher = (message: GossipsubMessage) => void
 function batcher(minDelay: number, maxDelay: number, flush: (messages: GossipsubMessage[]) => void): Batcher {
   const waiting: GossipsubMessage[] = []
   return (message) => {
-    if (waiting.push(message) > 1) return
+    waiting.push(message)
+    if (waiting.length > 1) return
     setTimeout(() => flush(waiting.splice(0)), minDelay + Math.random() * (maxDelay - minDelay)).unref()
   }
 }

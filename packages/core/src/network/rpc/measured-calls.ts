@@ -2,7 +2,7 @@ import type { MethodName, RpcClient, ServedService, StreamingHandler, UnaryHandl
 import type { Metrics } from '@ipfs-cluster/runtime'
 import type { HistogramGroup } from '@libp2p/interface'
 
-/** Measures the calls of a client. @param metrics - absent: returns the client as it is */
+/** Measures the calls of a client. Without `metrics`, returns the client unchanged. */
 export function measuredClient(client: RpcClient, metrics: Metrics | undefined): RpcClient {
   if (metrics === undefined) return client
   const durations = new CallDurations(metrics, 'client')
@@ -16,7 +16,7 @@ export function measuredClient(client: RpcClient, metrics: Metrics | undefined):
   }
 }
 
-/** Measures the handlers of a server. @param metrics - absent: returns the services as they are */
+/** Measures the handlers of a server. Without `metrics`, returns the services unchanged. */
 export function measuredServices(
   services: readonly ServedService[],
   metrics: Metrics | undefined
@@ -64,7 +64,7 @@ class CallDurations {
     }
   }
 
-  /** Measures until the last reply, or until the caller wants no more. */
+  /** Measures until the last reply, or until the caller stops reading. */
   async *measureAll<T>(method: MethodName, call: () => AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
     const end = this.#begin(method)
     let result: Result = 'ok'

@@ -17,7 +17,10 @@ const { pinPathMsgpack, repoGcMsgpack, versionMsgpack } = msgpack
 /** Bit mask of statuses; 0 selects all. */
 const statusFilter = int
 
-/** An ID lists the members with their addresses: enough for several thousand. */
+/**
+ * The reply limit of calls that return an ID. An ID lists the members with their addresses, and the limit fits several
+ * thousand.
+ */
 const ID_REPLY = { maxReplyBytes: 4 * 1024 * 1024 }
 
 /**

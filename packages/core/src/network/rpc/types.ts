@@ -23,7 +23,7 @@ export const bandwidthsMsgpack: msgpack.MsgpackCodec<Record<string, Bandwidth> |
   )
 )
 
-/** Indexed by their number on the wire. */
+/** The statuses, indexed by their number on the wire. */
 const IPFS_PIN_STATUSES: readonly IpfsPinStatus[] = ['bug', 'error', 'direct', 'recursive', 'indirect', 'unpinned']
 
 export const ipfsPinStatusMsgpack: msgpack.MsgpackCodec<IpfsPinStatus> = {

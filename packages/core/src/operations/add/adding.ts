@@ -66,7 +66,7 @@ export async function openSink(
   return sinkTo(components, recipients, allocations)
 }
 
-/** The peers that the content of an add is allocated to, and those that receive its blocks. */
+/** Returns the peers that the content of an add is allocated to, and the peers that receive its blocks. */
 export async function allocateUpload(
   components: AddingComponents,
   params: AddParams,
@@ -90,12 +90,12 @@ export async function openGroup(
   const shards = code.data + code.parity
   const sites = await findSites(components, params, { ...options, atLeast: fewestPeers(code) })
   const peers = placeShards(sites, shards).map(({ peer }) => peer)
-  const inTurn = peers.map((_, i) => peers.slice((i + group) % shards).slice(0, 1))
-  const index = [...new Set(inTurn.flat())].slice(0, code.parity + 1)
-  return [...inTurn, index].map((allocations) => sinkTo(components, allocations, allocations))
+  const rotated = peers.map((_, i) => peers.slice((i + group) % shards).slice(0, 1))
+  const index = [...new Set(rotated.flat())].slice(0, code.parity + 1)
+  return [...rotated, index].map((allocations) => sinkTo(components, allocations, allocations))
 }
 
-/** Allocates a shard that its peer failed to store to another one that can rebuild it. */
+/** Allocates a shard whose peer failed to store it to another peer that can rebuild it. */
 export async function relocate(
   components: AllocationComponents & Pick<AddingComponents, 'canRebuild'>,
   params: AddParams,
@@ -164,13 +164,13 @@ async function withTrustedPeer(
   const replaced = peers.findLast((peer) => params.userAllocations?.includes(peer) !== true)
   if (replaced === undefined || peers.some((peer) => components.isTrustedToStore(peer))) return peers
   const one = { ...params, replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: null }
-  // First, since a lower replication factor keeps the first allocations.
+  // The trusted peer comes first, because a lower replication factor keeps the first allocations.
   return [...(await allocateTrusted(components, one, options)), ...peers.filter((peer) => peer !== replaced)]
 }
 
 /**
- * Opens a sink to `peers` for content that is pinned on `allocations`. Beside a trusted peer, untrusted ones can
- * neither complete the add nor hold it up.
+ * Opens a sink to `peers` for content that is pinned on `allocations`. If one of the peers is trusted, the untrusted
+ * ones can neither complete the add nor hold it up.
  */
 function sinkTo(components: AddingComponents, peers: readonly PeerId[], allocations: readonly PeerId[]): BlockSink {
   const { peerId, ipfs, log, isTrustedToStore, onCutOff } = components
@@ -206,7 +206,7 @@ function sinkTo(components: AddingComponents, peers: readonly PeerId[], allocati
 
 /**
  * Peers that the content is allocated to. With `local`, this peer is one of them unless the user prefers others, since
- * it has the blocks already.
+ * it stores the blocks already.
  */
 async function allocate(
   components: AddingComponents,
@@ -221,7 +221,7 @@ async function allocate(
   return params.local && !hasPreference && !peers.includes(peerId) ? [...peers.slice(0, -1), peerId] : peers
 }
 
-/** Prefers the peers that the user names, and then those that have blocks of the content. */
+/** Prefers the peers that the user names, and then the peers that store blocks of the content. */
 async function preferHolders(
   components: AddingComponents,
   params: AddParams,
@@ -237,8 +237,8 @@ async function preferHolders(
 }
 
 /**
- * The recipients of content for every peer. Volunteers fetch their share later, because an upload bypasses their budget.
- * So does a peer whose IPFS node would stall the upload.
+ * Returns the recipients of content that is pinned on every peer. Volunteers fetch their share later, because an upload
+ * bypasses their budget. A peer whose IPFS node would stall the upload also fetches the content later.
  */
 function recipientsForEveryPeer({ peerId, metrics, livePeers, isExposed, canPin }: AddingComponents): PeerId[] {
   const volunteers = reportedShares(metrics)
@@ -246,7 +246,10 @@ function recipientsForEveryPeer({ peerId, metrics, livePeers, isExposed, canPin 
   return peers.some(canPin) ? peers.filter(canPin) : peers
 }
 
-/** Small content is stored in replicas instead of an erasure code. They are spread over failure domains like shards. */
+/**
+ * Allocates the replicas of an add. Small content is stored in replicas even if an erasure code is requested. Those
+ * replicas are spread over failure domains like shards.
+ */
 export async function allocateReplicas(
   components: AddingComponents,
   params: AddParams,
@@ -282,9 +285,10 @@ async function allocateSpread(
   const loaded = Array.from(load)
     .sort(([, a], [, b]) => b - a)
     .map(([peer]) => peer)
-  for (; peers.length > 0 && loaded.length > 0; loaded.pop()) {
+  while (peers.length > 0 && loaded.length > 0) {
     const others = await orNone(choose({ ...options, exclude: [...exclude, ...loaded] }))
     if (others.length === peers.length) return others
+    loaded.pop()
   }
   return peers
 }

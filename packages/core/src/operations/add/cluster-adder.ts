@@ -84,7 +84,8 @@ export class ClusterAdder {
           try {
             await ipfs.pin(pin, options)
           } catch (err) {
-            // Kubo refuses a direct pin beside a recursive one, which a Go peer under Raft makes of a cluster DAG.
+            // Kubo refuses a direct pin beside a recursive one, and a Go peer under Raft pins a cluster DAG
+            // recursively.
             if ((await ipfs.pinStatus({ cid: pin.cid, maxDepth: -1 }, options)) !== 'recursive') throw err
           }
         },
@@ -112,7 +113,7 @@ export class ClusterAdder {
     return this.#components.pinning.put({ ...pinWithOptions(cid, pinOptions), allocations: [...allocations] }, options)
   }
 
-  /** The allocations of {@link pinStored}. */
+  /** Returns the allocations that {@link pinStored} would choose. */
   async allocateStored(requested: PinOptions, options: SinkOptions): Promise<readonly PeerId[]> {
     const pinOptions = await this.#components.policies.select(requested, undefined, options)
     return allocateReplicas(this.#components, { ...defaultAddParams(), ...pinOptions }, options)
@@ -135,11 +136,12 @@ export class ClusterAdder {
     // The code may tolerate fewer losses than requested, if there are too few peers.
     if (typeof params.redundancy === 'object') yield { ...NO_OUTPUT, redundancy: redundancy?.text }
     const sizes: [CID, number][] = []
+    const collectSize = (root: CID, bytes: number | undefined): void => {
+      if (bytes !== undefined) sizes.push([root, bytes])
+    }
     // The IPFS nodes report the size of a replicated CAR when they pin it, which saves decoding its blocks here.
     const isCounted = !params.noPin && (params.format !== 'car' || params.shard || redundancy !== undefined)
-    const onSize: AddOptions['onSize'] = isCounted
-      ? (root, bytes) => void (bytes !== undefined && sizes.push([root, bytes]))
-      : undefined
+    const onSize: AddOptions['onSize'] = isCounted ? collectSize : undefined
     const isPolicyNamed = policyNameOf(requested) !== undefined
     const checkBlock: AddOptions['checkBlock'] = (cid) => this.#components.denials.check(cid)
     const checkStored = isIncremental ? this.#storedCheck(params, options) : undefined
@@ -174,17 +176,19 @@ export class ClusterAdder {
     })
   }
 
-  /** Only a peer that has received the upload protects the content. The best holders are asked first. */
+  /**
+   * Builds the check that an incremental upload is complete. Only a peer that has received the upload protects the
+   * content. The best holders are queried first.
+   */
   #storedCheck(
     { local, noPin, holders: best = [] }: AddParams,
     { base, signal }: AddOptions
   ): AddOptions['checkStored'] {
     const { peerId, holders } = this.#components
-    return (root, peers) =>
-      holders.secure({ root, base }, local ? [peerId] : [...best.filter((peer) => peers.includes(peer)), ...peers], {
-        noPin,
-        signal
-      })
+    return (root, peers) => {
+      const candidates = local ? [peerId] : [...best.filter((peer) => peers.includes(peer)), ...peers]
+      return holders.secure({ root, base }, candidates, { noPin, signal })
+    }
   }
 
   /** @param options - `policy` replaces the policy of the pin */
@@ -210,7 +214,10 @@ export class ClusterAdder {
     yield* convert(components, root, redundancy, options)
   }
 
-  /** Rejects an add whose size hint does not fit. An erasure code is selected without the peers that cannot take a shard. */
+  /**
+   * Rejects an add whose size hint does not fit. An erasure code is selected without the peers that cannot take a
+   * shard.
+   */
   async #planWithHint(params: AddParams, options: AbortOptions): Promise<RedundancyPlan | undefined> {
     const { peerId, livePeers, space, isTrustedToStore } = this.#components
     const widest = await this.#plan(params, options)
@@ -225,12 +232,8 @@ export class ClusterAdder {
     const atLeast = typeof params.redundancy === 'object' ? fewestPeers(code) : code.parity + 1
     const sites = await findSites(this.#components, params, { ...options, atLeast, size: shardBytes(params, code) })
     const plan = planRedundancy(params.redundancy, sites)
-    checkFits(
-      space,
-      sites.map(({ peer }) => peer),
-      params,
-      plan?.code
-    )
+    const peers = sites.map(({ peer }) => peer)
+    checkFits(space, peers, params, plan?.code)
     return plan
   }
 
@@ -256,12 +259,12 @@ export class ClusterAdder {
         `the policy ${quote(policy.name)} excludes this peer (${exclusion}). Omit --local, or send the request to an eligible peer`
       )
     }
-    // Fails before the upload, and names the setting.
+    // A trial allocation fails before the upload starts, and its error names the setting.
     await pinning.allocate(params, UNDEFINED_CID, { signal })
     // Only replicas can be pinned for a pin request. They are converted later.
     const { redundancy = 'none' } = isRequested ? {} : policy
     const local = params.local && exclusion === undefined && redundancy === 'none'
-    // As a preference, this peer cannot displace a peer that the spread requires.
+    // This peer is only a preference, so it cannot displace a peer that the spread requires.
     return {
       ...params,
       redundancy,

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { cidToText, clientMetadata, ClusterError, defaultAddParams } from '@ipfs-cluster/api'
+import { cidToText, clientMetadata, ClusterError, defaultAddParams, pickLabels } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, GlobalPinInfo, PeerId, Pin, Policy, Redundancy } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
 import { decodeManifest, whyReplicas } from '@ipfs-cluster/erasure'
@@ -93,8 +93,8 @@ export async function untilPinned(
 }
 
 /**
- * Reason why no conversion is needed; undefined if it is. Content that stays in replicas gets as many as the requested
- * tolerance needs.
+ * Returns the reason why no conversion is needed, or undefined if one is needed. Content that stays in replicas gets as
+ * many as the requested tolerance needs.
  */
 async function findReasonToKeep(
   { pinning, ipfs, untrusted, policy }: ConvertingComponents,
@@ -105,7 +105,7 @@ async function findReasonToKeep(
 ): Promise<string | undefined> {
   if (pin.type === 'meta-pin') {
     if (pin.reference === null) return undefined
-    // Also without a plan, because this refuses a newer format.
+    // The manifest is decoded even without a plan, because decoding refuses a newer format.
     const code = decodeManifest(await ipfs.getBlock(pin.reference, options))?.code
     const isSame = plan !== undefined && code?.data === plan.code.data && code.parity === plan.code.parity
     return isSame ? `unchanged: ${plan.text}` : undefined
@@ -143,7 +143,7 @@ async function sizeOfFirstBlocks(
 }
 
 /**
- * Opens a pin for reading. Replicas are read from the IPFS nodes that have them, so that the node of this peer does
+ * Opens a pin for reading. Replicas are read from the IPFS nodes that store them, so that the node of this peer does
  * not store them.
  */
 export async function openReader(
@@ -170,18 +170,11 @@ function checkConvertible({ type, maxDepth }: Pin): void {
   throw new ClusterError('ERR_PIN_CONFLICT', `only the root of a recursive pin can be converted: ${reason}`)
 }
 
-/** Parameters for adding the pin again with the options of its pin. */
+/** Returns the parameters that add the content of a pin again, with the same labels and replication factors. */
 function addParamsOf(pin: Pin): AddParams {
-  const { name, expireAt, metadata, origins, replicationFactorMin, replicationFactorMax } = pin
-  const kept = {
-    name,
-    expireAt,
-    metadata: clientMetadata(metadata),
-    origins,
-    replicationFactorMin,
-    replicationFactorMax
-  }
-  return { ...defaultAddParams(), ...kept, progress: true }
+  const { replicationFactorMin, replicationFactorMax } = pin
+  const labels = { ...pickLabels(pin), metadata: clientMetadata(pin.metadata) }
+  return { ...defaultAddParams(), ...labels, replicationFactorMin, replicationFactorMax, progress: true }
 }
 
 async function* only<T>(item: T): AsyncGenerator<T, void, undefined> {

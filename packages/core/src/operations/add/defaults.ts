@@ -1,6 +1,9 @@
 // Times are in milliseconds.
 
-/** Untrusted peers that receive the blocks of an add beside a trusted one. The others fetch them over IPFS. */
+/**
+ * The maximum number of untrusted peers that receive the blocks of an add, besides a trusted peer. The others fetch the
+ * blocks over IPFS.
+ */
 export const MAX_UNTRUSTED_SINKS = 8
 
 /** Time until a conversion fails because a peer has not pinned its child pin. */
@@ -18,7 +21,7 @@ export const HINT_CREDIT = 1000
 /** Uploaded bytes count as recent for one to two times this period. */
 export const HINT_WINDOW = 10_000
 
-/** Bytes of an upload from which a transfer between the IPFS nodes is worth its three round trips. */
+/** The upload size in bytes from which a transfer between the IPFS nodes is worth its three round trips. */
 export const MIN_TRANSFER_BYTES = 1 << 20
 
 /** Time for a holder to open a transfer, after which the blocks take the block stream. */
@@ -30,10 +33,10 @@ export const TRANSFER_END_TIMEOUT = 5 * 60_000
 /** Time for a holder to report why a transfer has broken. */
 export const TRANSFER_ERROR_DELAY = 1000
 
-/** Holders of an upload that are asked for its blocks. */
+/** The maximum number of holders that are queried for the blocks of an upload. */
 export const MAX_HOLDERS = 8
 
-/** CIDs of a sample for which all peers are asked. */
+/** The number of CIDs in a sample, for which all peers are queried. */
 export const SAMPLE_SIZE = 64
 
 /** Time for a peer to reply to a sample. */

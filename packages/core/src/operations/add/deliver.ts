@@ -1,13 +1,13 @@
 /**
  * Delivers the blocks of an upload to one holder.
  *
- * The block stream of the Go release passes each block through both peers, with MessagePack and two ciphers. If both run the
- * embedded node, the blocks take a transfer between the nodes instead:
+ * The block stream of the Go release passes each block through both peers, with MessagePack and two ciphers. If both
+ * run the embedded node, the blocks take a transfer between the nodes instead:
  *
  * 1. The holder makes its node open the transfer. If it cannot, all blocks take the block stream.
  * 2. This peer passes the blocks to its own node, which forwards them without storing them.
- * 3. Only roots take the block stream, which ends once the holder has confirmed all other blocks. The holder then pins the
- *    roots provisionally, as after any upload.
+ * 3. Only roots take the block stream, which ends once the holder has confirmed all other blocks. The holder then pins
+ *    the roots provisionally, as after any upload.
  *
  * Each holder has its own transfer, so it fails alone, and can receive other blocks than the others.
  */
@@ -29,12 +29,12 @@ const BLOCK_OVERHEAD = 1024
 export interface DeliveryComponents {
   /** The IPFS node of this peer. */
   ipfs: Pick<IpfsConnector, 'id' | 'transfers'>
-  /** Another peer. */
+  /** The remote peer that receives the blocks. */
   holder: Pick<Member, 'putBlocks' | 'receiveBlocks'>
 }
 
 interface OpenTransfer extends Transfer {
-  /** The further states at the holder. */
+  /** The remaining states that the holder reports for the transfer. */
   states: AsyncIterator<TransferState>
 }
 
@@ -60,7 +60,7 @@ export async function deliver(
     }
     const sending = send(transfers, transfer, withoutRoots(blocks, roots), signal)
     await Promise.all([sending.then(() => roots.end()), holder.putBlocks(roots, { signal })])
-    // Ends the protection from garbage collection, which the pins have taken over.
+    // This read ends the protection from garbage collection, which the pins have taken over.
     await transfer.states.next().catch(() => {})
   } catch (err) {
     roots.fail(err)
@@ -70,7 +70,7 @@ export async function deliver(
   }
 }
 
-/** Reads the first blocks, to tell whether the upload is large. @returns all blocks */
+/** Reads the first blocks, to determine whether the upload is large. @returns all blocks, including the first ones */
 async function peek(
   source: AsyncIterable<Block> | Iterable<Block>
 ): Promise<{ blocks: AsyncIterable<Block>; isLarge: boolean }> {
@@ -86,8 +86,8 @@ async function peek(
 }
 
 async function* concat(...sources: (AsyncIterable<Block> | Iterable<Block>)[]): AsyncGenerator<Block, void, undefined> {
-  // Drops each source after its end, so that the first blocks do not stay in memory.
-  for (let source = sources.shift(); source !== undefined; source = sources.shift()) yield* source
+  // Each source is dropped after its end, so that the first blocks do not stay in memory.
+  while (sources.length > 0) yield* sources.shift() ?? []
 }
 
 /** @returns undefined if the holder does not run the embedded node */
@@ -96,8 +96,9 @@ function open({ ipfs, holder }: DeliveryComponents, signal: AbortSignal): Promis
     const id = randomUUID()
     const { id: node } = await ipfs.id({ signal: opening })
     const states = holder.receiveBlocks?.({ node, id }, { signal })[Symbol.asyncIterator]()
-    const opened = states && (await abortable(states.next(), { signal: opening }))
-    return states && opened?.done === false ? { node: opened.value.node, id, states } : undefined
+    if (states === undefined) return undefined
+    const opened = await abortable(states.next(), { signal: opening })
+    return opened.done === false ? { node: opened.value.node, id, states } : undefined
   })
 }
 
@@ -110,7 +111,7 @@ async function send(
 ): Promise<void> {
   const confirmation = states.next()
   const sending = transfers.send(transfer, blocks, { signal }).catch(async (err: unknown) => {
-    // This side sees only a reset, whereas the holder has the cause, such as a full disk.
+    // This side sees only a reset, whereas the holder reports the cause, such as a full disk.
     await sleep(TRANSFER_ERROR_DELAY, undefined, { signal })
     throw err
   })

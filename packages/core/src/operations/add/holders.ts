@@ -1,10 +1,11 @@
 /**
- * Incremental uploads, which omit the blocks that their holders have (docs/dev/spec/rest.md#incremental-uploads).
+ * Incremental uploads, which omit the blocks that their holders store (docs/dev/spec/rest.md#incremental-uploads).
  *
- * 1. The client sends a sample of its CIDs. The peer *selects* the eligible peers that have most of them.
- * 2. During the upload, the client *queries* each batch of CIDs, and sends the blocks that none of these holders has.
- * 3. The peer *secures* the DAG on one holder that has all blocks. The others fetch what they lack when they pin it.
- *    Beside a complete pin of the previous version, each holder visits only the blocks that have changed.
+ * 1. The client sends a sample of its CIDs. The peer *selects* the eligible peers that store most of them.
+ * 2. During the upload, the client *queries* each batch of CIDs, and sends the blocks that none of these holders
+ *    stores.
+ * 3. The peer *secures* the DAG on one holder that stores all blocks. The others fetch what they lack when they pin it.
+ *    A holder with a complete pin of the previous version visits only the blocks that have changed.
  *
  * The peer keeps no state between these requests, and relies on no result of a query.
  */
@@ -28,7 +29,7 @@ export interface BlockHoldersComponents extends Pick<
   denials: Pick<Denials, 'check'>
 }
 
-/** Asks trusted peers about the blocks in their IPFS nodes. */
+/** Queries trusted peers for the blocks in their IPFS nodes. */
 export class BlockHolders {
   readonly #components: BlockHoldersComponents
 
@@ -37,7 +38,7 @@ export class BlockHolders {
   }
 
   /**
-   * Allocates content to the peers that have most of a sample, as far as they are eligible.
+   * Allocates content to the peers that store most of a sample, as far as they are eligible.
    *
    * @param options - `previous` are the peers of an earlier version, which win a tie
    * @throws ClusterError `ERR_DENIED`, and the errors of `allocate`
@@ -55,8 +56,8 @@ export class BlockHolders {
     const ranked = [...replies.keys()].sort((a, b) => score(b) - score(a))
     const missingOn = (peers: readonly PeerId[]): number[] =>
       [...sample.keys()].filter((i) => !peers.some((peer) => replies.get(peer)?.[i] === true))
-    const part = missingOn(ranked).length / sample.length
-    const sizeHint = params.sizeHint && (part < 1 ? Math.ceil(params.sizeHint * part) : params.sizeHint)
+    const missingShare = missingOn(ranked).length / sample.length
+    const sizeHint = params.sizeHint && (missingShare < 1 ? Math.ceil(params.sizeHint * missingShare) : params.sizeHint)
     const { allocations, recipients } = await allocate({
       ...params,
       sizeHint,
@@ -66,7 +67,7 @@ export class BlockHolders {
     return { missing: missingOn(holders), holders, allocations: [...allocations] }
   }
 
-  /** Finds the blocks that none of some peers has. Omits peers that fail. @throws ClusterError `ERR_DENIED` */
+  /** Finds the blocks that none of `peers` stores. Omits peers that fail. @throws ClusterError `ERR_DENIED` */
   async query(
     cids: readonly CID[],
     peers: readonly PeerId[],
@@ -75,11 +76,11 @@ export class BlockHolders {
     await this.#checkAllowed(cids)
     let missing = [...cids.entries()]
     const holders: PeerId[] = []
-    // One after the other, because the first usually has all.
+    // The peers are queried in sequence, because the first one usually stores all blocks.
     for (const [peer, stored] of this.#storesOf(peers).take(MAX_HOLDERS)) {
       const asked = missing.map(([, cid]) => cid)
-      const has =
-        asked.length === 0 ? [] : await stored[recursive ? 'hasDags' : 'has'](asked, options).catch(() => undefined)
+      const method = recursive ? 'hasDags' : 'has'
+      const has = asked.length === 0 ? [] : await stored[method](asked, options).catch(() => undefined)
       if (has === undefined) continue
       missing = missing.filter((_, i) => has[i] !== true)
       holders.push(peer)
@@ -88,10 +89,10 @@ export class BlockHolders {
   }
 
   /**
-   * Checks that one of some peers has a complete DAG without a denied block, and pins it there provisionally. That pin cannot be
-   * part of the upload: Kubo would search the network for a missing block, without a limit.
+   * Checks that one of `peers` stores a complete DAG without a denied block, and pins it there provisionally. That pin
+   * cannot be part of the upload: Kubo would search the network for a missing block, without a limit.
    *
-   * @returns its size in bytes; undefined if its `base` has saved the walk
+   * @returns the size of the DAG in bytes; undefined if the comparison with `base` made the traversal unnecessary
    * @throws ClusterError `ERR_BLOCKS_MISSING`, `ERR_DENIED`
    */
   async secure(
@@ -107,12 +108,13 @@ export class BlockHolders {
       : await this.measure({ root }, peers, { signal })
     const timeout = MEMBER_TIMEOUT + PIN_TIME_FACTOR * (performance.now() - start)
     const holder = member(peer)
-    // Undefined if no denylist has an entry.
+    // The check returns undefined if no denylist contains an entry.
     const rootCheck = denials.check(root)
     await rootCheck
-    for await (const cid of (rootCheck && holder.stored?.refs(root, { signal })) ?? []) await denials.check(cid)
+    const refs = rootCheck && holder.stored?.refs(root, { signal })
+    for await (const cid of refs ?? []) await denials.check(cid)
     if (noPin) return bytes
-    // A garbage collection may have come in between.
+    // A garbage collection may have removed blocks since the check.
     await withDeadline(timeout, signal, async (end) => {
       const data = await holder.getBlock(root, { signal: end })
       await holder.putBlocks([{ cid: root, data, pin: true }], { signal: end })
@@ -121,9 +123,9 @@ export class BlockHolders {
   }
 
   /**
-   * Compares a DAG with its base on all of some peers, whose pins of it then skip what both share.
+   * Compares a DAG with its base on all of `peers`. When they pin the DAG, they then skip the blocks that both share.
    *
-   * @param options - with `needsProof`, only a result counts that proves the DAG complete
+   * @param options - with `needsProof`, a result counts only if it proves that the DAG is complete
    * @returns the first result; undefined if there is none
    */
   compare(
@@ -139,7 +141,7 @@ export class BlockHolders {
     return Promise.any(results).catch(() => undefined)
   }
 
-  /** Measures a DAG on the first of some peers that has all of its blocks. @throws ClusterError `ERR_BLOCKS_MISSING` */
+  /** Measures a DAG on the first of `peers` that stores all of its blocks. @throws ClusterError `ERR_BLOCKS_MISSING` */
   async measure(dag: Versions, peers: readonly PeerId[], options: AbortOptions): Promise<DagSizes & { peer: PeerId }> {
     let cause: unknown = 'no trusted peer can list its blocks'
     for (const [peer, stored] of this.#storesOf(peers).take(MAX_HOLDERS)) {
@@ -153,7 +155,7 @@ export class BlockHolders {
     throw blocksMissing(dag.root, cause)
   }
 
-  /** Reads a verified block from the first of some peers that stores it. @returns undefined if none does */
+  /** Reads a verified block from the first of `peers` that stores it. @returns undefined if none does */
   async read(cid: CID, peers: readonly PeerId[], { signal }: AbortOptions): Promise<Uint8Array | undefined> {
     if (cid.multihash.code === IDENTITY) return undefined
     for (const [peer] of this.#storesOf(peers).take(MAX_HOLDERS)) {
@@ -165,19 +167,22 @@ export class BlockHolders {
     return undefined
   }
 
-  /** The blocks below the root of a pin, from the first of its peers that can list them. Ends early if none can. */
+  /**
+   * Yields the blocks below the root of a pin, from the first of its peers that can list them. Ends early if none can.
+   */
   async *refs({ cid, allocations }: Pin, options: AbortOptions): AsyncGenerator<CID, undefined> {
     const peers = allocations?.length ? allocations : this.#components.livePeers()
     for (const [, stored] of this.#storesOf(peers).take(MAX_HOLDERS)) {
       try {
-        return void (yield* stored.refs(cid, options))
+        yield* stored.refs(cid, options)
+        return undefined
       } catch {
         options.signal?.throwIfAborted()
       }
     }
   }
 
-  /** The replies of the peers that respond in time. */
+  /** Queries all live, trusted peers for a sample. Returns the replies that arrive in time. */
   async #sample(cids: readonly CID[], { signal }: AbortOptions): Promise<Map<PeerId, boolean[]>> {
     const ask = async ([peer, stored]: [PeerId, StoredBlocks]): Promise<[PeerId, boolean[]]> => [
       peer,
@@ -187,7 +192,7 @@ export class BlockHolders {
     return new Map(results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : [])))
   }
 
-  /** Clients name these peers, so they can be any. */
+  /** Yields the block stores of those `peers` that are live, trusted and not exposed. Clients can name any peer. */
   *#storesOf(peers: readonly PeerId[]): Generator<[PeerId, StoredBlocks], undefined> {
     const { member, livePeers, isTrusted, isExposed } = this.#components
     const live = new Set(livePeers())

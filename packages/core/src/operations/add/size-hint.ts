@@ -22,8 +22,8 @@ export function checkFits(
   { sizeHint = 0, shard }: AddParams,
   code?: ErasureCode
 ): void {
-  const known = new Map([...space.available()].filter(([peer]) => peers.includes(peer)))
-  const free = peers.map((peer) => known.get(peer) ?? Infinity)
+  const freeByPeer = new Map([...space.available()].filter(([peer]) => peers.includes(peer)))
+  const free = peers.map((peer) => freeByPeer.get(peer) ?? Infinity)
   const sum = (limit: number): number => free.reduce((total, bytes) => total + Math.min(bytes, limit), 0)
   let needed = sizeHint
   let usable = shard ? sum(Infinity) : Math.max(...free)
@@ -34,11 +34,11 @@ export function checkFits(
     // A large peer cannot make up for small ones, because it stores only its share of each group.
     usable = sum(Math.ceil(shards / peers.length) * bytes)
   }
-  if (usable >= needed || known.size === 0) return
+  if (usable >= needed || freeByPeer.size === 0) return
   const where = code === undefined && !shard ? 'on one peer' : 'across the peers'
   throw new ClusterError(
     'ERR_STORAGE_FULL',
-    `not enough disk space: the content needs ${readableSize(needed)} ${where}. ${space.advice(known)} ` +
+    `not enough disk space: the content needs ${readableSize(needed)} ${where}. ${space.advice(freeByPeer)} ` +
       'If most of the content is already stored, skip this check with "--size-hint 0".'
   )
 }

@@ -33,7 +33,7 @@ export interface ActivationComponents {
   confirmations: Pick<Confirmations, 'confirm'>
 }
 
-/** Marks the versions that have their replicas as ready. Several peers can do so at the same time. */
+/** Marks versions as ready once they are replicated. Several peers can do so at the same time. */
 export class Activation {
   readonly #components: ActivationComponents
 
@@ -41,7 +41,7 @@ export class Activation {
     this.#components = components
   }
 
-  /** Confirms the latest run of a version, unless it has an obstacle. @throws if the content cannot be read */
+  /** Confirms the latest run of a version, unless an obstacle remains. @throws if the content cannot be read */
   async activate(name: string, version: Version, options: AbortOptions): Promise<void> {
     const { requests, records, table } = this.#components
     if ((await this.#findObstacle(version, options)) !== undefined) return
@@ -50,7 +50,7 @@ export class Activation {
     if (isEncrypted && !version.alias.isEncrypted && table.history(name).newest?.id === version.id)
       await records.change(table.rules.set(name, { encrypt: true }))
     await requests.update(version, (stored) => {
-      // A later run can have asked for more replicas.
+      // A later run may have requested more replicas.
       if (!isVersion(stored) || !isUnconfirmed(stored) || compareRuns(stored.alias.order, version.alias.order) !== 0)
         return stored
       if (problem !== undefined) return { ...stored, failure: problem }
@@ -79,14 +79,19 @@ export class Activation {
     }
   }
 
-  /** Content that has been ready is not read again, so that a rollback depends on no IPFS node. @throws if it cannot be read */
+  /**
+   * Inspects the content of a version. Content that has been ready is not read again, so that a rollback depends on no
+   * IPFS node.
+   *
+   * @throws if the content cannot be read
+   */
   async inspect(name: string, cid: CID, options: AbortOptions): Promise<Inspection> {
     const { table, content } = this.#components
     const known = table.history(name).versions.find((each) => each.cid.equals(cid) && wasReady(each))
     return known === undefined ? inspect(content, cid, options) : { isEncrypted: known.alias.isEncrypted }
   }
 
-  /** @returns undefined if a version has the replicas that it asks for, and can become current */
+  /** @returns undefined if a version has the replicas that it requests, and can become current */
   async #findObstacle(version: Version, options: AbortOptions): Promise<Obstacle | undefined> {
     const { state, confirmations, records, denials, placements } = this.#components
     const { cid, owner } = version
@@ -96,7 +101,7 @@ export class Activation {
       return { reason: 'the pinset has no recursive pin for the CID' }
     const unconfirmed = await confirmations.confirm(pin, { ...options, replicas: placements.replicasFor(version, pin) })
     if (unconfirmed !== undefined) return { ...unconfirmed, reason: `too few replicas: ${unconfirmed.reason}` }
-    // Otherwise, a version above the quota could prune its predecessors before it fails.
+    // The size must be recorded first, or a version above the quota could prune its predecessors before it fails.
     const hasQuota = ((await records.get(USERS, owner))?.maxBytes ?? 0) > 0
     return hasQuota && !(await records.has(SIZES, pinKey(cid))) ? { reason: 'the size is being measured' } : undefined
   }

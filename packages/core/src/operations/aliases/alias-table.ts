@@ -27,13 +27,13 @@ export class AliasTable {
   readonly #records: Records
   readonly #events: EventBus<ClusterEvents>
   readonly #histories = new Map<string, History>()
-  /** One alias with a version of each root, by its key in the pinset. */
+  /** Maps the pin key of each root to the name of one alias with a version of that root. */
   readonly #byRoot = new Map<string, string>()
-  /** The versions that readers get. */
+  /** The version that readers get, by alias name. */
   readonly #published = new Map<string, Version>()
   readonly #unpublished = new Set<string>()
   readonly #loaded = Promise.withResolvers<void>()
-  /** Requests that have changed before the end of loading, and are newer than those that it has read. */
+  /** The requests that changed during loading. They are newer than the values that {@link start} reads. */
   #early: Set<string> | undefined = new Set()
   #recheck: NodeJS.Timeout | undefined
 
@@ -75,19 +75,22 @@ export class AliasTable {
     clearTimeout(this.#recheck)
   }
 
-  /** @param owner - undefined for all */
+  /** @param owner - selects the aliases of one owner; undefined for all aliases */
   names(owner?: string): string[] {
     return [...this.#histories.keys()].filter(
       (name) => owner === undefined || this.history(name).newest?.owner === owner
     )
   }
 
-  /** Empty if the alias does not exist. */
+  /** Returns the history of an alias, which is empty if the alias does not exist. */
   history(name: string): History {
     return this.#histories.get(name) ?? new History()
   }
 
-  /** The name of an alias that has a version with a root. It can miss a root that several aliases have had. */
+  /**
+   * Returns the name of an alias that contains a version with this root. Can miss a root that several aliases have
+   * used.
+   */
   aliasWith(root: CID): string | undefined {
     return this.#byRoot.size === 0 ? undefined : this.#byRoot.get(pinKey(root))
   }
@@ -117,7 +120,9 @@ export class AliasTable {
     return sorted.flatMap((name, i) => this.#describe(name, this.history(name), failures[i]) ?? [])
   }
 
-  /** Describes an alias as if it had a history. Undefined if that is empty. */
+  /**
+   * Describes an alias with the given history instead of the stored one. Returns undefined if that history is empty.
+   */
   async describeHistory(name: string, history: History): Promise<Alias | undefined> {
     return this.#describe(name, history, await this.#records.get(FOLLOW_FAILURES, name))
   }

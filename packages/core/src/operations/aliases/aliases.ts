@@ -3,6 +3,7 @@ import {
   cidToText,
   ClusterError,
   emptyPin,
+  normalizeLabels,
   quote,
   RETENTION_OPTIONS,
   RETENTION_RULES,
@@ -30,7 +31,7 @@ import { withoutControl } from '../../state/index.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import type { Pinning } from '../pin/pinning.ts'
 import { labelsOf } from '../requests/index.ts'
-import type { PinRequests, PutRequestOptions } from '../requests/index.ts'
+import type { PinRequests, PutRequestOptions, RequestLabels } from '../requests/index.ts'
 import { checkQuotas, checkRestore, NO_CREDIT, QuotaError, withCredit } from '../requests/quotas.ts'
 import type { Credit } from '../requests/quotas.ts'
 import { Activation, CONFIRM_TIMEOUT } from './activation.ts'
@@ -67,10 +68,10 @@ import { Pruning } from './pruning.ts'
 import { compareRuns, isLive, isReady, isVersion, versionId, withTag } from './version.ts'
 import type { Version } from './version.ts'
 
-/** Other users who can access one alias. */
+/** The maximum number of other users who can access one alias. */
 const MAX_SHARES = 100
 
-/** Unconfirmed versions that one description explains. */
+/** The maximum number of unconfirmed versions that one description explains. */
 const MAX_EXPLAINED = 12
 
 export interface AliasesComponents extends VersionCostsComponents, ActivationComponents {
@@ -83,19 +84,19 @@ export interface AliasesComponents extends VersionCostsComponents, ActivationCom
   removalGate: Pick<RemovalGate, 'allows' | 'now' | 'whyNeverSynced'>
 }
 
-/** Where the content of a new version is. `allocations` is set for an upload. */
+/** The location and size of the content of a new version. `allocations` is set for an upload. */
 export type DeployOptions = Pick<PutRequestOptions, 'allocations' | 'bytes' | 'signal'>
 
 export interface RestoreHistoryOptions extends AbortOptions {
   /** Sizes that the records may lack. @default none */
   sizes?: Sizes
-  /** An operator is not bound by quotas. @default false */
+  /** True to enforce the quotas of the owner. An operator is not bound by them. @default false */
   checksQuota?: boolean
   /** @default false */
   dryRun?: boolean | undefined
 }
 
-/** What is known of the content of a new version before it is stored. */
+/** The properties of a new version's content that are determined before the version is stored. */
 interface Content extends Pick<AliasTag, 'base' | 'isEncrypted'> {
   readonly cid: CID
   readonly bytes: number | undefined
@@ -108,7 +109,7 @@ export class Aliases {
   readonly #costs: VersionCosts
   readonly #activation: Activation
   readonly #pruning: Pruning
-  /** By owner, which makes the limit on aliases exact on this peer too. */
+  /** Serializes changes by owner, which also makes the limit on aliases exact on this peer. */
   readonly #changes = new KeyedQueue<string>()
 
   constructor(components: AliasesComponents) {
@@ -118,14 +119,19 @@ export class Aliases {
     this.#pruning = new Pruning({ ...components, costs: this.#costs })
   }
 
-  /** Describes an alias, with the sizes of its versions, and why they are kept or pending. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  /**
+   * Describes an alias, with the sizes of its versions, and why they are kept or pending.
+   *
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`
+   */
   async get(alias: AliasName, options: AbortOptions = {}): Promise<Alias> {
     const { table } = this.#components
     const name = fullName(alias)
     await table.loaded()
     const explain = async (version: Version) =>
       [versionId(version), await this.#activation.explain(name, version, options)] as const
-    const obstacles = new Map(await Promise.all(table.history(name).unconfirmed.slice(0, MAX_EXPLAINED).map(explain)))
+    const explained = table.history(name).unconfirmed.slice(0, MAX_EXPLAINED)
+    const obstacles = new Map(await Promise.all(explained.map(explain)))
     const described = await this.#describe(alias, table.history(name))
     const unavailable = await this.#findUnavailable(table.history(name), options)
     for (const version of described.versions) {
@@ -143,7 +149,7 @@ export class Aliases {
     return described
   }
 
-  /** The place of a run that starts now. @throws ClusterError `ERR_RECORDS_INCOMPLETE` */
+  /** Returns the order of a run that starts now. @throws ClusterError `ERR_RECORDS_INCOMPLETE` */
   async start(alias: AliasName, abort: AbortOptions): Promise<RunOrder> {
     return (await this.#latest(alias, abort)).nextOrder(Date.now())
   }
@@ -151,9 +157,9 @@ export class Aliases {
   /**
    * Checks a deployment. Call it before an upload, so that an invalid one fails early.
    *
-   * @returns the options, with the placement of the previous version unless they have their own
-   * @throws ClusterError `ERR_BAD_REQUEST`, `ERR_ALIAS_CONFLICT`, `ERR_UNSEEN_VERSION`, `ERR_OTHER_SOURCE`, `ERR_QUOTA`,
-   *   `ERR_FORBIDDEN`, `ERR_RECORDS_INCOMPLETE`, `ERR_BAD_REPLICATION_FACTOR`
+   * @returns the options, with the placement of the previous version unless they specify a placement
+   * @throws ClusterError `ERR_BAD_REQUEST`, `ERR_ALIAS_CONFLICT`, `ERR_UNSEEN_VERSION`, `ERR_OTHER_SOURCE`,
+   *   `ERR_QUOTA`, `ERR_FORBIDDEN`, `ERR_RECORDS_INCOMPLETE`, `ERR_BAD_REPLICATION_FACTOR`
    */
   async prepare(alias: AliasName, deployment: Deployment, abort: AbortOptions): Promise<PinOptions> {
     const { table, policies, pinning } = this.#components
@@ -171,7 +177,7 @@ export class Aliases {
   }
 
   /**
-   * The error for plaintext from a user.
+   * Returns the error that refuses plaintext content, if the author, the owner or the alias requires encryption.
    *
    * @param alias - undefined for an upload without an alias
    * @returns undefined if no rule demands encryption
@@ -195,9 +201,10 @@ export class Aliases {
   }
 
   /**
-   * The version that the peer can edit; undefined if the alias has no content.
+   * Returns the version that the peer can edit, or undefined if the alias has no content.
    *
-   * @throws ClusterError `ERR_PLAINTEXT` if only the client can; `ERR_CONTENT_UNAVAILABLE`, `ERR_RECORDS_INCOMPLETE`
+   * @throws ClusterError `ERR_PLAINTEXT` if only the client can edit the content; `ERR_CONTENT_UNAVAILABLE`,
+   *   `ERR_RECORDS_INCOMPLETE`
    */
   async plainBase(alias: AliasName, author: string | undefined, abort: AbortOptions): Promise<Version | undefined> {
     const { intended } = await this.#latest(alias, abort)
@@ -219,7 +226,7 @@ export class Aliases {
     )
   }
 
-  /** What the owner would no longer be charged for if the lower retention of a deployment applied now. */
+  /** Returns the quota that the owner would regain if the lower retention of a deployment applied now. */
   async creditFor(alias: AliasName, { retention }: Deployment): Promise<Credit> {
     const history = this.#components.table.history(fullName(alias))
     const lowered = loweredBy(history, retention)
@@ -228,7 +235,7 @@ export class Aliases {
     return { bytes: await this.#costs.freedBy(history, history.without(obsolete)), pins: obsolete.length }
   }
 
-  /** Adds the ways in which an alias can free quota to an error. Returns any other error as it is. */
+  /** Adds advice on how to free quota in an alias to a quota error. Returns any other error unchanged. */
   withWayOut(alias: AliasName, error: unknown): unknown {
     const { versions, published, rules } = this.#components.table.history(fullName(alias))
     const oldest = versions.findLast((version) => isLive(version) && version !== published)
@@ -242,12 +249,12 @@ export class Aliases {
   }
 
   /**
-   * Adds a version, or repeats the newest one if it has the same content. If the content is replicated already, the run is
-   * confirmed when the call resolves.
+   * Adds a version, or repeats the newest one if it has the same content. If the content is replicated already, the run
+   * is confirmed when the call resolves.
    *
-   * @returns how the result differs from the request
-   * @throws ClusterError `ERR_BAD_REQUEST` for an upload that a gateway cannot serve, `ERR_PLAINTEXT`, and the errors of
-   *   {@link prepare}
+   * @returns a warning if the result differs from the request
+   * @throws ClusterError `ERR_BAD_REQUEST` for an upload that a gateway cannot serve, `ERR_PLAINTEXT`, and the errors
+   *   of {@link prepare}
    */
   async deploy(alias: AliasName, cid: CID, deployment: Deployment, put: DeployOptions): Promise<string | undefined> {
     const content = await this.#examine(alias, cid, deployment, put)
@@ -266,7 +273,7 @@ export class Aliases {
     return warning
   }
 
-  /** Describes the alias as it would be once a deployment has its replicas. Throws the errors of {@link prepare}. */
+  /** Describes the alias as it would be once a deployment is replicated. Throws the errors of {@link prepare}. */
   async preview(alias: AliasName, cid: CID, deployment: Deployment, abort: AbortOptions): Promise<Alias> {
     const options = await this.prepare(alias, deployment, abort)
     const content = await this.#examine(alias, cid, deployment, abort)
@@ -346,7 +353,11 @@ export class Aliases {
     return this.#changes.run(alias.owner, () => this.#existing(alias, abort).then(action))
   }
 
-  /** The deployment that returns to an earlier version. @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_ALIAS_CONFLICT` */
+  /**
+   * Plans the deployment that rolls back to an earlier version.
+   *
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_ALIAS_CONFLICT`
+   */
   async planRollback(
     alias: AliasName,
     to: string | undefined,
@@ -356,8 +367,8 @@ export class Aliases {
     const target = history.rollbackTarget(to)
     if (target === undefined)
       throw conflict(alias, to === undefined ? 'has no previous version' : `has no replicated version ${quote(to)}`)
-    const rivals = history.named(to ?? '').filter((each) => isReady(each) && !each.cid.equals(target.cid))
-    if (rivals.length > 0) throw ambiguous(alias, [target, ...rivals])
+    const namesakes = history.named(to ?? '').filter((each) => isReady(each) && !each.cid.equals(target.cid))
+    if (namesakes.length > 0) throw ambiguous(alias, [target, ...namesakes])
     return { cid: target.cid, options: optionsOf(target), ifNewest: history.newest, isRollback: true }
   }
 
@@ -379,7 +390,7 @@ export class Aliases {
   /**
    * Moves one version to the trash.
    *
-   * @param text - its number or ID
+   * @param text - the number or ID of the version
    * @throws ClusterError `ERR_UNKNOWN_ALIAS`; `ERR_ALIAS_CONFLICT` for the current version, and for an ambiguous number
    */
   removeVersion(alias: AliasName, text: string, abort: AbortOptions = {}): Promise<void> {
@@ -398,7 +409,8 @@ export class Aliases {
           'ERR_ALIAS_CONFLICT',
           `cannot remove the current version. First add another one or run "ipfs-cluster-ctl alias rollback ${name}", or remove the whole alias`
         )
-      await (history.versions.length > 1 ? this.#pruning.removeVersion(name, version, abort) : this.#remove(name))
+      if (history.versions.length > 1) await this.#pruning.removeVersion(name, version, abort)
+      else await this.#remove(name)
     })
   }
 
@@ -422,7 +434,7 @@ export class Aliases {
       const result = { ...merged, isChanged: restored.length + rules.length > 0 }
       if (checksQuota) await this.#checkRestoreQuota(alias, live, history, sizes)
       if (dryRun || !result.isChanged) return result
-      // Each step only keeps more, so that a peer which has merged some of them prunes nothing.
+      // Each step only retains more versions, so that a peer which has merged some of them prunes nothing.
       await this.#pruning.cancelLowering(name, saved.rules)
       if (live.newest === undefined) await table.ipns.onRestore(name)
       for (const { alias: tag, ...request } of spared)
@@ -457,7 +469,10 @@ export class Aliases {
     if (errors.length > 0) throw errors[0]
   }
 
-  /** The IDs of the ready versions that no peer has. The peers are polled only if their last reports show one. */
+  /**
+   * Returns the IDs of the ready versions that no peer stores. Polls the peers only if their last reports show such a
+   * version.
+   */
   async #findUnavailable({ versions }: History, options: AbortOptions): Promise<Set<string>> {
     const { state, holdings } = this.#components
     const ready = await Promise.all(
@@ -469,7 +484,8 @@ export class Aliases {
           ? versionId(version)
           : []
       )
-    return new Set(find(holdings.latest()).length === 0 ? [] : find(await holdings.refresh(options)))
+    if (find(holdings.latest()).length === 0) return new Set()
+    return new Set(find(await holdings.refresh(options)))
   }
 
   async #reconcileBriefly(alias: AliasName, abort: AbortOptions): Promise<void> {
@@ -477,18 +493,22 @@ export class Aliases {
     await withDeadline(CONFIRM_TIMEOUT, abort.signal, reconcile).catch(() => {})
   }
 
-  /** An upload is checked before it is acknowledged. Other content is checked when it has arrived, unless it must be encrypted. */
+  /**
+   * Inspects and measures the content of a new version. An upload is checked before it is acknowledged. Other content
+   * is checked when it has arrived, unless it must be encrypted.
+   */
   async #examine(alias: AliasName, cid: CID, { author }: Deployment, put: DeployOptions): Promise<Content> {
     const name = fullName(alias)
     const isUpload = put.allocations !== undefined
     const refusal = await this.plaintextRefusal(alias, author)
     const inspecting = isUpload || refusal !== undefined ? this.#activation.inspect(name, cid, put) : undefined
-    const { isEncrypted = false, problem } =
-      (await inspecting?.catch((cause: unknown) => {
-        if (refusal === undefined) return undefined
-        const message = `cannot verify that ${cidToText(cid)} is encrypted: ${messageOf(cause)}. Make it available, or upload it`
-        throw new ClusterError('ERR_PLAINTEXT', message, { cause })
-      })) ?? {}
+    const inspection = await inspecting?.catch((cause: unknown) => {
+      if (refusal === undefined) return undefined
+      const message = `cannot verify that ${cidToText(cid)} is encrypted: ${messageOf(cause)}. Make it available, or upload it`
+      throw new ClusterError('ERR_PLAINTEXT', message, { cause })
+    })
+    const isEncrypted = inspection?.isEncrypted ?? false
+    const problem = inspection?.problem
     if (refusal !== undefined && !isEncrypted) throw refusal
     if (problem !== undefined) throw new ClusterError('ERR_BAD_REQUEST', `the alias is unchanged: ${problem}`)
     const history = this.#components.table.history(name)
@@ -499,7 +519,7 @@ export class Aliases {
     return { cid, isEncrypted, base, bytes, margin }
   }
 
-  /** Writes the version of a checked deployment. @returns how the result differs from the request */
+  /** Writes the version of a checked deployment. @returns a warning if the result differs from the request */
   async #store(
     alias: AliasName,
     content: Content,
@@ -535,7 +555,7 @@ export class Aliases {
     await this.#pruning.cancelLowering(name, retention)
     const repeats = repeatedBy(history, content.cid)
     const version = { repeats: repeats?.id, tagFor, related: rules }
-    // After a failure, the rules stay, because a peer beyond a partition can have versions that rely on them.
+    // After a failure, the rules stay, because a peer beyond a partition can store versions that rely on them.
     const { pin } = await requests.put(
       alias.owner,
       content.cid,
@@ -554,13 +574,16 @@ export class Aliases {
     return notices.filter(Boolean).join('; ') || undefined
   }
 
-  /** A new alias writes all of its rules, which replace those of a removed one. */
+  /**
+   * Returns the record changes that store the rules. A new alias writes all of its rules, which replace the rules of a
+   * removed alias with that name.
+   */
   #ruleChanges(name: string, rules: AliasRules): Change[] {
     const { table } = this.#components
     return table.history(name).newest === undefined ? table.rules.replace(name, rules) : table.rules.set(name, rules)
   }
 
-  /** The part of a tag that an unchanged run keeps. */
+  /** Builds the fields of a tag that stay the same when a run repeats the version. */
   async #newTag(alias: AliasName, { cid, base, isEncrypted }: Content, deployment: Deployment): Promise<AliasTag> {
     const { records, table } = this.#components
     const name = fullName(alias)
@@ -583,7 +606,11 @@ export class Aliases {
     }
   }
 
-  /** Applies the lower retention of a deployment before its version exists. @returns false if that would not make it fit */
+  /**
+   * Applies the lower retention of a deployment before its version exists.
+   *
+   * @returns false if that would not make the version fit the quota
+   */
   async #pruneForQuota(
     alias: AliasName,
     { base, bytes }: Content,
@@ -632,7 +659,10 @@ export class Aliases {
     return history
   }
 
-  /** A run that starts from an outdated history could lose against the older versions that are missing. */
+  /**
+   * Returns the history once the records are up to date. A run that starts from an outdated history could lose against
+   * the older versions that are missing.
+   */
   async #latest(alias: AliasName, options: AbortOptions): Promise<History> {
     const { pinning, records, table } = this.#components
     pinning.checkWritable()
@@ -656,12 +686,9 @@ function repeatedBy({ newest }: History, cid: CID): Version | undefined {
   return newest !== undefined && isLive(newest) && newest.cid.equals(cid) ? newest : undefined
 }
 
-function labelsOfVersion({
-  name,
-  metadata,
-  origins
-}: PinOptions): Pick<Version, 'name' | 'metadata' | 'origins' | 'expireAt'> {
-  return { name, metadata: metadata ?? {}, origins: origins ?? [], expireAt: Time.ZERO }
+/** A version never expires, because only the retention rules remove it. */
+function labelsOfVersion(options: PinOptions): RequestLabels {
+  return { ...normalizeLabels(options), expireAt: Time.ZERO }
 }
 
 function ambiguous(alias: AliasName, versions: readonly Version[]): ClusterError {

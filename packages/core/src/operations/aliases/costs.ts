@@ -14,7 +14,7 @@ import type { History } from './history.ts'
 import { isLive, isVersion, withTag } from './version.ts'
 import type { Version } from './version.ts'
 
-/** The part of its size by which that of a version can be wrong. Beyond it, all blocks are counted again. */
+/** The largest error in the size of a version, as a fraction of that size. Beyond it, all blocks are counted again. */
 const MAX_MARGIN = 0.05
 
 export interface VersionCostsComponents {
@@ -28,7 +28,7 @@ export interface VersionCostsComponents {
 /** Sizes in bytes, by pin key. */
 export type Sizes = ReadonlyMap<string, number>
 
-/** The bytes of a version. Both are undefined if its size is unknown. */
+/** The size of a version, and the bytes that it adds to its base. Both are undefined if the size is unknown. */
 export interface VersionSize {
   readonly size: number | undefined
   readonly addedBytes: number | undefined
@@ -44,8 +44,9 @@ interface Measured extends SizeRecord {
 }
 
 /**
- * The quota costs of versions for their owner. The *base* of a version is the live one that was created before it. A version
- * costs the bytes that its base lacks, or its full size if they were not measured (`consensus/records/shared-bytes.ts`).
+ * The quota costs of versions for their owner. The *base* of a version is the live one that was created before it. A
+ * version costs the bytes that its base lacks, or its full size if they were not measured
+ * (`consensus/records/shared-bytes.ts`).
  */
 export class VersionCosts {
   readonly #components: VersionCostsComponents
@@ -57,22 +58,27 @@ export class VersionCosts {
   /**
    * Measures the content of a new version against its base.
    *
-   * @param options - `allocations` are the peers that have an upload, and `bytes` is its size if it has all blocks
+   * @param options - `allocations` are the peers that received an upload, and `bytes` is its size if it contained all
+   *   blocks
    */
   async compare(history: History, root: CID, options: MeasureOptions): Promise<Partial<Measured>> {
     const previous = chainOf(history).findLast(({ id }) => id < timeDigits(Date.now() + 1))
     return (previous && (await this.#measure(root, previous, options))) ?? {}
   }
 
-  /** Measures the versions again whose base differs between two histories. Call it before a removal, and after a restore. */
+  /**
+   * Measures each version again if its base differs between two histories. Call it before a removal, and after a
+   * restore.
+   */
   async rebase(before: History, after: History, options: AbortOptions): Promise<void> {
     const former = chainOf(before)
     const chain = chainOf(after)
     const formerBases = new Map(former.map(({ id }, i) => [id, former[i - 1]?.id]))
     for (const [i, version] of chain.entries()) {
       const previous = chain[i - 1]
-      if (previous === undefined || [formerBases.get(version.id), version.alias.base?.id].includes(previous.id))
-        continue
+      if (previous === undefined) continue
+      const hasSameBase = formerBases.get(version.id) === previous.id || version.alias.base?.id === previous.id
+      if (hasSameBase) continue
       const base = (await this.#measure(version.cid, previous, options))?.base ?? estimateBase(version, before, after)
       if (base === undefined) continue
       await this.#components.requests.update(version, (stored) =>
@@ -90,7 +96,7 @@ export class VersionCosts {
     return sizes
   }
 
-  /** The bytes that a smaller history would free, at least. */
+  /** Returns a lower bound for the bytes that the smaller history `after` would free. */
   async freedBy(before: History, after: History): Promise<number> {
     const rebased = after.versions.map((each) => withTag(each, { base: estimateBase(each, before, after) }))
     const sizes = await this.sizesOf(before)
@@ -98,10 +104,10 @@ export class VersionCosts {
   }
 
   /**
-   * Derives the size from that of the base and their difference. Only a copy of a block in an unchanged part makes it wrong,
-   * so the difference is also its margin.
+   * Derives the size of a version from the size of its base and their difference. The result is wrong only if a changed
+   * block also occurs in an unchanged subtree, so the difference is also the margin of error.
    *
-   * @returns undefined if no peer has both
+   * @returns undefined if no peer stores both versions
    */
   async #measure(
     root: CID,
@@ -128,15 +134,16 @@ export class VersionCosts {
       const { addedBytes, removedBytes } = difference
       const bytes = before.bytes + addedBytes - removedBytes
       const margin = (before.margin ?? 0) + addedBytes + removedBytes
-      if (margin <= MAX_MARGIN * bytes)
-        return split(counted === undefined ? (own ?? { bytes, margin }) : { bytes: counted }, addedBytes)
+      if (margin <= MAX_MARGIN * bytes) {
+        const size = counted === undefined ? (own ?? { bytes, margin }) : { bytes: counted }
+        return split(size, addedBytes)
+      }
     }
     const sizes = await holders.measure(dag, peers, { signal }).catch(() => undefined)
+    if (sizes === undefined) return undefined
     // A damaged base cannot be measured, but it can be compared.
-    return (
-      sizes &&
-      split({ bytes: sizes.bytes }, Math.min(sizes.bytes - sizes.sharedBytes, difference?.addedBytes ?? Infinity))
-    )
+    const added = Math.min(sizes.bytes - sizes.sharedBytes, difference?.addedBytes ?? Infinity)
+    return split({ bytes: sizes.bytes }, added)
   }
 }
 
@@ -169,7 +176,10 @@ function chainOf({ versions }: History): Version[] {
   return versions.filter(isLive).sort((a, b) => compareText(a.id, b.id))
 }
 
-/** Follows the bases of a version to one that stays, as if each removed version had added only blocks that it has too. */
+/**
+ * Follows the bases of a version to one that stays, assuming that it contains all blocks that the removed versions
+ * added.
+ */
 function estimateBase({ alias }: Version, before: History, after: History): VersionBase | undefined {
   let { base } = alias
   for (const removed of chainOf(before.without(after.versions)).reverse()) {

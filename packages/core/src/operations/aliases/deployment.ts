@@ -19,24 +19,30 @@ import type { AliasName } from './names.ts'
 import { isLive, versionId } from './version.ts'
 import type { Version } from './version.ts'
 
-/** Number of aliases, and the shortest interval between lookups in seconds. Every peer holds all aliases in memory. */
+/**
+ * The maximum number of aliases, and the shortest interval between lookups in seconds. Every peer holds all aliases in
+ * memory.
+ */
 const LIMITS = { cluster: { aliases: 10_000, interval: 1 }, user: { aliases: 100, interval: 60 } }
 
-/** Seconds. Timers cannot wait for more than 24 days. */
+/** The longest interval between lookups, in seconds. Timers cannot wait for more than 24 days. */
 const MAX_INTERVAL = 7 * 86_400
 
-/** Bytes of the name, metadata and origins of a version. */
+/** The maximum bytes of the name, metadata and origins of a version. */
 const MAX_LABELS_SIZE = 1024
 
 const SOURCE = /^[\w.-]{1,64}$/
 
-/** Versions of one alias that can wait for their replicas. */
+/** The maximum number of versions of one alias that can wait for their replicas. */
 export const MAX_PENDING = 10
 
 /** Highest maximum age, in seconds. */
 const MAX_AGE = 3650 * 86_400
 
-/** More than all rules together keep of uploads and edits. An alias reaches it only while it cannot be pruned. */
+/**
+ * The maximum number of versions of one alias. It exceeds the number of uploads and edits that all rules together keep,
+ * so an alias reaches it only while it cannot be pruned.
+ */
 const MAX_VERSIONS = 4500
 
 /** The settings of a new version. */
@@ -48,9 +54,9 @@ export interface Deployment {
   readonly keepsVersions?: boolean
   /** Name of the calling user. @default none */
   readonly author?: string | undefined
-  /** The start of the run. It can only make the version older. @default the time of the call */
+  /** The start of the run. This value can only make the version older. @default the time of the call */
   readonly start?: RunOrder | undefined
-  /** @default none */
+  /** The IPNS name that the alias follows. @default none */
   readonly follow?: FollowedName | undefined
   /** See `NewAliasVersion.ifCid`. @default no condition */
   readonly ifCid?: CID | undefined
@@ -62,11 +68,20 @@ export interface Deployment {
   readonly takeOver?: string | undefined
   /** The version that must still be the newest. @default no condition */
   readonly ifNewest?: Version | undefined
-  /** True if the content changes one path of `ifCid`. Without that, the alias must have no content. @default false */
+  /**
+   * True if the content changes one path of `ifCid`. Without `ifCid`, the alias must have no content.
+   *
+   * @default false
+   */
   readonly isEdit?: boolean | undefined
-  /** See `AliasTag.importOptions`. @default those of a version with the same content, or of the edited one */
+  /** See `AliasTag.importOptions`. @default the options of a version with the same content, or of the edited version */
   readonly importOptions?: string | undefined
-  /** A rollback is also the way to cancel pending versions, so their number does not prevent it. @default false */
+  /**
+   * True for a rollback, which is exempt from {@link MAX_PENDING} because it is also the way to cancel pending
+   * versions.
+   *
+   * @default false
+   */
   readonly isRollback?: boolean
 }
 
@@ -86,10 +101,11 @@ export function inheritPlacement(options: PinOptions, previous: Version | undefi
   return withPolicyName({ ...options, replicationFactorMin, replicationFactorMax }, policyNameOf(previous))
 }
 
-/** The changes that would remove versions. Undefined if there are none. */
+/** Returns the changes that lower a rule, and so would remove versions. Returns undefined if there are none. */
 export function loweredBy({ rules, newest }: History, changes: RetentionChanges = {}): RetentionChanges | undefined {
   if (newest === undefined) return undefined
-  return nonEmpty(retentionChanges((rule) => ((changes[rule] ?? Infinity) < rules[rule] ? changes[rule] : undefined)))
+  const lowered = retentionChanges((rule) => ((changes[rule] ?? Infinity) < rules[rule] ? changes[rule] : undefined))
+  return nonEmpty(lowered)
 }
 
 /** Warns of lowered rules, because a job with fixed flags undoes a rule that was raised by hand. */
@@ -105,7 +121,7 @@ export function withoutRules(a: RetentionChanges = {}, b: RetentionChanges = {})
   return nonEmpty(retentionChanges((rule) => (b[rule] === undefined ? a[rule] : undefined)))
 }
 
-/** The changes without the rules that they omit, for spreading. */
+/** Returns only the rules that the changes set, so that spreading the result overwrites no other rule. */
 export function givenRules(changes: RetentionChanges = {}): Partial<Record<keyof RetentionChanges, number>> {
   return Object.fromEntries(
     RETENTION_RULES.flatMap((rule) => (changes[rule] === undefined ? [] : [[rule, changes[rule]]]))
@@ -128,8 +144,9 @@ export function parseRun(text: string): RunOrder {
 export function checkRetention(changes: RetentionChanges = {}): void {
   for (const rule of RETENTION_RULES) {
     const count = changes[rule]
-    if (count === undefined || (Number.isInteger(count) && count >= (rule === 'keep' ? 1 : 0) && count <= MAX_KEEP))
-      continue
+    if (count === undefined) continue
+    const lowest = rule === 'keep' ? 1 : 0
+    if (Number.isInteger(count) && count >= lowest && count <= MAX_KEEP) continue
     throw invalid(
       rule === 'keep'
         ? `cannot keep ${count} versions. Use a number from 1 to ${MAX_KEEP}, which includes the current version`
@@ -144,7 +161,7 @@ export function checkMaxAge(seconds = 0): void {
     throw invalid(`cannot set the maximum age to ${seconds}s. Use up to 10 years, or 0 for no limit`)
 }
 
-/** Checks what does not depend on the history. @throws ClusterError `ERR_BAD_REQUEST` */
+/** Checks the settings that do not depend on the history. @throws ClusterError `ERR_BAD_REQUEST` */
 export function checkSettings(alias: AliasName, { options, retention, follow, source }: Deployment): void {
   const { interval: minInterval } = limitsOf(alias)
   checkRetention(retention)
@@ -157,9 +174,8 @@ export function checkSettings(alias: AliasName, { options, retention, follow, so
     !(Number.isInteger(follow.interval) && follow.interval >= minInterval && follow.interval <= MAX_INTERVAL)
   )
     throw invalid(`cannot follow a name every ${follow.interval}s. Use an interval from ${minInterval}s to 7 days`)
-  if (
-    Buffer.byteLength(JSON.stringify([options.name, options.metadata, options.origins, follow?.path])) > MAX_LABELS_SIZE
-  )
+  const labels = JSON.stringify([options.name, options.metadata, options.origins, follow?.path])
+  if (Buffer.byteLength(labels) > MAX_LABELS_SIZE)
     throw invalid(`the name, metadata, origins and path of the version exceed ${MAX_LABELS_SIZE} bytes. Shorten them`)
 }
 
@@ -281,7 +297,7 @@ function sourceRefusal(history: History, deployment: Deployment): ClusterError |
   )
 }
 
-/** The newest version that has a source, unless it is that of the deployment. */
+/** Returns the newest live version that names a source, unless the deployment has the same source or none. */
 function otherSourceOf({ versions }: History, { source }: Deployment): Version | undefined {
   const newest = versions.find((version) => isLive(version) && version.alias.source !== '')
   return source === undefined || newest?.alias.source === source ? undefined : newest
@@ -291,7 +307,7 @@ function hasNewestContent(history: History, id: string): boolean {
   return history.named(id).some(({ cid }) => cid.equals(history.intended?.cid))
 }
 
-/** A download gets the current version, so it does not help before the newest one has its replicas. */
+/** A download gets the current version, so it does not help before the newest one is replicated. */
 function pendingNote({ intended, current }: History): string {
   if (intended === undefined || intended === current) return ''
   return `. Version ${versionId(intended)} can be downloaded once it has its replicas`
@@ -301,7 +317,8 @@ function unseenVersions({ versions, highestNumber }: History, seen: string): Ver
   const position = versions.findIndex((version) => versionId(version) === seen)
   if (position >= 0) return versions.slice(0, position).filter(isLive)
   const number = Number.parseInt(seen, 10)
-  // A machine that knows nothing of this history, such as a container, only must not replace the work of another user.
+  // A client without state for this history, such as a container, is only checked against the newest version, so that
+  // it cannot replace the work of another user.
   if (!(number <= highestNumber)) return versions.filter(isLive).slice(0, 1)
   return versions.filter((version) => isLive(version) && version.alias.number >= number)
 }

@@ -2,11 +2,12 @@
  * Edits one path of an alias (docs/dev/decisions/0070-aliases.md#edits).
  *
  * 1. The peer that receives an edit admits it, and stores its new content beside the newest version.
- * 2. It forwards the edit to the *owner* of the alias, which applies the edits of all peers one at a time.
- * 3. The owner syncs with the other peers, rewrites the directories along the path, and adds a version on the condition that
- *    the newest one is still the same.
+ * 2. It forwards the edit to the *coordinator* of the alias, which applies the edits of all peers one at a time.
+ * 3. The coordinator syncs with the other peers, rewrites the directories along the path, and adds a version on the
+ *    condition that the newest one is still the same.
  *
- * Peers can disagree about the owner, as during a partition. `forks.ts` then finds the changes that the newest version lacks.
+ * Peers can disagree about the coordinator, as during a partition. `forks.ts` then finds the changes that the newest
+ * version lacks.
  */
 import {
   cidToText,
@@ -30,7 +31,7 @@ import { CLUSTER_OWNER, SIZES } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import type { ClusterContent } from '../../content/content.ts'
 import type { PeerDirectory } from '../../members/directory.ts'
-import type { Ownership } from '../../members/ownership.ts'
+import type { Coordination } from '../../members/coordination.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { EditReply, ForwardedEdit } from '../../members/rpc/edit-messages.ts'
 import { pinKey } from '../../state/codec/index.ts'
@@ -47,12 +48,12 @@ import { fullName, parseAliasName } from './names.ts'
 import type { AliasName } from './names.ts'
 import type { Version } from './version.ts'
 
-/** Attempts of one edit. Only uploads and rollbacks can come in between. */
+/** The maximum number of attempts for one edit. Only uploads and rollbacks can conflict with an attempt. */
 const MAX_ATTEMPTS = 10
 
 export interface AliasEditsComponents {
   peers: Pick<PeerDirectory, 'peerId' | 'member' | 'livePeers' | 'nameOf'>
-  ownership: Pick<Ownership, 'ranking'>
+  coordination: Pick<Coordination, 'ranking'>
   removalGate: Pick<RemovalGate, 'sync'>
   content: Pick<ClusterContent, 'open'>
   state: Pick<PinState, 'get'>
@@ -65,24 +66,25 @@ export interface AliasEditsComponents {
   aliases: Pick<Aliases, 'prepare' | 'deploy' | 'plainBase' | 'withWayOut'>
 }
 
-/** The root of the version that has an edit, and how the result differs from the request. */
+/** The root of the version that contains an edit, and a warning if the result differs from the request. */
 export interface EditResult {
   readonly cid: CID
   readonly warning: string | undefined
 }
 
-/** What an edit of a plain alias starts from. */
+/** The starting point for an edit of a plain alias. */
 export interface EditPlan {
-  /** Undefined if the alias has no content. */
+  /** The version to edit; undefined if the alias has no content. */
   readonly base: Version | undefined
   readonly deployment: Deployment
-  /** Imports and places new blocks like those of the base. Its `holders` have the base. */
+  /** The parameters that import and place new blocks like the blocks of the base. Their `holders` store the base. */
   readonly params: AddParams
 }
 
+/** Admits edits, forwards them to the coordinator of their alias, and applies them there. */
 export class AliasEdits {
   readonly #components: AliasEditsComponents
-  /** By the full name of the alias. */
+  /** Serializes edits by the full name of the alias. */
   readonly #edits = new KeyedQueue<string>()
 
   constructor(components: AliasEditsComponents) {
@@ -96,43 +98,46 @@ export class AliasEdits {
     const base = await aliases.plainBase(alias, edit.author || undefined, abort)
     const requested = deploymentOf(edit)
     const deployment = { ...requested, ifCid: requested.ifCid ?? base?.cid }
-    // Only the condition of the caller counts here. A conflict with the base shows when the owner deploys, and is retried.
+    // Only the condition of the caller counts here. A conflict with the base shows when the coordinator deploys, and is
+    // retried.
     const options = await aliases.prepare(alias, { ...requested, isEdit: false }, abort)
-    const holders = (base && (await state.get(base.cid, abort)))?.allocations ?? []
+    const basePin = base && (await state.get(base.cid, abort))
+    const holders = basePin?.allocations ?? []
     const params = { ...importParamsOf(base), ...options, holders }
     return { base, deployment, params: withPolicyName(params, await requests.policyFor(alias.owner, options)) }
   }
 
   /**
-   * Has the owner of the alias apply an edit. When it resolves, this peer has the new version too, if it can reach the owner.
+   * Submits an edit to the coordinator of the alias. When the call resolves, this peer stores the new version too, if
+   * it can reach the coordinator.
    *
    * @throws ClusterError the errors of `editTree` and `Aliases.deploy`; `ERR_RPC_REMOTE` if the outcome is unknown
    */
   async submit(edit: ForwardedEdit, abort: AbortOptions): Promise<EditResult> {
-    const { peers, ownership, removalGate } = this.#components
-    for (const owner of ownership.ranking(Buffer.from(edit.alias))) {
-      if (owner === peers.peerId) break
-      const reply = await this.#forward(owner, edit, abort)
+    const { peers, coordination, removalGate } = this.#components
+    for (const coordinator of coordination.ranking(Buffer.from(edit.alias))) {
+      if (coordinator === peers.peerId) break
+      const reply = await this.#forward(coordinator, edit, abort)
       if (reply === undefined) continue
-      // After a conflict too, so that the client reads the version that has won.
+      // The sync also follows a conflict, so that the client reads the version that has won.
       await removalGate.sync(abort)
       if (reply.cid === undefined) throw new ClusterError(reply.code ?? 'ERR_RPC_REMOTE', reply.message)
       return { cid: reply.cid, warning: reply.message || undefined }
     }
-    return this.#applyInTurn(edit, abort)
+    return this.#applySerially(edit, abort)
   }
 
   /** Applies the edit of another peer. */
   async answer(edit: ForwardedEdit, abort: AbortOptions): Promise<EditReply> {
     try {
-      const { cid, warning = '' } = await this.#applyInTurn(edit, abort)
+      const { cid, warning = '' } = await this.#applySerially(edit, abort)
       return { cid, message: warning }
     } catch (error) {
       return { code: error instanceof ClusterError ? error.code : undefined, message: messageOf(error) }
     }
   }
 
-  /** Reads from some peers that have the blocks, or else like a download of a root. */
+  /** Returns a reader that gets blocks from `holders`, and falls back to reading them like a download of `root`. */
   reader(root: CID | undefined, holders: readonly PeerId[], { signal }: AbortOptions): BlockReader {
     const { content, peers } = this.#components
     const source = root && content.open(root, { signal })
@@ -154,32 +159,33 @@ export class AliasEdits {
   }
 
   /** @returns undefined if the edit was not sent */
-  async #forward(owner: PeerId, edit: ForwardedEdit, abort: AbortOptions): Promise<EditReply | undefined> {
+  async #forward(coordinator: PeerId, edit: ForwardedEdit, abort: AbortOptions): Promise<EditReply | undefined> {
     const { peers } = this.#components
     try {
-      return await peers.member(owner).editAlias?.(edit, abort)
+      return await peers.member(coordinator).editAlias?.(edit, abort)
     } catch (cause) {
       abort.signal?.throwIfAborted()
       throw new ClusterError(
         'ERR_RPC_REMOTE',
-        `the outcome of the edit is unknown, because ${peers.nameOf(owner)} has not responded: ${messageOf(cause)}. ` +
+        `the outcome of the edit is unknown, because ${peers.nameOf(coordinator)} has not responded: ${messageOf(cause)}. ` +
           `Check it with "ipfs-cluster-ctl alias show ${edit.alias}"`,
         { cause }
       )
     }
   }
 
-  #applyInTurn(edit: ForwardedEdit, abort: AbortOptions): Promise<EditResult> {
+  #applySerially(edit: ForwardedEdit, abort: AbortOptions): Promise<EditResult> {
     const { aliases, removalGate, table } = this.#components
     const alias = parseAliasName(edit.alias)
     return this.#edits.run(fullName(alias), async () => {
       for (let attempt = 1; ; attempt++) {
         abort.signal?.throwIfAborted()
-        // Another peer can have acknowledged an upload, or an edit as the previous owner.
+        // Another peer may have acknowledged an upload, or an edit as the previous coordinator.
         await removalGate.sync(abort)
         const before = table.history(edit.alias).intended?.id
         try {
-          return await (edit.action === 'replace' ? this.#replace(alias, edit, abort) : this.#apply(alias, edit, abort))
+          if (edit.action === 'replace') return await this.#replace(alias, edit, abort)
+          return await this.#apply(alias, edit, abort)
         } catch (error) {
           const isConflict = error instanceof ClusterError && error.code === 'ERR_ALIAS_CONFLICT'
           const wasOvertaken = isConflict && table.history(edit.alias).intended?.id !== before
@@ -210,7 +216,7 @@ export class AliasEdits {
     reservation?.grow(builtBytes)
     let bytes: number | undefined
     let warning: string | undefined
-    /** @param covered - bytes that the reservation or the base has paid for */
+    /** @param covered - bytes that the reservation or the base already counts toward the quota */
     async function upload(entry: AsyncIterable<AddEntry>, covered: number): Promise<void> {
       let received = 0
       const options: Parameters<ClusterAdder['add']>[2] = {
@@ -232,7 +238,7 @@ export class AliasEdits {
     }
     await upload(carOf(root, blocks), builtBytes).catch(async (error: unknown) => {
       if (!(error instanceof ClusterError) || error.code !== 'ERR_BLOCKS_MISSING') throw error
-      // No single peer has the base and the new content, as with erasure coding.
+      // No single peer stores both the base and the new content, as with erasure coding.
       const built = new Map(blocks.map(({ cid, data }) => [cidToText(cid), data]))
       const all: BlockReader = { get: async (cid) => built.get(cidToText(cid)) ?? stored.get(cid) }
       const baseSize = base && (await records.get(SIZES, pinKey(base.cid)))
@@ -242,7 +248,7 @@ export class AliasEdits {
   }
 }
 
-/** An upload with `format=blocks`. @param blocks - the root last */
+/** Encodes blocks as an upload with `format=blocks`. @param blocks - must end with the root */
 export async function* carOf(root: CID, blocks: Iterable<Block> | AsyncIterable<Block>): AsyncGenerator<AddEntry> {
   async function* content(): AsyncGenerator<Uint8Array | Uint8Array[]> {
     yield encodeCarHeader([root])
@@ -251,10 +257,13 @@ export async function* carOf(root: CID, blocks: Iterable<Block> | AsyncIterable<
   yield { path: '', kind: 'file', content: content() }
 }
 
-/** All blocks of a DAG, the root last. */
+/** Yields all blocks of a DAG, the root last. */
 export async function* blocksOf(blocks: BlockReader, root: CID, options: ReadOptions): AsyncGenerator<Block> {
   let data: Uint8Array = new Uint8Array()
-  const get = async (cid: CID): Promise<Uint8Array> => (data = await blocks.get(cid, options))
+  const get = async (cid: CID): Promise<Uint8Array> => {
+    data = await blocks.get(cid, options)
+    return data
+  }
   const source = { get, ensure: async (cid: CID) => (await get(cid)).length, leafSize: async () => undefined }
   const roots: Block[] = []
   for await (const cid of walkDepthFirst(source, root, { ...options, readLeaves: true })) {

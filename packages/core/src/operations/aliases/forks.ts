@@ -1,15 +1,15 @@
 /**
  * Finds the changes that the newest version lacks, because another peer has changed the alias at the same time. Pure.
  *
- * Each version names its *parents*: the versions whose content it has edited or knowingly replaced. A version that is not the
- * newest one and has no child is the head of a *fork*, unless it is an upload that a concurrent upload was meant to replace.
- * Before a child is removed, its parents are marked as superseded. A peer that lacks a child or a mark finds more forks, and
- * therefore keeps more.
+ * Each version names its *parents*: the versions whose content it has edited or knowingly replaced. A version that is
+ * not the newest one and has no child is the head of a *fork*, unless it is an upload that a concurrent upload was
+ * meant to replace. Before a child is removed, its parents are marked as superseded. A peer that lacks a child or a
+ * mark finds more forks, and therefore keeps more.
  */
 import { isLive } from './version.ts'
 import type { Version } from './version.ts'
 
-/** Parents of one version, at most. Others stay forks. */
+/** The maximum number of parents of one version. Further heads remain forks. */
 const MAX_PARENTS = 8
 
 /** @param versions - newest first */
@@ -20,7 +20,10 @@ export function findForks(versions: readonly Version[]): Version[] {
     .filter((head) => !isMeantToReplace(live[live.indexOf(head) - 1], head))
 }
 
-/** The request IDs of the parents of a new version: the newest one, and the heads that have its content or the new one. */
+/**
+ * The request IDs of the parents of a new version: the newest one, and the heads with the same content as the newest or
+ * the new version.
+ */
 export function parentsFor(versions: readonly Version[], content: Version['cid']): string[] {
   const newest = versions.find(isLive)
   if (newest === undefined) return []
@@ -46,7 +49,9 @@ function isMeantToReplace(winner: Version | undefined, { alias: loser }: Version
 /** The live versions without a child. A failed child counts only if another version has continued it. */
 function headsOf(versions: readonly Version[]): Version[] {
   const continued = new Set<string>()
-  for (const version of versions)
-    if (isLive(version) || continued.has(version.id)) for (const id of version.alias.parents) continued.add(id)
+  for (const version of versions) {
+    if (!isLive(version) && !continued.has(version.id)) continue
+    for (const id of version.alias.parents) continued.add(id)
+  }
   return versions.filter((version) => isLive(version) && !version.alias.isSuperseded && !continued.has(version.id))
 }

@@ -6,18 +6,24 @@ import { retain } from './retention.ts'
 import { isLive, isPending, isReady, isUnconfirmed, newestFirst, versionId, wasReady } from './version.ts'
 import type { Version } from './version.ts'
 
-/** Failed deployments that are listed ahead of the current version. */
+/** The maximum number of failed deployments that are listed ahead of the current version. */
 export const MAX_FAILED = 10
 
-/** The versions and the rules of one alias. Immutable. Peers that have the same records derive the same results. */
+/** The versions and the rules of one alias. Immutable. Peers with the same records derive the same results. */
 export class History {
-  /** Newest first, in the order of their runs. */
+  /** The versions in the order of their runs, newest first. */
   readonly versions: readonly Version[]
-  /** The newest version that has reached its minimum number of replicas. If it has failed since, no older one takes over. */
+  /**
+   * The newest version that has reached its minimum number of replicas. If it has failed since, no older one takes
+   * over.
+   */
   readonly published: Version | undefined
   readonly rules: AliasRules
 
-  /** @param stored - the rules that have a record. Those of an alias without versions are left over, and are ignored */
+  /**
+   * @param stored - the rules that are stored in records. They are ignored without versions, because they are then left
+   *   over from a removed alias
+   */
   constructor(versions: readonly Version[] = [], stored: Partial<AliasRules> = {}) {
     this.versions = versions.toSorted(newestFirst)
     this.published = this.versions.find(wasReady)
@@ -39,7 +45,10 @@ export class History {
     return this.versions.find(isLive)
   }
 
-  /** The version whose placement a new one inherits. That of an unfinished deployment may be the reason why it fails. */
+  /**
+   * The version whose placement a new one inherits. The current version is preferred, because an unfinished deployment
+   * may be failing due to its placement.
+   */
   get baseline(): Version | undefined {
     return this.current ?? this.newest
   }
@@ -58,7 +67,7 @@ export class History {
     return this.versions.filter((each) => each.alias.lowered && isReady(each) && !isUnconfirmed(each)).reverse()
   }
 
-  /** 0 without versions. */
+  /** The highest version number, or 0 without versions. */
   get highestNumber(): number {
     return this.versions.reduce((max, { alias }) => Math.max(max, alias.number), 0)
   }
@@ -68,7 +77,7 @@ export class History {
     return retain(this.versions, this.rules, now)
   }
 
-  /** The versions to prune at a time in Unix milliseconds. */
+  /** Returns the versions to prune. @param now - Unix milliseconds */
   obsolete(now: number): Version[] {
     const { versions, published } = this
     const reasons = this.reasons(now)
@@ -79,7 +88,10 @@ export class History {
     return versions.filter((each) => (hasContent(each) ? reasons.get(each)?.length === 0 : !listed.has(each)))
   }
 
-  /** The place of a run that starts at a time in Unix milliseconds. It beats all versions, whatever their clocks were. */
+  /**
+   * Returns the order of a run that starts at `now`, in Unix milliseconds. It beats all versions, regardless of clock
+   * skew.
+   */
   nextOrder(now: number): RunOrder {
     const { epoch = 0, started = 0 } = this.newest?.alias.order ?? {}
     return { epoch: now > started ? epoch : epoch + 1, started: now }
@@ -92,10 +104,8 @@ export class History {
 
   without(versions: readonly Pick<Version, 'id'>[]): History {
     const ids = new Set(versions.map(({ id }) => id))
-    return new History(
-      this.versions.filter(({ id }) => !ids.has(id)),
-      this.rules
-    )
+    const remaining = this.versions.filter(({ id }) => !ids.has(id))
+    return new History(remaining, this.rules)
   }
 
   /** @param to - see `AliasRollback.to` */
@@ -135,7 +145,8 @@ export class History {
 
   #describe(version: Version): AliasVersion {
     const { cid, created, name, metadata, failure, alias } = version
-    const reason = failure || (isUnconfirmed(version) && wasReady(version) ? 'the replicas are being confirmed' : '')
+    const isReconfirming = isUnconfirmed(version) && wasReady(version)
+    const reason = failure || (isReconfirming ? 'the replicas are being confirmed' : '')
     const state = this.#stateOf(version)
     const described = { version: versionId(version), cid, state, created, author: alias.author, name, metadata, reason }
     const chunker = new URLSearchParams(alias.importOptions).get('chunker')

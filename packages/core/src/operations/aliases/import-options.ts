@@ -1,12 +1,18 @@
-/** The options with which a version was imported, so that an edit gives the CID that an upload of the whole tree would. */
+/**
+ * The options with which a version was imported, so that an edit gives the CID that an upload of the whole tree would.
+ */
 import { addParamsFromQuery, ClusterError, importOptionsToParams, parseQuery } from '@ipfs-cluster/api'
 import type { AddParams } from '@ipfs-cluster/api'
 import type { Version } from './version.ts'
 
-/** Characters. Only padding makes valid options that long. */
+/** The maximum length of the options, in characters. Only padding makes valid options that long. */
 const MAX_LENGTH = 600
 
-/** See `AliasTag.importOptions`. Undefined for a CAR, which ignores them. @throws ClusterError `ERR_BAD_REQUEST` */
+/**
+ * Formats `AliasTag.importOptions`. Returns undefined for a CAR, which ignores these options.
+ *
+ * @throws ClusterError `ERR_BAD_REQUEST`
+ */
 export function formatImportOptions(params: AddParams): string | undefined {
   if (params.format === 'car') return undefined
   const text = new URLSearchParams([

@@ -14,7 +14,7 @@ const READ_TIMEOUT = 20_000
 /** Resolves a path of the site. @returns undefined if it does not exist */
 type Find = (segments: string[]) => Promise<CID | undefined>
 
-/** What the content of a version is. */
+/** The result of inspecting the content of a version. */
 export interface Inspection {
   readonly isEncrypted: boolean
   /** Why a gateway would fail the routes of the site. */
@@ -36,7 +36,10 @@ export async function inspect(
   })
 }
 
-/** Checks content with the code of the gateway. Any directory counts as a site, because each peer has its own hosts. */
+/**
+ * Checks content with the code of the gateway. Any directory counts as a site, because each peer configures its own
+ * hosts.
+ */
 async function findSiteProblem(blocks: BlockReader, root: CID, options: AbortOptions): Promise<string | undefined> {
   const find: Find = (segments) =>
     resolve(blocks, { namespace: 'ipfs', root, segments }, options).then(
@@ -63,7 +66,9 @@ async function findSiteProblem(blocks: BlockReader, root: CID, options: AbortOpt
   )
 }
 
-/** Checks the rewrite for all paths. Any other unusable rule fails only its own paths, and such sites work with Kubo. */
+/**
+ * Checks the rewrite for all paths. Any other unusable rule fails only its own paths, and such sites work with Kubo.
+ */
 async function catchAllProblem(rules: readonly RedirectRule[], find: Find): Promise<string | undefined> {
   const rule = rules.find(({ from }) => from === '/*')
   if (rule?.status !== 200) return undefined
@@ -71,8 +76,7 @@ async function catchAllProblem(rules: readonly RedirectRule[], find: Find): Prom
   if (!/^\/(?!\/)/.test(rule.to)) return `${subject} has a URL and the status 200, but a gateway is not a proxy`
   // With a placeholder, the target depends on the request.
   if (rule.to.includes(':')) return undefined
-  const segments = unescape(new URL(`http://site.invalid${rule.to}`).pathname)
-    .split('/')
-    .filter(Boolean)
+  const { pathname } = new URL(`http://site.invalid${rule.to}`)
+  const segments = unescape(pathname).split('/').filter(Boolean)
   return (await find(segments)) === undefined ? `the target of ${subject} does not exist` : undefined
 }

@@ -19,16 +19,20 @@ export interface AliasChangeOptions extends AbortOptions {
 }
 
 export interface PutPathOptions extends AbortOptions, Pick<AliasEdit, 'ifCid'> {
-  /** Is charged for the memory that the upload takes. @default no limit */
+  /** The account that is charged for the memory of the upload. @default no limit */
   memory?: Account | undefined
 }
 
 /**
- * The aliases of a cluster. A name has the form `NAME` or `USER:NAME`. Callers with the role `user` can access their own
- * aliases, for which they can omit their user name, and those that are shared with them. Methods throw `ERR_BAD_REQUEST` for an invalid name.
+ * The aliases of a cluster. A name has the form `NAME` or `USER:NAME`. Callers with the role `user` can access their
+ * own aliases, for which they can omit their user name, and those that are shared with them. Methods throw
+ * `ERR_BAD_REQUEST` for an invalid name.
  */
 export interface ClusterAliases {
-  /** Returns the CID of the current version from memory, or with `NAME@VERSION` that of another. Undefined if there is none. */
+  /**
+   * Returns the CID of the current version from memory, or the CID of another version for `NAME@VERSION`. Returns
+   * undefined if there is none.
+   */
   resolve(name: string): Promise<CID | undefined>
   /** All aliases, sorted by name. Omits the sizes of the versions, and why they are kept or pending. */
   list(): Promise<Alias[]>
@@ -44,18 +48,18 @@ export interface ClusterAliases {
    */
   change(name: string, settings: AliasSettings, options?: AliasChangeOptions): Promise<Alias>
   /**
-   * Adds a version, and pins its content. The alias switches when the content has its minimum number of replicas.
-   * If the newest version has the same content, it gets the settings instead.
+   * Adds a version, and pins its content. The alias switches when the content reaches its minimum number of replicas.
+   * If the newest version has the same content, that version gets the settings instead.
    *
    * @throws ClusterError `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, `ERR_PLAINTEXT`, and the errors of `Cluster.pinPath`
    */
   set(name: string, version: NewAliasVersion, options?: AliasChangeOptions): Promise<Alias>
   /**
-   * Imports one file or directory with the options of a plain alias, and adds a version that has it at a path. The name of
-   * its root is ignored. Creates the alias and the parents of the path if necessary.
+   * Imports one file or directory with the options of a plain alias, and adds a version that contains it at a path. The
+   * name of its root is ignored. Creates the alias and the parents of the path if necessary.
    *
-   * @throws ClusterError `ERR_PLAINTEXT` for an encrypted alias; `ERR_BAD_REQUEST` for a path through a file or link, and to
-   *   replace a directory with a file or the reverse; `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, `ERR_DENIED`
+   * @throws ClusterError `ERR_PLAINTEXT` for an encrypted alias; `ERR_BAD_REQUEST` for a path through a file or link,
+   *   and to replace a directory with a file or the reverse; `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, `ERR_DENIED`
    */
   put(name: string, path: string, entries: AsyncIterable<AddEntry>, options?: PutPathOptions): Promise<Alias>
   /**
@@ -76,20 +80,26 @@ export interface ClusterAliases {
    * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_UNKNOWN_USER`, `ERR_QUOTA`
    */
   share(name: string, user: string, options?: AbortOptions & Partial<AliasAccess>): Promise<Alias>
-  /** Withdraws that access. @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_UNKNOWN_USER` */
+  /** Withdraws the access of a user to the alias. @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_UNKNOWN_USER` */
   unshare(name: string, user: string, options?: AbortOptions): Promise<Alias>
   /**
    * Publishes the alias under an IPNS name, which then follows its current version. Replaces a key that is not in use.
    *
-   * @throws ClusterError `ERR_UNKNOWN_ALIAS`; `ERR_BAD_REQUEST` for an unsupported key; `ERR_ALIAS_CONFLICT` if the key is
-   *   in use for another alias, or another key for this one
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`; `ERR_BAD_REQUEST` for an unsupported key; `ERR_ALIAS_CONFLICT` if the key
+   *   is in use for another alias, or another key for this one
    */
   publish(name: string, options?: AbortOptions & IpnsSettings): Promise<Alias>
-  /** Stops publishing, and keeps the key. The last record stays valid until it expires. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  /**
+   * Stops publishing, and keeps the key. The last record stays valid until it expires.
+   *
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS`
+   */
   unpublish(name: string, options?: AbortOptions): Promise<Alias>
   /** @throws ClusterError `ERR_UNKNOWN_ALIAS`, also if the alias has no key */
   exportKey(name: string, options?: AbortOptions): Promise<ExportedIpnsKey>
-  /** Returns the signed record of a published alias from memory, by its IPNS name in base36. Undefined if there is none. */
+  /**
+   * Returns the signed record of a published alias from memory, by its IPNS name in base36. Undefined if there is none.
+   */
   ipnsRecord(ipnsName: string): Promise<Uint8Array | undefined>
   /**
    * Moves the alias to the trash, with all versions. Content without other requests is unpinned after the grace period.
@@ -100,7 +110,7 @@ export interface ClusterAliases {
   /**
    * Moves one version to the trash.
    *
-   * @param version - its number or ID
+   * @param version - the number or ID of the version
    * @throws ClusterError `ERR_UNKNOWN_ALIAS`; `ERR_ALIAS_CONFLICT` for the current version
    */
   removeVersion(name: string, version: string, options?: AbortOptions): Promise<void>

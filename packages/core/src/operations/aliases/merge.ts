@@ -10,22 +10,24 @@ import type { Version } from './version.ts'
 /** Milliseconds for which retention spares the versions that it would remove right after a restore. */
 export const SPARED_PERIOD = 86_400_000
 
-/** Failure of a version whose content could not be restored. If it was current, it keeps an older one from going live. */
+/**
+ * Failure of a version whose content could not be restored. If it was current, it keeps an older one from going live.
+ */
 export const NOT_RESTORED = 'its content could not be restored'
 
-/** Versions that a notice names. */
+/** The maximum number of versions that a notice names. */
 const MAX_NAMED = 20
 
 /** Versions of one alias from the trash or from a backup. */
 export interface SavedHistory {
-  /** Those without content have a failure. */
+  /** The saved versions. A version without content is marked as failed. */
   readonly versions: readonly Version[]
-  /** Absent if the alias itself was not removed. */
+  /** The saved rules; undefined if the alias itself was not removed. */
   readonly rules: AliasRules | undefined
 }
 
 export interface Merge {
-  /** The result, which has the saved versions, and the higher of each rule. */
+  /** The merged history, which includes the saved versions and the higher value of each rule. */
   readonly history: History
   /** The versions of the result that were missing, newest first. */
   readonly restored: readonly Version[]
@@ -35,13 +37,17 @@ export interface Merge {
   readonly raised: readonly RetentionRule[]
 }
 
-/** True if a history lacks a saved version, or has only its failure. */
+/** True if a history lacks a saved version, or contains it only as a failed version. */
 export function lacks({ versions }: History, { id }: Pick<Version, 'id'>): boolean {
   const stored = versions.find((each) => each.id === id)
   return stored === undefined || stored.failure === TAKEDOWN || stored.failure === NOT_RESTORED
 }
 
-/** Never changes the current version of an alias that has one. @param now - Unix milliseconds */
+/**
+ * Merges saved versions into a live history. Never replaces an existing current version.
+ *
+ * @param now - Unix milliseconds
+ */
 export function merge(live: History, saved: SavedHistory, now: number): Merge {
   const isNew = ({ id }: Version): boolean => live.versions.every((each) => each.id !== id)
   const missing = saved.versions.filter((version) => (isLive(version) ? lacks(live, version) : isNew(version)))
@@ -61,19 +67,15 @@ export function merge(live: History, saved: SavedHistory, now: number): Merge {
   )
   const merged = live.with(placed, raisedRules(live, saved))
   const confirmed = merged.versions.map((each) => (each.alias.isRestored ? withTag(each, { isRestored: false }) : each))
-  const obsolete = new Set(
-    merged
-      .with(confirmed)
-      .obsolete(now)
-      .map(({ id }) => id)
-  )
+  const obsoleteVersions = merged.with(confirmed).obsolete(now)
+  const obsolete = new Set(obsoleteVersions.map(({ id }) => id))
   const wasObsolete = new Set(live.obsolete(now))
   const sparedUntil = Time.fromDate(new Date(now + SPARED_PERIOD))
   const spared = merged.versions
     .filter((version) => isLive(version) && obsolete.has(version.id) && !wasObsolete.has(version))
     .map((version) => withTag(version, { sparedUntil }))
   const unconfirmed = placed.map((version, i) => {
-    // Without its place, it can lose against older versions that are still on their way.
+    // A version whose order has changed can lose against older versions that have not arrived yet.
     const isSpared = isLive(version) && (obsolete.has(version.id) || version.alias.order !== missing[i]?.alias.order)
     return withTag(version, { isRestored: isReady(version), ...(isSpared && { sparedUntil }) })
   })
@@ -84,7 +86,7 @@ export function merge(live: History, saved: SavedHistory, now: number): Merge {
   return { history, restored: history.versions.filter(({ id }) => ids.has(id)), spared, raised }
 }
 
-/** Describes the effects of a merge on the retention for people. */
+/** Describes how a merge affects the retention, in notices for the user. */
 export function mergeNotices(name: string, { history, spared, raised }: Merge): string[] {
   const rules = raised.map((rule) => `${RETENTION_OPTIONS[rule]} is ${history.rules[rule]}`).join(', ')
   return [
@@ -115,7 +117,10 @@ function raisedRules(live: History, { rules, versions }: SavedHistory): AliasRul
   return raised
 }
 
-/** A version keeps its place, unless that is ahead of the version that the alias serves, or of the first that it will. */
+/**
+ * Returns the order of a restored version. The version keeps its order, unless that is ahead of the version that the
+ * alias serves, or will serve first.
+ */
 function orderIn(live: History, { id, alias: { order } }: Version): RunOrder {
   const front = live.published ?? live.versions.at(-1)
   if (front === undefined) return order

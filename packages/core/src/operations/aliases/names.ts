@@ -15,7 +15,8 @@ export interface AliasName {
  */
 export function parseAliasName(text: string, defaultOwner: string = CLUSTER_OWNER): AliasName {
   const colon = text.indexOf(':')
-  const [user, name] = colon < 0 ? [undefined, text] : [text.slice(0, colon), text.slice(colon + 1)]
+  const user = colon < 0 ? undefined : text.slice(0, colon)
+  const name = text.slice(colon + 1)
   if (ALIAS_NAME.test(name) && (user === undefined || USER_NAME.test(user)))
     return { owner: user ?? defaultOwner, name }
   throw new ClusterError(

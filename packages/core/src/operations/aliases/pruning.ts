@@ -21,7 +21,7 @@ export interface PruningComponents {
   removalGate: Pick<RemovalGate, 'allows' | 'now'>
 }
 
-/** The only code that removes versions. Aliases have their full names. */
+/** The only code that removes versions. Aliases are identified by their full names. */
 export class Pruning {
   readonly #components: PruningComponents
 
@@ -38,8 +38,8 @@ export class Pruning {
   }
 
   /**
-   * Lowers the rules of the versions that have their replicas, and removes the versions that no rule keeps. Several peers can
-   * do so at the same time.
+   * Applies the lowered rules of the replicated versions, and removes the versions that no rule keeps. Several peers
+   * can do so at the same time.
    *
    * @param lowered - further rules to lower first
    * @returns false if the removal gate is closed
@@ -56,19 +56,18 @@ export class Pruning {
     await costs.rebase(history, history.without(obsolete), options)
     await this.#supersedeParents(name, obsolete)
     await records.change(await this.#keepNumbers(name, obsolete))
-    // Oldest first, because an edit that has lost its child looks like a fork.
+    // The oldest version is removed first, because an edit that has lost its child looks like a fork.
     for (const version of obsolete.toReversed()) {
-      const isObsolete = (): boolean =>
-        table
-          .history(name)
-          .obsolete(now)
-          .some(({ id }) => id === version.id)
+      const isObsolete = (): boolean => {
+        const stillObsolete = table.history(name).obsolete(now)
+        return stillObsolete.some(({ id }) => id === version.id)
+      }
       await requests.update(version, (stored) => (isObsolete() ? undefined : stored))
     }
     return true
   }
 
-  /** Makes the versions forget that they lower some rules, because a later request has set those. */
+  /** Cancels the pending lowering of `rules` in all versions, because a later request has set those rules. */
   async cancelLowering(name: string, rules: RetentionChanges | undefined): Promise<void> {
     const { table, requests } = this.#components
     for (const version of table.history(name).versions.filter(({ alias }) => alias.lowered !== undefined))
@@ -90,7 +89,9 @@ export class Pruning {
     await requests.remove([version])
   }
 
-  /** Moves all versions to the trash, with the rules. Those stay in force for a version that was added concurrently. */
+  /**
+   * Moves all versions to the trash, with the rules. The rules stay in force for a version that was added concurrently.
+   */
   async removeAll(name: string): Promise<void> {
     const { records, table, requests } = this.#components
     const { versions, published, rules } = table.history(name)
@@ -116,13 +117,15 @@ export class Pruning {
     const { records, table } = this.#components
     const { highestNumber: value } = table.history(name)
     if (!removed.some(({ alias }) => alias.number === value)) return []
-    return ((await records.get(VERSION_NUMBERS, name))?.value ?? 0) < value
-      ? [VERSION_NUMBERS.put(name, { value })]
-      : []
+    const stored = await records.get(VERSION_NUMBERS, name)
+    return (stored?.value ?? 0) < value ? [VERSION_NUMBERS.put(name, { value })] : []
   }
 }
 
-/** A release record has only the last owners of a CID, so the trash would miss a version whose content has others. */
+/**
+ * Records removed versions for the trash. A release record lists only the last owners of a CID, so the trash would
+ * otherwise miss a version whose content has other owners.
+ */
 function trashed(versions: readonly Version[], rules: AliasRules | undefined): Change[] {
   const at = Time.now()
   return versions.map((version) => REMOVED_VERSIONS.put(removedVersionKey(version), { at, version, rules }))

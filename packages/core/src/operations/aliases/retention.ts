@@ -1,10 +1,10 @@
 /**
  * Decides which versions an alias keeps (docs/reference/aliases.md#retention). Pure.
  *
- * Each rule divides the versions into periods, and keeps the newest version of the last N periods. Only ready versions take up
- * a period, and a restored one has to be confirmed again. Any other version is kept for as long as it would be if it were the only one to become ready. Seeing fewer versions
- * therefore never makes a peer remove more. The rules apply to edits and to other versions separately, so that edits push out no
- * snapshot.
+ * Each rule divides the versions into periods, and keeps the newest version of the last N periods. Only ready versions
+ * take up a period, and a restored one must be confirmed again. Any other version is kept for as long as it would be if
+ * it were the only one to become ready. Seeing fewer versions therefore never makes a peer remove more. The rules apply
+ * to edits and to other versions separately, so that edits push out no snapshot.
  */
 import { RETENTION_RULES, RULE_REASONS } from '@ipfs-cluster/api'
 import type { KeepReason, RetentionRule, RetentionRules } from '@ipfs-cluster/api'
@@ -28,7 +28,7 @@ const PERIODS: Record<RetentionRule, (created: Date, position: number) => number
 
 /**
  * @param versions - newest first
- * @param now - Unix milliseconds. It only ends the protection of restored versions
+ * @param now - Unix milliseconds. This time only ends the protection of restored versions
  * @returns the reasons for which each version is kept. A version without any can be removed
  */
 export function retain(versions: readonly Version[], rules: RetentionRules, now: number): Map<Version, KeepReason[]> {
@@ -55,7 +55,7 @@ function keptBy(rule: RetentionRule, count: number, versions: readonly Version[]
     candidates.push({ version, period })
     if (isReady(version) && !version.alias.isRestored) taken.add(period)
   }
-  // The periods are sorted by themselves, so that a wrong time displaces no more than one of them.
+  // The periods are sorted independently of the versions, so that a wrong time displaces no more than one of them.
   const earliest = [...taken].sort((a, b) => b - a)[count - 1] ?? -Infinity
   return candidates.filter(({ period }) => period >= earliest).map(({ version }) => version)
 }

@@ -14,10 +14,10 @@ const KINDS = [
   ['share', SHARES]
 ] as const
 
-/** The access of users to the aliases of other users, kept in memory. Aliases have their full names. */
+/** The access of users to the aliases of other users, kept in memory. Aliases are identified by their full names. */
 export class Shares {
   readonly #records: Records
-  /** By alias and user. */
+  /** The states by alias, and then by user. */
   readonly #states = new Map<string, Map<string, ShareState>>()
 
   constructor(records: Records) {
@@ -30,20 +30,20 @@ export class Shares {
     })
   }
 
-  /** A change during the start is newer than the record that is read. */
+  /** Loads the shares. A change during the start is newer than the record that is read, and takes precedence. */
   async start(): Promise<void> {
     for (const [field, kind] of KINDS)
       for await (const batch of this.#records.list(kind, {}))
         for (const [id, record] of batch) this.#stateOf(id)[field] ??= record
   }
 
-  /** Undefined if the alias is not shared with the user. */
+  /** Returns the access of a user, or undefined if the alias is not shared with the user. */
   accessOf(alias: string, user: string): AliasAccess | undefined {
     const share = this.#inForce(alias, user)
     return unknownRestrictionsOf(share).length === 0 ? share : undefined
   }
 
-  /** Ends all shares of an alias, including those with a restriction of a newer version. */
+  /** Ends all shares of an alias, including shares with a restriction from a newer release. */
   revokeAll(alias: string): Change[] {
     const users = [...(this.#states.get(alias)?.keys() ?? [])]
     return users.filter((user) => this.#inForce(alias, user) !== undefined).map((user) => this.revoke(alias, user))
@@ -70,12 +70,12 @@ export class Shares {
     return SHARES.put(`${alias}:${user}`, { ...share, write, generation: this.#generation(alias, user) })
   }
 
-  /** Also ends a share that has not reached this peer yet. */
+  /** Returns the change that revokes a share, even a share that has not reached this peer yet. */
   revoke(alias: string, user: string): Change {
     return REVOKED_SHARES.put(`${alias}:${user}`, { write: false, generation: this.#generation(alias, user) })
   }
 
-  /** That of the share in force, or else of the next one. */
+  /** Returns the generation of the share in force, or else of the next share. */
   #generation(alias: string, user: string): number {
     const { share, revocation } = this.#states.get(alias)?.get(user) ?? {}
     return Math.max(share?.generation ?? 0, (revocation?.generation ?? 0) + 1)

@@ -10,17 +10,17 @@ const RULES = [...NUMERIC_RULES, 'encrypt'] as const
 type Rule = (typeof RULES)[number]
 
 /**
- * The rules of the aliases, kept in memory. Each value has a record of its own, and a rule that is off has none, so the
- * highest of concurrent values wins. Aliases have their full names.
+ * The rules of the aliases, kept in memory. Each value is stored in its own record, and a rule that is off needs no
+ * record, so the highest of concurrent values wins. Aliases are identified by their full names.
  */
 export class StoredRules {
   readonly #records: Records
   readonly #onChange: (alias: string) => void
-  /** By `ALIAS:RULE`. */
+  /** The stored values, by `ALIAS:RULE`. */
   readonly #values = new Map<string, Set<number>>()
-  /** The IDs of the records of other rules. */
+  /** The IDs of the records whose rules this release does not recognize. */
   readonly #unknown = new Set<string>()
-  /** Records that have changed before the end of loading, and are newer than those that it has read. */
+  /** The records that changed during loading. They are newer than the values that {@link start} reads. */
   #early: Set<string> | undefined = new Set()
 
   constructor(records: Records, onChange: (alias: string) => void) {
@@ -46,7 +46,7 @@ export class StoredRules {
     return rules
   }
 
-  /** True if an alias has a rule of a newer version, which may keep any of its versions. */
+  /** True if an alias has a rule from a newer release, which may keep any of its versions. */
   hasUnknown(alias: string): boolean {
     return this.#unknown
       .values()
@@ -73,7 +73,7 @@ export class StoredRules {
 
   #changes(alias: string, rule: Rule, value: number): Change[] {
     const others = [...(this.#values.get(`${alias}:${rule}`) ?? [])].filter((each) => each !== value)
-    // In this order, a peer that has merged only a part keeps more.
+    // In this order, a peer that has merged only some of the changes keeps more versions.
     return [
       ...(value === 0 ? [] : [ALIAS_RULES.put(`${alias}:${rule}:${value}`, { value })]),
       ...others.map((each) => ALIAS_RULES.delete(`${alias}:${rule}:${each}`))

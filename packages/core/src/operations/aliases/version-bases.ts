@@ -1,6 +1,7 @@
 /**
- * Lets a holder that lacks the history of an alias walk each shared block about once. It fetches one version in full, and each further
- * one as the difference from the nearest version that it has. Kubo gets no base, because it does not know whether a pin has lost blocks.
+ * Lets a holder that lacks the history of an alias walk each shared block about once. It fetches one version in full,
+ * and each further one as the difference from the nearest version that it stores. Kubo gets no base, because it cannot
+ * report whether a pin has lost blocks.
  */
 import type { Pin } from '@ipfs-cluster/api'
 import { abortable, withDeadline } from '@ipfs-cluster/runtime'
@@ -13,7 +14,7 @@ import { pinKey } from '../../state/codec/index.ts'
 import type { AliasTable } from './alias-table.ts'
 import { isLive, isReady } from './version.ts'
 
-/** Versions that the IPFS node is asked for. */
+/** The maximum number of versions whose pin status is read from the IPFS node. */
 const MAX_CANDIDATES = 100
 
 /** Milliseconds without progress after which a full fetch no longer delays the other versions. */
@@ -29,22 +30,22 @@ type Fetch = (options: IpfsPinOptions) => Promise<void>
 
 /** The fetch of a version without a base. */
 interface FullFetch {
-  /** Never rejects. */
+  /** Resolves when the fetch ends. Never rejects. */
   readonly ended: Promise<void>
-  /** Receive its progress. */
+  /** The callbacks that receive the progress of the fetch. */
   readonly waiters: Set<(blocks: number) => void>
 }
 
 export class VersionBases {
   readonly #components: VersionBasesComponents
-  /** By the name of the alias. */
+  /** The running fetches, by the name of the alias. */
   readonly #fullFetches = new Map<string, FullFetch>()
 
   constructor(components: VersionBasesComponents) {
     this.#components = components
   }
 
-  /** Calls `fetch` once, with a `base` if the pin is a version and the IPFS node has another one. */
+  /** Calls `fetch` once, with a `base` if the pin is a version and the IPFS node pins another version. */
   async pin(pin: Pin, options: IpfsPinOptions, fetch: Fetch): Promise<void> {
     const name = await this.#aliasOf(pin)
     if (name === undefined || (await this.#components.ipfs.isEmbedded?.(options)) !== true) return fetch(options)
@@ -52,14 +53,17 @@ export class VersionBases {
       const before = this.#fullFetches.get(name)
       const base = await this.#findBase(name, pin.cid, options)
       if (base !== undefined) return fetch({ ...options, base })
-      // A fetch that has ended during the search can have pinned a base.
+      // A fetch that has ended during the search may have pinned a base.
       const running = this.#fullFetches.get(name) ?? before
       if (running === undefined) return this.#fetchInFull(name, options, fetch)
       await this.#waitFor(name, running, options)
     }
   }
 
-  /** A base hides the bytes of a pin, so any fetch that still has to be measured or checked against a quota gets none. */
+  /**
+   * Returns the alias of a pin that may use a base. A base hides the bytes of a pin, so a fetch that must still be
+   * measured or checked against a quota gets none.
+   */
   async #aliasOf({ cid, type, maxDepth, pinUpdate }: Pin): Promise<string | undefined> {
     const { table, records } = this.#components
     const name = type === 'pin' && maxDepth < 0 && pinUpdate === null ? table.aliasWith(cid) : undefined
@@ -70,10 +74,8 @@ export class VersionBases {
 
   async #findBase(name: string, root: CID, { signal }: AbortOptions): Promise<CID | undefined> {
     const { table, ipfs } = this.#components
-    const roots = table
-      .history(name)
-      .versions.filter(isLive)
-      .map(({ cid }) => cid)
+    const { versions } = table.history(name)
+    const roots = versions.filter(isLive).map(({ cid }) => cid)
     const own = roots.findIndex((cid) => cid.equals(root))
     const candidates = roots
       .map((cid, position) => ({ cid, distance: Math.abs(position - own) }))
@@ -100,7 +102,10 @@ export class VersionBases {
     }
   }
 
-  /** Reports the progress of the fetch as that of the waiting pin, which needs most of those blocks too. */
+  /**
+   * Waits for a full fetch, and reports its progress as the progress of the waiting pin, which needs most of those
+   * blocks too.
+   */
   async #waitFor(name: string, running: FullFetch, options: IpfsPinOptions): Promise<void> {
     const wait = async (signal: AbortSignal, renew: () => void): Promise<void> => {
       const waiter = (blocks: number): void => {

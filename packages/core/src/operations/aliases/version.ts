@@ -20,7 +20,7 @@ export function isLive({ failure }: Version): boolean {
   return failure === ''
 }
 
-/** True if the version has had its replicas, even if it has failed since. */
+/** True if the version was once replicated, even if it has failed since. */
 export function wasReady({ alias }: Version): boolean {
   return !alias.readyAt.isZero
 }

@@ -36,7 +36,7 @@ import type { BackupLine, RestoreComponents, RestoreInit } from './restore.ts'
 const REQUESTS_PER_ENTRY = 100
 const MAX_WARNINGS = 10
 
-/** CIDs whose requests and shards are read at once. */
+/** The number of CIDs whose requests and shards are read at once. */
 const CONCURRENCY = 16
 
 const NO_ENTRY: BackupEntry = BackupEntry.fromJSON({})
@@ -68,7 +68,7 @@ export class Backups {
   /** @param options - `hasKeys` includes the IPNS keys */
   async *create({ signal, hasKeys }: AbortOptions & { hasKeys: boolean }): AsyncGenerator<string> {
     const { peerId: peer, consensus, records, facts, removalGate } = this.#components
-    // It would lack the records that this version does not know.
+    // The backup would lack the records that this release does not support.
     if (facts.unsupported !== undefined)
       throw new ClusterError('ERR_PEER_EXCLUDED', `cannot create a backup: ${facts.unsupported.reason}`)
     const hasLoss = async (): Promise<boolean> => (await records.hasLoss()) || (await consensus.hasLoss?.()) === true
@@ -83,7 +83,7 @@ export class Backups {
     const omitted = [...(await records.unknownKinds()), ...table.names().filter((name) => table.rules.hasUnknown(name))]
     for (const name of omitted)
       warn(run, `${quote(name)} has data of a newer version than ${VERSION}, which is missing. Use an upgraded peer`)
-    // A backup has no accepted losses.
+    // A backup contains no accepted losses.
     const { [ACCEPTED_LOSS_FEATURE]: _unused, ...requiredFeatures } = facts.current.requiredFeatures
     const format = { backup: BACKUP_FORMAT, version: VERSION, requiredFeatures }
     const header = BackupHeader.toLine({ ...format, created: Time.now(), peer, heads: [...records.heads] })
@@ -172,7 +172,9 @@ export class Backups {
     return entries
   }
 
-  /** A failed version is included, because it keeps older ones from going live. */
+  /**
+   * Returns the backup of an alias version. A failed version is included, because it keeps older ones from going live.
+   */
   async #version(version: Version, run: Run): Promise<BackupContent> {
     const { state, records } = this.#components
     const pin = version.failure === '' ? await state.get(version.cid, run) : undefined
@@ -184,7 +186,7 @@ export class Backups {
     }
   }
 
-  /** With the cluster DAG first. */
+  /** Returns the child pins of a sharded pin, with the cluster DAG first. */
   async #shardsOf(pin: Pin, run: Run): Promise<Pin[]> {
     if (pin.type !== 'meta-pin') return []
     try {

@@ -23,14 +23,17 @@ import type { RecordKind } from '../../consensus/records/index.ts'
 
 export type AnyKind = Pick<RecordKind<unknown>, 'prefix' | 'idOf' | 'decode'>
 
-/** Only for a caller who may export the keys. A key follows its records, so that it never lacks its sequence number. */
+/**
+ * The records of IPNS names, which only a caller who may export the keys gets. A key follows its records, so that it
+ * never lacks its sequence number.
+ */
 export const IPNS_KINDS: readonly AnyKind[] = [SIGNED_NAMES, IPNS_KEYS]
 
 /**
  * The records of a backup, in the order of a restore. Access is withdrawn before it is granted, so that an interruption
- * cannot revive a token. Pin requests and sizes are stored with their pins, and rules with their aliases.
- * Releases and removed versions are left out, because they belong to the trash. So are accepted losses, because their
- * blocks can have returned.
+ * cannot revive a token. Pin requests and sizes are stored with their pins, and rules with their aliases. Releases and
+ * removed versions are left out, because they belong to the trash. Accepted losses are left out too, because their
+ * blocks may have been recovered.
  */
 export const BACKUP_KINDS: readonly AnyKind[] = [
   REMOVED_USERS,

@@ -60,9 +60,9 @@ export interface ContentRestoreComponents {
 export interface ContentRestoreInit extends AbortOptions, Pick<RestoreOptions, 'expired' | 'dryRun'> {
   /** False if only the content of users is restored. */
   includesOperator: boolean
-  /** True if the backup has a denial of the CID. */
+  /** True if the backup contains a denial of the CID. */
   wasDenied: (cid: CID) => boolean
-  /** True if the backup has the removal of the user, whose pin requests were then kept on purpose. */
+  /** True if the backup contains the removal of the user, whose pin requests were then kept on purpose. */
   wasRemoved: (user: string) => boolean
 }
 
@@ -102,7 +102,7 @@ export class ContentRestore {
     })
   }
 
-  /** Merges the versions of an alias into its history. One whose pin fails does not hold up the others. */
+  /** Merges the versions of an alias into its history. A version whose pin fails does not hold up the others. */
   async restoreAlias(alias: AliasName, { versions, rules }: Pick<BackupEntry, 'versions' | 'rules'>): Promise<Outcome> {
     const { aliases, table, requests } = this.#components
     if (await this.#isRemovedSince(alias.owner)) return { outcome: 'skipped', reason: removedSince(alias.owner) }
@@ -132,9 +132,9 @@ export class ContentRestore {
     const failed = find('failed')
     const problem = failed?.reason ?? outcomes.find(({ reason }) => reason)?.reason
     const reason = [problem, ...mergeNotices(fullName(alias), merged)].filter(Boolean).join('; ')
-    const { outcome = 'present' } =
-      failed ?? (merged.isChanged ? { outcome: 'restored' } : (find('restored') ?? find('skipped'))) ?? {}
-    return { outcome, reason }
+    if (failed !== undefined) return { outcome: 'failed', reason }
+    if (merged.isChanged) return { outcome: 'restored', reason }
+    return { outcome: (find('restored') ?? find('skipped'))?.outcome ?? 'present', reason }
   }
 
   async #isRemovedSince(user: string): Promise<boolean> {
@@ -173,7 +173,8 @@ export class ContentRestore {
     const current = found === 'damaged' ? undefined : found
     const saved = pin !== undefined && this.#init.includesOperator ? retentionOf(pin).claim : -Infinity
     const hasExpired = saved > -Infinity && this.#hasPassed(saved)
-    const claim = hasExpired ? (this.#init.expired === true ? Infinity : -Infinity) : saved
+    const expiredClaim = this.#init.expired === true ? Infinity : -Infinity
+    const claim = hasExpired ? expiredClaim : saved
     const isShallower =
       current !== undefined && pin !== undefined && retentionOf(current).isDirect && !retentionOf(pin).isDirect
     const lacksClaim = claim > -Infinity && (current === undefined || isRequested(current) || isShallower)
@@ -204,7 +205,7 @@ export class ContentRestore {
     return outcome
   }
 
-  /** @param shards - of a sharded pin; empty if it has to become a replicated one */
+  /** @param shards - the child pins of a sharded pin; empty if it must become a replicated pin */
   async #create(saved: Pin, shards: readonly Pin[] | undefined): Promise<void> {
     const { pinning, childPins, isMember } = this.#components
     // The backup can be older than the re-pin that has canceled a replacement.
@@ -230,7 +231,7 @@ export class ContentRestore {
     await this.#components.pinning.change(cid, changes, { ...this.#options, create: true })
   }
 
-  /** The child pins of a sharded pin, if members still hold enough of them. Otherwise, empty. */
+  /** Returns the child pins of a sharded pin if members still store enough of them, and an empty array otherwise. */
   async #findShards(root: Pin, { shards: saved }: BackupContent): Promise<Pin[]> {
     const { state, ipfs, isMember } = this.#components
     const shards = await Promise.all(saved.map(async (pin) => (await state.get(pin.cid, this.#options)) ?? pin))

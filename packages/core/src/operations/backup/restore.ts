@@ -1,6 +1,7 @@
 /**
- * One restore of a backup into the running cluster. It only adds: whatever the cluster has is newer than the backup, so
- * existing records, pins and requests keep their values, and an alias its current version. A restore can therefore be repeated.
+ * One restore of a backup into the running cluster. A restore only adds: everything in the cluster is newer than the
+ * backup, so existing records, pins and requests keep their values, and an alias keeps its current version. A restore
+ * can therefore be repeated.
  */
 import {
   BACKUP_FORMAT,
@@ -60,7 +61,9 @@ import type { ContentRestoreComponents, Outcome } from './restore-content.ts'
 /** Limits of the entries that are restored at once, and so share a commit. */
 const BATCH = { entries: 1024, characters: 8 * 2 ** 20 }
 
-/** Kinds that a partial restore includes too: they are never removed on purpose, and the selection may depend on them. */
+/**
+ * Kinds that a partial restore includes too: they are never removed on purpose, and the selection may depend on them.
+ */
 const ALWAYS: readonly AnyKind[] = [REMOVED_USERS, REVOKED_TOKENS, REVOKED_FAMILIES, REVOKED_CREATORS, POLICIES]
 
 const UNKNOWN_CHANGES =
@@ -102,10 +105,13 @@ export class Restore {
   readonly #components: RestoreComponents
   readonly #options: RestoreInit & { requiredFeatures: RequiredFeatures }
   readonly #content: ContentRestore
-  /** The selected CIDs and users. The value is true once the backup has had one. */
+  /** The selected CIDs and users, each mapped to true once it was found in the backup. */
   readonly #cids: Map<string, boolean>
   readonly #users: Map<string, boolean>
-  /** The keys of the denials, removed users and revoked creators in the backup. A restore may not write them. */
+  /**
+   * The keys of the denials, removed users and revoked creators in the backup. They apply even if this restore does not
+   * write them.
+   */
   readonly #withdrawn = new FingerprintSet()
   /** Names that belong to another account in the cluster than in the backup. */
   readonly #recreated = new Set<string>()
@@ -127,32 +133,36 @@ export class Restore {
   async *run(lines: AsyncIterable<BackupLine>): AsyncGenerator<RestoreResult> {
     let batch = [] as Job[]
     let size = 0
-    let part = 'header' as 'header' | 'entries' | 'end'
+    let section = 'header' as 'header' | 'entries' | 'end'
     for await (const line of lines) {
-      if (part === 'header') {
-        if (!(await this.#isKnown(readHeader(line, this.#options.requiredFeatures))))
-          yield { subject: '', outcome: 'warning', reason: UNKNOWN_CHANGES }
-        part = 'entries'
+      if (section === 'header') {
+        const header = readHeader(line, this.#options.requiredFeatures)
+        if (!(await this.#isKnown(header))) yield { subject: '', outcome: 'warning', reason: UNKNOWN_CHANGES }
+        section = 'entries'
         continue
       }
       const job = this.#jobOf(line)
-      part = job === undefined ? 'end' : 'entries'
+      section = job === undefined ? 'end' : 'entries'
       if (job?.phase !== batch[0]?.phase || batch.length === BATCH.entries || size > BATCH.characters) {
         yield* await this.#runAll(batch)
-        ;[batch, size] = [[], 0]
+        batch = []
+        size = 0
       }
       if (job !== undefined) batch.push(job)
       size += line.text?.length ?? 0
     }
-    if (part !== 'end') throw badBackup(part === 'header' ? 'the input is empty' : 'the input is truncated')
+    if (section !== 'end') throw badBackup(section === 'header' ? 'the input is empty' : 'the input is truncated')
     for (const [subject, isFound] of [...this.#cids, ...this.#users])
       if (!isFound) yield { subject, outcome: 'failed', reason: 'the backup has nothing for it that matches' }
   }
 
-  /** False after a total loss of the records, or of the peers. */
+  /**
+   * True if this cluster continues the history of the backup. False after a total loss of the records, or of the peers.
+   */
   async #isKnown({ peer, heads }: BackupHeader): Promise<boolean> {
     const { records, isMember } = this.#components
-    return heads.length === 0 ? isMember(peer) : (await records.includes(heads)) && !(await records.hasLoss())
+    if (heads.length === 0) return isMember(peer)
+    return (await records.includes(heads)) && !(await records.hasLoss())
   }
 
   async #runAll(batch: readonly Job[]): Promise<RestoreResult[]> {
@@ -184,7 +194,9 @@ export class Restore {
     const contents = entry.versions.length > 0 ? entry.versions : [entry]
     const requests = contents.flatMap((content) => content.requests)
     const cids = contents.map((content) => validCidOf(content))
-    const [{ owner = '', alias = undefined } = {}] = entry.versions.length > 0 ? requests : []
+    const firstVersion = entry.versions.length > 0 ? requests[0] : undefined
+    const owner = firstVersion?.owner ?? ''
+    const alias = firstVersion?.alias
     const isAlias = (each: PinRequest): boolean => each.alias?.name === alias?.name && (!alias || each.owner === owner)
     if (!requests.every(isAlias) || entry.versions.some((version) => version.requests.length !== 1 || !alias))
       throw new Error('its requests do not belong together')
@@ -245,7 +257,10 @@ export class Restore {
     return { outcome: 'restored', reason: denied === undefined ? '' : `${cidToText(denied)} is denied` }
   }
 
-  /** An alias of the same name can have other content, which must neither become public nor take over the name. */
+  /**
+   * Cancels a restored IPNS key if an alias of the same name exists. That alias can serve other content, which must
+   * neither become public nor take over the IPNS name.
+   */
   #asUnused(key: string, value: Uint8Array): Put | undefined {
     const stored = IPNS_KEYS.decode(key, value)
     if (stored === undefined || this.#components.table.history(stored.alias).newest === undefined) return undefined
@@ -261,7 +276,10 @@ export class Restore {
     return kind.put(key.slice(kind.prefix.length), { ...object, createdVia: via.size > 0 ? [...via] : undefined })
   }
 
-  /** Notes a user whom the cluster has created independently of the backup, or after the removal in it. */
+  /**
+   * Records a user whom the cluster has created independently of the backup, or after the removal that the backup
+   * contains.
+   */
   async #compareAccount(key: string, value: Uint8Array): Promise<void> {
     const name = USERS.idOf(key) ?? REMOVED_USERS.idOf(key)
     const account = name === undefined ? undefined : await this.#components.records.get(USERS, name)
@@ -269,8 +287,8 @@ export class Restore {
     const { seconds } = account.created
     const saved = USERS.decode(key, value)
     const removal = REMOVED_USERS.decode(key, value)
-    if (saved ? saved.created.seconds !== seconds : seconds > (removal?.at.seconds ?? 0))
-      this.#recreated.add(account.name)
+    const isRecreated = saved ? saved.created.seconds !== seconds : seconds > (removal?.at.seconds ?? 0)
+    if (isRecreated) this.#recreated.add(account.name)
   }
 
   /** The outcome for an IPNS record or key that the cluster has replaced. */
@@ -292,7 +310,7 @@ export class Restore {
     if (WEBHOOKS.idOf(key) !== undefined && this.#options.webhooks !== true)
       return skip('webhooks are restored only with --webhooks')
     if (this.#recreated.has(user ?? REMOVED_USERS.idOf(key) ?? '')) return skip('a new user has this name')
-    // The aliases of a removed user can stay, and their names with them.
+    // The aliases of a removed user can stay, and so can their IPNS names.
     if (IPNS_KINDS.some((kind) => kind.idOf(key) !== undefined)) return undefined
     if (
       user !== undefined &&
@@ -323,7 +341,10 @@ function userOf(kind: AnyKind, key: string, value: Uint8Array): string | undefin
   return (TOKENS.decode(key, value) ?? IDENTITIES.decode(key, value))?.user
 }
 
-/** Makes the peers compare a restored IPNS record with that of the network at once. Undefined for other records. */
+/**
+ * Makes the peers compare a restored IPNS record with the record in the network at once. Returns undefined for other
+ * records.
+ */
 function asUnpublished(key: string, value: Uint8Array): Put | undefined {
   const signed = SIGNED_NAMES.decode(key, value)
   return signed && SIGNED_NAMES.put(signedNameKey(signed), { ...signed, publishedUntil: Time.ZERO, error: '' })
@@ -335,7 +356,7 @@ function createdObject(key: string, value: Uint8Array): { kind: CreatedKind; obj
   return kind && object && { kind, object }
 }
 
-/** True if a selection is empty or has the key, which then counts as found. */
+/** True if a selection is empty or contains the key, which then counts as found. */
 function selects(selection: Map<string, boolean>, key: string): boolean {
   if (selection.has(key)) selection.set(key, true)
   return selection.size === 0 || selection.has(key)
@@ -351,7 +372,9 @@ function validCidOf({ pin, requests }: Pick<BackupEntry, 'pin' | 'requests'>): C
   return cid
 }
 
-/** @param required - the features of this cluster. The records of a backup can depend on any that its own cluster had */
+/**
+ * @param required - the features of this cluster. The records of a backup can depend on any feature of its own cluster
+ */
 function readHeader({ text = '' }: BackupLine, required: RequiredFeatures): BackupHeader {
   const header = parseHeader(text)
   const { backup, version, requiredFeatures } = header
@@ -370,14 +393,14 @@ function readHeader({ text = '' }: BackupLine, required: RequiredFeatures): Back
   )
 }
 
-/** Of a newer format, only the two versions are read. */
+/** Parses the header of a backup. If the format is newer, only the format number and the release version are read. */
 function parseHeader(text: string): BackupHeader {
   try {
     const json = parseJSON(text) as JsonObject
     const start = BackupHeader.fromJSON({ backup: json['backup'], version: json['version'] })
     if (start.backup > 0) return start.backup > BACKUP_FORMAT ? start : BackupHeader.fromJSON(json)
   } catch {
-    // Reported below.
+    // The error is thrown below.
   }
   throw badBackup('the input is not a backup')
 }

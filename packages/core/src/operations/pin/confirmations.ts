@@ -14,15 +14,15 @@ import type { Member, Proof } from '../../members/member.ts'
 import type { MetaPinSources } from '../../content/meta-pins.ts'
 import { shardsOfClusterDag } from '../../content/meta-pins.ts'
 
-/** Shards whose peers are asked at the same time. */
+/** The number of shards whose peers are queried at the same time. */
 const SHARDS_AT_ONCE = 8
 
 const SHARED_NODE = 'an allocated peer uses the IPFS node of this peer. Give each peer its own node'
 
-/** Why a pin is not known to have its minimum of replicas. */
+/** The reason why the minimum number of replicas of a pin is not confirmed. */
 export interface Unconfirmed {
   readonly reason: string
-  /** True if a peer did not answer because it does not trust this one. */
+  /** True if a peer did not respond because it does not trust this one. */
   readonly isRefused: boolean
   /** True if a peer has tried to pin the content, and failed. @default false */
   readonly hasError?: boolean
@@ -33,9 +33,14 @@ export interface Unconfirmed {
 export interface ConfirmOptions extends AbortOptions {
   /** Called with the number of blocks that a peer has fetched so far. Go peers do not report it. */
   onProgress?: ((peer: PeerId, blocks: number) => void) | undefined
-  /** Replicas of the pin, or of each shard, that are required. Absent: its minimum. */
+  /** The number of replicas that the pin, or each shard, needs. @default the minimum of the pin */
   replicas?: number | undefined
-  /** `none` if no removal depends on the result, and `verification` for a release of the same content. @default 'sample' */
+  /**
+   * The check of the blocks that each peer performs. Use `none` if no removal depends on the result, and `verification`
+   * for a release of the same content.
+   *
+   * @default 'sample'
+   */
   proof?: Proof
   /** ID of the IPFS node that is about to unpin the content. @default none */
   releasingNode?: string | undefined
@@ -56,11 +61,11 @@ export interface ConfirmationsComponents extends MetaPinSources {
 }
 
 /**
- * Asks peers for evidence that content is stored, before anything that could be its last replica is removed
+ * Queries peers for evidence that content is stored, before anything that could be its last replica is removed
  * (docs/dev/decisions/0047-safe-release.md).
  *
  * A confirmation is the status `pinned`, requested now. A peer of either implementation returns that only if its own
- * pinset allocates the CID to it, no operation is pending, and its IPFS node has the pin. Peers of this
+ * pinset allocates the CID to it, no operation is pending, and its IPFS node pins the content. Peers of this
  * implementation also sample or verify its blocks. Peers that share an IPFS node count once. A peer that waits to
  * release the content never confirms, and two peers cannot release it by relying on each other.
  */
@@ -72,18 +77,16 @@ export class Confirmations {
   }
 
   /**
-   * Checks that a pin has its minimum of replicas, at least one of them on a trusted peer. A pin for every peer needs
-   * only that one, and a sharded pin needs every shard.
+   * Checks that a pin has reached its minimum number of replicas, at least one of them on a trusted peer. A pin for
+   * every peer needs only the trusted replica, and a sharded pin needs every shard.
    *
-   * @returns undefined if that is confirmed
+   * @returns undefined if the replicas are confirmed
    */
   async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Unconfirmed | undefined> {
     if (pin.type === 'meta-pin') return this.#confirmShards(pin, options)
     if (isPinnedEverywhere(pin)) return this.#confirmAny(pin.cid, options)
-    return this.#confirmAllocated(
-      { ...pin, replicationFactorMin: options.replicas ?? pin.replicationFactorMin },
-      options
-    )
+    const replicationFactorMin = options.replicas ?? pin.replicationFactorMin
+    return this.#confirmAllocated({ ...pin, replicationFactorMin }, options)
   }
 
   /** Applies the rule of {@link confirm} to the peers that have reported `pinned` for a pin that is not sharded. */
@@ -108,18 +111,18 @@ export class Confirmations {
     const peers = this.#countedPeers(pin)
     const live = new Set(this.#components.livePeers())
     const down = peers.filter((peer) => !live.has(peer)).map((peer) => this.#obstacle(peer, 'down'))
-    const asked = peers.length - down.length < needed ? [] : peers.filter((peer) => live.has(peer))
+    const up = peers.filter((peer) => live.has(peer))
+    const queried = up.length < needed ? [] : up
     const nodes = new Set<string>()
-    const answers = await Promise.all(asked.map((peer) => this.#ask(peer, pin.cid, options, nodes)))
+    const responses = await Promise.all(queried.map((peer) => this.#query(peer, pin.cid, options, nodes)))
     if (nodes.has(options.releasingNode ?? '')) return summarize(SHARED_NODE)
-    const obstacles = answers.filter((answer) => answer !== undefined)
-    const holders = asked.filter((_, i) => answers[i] === undefined)
+    const obstacles = responses.filter((response) => response !== undefined)
+    const holders = queried.filter((_, i) => responses[i] === undefined)
     if (this.isConfirmedBy(pin, holders)) return undefined
     if (holders.length >= needed) return summarize('only untrusted peers report a replica', [...down, ...obstacles])
-    const count =
-      asked.length === 0 ? `${needed} needed, ${peers.length - down.length} up` : `${holders.length} of ${needed}`
+    const count = queried.length === 0 ? `${needed} needed, ${up.length} up` : `${holders.length} of ${needed}`
     const errors = obstacles.filter(({ hasError }) => hasError).length
-    const isFailed = errors > 0 && asked.length - errors < needed
+    const isFailed = errors > 0 && queried.length - errors < needed
     return { ...summarize(count, [...down, ...obstacles]), ...(isFailed && { isFailed }) }
   }
 
@@ -130,7 +133,7 @@ export class Confirmations {
     const volunteers = new Set(this.#components.volunteers())
     for (const peer of this.#components.livePeers()) {
       if (!this.#components.isTrusted(peer) || volunteers.has(peer)) continue
-      const obstacle = await this.#ask(peer, cid, options, nodes)
+      const obstacle = await this.#query(peer, cid, options, nodes)
       if (obstacle !== undefined) obstacles.push(obstacle)
       else if (nodes.size >= needed) return undefined
     }
@@ -166,10 +169,10 @@ export class Confirmations {
   }
 
   /**
-   * @param nodes - the IPFS nodes that have confirmed so far, to which that of the peer is added
+   * @param nodes - the IPFS nodes that have confirmed so far. The node of `peer` is added if it confirms
    * @returns undefined if the peer confirms its replica
    */
-  async #ask(peer: PeerId, cid: CID, options: ConfirmOptions, nodes: Set<string>): Promise<Unconfirmed | undefined> {
+  async #query(peer: PeerId, cid: CID, options: ConfirmOptions, nodes: Set<string>): Promise<Unconfirmed | undefined> {
     try {
       const member = this.#components.member(peer)
       const { proof = 'sample' } = options
@@ -178,7 +181,8 @@ export class Confirmations {
         // An untrusted peer could name the node of another one.
         const node = (this.#components.isTrusted(peer) && info.ipfsPeerId) || peer
         if (nodes.has(node)) return this.#obstacle(peer, 'shares its IPFS node with another peer')
-        return void nodes.add(node)
+        nodes.add(node)
+        return undefined
       }
       // An untrusted peer could report progress forever.
       if (this.#components.isTrustedToStore(peer)) options.onProgress?.(peer, info.detail?.blocks ?? 0)
@@ -205,10 +209,10 @@ function summarize(summary: string, obstacles: readonly Unconfirmed[] = []): Unc
 }
 
 /**
- * Lets a peer release content once its replicas are verified. Trusted peers do not answer a follower, which therefore
- * releases after a grace period.
+ * Lets a peer release content once its replicas are verified. Trusted peers do not respond to a follower, which
+ * therefore releases after a grace period.
  *
- * @param gracePeriod - milliseconds; undefined for a peer that is no follower
+ * @param gracePeriod - milliseconds; undefined for a peer that is not a follower
  */
 export function releaseCheck(confirmations: Confirmations, gracePeriod: number | undefined): ReleaseCheck {
   return async (pin, { retainedFor, ...options }) => {

@@ -6,7 +6,7 @@ export const PROVISIONAL_PIN_TIMEOUT = 10 * 60_000
 /** Time between two checks of provisional pins. */
 export const PROVISIONAL_PIN_CHECK_INTERVAL = 60_000
 
-/** Pins that periodic tasks change in parallel: the consensus commits them together. */
+/** The number of pins that periodic tasks change in parallel. The consensus commits them together. */
 export const MAX_PARALLEL_CHANGES = 64
 
 /**
@@ -17,7 +17,7 @@ export const MAX_STATE_LAG = 3000
 /** Time between two checks for a committed change. */
 export const STATE_CHECK_INTERVAL = 20
 
-/** Every peer. */
+/** The replication factor -1 pins content on every peer. */
 export const DEFAULT_REPLICATION_FACTOR = -1
 
 /** Time between the removal of the last request and the expiry of its pin, in which late requests can arrive. */

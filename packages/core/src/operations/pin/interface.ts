@@ -4,8 +4,8 @@ import type { ChangeOptions } from '../../consensus/interface.ts'
 
 export interface PinCidOptions extends ChangeOptions {
   /**
-   * A pin that this one replaces. It is removed once the new one has its minimum of replicas, even if this peer
-   * is lost. Pinning it again, or unpinning the new one, cancels that.
+   * A pin that this one replaces. The old pin is removed once the new one reaches its minimum number of replicas, even
+   * if this peer is lost. Pinning it again, or unpinning the new one, cancels the replacement.
    *
    * @default none
    */
@@ -28,7 +28,7 @@ export interface UnpinCidOptions extends ChangeOptions {
 
 export interface ChangePinOptions extends ChangeOptions {
   /**
-   * Pin the CID if it is not pinned.
+   * Pins the CID if it is not pinned.
    *
    * @default false
    */
@@ -37,7 +37,7 @@ export interface ChangePinOptions extends ChangeOptions {
 
 export interface ResolveOptions extends AbortOptions {
   /**
-   * Also resolves a path that is on a denylist, to find or remove its pin.
+   * Resolves a path even if it is on a denylist, to find or remove its pin.
    *
    * @default false
    */

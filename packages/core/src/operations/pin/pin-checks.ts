@@ -21,7 +21,7 @@ export function withReplicationFactors<T extends ReplicationDefaults>(pin: T, de
 }
 
 /**
- * Messages and order of the checks are those of the Go release.
+ * Checks the replication factors. The messages and the order of the checks match the Go release.
  *
  * @throws ClusterError `ERR_BAD_REPLICATION_FACTOR`
  */
@@ -68,7 +68,7 @@ export function checkRepin(pin: Pin, existing: Pin): void {
 }
 
 /**
- * Checks that a pin of an erasure-coded pin asks for nothing that the code does not provide.
+ * Checks that a repin of erasure-coded content requests nothing that the code does not provide.
  *
  * @throws ClusterError `ERR_BAD_REQUEST`
  */

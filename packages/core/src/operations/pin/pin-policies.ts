@@ -35,7 +35,7 @@ export interface TransitionOptions extends AbortOptions {
   transitionFrom?: string
 }
 
-/** Allocates a pin. `current` has the allocations to keep if possible. */
+/** Allocates a pin. `current` lists the allocations to keep if possible. */
 type Allocate = (
   pin: Pin,
   current: Pin | undefined,
@@ -75,22 +75,18 @@ export class PinPolicies {
     const wanted = pin.allocations ?? []
     const complies =
       wanted.length <= pin.replicationFactorMax && violationOf(policy, policies.peers(), pin) === undefined
-    const current =
-      wanted.length > 0
-        ? { ...(existing ?? pin), allocations: wanted }
-        : existing && { ...existing, allocations: stayingPeersOf(existing) }
+    let current: Pin | undefined
+    if (wanted.length > 0) current = { ...(existing ?? pin), allocations: wanted }
+    else if (existing !== undefined) current = { ...existing, allocations: stayingPeersOf(existing) }
     const peers = complies
       ? wanted
       : await this.#allocate({ ...pin, allocations: [] }, current, { ...options, exclude })
     const holders =
       existing?.type === pin.type && isPinnedEverywhere(existing) ? goPeers() : (existing?.allocations ?? [])
-    // The peers of an add have its blocks. Those that `pin update` copies from another pin do not.
+    // The peers of an add store its blocks. The peers that `pin update` copies from another pin do not.
     const former = new Set([...holders, ...(pin.pinUpdate === null ? wanted : [])])
-    return movedTo(
-      pin,
-      peers,
-      [...former].filter((peer) => !exclude.includes(peer))
-    )
+    const retained = [...former].filter((peer) => !exclude.includes(peer))
+    return movedTo(pin, peers, retained)
   }
 
   /**
@@ -173,7 +169,10 @@ export class PinPolicies {
     return withPolicyName(pin, name)
   }
 
-  /** For an add or an update that names no policy: the default does not replace the policy that the CID has. */
+  /**
+   * Keeps the existing policy of a CID in an add or an update that names no policy. The default policy does not replace
+   * it.
+   */
   inherit(added: Pin, existing: Pin | undefined): Pin {
     const { policies } = this.#components
     const kept = policies.find(policyNameOf(existing))

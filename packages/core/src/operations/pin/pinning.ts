@@ -6,6 +6,7 @@ import {
   defaultPinOptions,
   emptyPin,
   isReleased,
+  pickLabels,
   pinWithOptions,
   POLICY_KEY,
   SCHEDULING_LABELS,
@@ -95,11 +96,11 @@ export interface AllocateOptions extends ChangeOptions {
 /** Options of a pin for pin requests. */
 export interface PinRequestedOptions extends AbortOptions {
   /**
-   * The new request. Without it, the pin is for requests that were accepted earlier. The denylists are then skipped,
-   * because denying alone must not end a pin.
+   * The new request. If it is omitted, the pin is for requests that were accepted earlier. The denylists are then
+   * skipped, because denying alone must not end a pin.
    */
   request?: PlacedRequest
-  /** Peers that have the content. @default chosen by the allocator */
+  /** Peers that store the content. @default chosen by the allocator */
   allocations?: readonly PeerId[] | undefined
   origins?: Multiaddr[]
 }
@@ -135,7 +136,11 @@ export class Pinning {
     return pin
   }
 
-  /** @param options - `isByCid`: a client has named the content, so the cluster may never have had it */
+  /**
+   * Pins a CID with the options of a client.
+   *
+   * @param options - `isByCid` is set if the client has only named the content, so the cluster may never have stored it
+   */
   async pin(
     cid: CID,
     pinOptions: PinOptions,
@@ -145,7 +150,8 @@ export class Pinning {
     const { denials, consensus, accepted } = this.#components
     await denials.check(cid)
     const existing = await consensus.state.lookup(cid, options)
-    const write = (): Promise<Pin> => this.#pin(cid, pinOptions, existing === 'damaged' ? undefined : existing, options)
+    const readable = existing === 'damaged' ? undefined : existing
+    const write = (): Promise<Pin> => this.#pin(cid, pinOptions, readable, options)
     return isByCid && existing === undefined ? accepted.accept(cid, write) : write()
   }
 
@@ -155,28 +161,25 @@ export class Pinning {
     const desired = pinWithOptions(cid, pinOptions)
     if (existing !== undefined && isCodedPin(existing)) return this.#repinCoded(existing, desired, options)
     const own = existing && this.#components.placements.unshared(existing)
-    return this.#put(await this.#components.policies.select(desired, own, options), existing, options)
+    const selected = await this.#components.policies.select(desired, own, options)
+    return this.#put(selected, existing, options)
   }
 
-  /** Pins an erasure-coded pin again: it gets the requested name, metadata and expiry, and keeps its code. */
+  /** Pins an erasure-coded pin again: it gets the requested labels, and keeps its code. */
   async #repinCoded(rootPin: Pin, desired: Pin, options: ChangeOptions): Promise<Pin> {
     checkCodedRepin(desired)
-    const { name, metadata, expireAt, origins } = desired
     const policy = policyNameOf(desired) ?? this.#components.policies.find(policyNameOf(rootPin))?.name
-    const changed = withPolicyName({ ...rootPin, name, metadata, expireAt, origins, timestamp: Time.now() }, policy)
-    const pin = await this.#prepare(
-      await this.#pinPolicies.change(changed, rootPin, { metadata }, options),
-      rootPin,
-      options
-    )
+    const labeled = withPolicyName({ ...rootPin, ...pickLabels(desired), timestamp: Time.now() }, policy)
+    const changed = await this.#pinPolicies.change(labeled, rootPin, { metadata: desired.metadata }, options)
+    const pin = await this.#prepare(changed, rootPin, options)
     await this.#pinPolicies.updateShards(pin, rootPin, options)
     const isSwapped = await this.#components.writer.swap(rootPin, pin, 'keep', options)
     return isSwapped ? pin : this.pin(rootPin.cid, desired, options)
   }
 
   /**
-   * Pins a pin, whose type may be set already. Its allocations are kept if there are any, unless every peer holds the
-   * pin (docs/dev/spec/wire.md#111-checks-before-allocation).
+   * Checks and writes a pin, whose type may be set already. Its allocations are kept if there are any, unless every
+   * peer holds the pin (docs/dev/spec/wire.md#111-checks-before-allocation).
    */
   async put(desired: Pin, options: AllocateOptions = {}): Promise<Pin> {
     this.checkWritable()
@@ -184,11 +187,8 @@ export class Pinning {
   }
 
   async #put(desired: Pin, existing: Pin | undefined, options: AllocateOptions): Promise<Pin> {
-    const pin = await this.#prepare(
-      await this.#share({ ...desired, timestamp: Time.now() }, existing),
-      existing,
-      options
-    )
+    const shared = await this.#share({ ...desired, timestamp: Time.now() }, existing)
+    const pin = await this.#prepare(shared, existing, options)
     await this.#components.writer.put(pin, existing === undefined ? options : { ...options, isRepin: true })
     return pin
   }
@@ -215,9 +215,10 @@ export class Pinning {
     if (create) await denials.check(cid)
     const edit = async (existing: Pin | undefined): Promise<Pin> => {
       const current = existing ?? (create ? emptyPin(cid) : await this.get(cid))
-      // The expiry of an operator applies to their claim, and creates one.
+      // An expiry from an operator applies to the claim of the operator, and creates that claim if necessary.
       const { claim, end } = retentionOf(current)
-      const base = create || (changes.expireAt !== undefined && claim < end) ? asOperatorPin(current) : current
+      const createsClaim = create || (changes.expireAt !== undefined && claim < end)
+      const base = createsClaim ? asOperatorPin(current) : current
       const changed = await this.#changed(base, existing, changes, { ...options, ignoresDefaults: !create })
       if (!create) checkPreferenceApplied(changed, changes)
       return changed
@@ -229,6 +230,7 @@ export class Pinning {
     return (await writer.update(cid, causeOf, edit, options)).pin
   }
 
+  /** Applies changes to `base`, and returns the pin as it will be stored. Returns `base` if nothing differs. */
   async #changed(
     base: Pin,
     existing: Pin | undefined,
@@ -281,11 +283,11 @@ export class Pinning {
   }
 
   /**
-   * Pins a CID for pin requests. An existing pin keeps its labels and its type, and gets the replicas that a new request
-   * adds. It is written again anyway, so that it survives a concurrent removal.
+   * Pins a CID for pin requests. An existing pin keeps its labels and its type, and gets the replicas that a new
+   * request adds. The pin is written again anyway, so that it survives a concurrent removal.
    *
-   * @throws ClusterError `ERR_PIN_CONFLICT` for a shard or a cluster DAG, `ERR_PIN_OWNED` if the pin cannot get the minimum
-   *   of the request, `ERR_DENIED`
+   * @throws ClusterError `ERR_PIN_CONFLICT` for a shard or a cluster DAG, `ERR_PIN_OWNED` if the pin cannot get the
+   *   minimum of the request, `ERR_DENIED`
    */
   async pinRequested(
     cid: CID,
@@ -295,7 +297,7 @@ export class Pinning {
     const { consensus, writer, policies, denials, placements } = this.#components
     if (request !== undefined) await denials.check(cid)
     const edit = async (read: Pin | undefined): Promise<Pin> => {
-      // An unreadable pin may be that of an operator.
+      // An unreadable pin may belong to an operator.
       const existing = read ?? (await consensus.state.lookup(cid, options))
       if (existing === 'damaged') throw unreadablePin(cid)
       if (existing !== undefined) {
@@ -309,6 +311,7 @@ export class Pinning {
     return (await writer.update(cid, 'keep', edit, options)).pin
   }
 
+  /** Adds the replicas of a new request to an existing pin. */
   async #raise(
     kept: Pin,
     existing: Pin,
@@ -319,13 +322,13 @@ export class Pinning {
     // The placement of former owners does not apply to the new one.
     const wanted = isReleased(existing) ? placements.assign(kept, request) : placements.raise(kept, request)
     const own = placements.assign(emptyPin(kept.cid), request)
-    // Such a pin satisfies any minimum only if the cluster has that many peers.
+    // A pin for every peer satisfies any minimum only if the cluster has that many peers.
     if (isPinnedEverywhere(wanted)) await this.#allocations(withReplicationFactors(own, this.#init), undefined, options)
     const pin = await this.#replace(kept, wanted, options).catch((cause: unknown) => {
       if (!isShortage(cause)) throw cause
       // The controller adds the rest when there are enough peers.
       if (placements.meets(kept, request)) return kept
-      // The error of another policy would name it.
+      // The error of another policy is replaced, because it would reveal the name of that policy.
       throw policyNameOf(wanted) === policyNameOf(own) ? cause : cannotRaise(kept.cid)
     })
     if (!placements.meets(pin, request)) throw cannotRaise(kept.cid)
@@ -335,12 +338,13 @@ export class Pinning {
   /** Gives a pin the placement that its owners need now. Does nothing if the pin has changed since it was read. */
   async follow(pin: Pin, shared: Pin, options: AbortOptions): Promise<boolean> {
     this.checkWritable()
-    return this.#components.writer.swap(pin, await this.#replace(pin, shared, options), 'edit', options)
+    const reallocated = await this.#replace(pin, shared, options)
+    return this.#components.writer.swap(pin, reallocated, 'edit', options)
   }
 
   /**
-   * Allocates a stored pin again for other factors or another policy. A sharded pin can only get the policy, for which it is
-   * converted later.
+   * Allocates a stored pin again for other factors or another policy. A sharded pin can only get the policy, for which
+   * it is converted later.
    *
    * @param options - `allocations` are preferred for added replicas
    */
@@ -356,11 +360,8 @@ export class Pinning {
       return this.#changed(pin, pin, { metadata: { [POLICY_KEY]: name } }, options)
     }
     if (!hasNewPolicy && haveSameFactors(pin, wanted)) return wanted
-    return this.#prepare(
-      { ...toReallocate(wanted, allocations), ...(hasNewPolicy && { timestamp: Time.now() }) },
-      pin,
-      options
-    )
+    const unallocated = { ...toReallocate(wanted, allocations), ...(hasNewPolicy && { timestamp: Time.now() }) }
+    return this.#prepare(unallocated, pin, options)
   }
 
   /**
@@ -387,7 +388,7 @@ export class Pinning {
     yield* this.#childPins.of(await this.#components.consensus.state.get(cid, options), options)
   }
 
-  /** Pins added content on the peers that have its blocks, see {@link pinRootPins}. */
+  /** Pins added content on the peers that store its blocks. For sharded content, see {@link pinRootPins}. */
   async pinAdded(
     roots: readonly CID[],
     pinOptions: PinOptions,
@@ -422,7 +423,7 @@ export class Pinning {
       await this.#components.untilPinned(this.#childPins.pinsOf(rootPin, options), options)
     await this.#putRootPins(rootPins, options)
     await this.#childPins.complete(rootPins, indexPins)
-    // Only pins without an erasure code share parts with other adds.
+    // Only pins without an erasure code share shards with other adds.
     if (!rootPins.some(isCodedPin)) this.recentShards.add(rootPins, childPins)
   }
 
@@ -440,16 +441,13 @@ export class Pinning {
   /** Allocates content that is about to be added. Empty if every peer gets it. */
   async allocate(pinOptions: PinOptions, cid: CID, options?: AllocateOptions): Promise<PeerId[]> {
     this.checkWritable()
-    return this.#allocations(
-      withReplicationFactors(pinWithOptions(cid, pinOptions), this.#init),
-      undefined,
-      options ?? {}
-    )
+    const pin = withReplicationFactors(pinWithOptions(cid, pinOptions), this.#init)
+    return this.#allocations(pin, undefined, options ?? {})
   }
 
   /**
-   * Explains the current allocation for a CID, with the options of its pin or those of a new one. Undefined if every
-   * peer gets it, or if the allocator does not support explanations.
+   * Explains the current allocation for a CID, with the options of its pin or the defaults of a new pin. Returns
+   * undefined if every peer gets it, or if the allocator does not support explanations.
    */
   async explain(cid: CID, options: AbortOptions = {}): Promise<AllocationExplanation | undefined> {
     const { allocator, consensus, policies } = this.#components
@@ -457,18 +455,15 @@ export class Pinning {
     const desired = existing ?? withPolicyName(pinWithOptions(cid, defaultPinOptions()), policies.defaultName)
     const policy = policies.findFor(desired)
     if (policy === undefined && policyNameOf(desired) !== undefined && policies.isEnabled) return undefined
-    const pin = withReplicationFactors(
-      { ...desired, ...(policy && isReplicated(desired) && factorsOf(policy)) },
-      this.#init
-    )
+    const factors = policy !== undefined && isReplicated(desired) ? factorsOf(policy) : {}
+    const pin = withReplicationFactors({ ...desired, ...factors }, this.#init)
     if (pin.type === 'meta-pin' || isPinnedEverywhere(pin)) return undefined
     const explanation = await allocator.explain?.(
       { pin, ...(existing !== undefined && { existing }), exclude: this.#unschedulablePeers(existing) },
       options
     )
-    return (
-      explanation && { ...explanation, peers: explanation.peers.map((verdict) => this.#withSchedulingState(verdict)) }
-    )
+    if (explanation === undefined) return undefined
+    return { ...explanation, peers: explanation.peers.map((verdict) => this.#withSchedulingState(verdict)) }
   }
 
   /** Adds the scheduling state of an excluded peer as the reason. */
@@ -519,8 +514,8 @@ export class Pinning {
   }
 
   /**
-   * Pins added pins, whatever pins the CIDs have. If one of them is invalid, none is pinned. The consensus gets them
-   * together, and commits them in one change.
+   * Pins the roots of an add, and replaces any existing pins of their CIDs. If one root is invalid, none is pinned. The
+   * consensus receives them together, and commits them in one change.
    */
   async #putRootPins(
     rootPins: readonly Pin[],
@@ -544,7 +539,7 @@ export class Pinning {
     )
     options.signal?.throwIfAborted()
     await this.#recordConversions(changes)
-    // Without the signal: an aborted caller could not know whether the pin is pinned.
+    // The writes ignore the signal, because an aborted caller could not determine whether the content is pinned.
     await Promise.all(changes.map(({ existing, pin }) => writer.put(pin, { isRepin: existing !== undefined })))
   }
 
@@ -565,7 +560,7 @@ export class Pinning {
     await this.#components.writer.update(rootPin.cid, causeOf, edit)
   }
 
-  /** Marks the shards of pins before their pins are replaced by others, so that no crash leaves the shards behind. */
+  /** Marks the shards of sharded pins before those pins are replaced, so that no crash leaves the shards behind. */
   async #recordConversions(changes: readonly { existing: Pin | undefined; pin: Pin }[]): Promise<void> {
     const replaced = changes.flatMap(({ existing, pin }) => {
       const clusterDag = existing?.type === 'meta-pin' ? existing.reference : null
@@ -610,7 +605,10 @@ export class Pinning {
     return this.#pinPolicies.complies({ ...pin, allocations })
   }
 
-  /** Peers that a pin must not be allocated to. Peers with a scheduling state get no new pins, and drained ones keep none. */
+  /**
+   * Peers that a pin must not be allocated to. Peers with a scheduling state get no new pins, and drained ones keep
+   * none.
+   */
   #unschedulablePeers(existing: Pin | undefined): PeerId[] {
     const isAllocated = (peer: PeerId): boolean => existing?.allocations?.includes(peer) === true
     const schedulingStates = this.#components.schedulingStates.list()
@@ -635,10 +633,10 @@ export class Pinning {
     if (replaced !== undefined && isCodedPin(replaced)) {
       return this.#repinCoded(replaced, { ...withoutCode, replicationFactorMin: 0, replicationFactorMax: 0 }, options)
     }
-    // Content that is only named by its CID cannot be coded, so it gets the replicas that the pin would have.
+    // Content that is only named by its CID cannot be coded, so it gets the replicas that the pin would need.
     if (isCodedPin(existing)) return this.#put(withoutCode, replaced, options)
     if (replaced !== undefined) checkRepin(pin, replaced)
-    // Other owners can need another placement than that of the source.
+    // Other owners can need a placement that differs from the placement of the source.
     if (replaced !== undefined && (await this.#components.placements.share(pin)) !== pin)
       return this.#put(pin, replaced, options)
     const placed = (await this.#pinPolicies.place(pin, replaced, options)) ?? pin
@@ -650,7 +648,10 @@ export class Pinning {
   }
 }
 
-/** The pin that `pin update` makes of an existing one. Of the requested options, only the name and the expiry apply. */
+/**
+ * Returns the pin that `pin update` derives from an existing pin. Of the requested options, only the name and the
+ * expiry apply.
+ */
 export function updatedPin(source: Pin, to: CID, { name, expireAt }: PinOptions): Pin {
   const existing = asOperatorPin(source)
   const now = Time.now()
@@ -695,12 +696,11 @@ function cannotRaise(cid: CID): ClusterError {
   )
 }
 
-/** The allocator keeps the first peers of a pin that has too many. */
+/** Moves the preferred peers to the front, because the allocator keeps the first peers of a pin with too many. */
 function withPreferredFirst(pin: Pin, { userAllocations }: PinChanges): Pin {
   const preferred = pin.allocations?.filter((peer) => userAllocations?.includes(peer)) ?? []
-  return preferred.length === 0
-    ? pin
-    : { ...pin, allocations: [...new Set([...preferred, ...(pin.allocations ?? [])])] }
+  if (preferred.length === 0) return pin
+  return { ...pin, allocations: [...new Set([...preferred, ...(pin.allocations ?? [])])] }
 }
 
 /** An existing pin after a user has requested its CID. Requests are always recursive. */
@@ -712,7 +712,7 @@ function keptForRequest(existing: Pin, origins: Multiaddr[]): Pin {
   return { ...shared, ...(isRequested(existing) && origins.length > 0 && { origins }) }
 }
 
-/** The expiry of an operator does not end a pin that other owners have. */
+/** Keeps a pin alive for its pin requests: the expiry of an operator does not end a pin that has other owners. */
 function withRequestsOf(existing: Pin | undefined, pin: Pin): Pin {
   return existing !== undefined && isHeldForRequests(existing) ? sharedPin(pin, Infinity) : pin
 }

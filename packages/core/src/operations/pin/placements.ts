@@ -25,13 +25,16 @@ export type PlacedRequest = Pick<PinRequest, 'placement' | 'created'>
 export interface OwnerView {
   /** Never the policy of another user. */
   readonly policy: string | undefined
-  /** The replicas that this owner has to wait for. */
+  /** The replicas that this owner must wait for. */
   readonly replicationFactorMin: number
-  /** How the pin differs from the request. */
+  /** A warning if the pin differs from the request. */
   readonly warning: string | undefined
 }
 
-/** Derives the placement of pins from the operator and the pin requests. `shared-placement.ts` has the rules. Writes nothing. */
+/**
+ * Derives the placement of pins from the operator and the pin requests. `shared-placement.ts` defines the rules. Writes
+ * nothing.
+ */
 export class Placements {
   readonly #records: Records
   readonly #policies: Policies
@@ -57,7 +60,7 @@ export class Placements {
     return placementOf(withReplicationFactors({ replicationFactorMin, replicationFactorMax }, this.#defaults))
   }
 
-  /** Applies the demands of all owners. @returns the same pin if there are none, or if one has an unknown policy */
+  /** Applies the demands of all owners. @returns the same pin if there are none, or if one names an unknown policy */
   async share(pin: Pin, { ignoresDefaults = false } = {}): Promise<Pin> {
     const requests = (await this.#requests(pin.cid)).filter((each) => !ignoresDefaults || hasChosenPlacement(each))
     const own = this.#operatorPlacement(pin)
@@ -95,13 +98,19 @@ export class Placements {
     return isRequested(pin) ? withControl(pin, { claimedPlacement: this.#placementOfPin(pin) }) : pin
   }
 
-  /** False if the pin has a lower minimum than a request asks for. The next policy of the request counts as its own. */
+  /**
+   * False if the minimum of the pin is lower than a request demands. The next policy of the request counts as its own.
+   */
   meets(pin: Pin, request: PlacedRequest): boolean {
     const demand = this.#demandOf(request, pin.type === 'meta-pin' ? pin : undefined)
     return demand === undefined || hasMinimumOf(pin, demand)
   }
 
-  /** Shards cannot get more replicas later. @throws ClusterError `ERR_PIN_OWNED` if a sharded pin would not meet a request */
+  /**
+   * Shards cannot get more replicas later.
+   *
+   * @throws ClusterError `ERR_PIN_OWNED` if a sharded pin would not meet a request
+   */
   async checkSharded(pin: Pin): Promise<void> {
     if ((await this.#requests(pin.cid)).every((request) => this.meets(pin, request))) return
     throw new ClusterError(
@@ -111,13 +120,14 @@ export class Placements {
   }
 
   /**
-   * The replicas that a request waits for. The pin can have a higher minimum for another owner, or not yet have this one.
+   * Returns the number of replicas that a request waits for. The minimum of the pin can be higher for another owner, or
+   * may not include this request yet.
    *
    * @returns undefined for the minimum of the pin
    */
   replicasFor(request: PlacedRequest, pin: Pin): number | undefined {
-    const asked = this.#demandOf(request)?.replicationFactorMin ?? 0
-    return pin.type === 'pin' && asked > 0 ? asked : undefined
+    const requested = this.#demandOf(request)?.replicationFactorMin ?? 0
+    return pin.type === 'pin' && requested > 0 ? requested : undefined
   }
 
   viewFor(request: PinRequest, pin: Pin): OwnerView {
@@ -138,7 +148,10 @@ export class Placements {
     }
   }
 
-  /** How a pin differs from what the operator has just asked for, or from what that leaves to the other owners. */
+  /**
+   * Returns a warning if a pin differs from the placement that the operator has just requested, or overrides the
+   * placement of another owner.
+   */
   async warningForOperator(pin: Pin): Promise<string | undefined> {
     const demands = (await this.#requests(pin.cid)).flatMap((request) => this.#demandOf(request, pin) ?? [])
     if (demands.some((demand) => this.#warningFor(demand, pin) !== undefined))
@@ -178,9 +191,11 @@ export class Placements {
   }
 
   /**
-   * A policy with transitions counts with the stage that the request has reached by its age.
+   * Resolves the placement of a request. For a policy with transitions, the stage that the request has reached by its
+   * age applies.
    *
-   * @param pin - takes the place of the age if it has one of those stages, because transitions have a budget
+   * @param pin - if its policy is one of those stages, that stage applies instead, because transitions have a budget
+   *   and can lag
    * @returns undefined without a placement, and for an unknown policy
    */
   #demandOf({ placement, created }: PlacedRequest, pin?: Pin): Demand | undefined {
@@ -188,15 +203,17 @@ export class Placements {
     if (placement.policy === '') return { ...placement, policy: undefined }
     let reached: Policy | undefined
     let due = created.toMilliseconds()
-    for (let stage = this.#policies.find(placement.policy); stage; stage = this.#policies.successorOf(stage)) {
+    let stage = this.#policies.find(placement.policy)
+    while (stage !== undefined) {
       if (stage.name === policyNameOf(pin)) return demandOfPolicy(stage)
       if (reached === undefined || due <= Date.now()) reached = stage
       due += stage.after?.age ?? 0
+      stage = this.#policies.successorOf(stage)
     }
     return reached && demandOfPolicy(reached)
   }
 
-  /** The live requests that ask for a placement, oldest first. */
+  /** The live requests that specify a placement, oldest first. */
   async #requests(cid: CID): Promise<PinRequest[]> {
     const records = this.#records
     if (!records.tracksRequests) return []
@@ -211,7 +228,7 @@ export class Placements {
   }
 }
 
-/** False if a request has only the defaults of its user or of the cluster, which are up to the operator. */
+/** False if a request uses only the defaults of its user or of the cluster, which are up to the operator. */
 export function hasChosenPlacement(request: PinRequest): boolean {
   const { replicationFactorMin = 0, replicationFactorMax = 0 } = request.alias ?? {}
   return policyNameOf(request) !== undefined || replicationFactorMin !== 0 || replicationFactorMax !== 0

@@ -8,7 +8,7 @@ import type { ClusterEvents } from '../../members/events.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import { isChildPin } from '../../state/index.ts'
 
-/** Pending replacements of the cluster. Each peer has a list of them in memory. */
+/** The maximum number of pending replacements in the cluster. Each peer lists them in memory. */
 export const MAX_REPLACEMENTS = 50_000
 
 export interface ReplacementsComponents {
@@ -32,9 +32,9 @@ export interface PendingReplacement extends ReplacementInfo {
  */
 export class Replacements {
   readonly #components: ReplacementsComponents
-  /** By the key of the old pin. */
+  /** The pending replacements, by the key of the old pin. */
   readonly #pending = new Map<string, PendingReplacement>()
-  /** The same, by the key of the successor. */
+  /** The pending replacements, by the key of the successor. */
   readonly #bySuccessor = new Map<string, Set<PendingReplacement>>()
 
   constructor(components: ReplacementsComponents) {
@@ -54,7 +54,7 @@ export class Replacements {
     return this.#pending.size === 0 ? [] : [...(this.#bySuccessor.get(pinKey(cid)) ?? [])]
   }
 
-  /** Considers that a concurrent change can hide a replacement. */
+  /** True if a CID may be the successor of a pin. Also true while an unresolved conflict could hide a replacement. */
   async mayHavePredecessors(cid: CID): Promise<boolean> {
     return (await this.#components.consensus.resolveConflicts?.()) === false || this.predecessorsOf(cid).length > 0
   }
@@ -73,7 +73,10 @@ export class Replacements {
     const pending = to && { from, to, reason: '' }
     if (pending === undefined || this.#pending.size >= MAX_REPLACEMENTS) return pending
     this.#pending.set(pinKey(from), pending)
-    this.#bySuccessor.set(pinKey(pending.to), (this.#bySuccessor.get(pinKey(pending.to)) ?? new Set()).add(pending))
+    const successorKey = pinKey(pending.to)
+    const predecessors = this.#bySuccessor.get(successorKey) ?? new Set<PendingReplacement>()
+    predecessors.add(pending)
+    this.#bySuccessor.set(successorKey, predecessors)
     return pending
   }
 
@@ -83,7 +86,10 @@ export class Replacements {
     throw new ClusterError('ERR_BUSY', `too many pending replacements: the limit is ${MAX_REPLACEMENTS}`)
   }
 
-  /** Call it after the successor is pinned. It overrides an earlier replacement of the same pin. */
+  /**
+   * Starts a replacement, which overrides an earlier replacement of the same pin. Call it after the successor is
+   * pinned.
+   */
   async start(old: CID, successor: CID): Promise<void> {
     const { consensus, writer } = this.#components
     await writer.update(old, 'edit', async (pin) => {
@@ -92,7 +98,10 @@ export class Replacements {
     })
   }
 
-  /** Call it before a client unpins a CID. The old pins survive even if another peer removes them concurrently. */
+  /**
+   * Cancels the replacements whose successor is `cid`. Call it before a client unpins that CID. The old pins survive
+   * even if another peer removes them concurrently.
+   */
   async keepPredecessors(cid: CID, options?: AbortOptions): Promise<void> {
     for (const pending of this.predecessorsOf(cid))
       await this.cancel(pending, `${cidToText(cid)} was unpinned`, { ...options, cause: 'keep' })
@@ -110,9 +119,8 @@ export class Replacements {
     const cid = from.equals(next) ? undefined : next
     const edit = (pin: Pin | undefined): Pin | undefined => {
       const { replacedBy } = controlOf(pin)
-      return pin && replacedBy?.cid.equals(to)
-        ? withControl(pin, { replacedBy: cid && { ...replacedBy, cid } })
-        : undefined
+      if (pin === undefined || replacedBy === undefined || !replacedBy.cid.equals(to)) return undefined
+      return withControl(pin, { replacedBy: cid && { ...replacedBy, cid } })
     }
     return (await this.#components.writer.update(from, options?.cause ?? 'edit', edit, options)).isWritten
   }

@@ -1,9 +1,10 @@
 /**
  * The placement of a CID with several owners. Pure.
  *
- * The pin gets the highest minimum and the highest maximum that any owner asks for. It has one policy: that of its *leader*,
- * who is the operator or else the oldest request. The policy of another owner replaces it only to add rules for the choice of
- * peers. If the owners need more replicas than the policy has, the control state `raised` overrides it.
+ * The pin gets the highest minimum and the highest maximum that any owner requests. It has one policy: the policy of
+ * its *leader*, who is the operator or else the oldest request. The policy of another owner replaces it only to add
+ * rules for the choice of peers. If the owners need more replicas than the policy specifies, the control state `raised`
+ * overrides it.
  */
 import { controlOf, withControl } from '@ipfs-cluster/api'
 import type { Pin, Placement, Policy } from '@ipfs-cluster/api'
@@ -19,7 +20,7 @@ export interface Demand extends Factors {
 const EVERYWHERE = -1
 
 /**
- * @param demands - the leader first
+ * @param demands - the demands of the owners, the leader first
  * @param isFeasible - true if a policy can provide these factors
  */
 export function combine(
@@ -27,7 +28,7 @@ export function combine(
   isFeasible: (policy: Policy, factors: Factors) => boolean
 ): Demand {
   const all = [leader, ...others]
-  // Every peer would include those that the rules exclude.
+  // A pin for every peer would include the peers that the rules exclude.
   const counted = hasRules(leader.policy) ? all.filter((each) => !isEverywhere(each)) : all
   if (counted.some(isEverywhere)) return { replicationFactorMin: EVERYWHERE, replicationFactorMax: EVERYWHERE }
   const factors = {

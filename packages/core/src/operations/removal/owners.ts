@@ -8,13 +8,13 @@ import { CLUSTER_OWNER } from '../../consensus/records/kinds.ts'
 import { fullName } from '../aliases/index.ts'
 import type { PinRequests } from '../requests/index.ts'
 
-/** Owners that are listed for one CID. */
+/** The maximum number of owners that are listed for one CID. */
 const MAX_LISTED = 100
 
-/** Characters of JSON in a release record. Owners who do not fit can still pin the CID again. */
+/** The maximum characters of JSON in a release record. Owners who do not fit can still pin the CID again. */
 const MAX_RELEASE_SIZE = 256 * 1024
 
-/** CIDs with owners but without a pin that are counted. */
+/** The maximum number of CIDs that are counted as having owners but no pin. */
 const MAX_UNPINNED = 10_000
 
 export interface OwnersComponents {
@@ -37,7 +37,7 @@ export class Owners {
     return this.#components.records.tracksRequests
   }
 
-  /** True if the records of this peer have a live pin request for a pin key. False is no evidence for a removal. */
+  /** True if the records of this peer contain a live pin request for a pin key. False is no evidence for a removal. */
   async exist(key: string): Promise<boolean> {
     const { records } = this.#components
     return records.tracksRequests && (await records.index.owners(key)).length > 0
@@ -46,8 +46,11 @@ export class Owners {
   async list(cid: CID): Promise<PinOwner[]> {
     const { records, requests } = this.#components
     const owners: PinOwner[] = []
-    for await (const request of records.tracksRequests ? requests.ofOwners(pinKey(cid)) : [])
-      if (request.failure === '' && owners.push(ownerOf(request)) === MAX_LISTED) break
+    for await (const request of records.tracksRequests ? requests.ofOwners(pinKey(cid)) : []) {
+      if (request.failure !== '') continue
+      owners.push(ownerOf(request))
+      if (owners.length === MAX_LISTED) break
+    }
     return owners
   }
 
@@ -61,7 +64,8 @@ export class Owners {
     if (this.#unpinned.size === 0) return 0
     const keys = await records.index.filterRequested([...this.#unpinned])
     for (const { key } of await state.getStored([...keys])) keys.delete(key)
-    return (this.#unpinned = keys).size
+    this.#unpinned = keys
+    return keys.size
   }
 }
 
@@ -74,8 +78,9 @@ export function withRequests(release: ReleaseRecord | undefined, removed: readon
   const known = release?.requests ?? []
   const added = removed.filter(({ id }) => !known.some((each) => each.id === id))
   let size = 0
-  const requests = [...known, ...added].filter(
-    (request) => (size += PinRequest.toText(request).length) <= MAX_RELEASE_SIZE
-  )
+  const requests = [...known, ...added].filter((request) => {
+    size += PinRequest.toText(request).length
+    return size <= MAX_RELEASE_SIZE
+  })
   return release !== undefined && requests.length <= known.length ? release : { ...release, at: Time.now(), requests }
 }

@@ -25,7 +25,7 @@ import type { PinRequests } from '../requests/index.ts'
 import type { Owners } from './owners.ts'
 import { withRequests } from './owners.ts'
 
-/** Owners that an error names. */
+/** The maximum number of owners that an error names. */
 const MAX_NAMED = 5
 
 export interface RemovalsComponents {
@@ -42,17 +42,21 @@ export interface RemovalsComponents {
   owners: Owners
 }
 
-/** A pin is `kept` if it belongs to pin requests now. A `deferred` removal has to be decided again. */
+/** A pin is `kept` if it belongs to pin requests now. A `deferred` removal must be decided again. */
 export type RemovalResult = 'removed' | 'kept' | 'deferred'
 
 export interface EndOptions extends AbortOptions {
-  /** Checks the reason for the removal again, after the gate has fetched the latest changes. @default it holds */
+  /**
+   * Checks the reason for the removal again, after the gate has fetched the latest changes.
+   *
+   * @default the removal is still due
+   */
   isStillDue?: () => Promise<boolean>
 }
 
 /**
  * The only code that removes a data pin or a sharded pin; lint forbids other paths. A pin stays while it has another
- * owner. An automatic removal also has to pass the gate, and happens only if the pin has not changed since it was read.
+ * owner. An automatic removal must also pass the gate, and happens only if the pin has not changed since it was read.
  */
 export class Removals {
   readonly #components: RemovalsComponents
@@ -89,7 +93,7 @@ export class Removals {
           if (await this.#endClaim(pin, Infinity, options)) return result
           continue
         }
-        // First, because a live owner without a pin is repaired.
+        // The requests fail first, because a controller would restore the pin of a live owner.
         const ended = owners.length > 0 ? await requests.failAll(key, (failed) => withRequests(undefined, failed)) : []
         await this.#removeNow(pin, options).catch(async (err: unknown) => {
           // Records need no quorum. Without its owners, the pin would expire although the caller gets an error.
@@ -106,7 +110,7 @@ export class Removals {
     return this.#end(pin, { ...options, deadline: deadlineOf(pin) })
   }
 
-  /** Ends the claim on a pin whose successor has its replicas, or a released pin before its time. */
+  /** Ends the claim on a pin whose successor is replicated, or a released pin before its time. */
   retire(pin: Pin, options: EndOptions): Promise<RemovalResult> {
     return this.#end(pin, options)
   }
@@ -138,15 +142,21 @@ export class Removals {
       if (!isSamePin(await state.get(pin.cid, options), pin) || (await isStillDue?.()) === false) return 'deferred'
       const { claim, end } = retentionOf(pin)
       const hasOwners = await owners.exist(key)
-      if (hasOwners || (claim < end && !isReleased(pin)))
-        return (await this.#endClaim(pin, hasOwners ? Infinity : end, options)) ? 'kept' : 'deferred'
+      if (hasOwners || (claim < end && !isReleased(pin))) {
+        const isKept = await this.#endClaim(pin, hasOwners ? Infinity : end, options)
+        return isKept ? 'kept' : 'deferred'
+      }
       // A late extension can bring the pin back, so its shards are left to the `unused-shards` controller.
       if (pin.type === 'meta-pin' && pin.reference !== null) await childPins.recordConverted(pin.reference, [pin.cid])
       return (await writer.removePin(pin, { ...options, ifUnchanged: true })) ? 'removed' : 'deferred'
     })
   }
 
-  /** Hands a pin over to its pin requests, whose controller then decides its placement. @returns false if it has changed */
+  /**
+   * Hands a pin over to its pin requests, whose controller then decides its placement.
+   *
+   * @returns false if the pin has changed
+   */
   async #endClaim(pin: Pin, requestedUntil: number, options: ChangeOptions): Promise<boolean> {
     const { writer, policies } = this.#components
     const requested = sharedPin(asRequested(pin, policies.find(policyNameOf(pin))?.name), requestedUntil)
@@ -156,7 +166,8 @@ export class Removals {
   async #removeNow(pin: Pin, options: ChangeOptions): Promise<void> {
     const { writer, childPins } = this.#components
     const unpin = (): Promise<boolean> => writer.removePin(pin, options)
-    await (pin.type === 'meta-pin' ? childPins.removeWith(pin, unpin, options) : unpin())
+    if (pin.type === 'meta-pin') await childPins.removeWith(pin, unpin, options)
+    else await unpin()
     this.#log.debug('removed from the pinset', `removed ${cidToText(pin.cid)} from the pinset`)
   }
 

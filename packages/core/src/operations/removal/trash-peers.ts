@@ -48,7 +48,7 @@ export class TrashPeers {
     })
   }
 
-  /** The entry of each CID by its key. It is held if any peer holds the content. */
+  /** Returns the entry of each CID by its key. An entry counts as held if any peer holds the content. */
   async find(cids: readonly CID[], options: AbortOptions): Promise<Map<string, PeerEntry>> {
     const found = new Map<string, PeerEntry>()
     const collect = async (listing: AsyncIterable<PeerEntry>): Promise<void> => {
@@ -58,7 +58,11 @@ export class TrashPeers {
     return found
   }
 
-  /** Peers that are down get an error, because they keep their entries. @param cids - empty for all entries */
+  /**
+   * Empties the trash on each peer. Peers that are down get an error, because they keep their entries.
+   *
+   * @param cids - empty for all entries
+   */
   async empty(cids: readonly CID[], options: AbortOptions): Promise<EmptiedTrash[]> {
     const { peers, peerTable } = this.#components
     const holders = new Map(this.#holders())
@@ -80,18 +84,16 @@ export class TrashPeers {
   #holders(): [PeerId, TrashHolder][] {
     const { peers, peerTable, localTrash, extensionRpc: rpc } = this.#components
     const others = peerTable.connectedWith('trash').map(({ id }) => id)
-    return [peers.peerId, ...others]
-      .sort()
-      .map((peer) => [
-        peer,
-        peer === peers.peerId || rpc === undefined
-          ? localHolder(localTrash)
-          : remoteHolder(rpc, peer, peers.member(peer))
-      ])
+    const holderOf = (peer: PeerId): TrashHolder =>
+      peer === peers.peerId || rpc === undefined ? localHolder(localTrash) : remoteHolder(rpc, peer, peers.member(peer))
+    return [peers.peerId, ...others].sort().map((peer) => [peer, holderOf(peer)])
   }
 }
 
-/** Merges the entries of two peers for one CID. A peer that was down has removed the pin later, but an older version. */
+/**
+ * Merges the entries of two peers for one CID. The earlier removal wins, because a peer that was down removes an older
+ * version of the pin, but later.
+ */
 export function combined(a: PeerEntry, b: PeerEntry): PeerEntry {
   const isFirst = a.pin.length > 0 && (a.removedAt <= b.removedAt || b.pin.length === 0)
   const timeLeft = Math.max(a.timeLeft, b.timeLeft)

@@ -40,7 +40,7 @@ import type { Trashed, TrashedContentComponents } from './trashed-content.ts'
 import { TrashedVersions } from './trashed-versions.ts'
 import type { TrashedVersionsComponents } from './trashed-versions.ts'
 
-/** Removed pin requests that one call reads ahead of the `pin-requests` controller. */
+/** The maximum number of removed pin requests that one call reads ahead of the `pin-requests` controller. */
 const MAX_UNRECORDED = 10_000
 
 export interface TrashComponents
@@ -55,7 +55,7 @@ export interface TrashComponents
 }
 
 export interface TrashOptions extends AbortOptions {
-  /** Limits the call to the requests of this user. @default an operator */
+  /** Limits the call to the requests of this user. @default no limit, for an operator */
   user?: string | undefined
 }
 
@@ -66,9 +66,9 @@ type Listed =
   | { key: string; version: RemovedVersion }
 
 /**
- * The trash of the cluster: the entries of the peers, joined with the release records and the removed versions, which have the
- * owners. It includes released pins, so that users find their content during the grace period too. Each call first syncs with
- * the other peers, which may not have seen a recent removal. See `ClusterTrash` for the methods.
+ * The trash of the cluster: the entries of the peers, joined with the release records and the removed versions, which
+ * name the owners. It includes released pins, so that users find their content during the grace period too. Each call
+ * first syncs with the other peers, which may not have seen a recent removal. See `ClusterTrash` for the methods.
  */
 export class Trash {
   readonly #components: TrashComponents
@@ -90,7 +90,8 @@ export class Trash {
   async *list({ user, ...options }: TrashOptions = {}): AsyncGenerator<TrashEntry> {
     const { trashPeers, removalGate } = this.#components
     await removalGate.sync(options)
-    // Before the releases, so that a removal that is recorded meanwhile is in one of both.
+    // These requests are read before the releases, so that a removal that is recorded meanwhile appears in one of the
+    // two.
     const unrecorded = await this.#unrecorded(options)
     const records = [inKeyOrder(unrecorded), this.#releases(options), this.#removedVersions(options)]
     for await (const [key, items] of byKey<Listed>([...records, ...trashPeers.listings([], options)])) {
@@ -130,7 +131,8 @@ export class Trash {
       return { cid, name, owners, ...times, size: entry.bytes, peers: entries.map(({ peer }) => peer) }
     }
     // The content of a removed version can stay for other owners.
-    const at = ((isEnding && release) || versions.at(-1))?.at ?? Time.now()
+    const removal = isEnding && release !== undefined ? release : versions.at(-1)
+    const at = removal?.at ?? Time.now()
     const graceEnd = isReleased(pin) ? pin.expireAt : removals.graceEnd()
     const due = isEnding ? graceEnd.toMilliseconds() + this.#retention : at.toMilliseconds() + this.#period
     return { cid, name, owners, removed: at.truncate(), due: timeOf(due), size: 0, peers: [] }
@@ -152,7 +154,11 @@ export class Trash {
     return notices.length === 0 ? pin : { ...pin, warning: notices.join('; ') }
   }
 
-  /** Restores the claim of the operator and the plain requests of a CID. @returns its versions, which are still to be restored */
+  /**
+   * Restores the claim of the operator and the plain requests of a CID.
+   *
+   * @returns its versions, which are still to be restored
+   */
   async #restorePin(cid: CID, { user, ...options }: TrashOptions): Promise<Version[]> {
     const { state, records, pinning, requests } = this.#components
     const key = pinKey(cid)
@@ -161,12 +167,11 @@ export class Trash {
     const removed = awaitsRelease ? (await this.#unrecorded(options, key)).get(key) : undefined
     const recorded = await records.get(RELEASES, key)
     const release = removed === undefined ? recorded : withRequests(recorded, removed)
-    const recent = (await Array.fromAsync(this.#versions.removed(cid, options))).filter((each) =>
-      this.#isRecent(each, user)
-    )
+    const removedVersions = await Array.fromAsync(this.#versions.removed(cid, options))
+    const recent = removedVersions.filter((each) => this.#isRecent(each, user))
     // The restore of another CID brings back the whole alias.
     const hasReturned = (await this.#liveRequests(cid, user)).some(isVersion)
-    // Before the search, whose errors would reveal the content of others.
+    // This check precedes the search, whose errors would reveal the content of other users.
     if (user !== undefined && !hasOwner(release, user) && recent.length === 0 && !hasReturned) throw notInTrash(cid)
     const isTrashed = current === undefined && !hasReturned
     const trashed = await (isTrashed ? this.#content.find(cid, options) : this.#findClaim(current, user, options))
@@ -203,7 +208,9 @@ export class Trash {
     return versions
   }
 
-  /** Brings back the pin of a live owner, with its peers and shards. Does nothing unless the trash has all of them. */
+  /**
+   * Brings back the pin of a live owner, with its peers and shards. Does nothing unless the trash contains all of them.
+   */
   async restoreRequested(cid: CID, options: AbortOptions): Promise<void> {
     const trashed = await this.#content.find(cid, options).catch(() => options.signal?.throwIfAborted())
     if (trashed !== undefined) await this.#content.putRequested(trashed)
@@ -227,7 +234,7 @@ export class Trash {
     return trashPeers.empty([cid, ...parts.map((pin) => pin.cid)], options)
   }
 
-  /** Runs the removal of denied content so that it skips the trash, and purges the entries that it has. */
+  /** Runs the removal of denied content so that it skips the trash, and purges its existing trash entries. */
   async takeDown(cid: CID, spellings: readonly CID[], remove: (cid: CID) => Promise<void>): Promise<void> {
     const { records, removalGate, trashPeers } = this.#components
     await removalGate.sync()
@@ -251,8 +258,8 @@ export class Trash {
   }
 
   /**
-   * True for a removed version of a user that the trash would still have if its content had no other owner. Later, only a
-   * release record connects it with its content.
+   * True for a removed version of a user that the trash would still contain if its content had no other owner. Later,
+   * only a release record connects it with its content.
    */
   #isRecent({ at, version }: RemovedVersion, user: string | undefined): boolean {
     if (!isVersion(version) || !isLive(version) || (user ?? version.owner) !== version.owner) return false
@@ -268,7 +275,7 @@ export class Trash {
    * The last requests of pins, by pin key, whose removal the controller has not finished. That takes seconds, which is
    * when a user tries to undo a mistake.
    *
-   * @param only - a pin key. Absent: all pins
+   * @param only - a pin key; undefined for all pins
    */
   async #unrecorded(options: AbortOptions, only?: string): Promise<Map<string, PinRequest[]>> {
     const { state, records } = this.#components
@@ -301,7 +308,10 @@ export class Trash {
     })
   }
 
-  /** The clock of this peer may be behind the others, which would remove the restored pin at once. */
+  /**
+   * Clears an expiry that has passed. The clock of this peer may be behind the other peers, which would remove the
+   * restored pin at once.
+   */
   #withoutPastExpiry<T extends Pick<Pin, 'expireAt'>>(subject: T): T {
     const now = Time.fromDate(new Date(Math.max(Date.now(), this.#components.removalGate.now())))
     return isExpired(subject, now) ? { ...subject, expireAt: Time.ZERO } : subject
@@ -315,9 +325,8 @@ export class Trash {
   ): Promise<Trashed | undefined> {
     if (user !== undefined || current === undefined || !isLesser(current)) return undefined
     const [entry] = (await this.#components.trashPeers.find([current.cid], options)).values()
-    return entry && exceeds(trashedPin(current.cid, entry.pin), current)
-      ? this.#content.find(current.cid, options)
-      : undefined
+    if (entry === undefined || !exceeds(trashedPin(current.cid, entry.pin), current)) return undefined
+    return this.#content.find(current.cid, options)
   }
 }
 

@@ -31,10 +31,10 @@ export interface Trashed {
   readonly bytes: number | undefined
 }
 
-/** By pin key. Undefined for a CID that is neither in the pinset nor in the trash. */
+/** Pins by their pin keys. The value is undefined for a CID that is neither in the pinset nor in the trash. */
 type Parts = Map<string, { pin: Pin; isHeld: boolean } | undefined>
 
-/** Finds content in the trash of the peers, with its shards, and pins it again. Knows nothing of its owners. */
+/** Finds content in the trash of the peers, with its shards, and pins it again. Ignores its owners. */
 export class TrashedContent {
   readonly #components: TrashedContentComponents
 
@@ -88,7 +88,9 @@ export class TrashedContent {
     return this.put(asRequested(pin, policyNameOf(pin)), childPins)
   }
 
-  /** Empty if the cluster DAG cannot be read. */
+  /**
+   * Looks up the cluster DAG and the shards of a sharded pin. The result is empty if the cluster DAG cannot be read.
+   */
   async #findParts({ reference }: Pin, options: AbortOptions): Promise<Parts> {
     const read = (cid: CID): Promise<CID[]> =>
       linksOf(this.#components, cid, { signal: withTimeout(CLUSTER_DAG_TIMEOUT, options.signal) }).catch(() => [])
@@ -101,10 +103,8 @@ export class TrashedContent {
   async #lookUp(cids: readonly CID[], options: AbortOptions): Promise<Parts> {
     const { state, trashPeers } = this.#components
     const pins = await Promise.all(cids.map((cid) => state.get(cid, options)))
-    const entries = await trashPeers.find(
-      cids.filter((_, i) => pins[i] === undefined),
-      options
-    )
+    const unpinned = cids.filter((_, i) => pins[i] === undefined)
+    const entries = await trashPeers.find(unpinned, options)
     return new Map(
       cids.map((cid, i) => {
         const entry = entries.get(pinKey(cid))

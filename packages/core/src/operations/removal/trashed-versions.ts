@@ -18,7 +18,7 @@ import type { PinRequests } from '../requests/index.ts'
 import type { Owners } from './owners.ts'
 import type { Trashed, TrashedContent } from './trashed-content.ts'
 
-/** Versions whose content is looked up or pinned at once. */
+/** The number of versions whose content is looked up or pinned at once. */
 const CONCURRENCY = 8
 
 export interface TrashedVersionsComponents {
@@ -40,8 +40,8 @@ interface Found {
 }
 
 /**
- * The versions of aliases in the trash. They always return as versions. An alias that was removed as a whole returns as a whole,
- * whichever of its CIDs is restored.
+ * The versions of aliases in the trash. They always return as versions. An alias that was removed as a whole returns as
+ * a whole, whichever of its CIDs is restored.
  */
 export class TrashedVersions {
   readonly #components: TrashedVersionsComponents
@@ -54,7 +54,7 @@ export class TrashedVersions {
   /**
    * The records of the versions that their owners have removed, sorted by pin key.
    *
-   * @param cid - absent: all
+   * @param cid - undefined for all CIDs
    */
   async *removed(cid: CID | undefined, options: AbortOptions): AsyncGenerator<RemovedVersion, undefined> {
     const { records } = this.#components
@@ -67,7 +67,11 @@ export class TrashedVersions {
     return lacks(this.#components.table.history(fullName(aliasOf(version))), version)
   }
 
-  /** Deletes the records, so that content which stays for other owners leaves the trash too. @param cid - absent: all */
+  /**
+   * Deletes the records, so that content which stays for other owners leaves the trash too.
+   *
+   * @param cid - undefined for all CIDs
+   */
   async forget(cid: CID | undefined, options: AbortOptions): Promise<void> {
     const { records } = this.#components
     for await (const ids of records.index.removedVersions(cid && pinKey(cid), options))
@@ -86,7 +90,7 @@ export class TrashedVersions {
       if (!this.isMissing(version)) return []
       const removals = await this.#removalsOf(alias, options)
       const own = removals.find((removal) => removal.some((each) => each.version.id === version.id))
-      // The alias gets the current version that it had last, whatever the order of the restores.
+      // The alias gets its last current version back, regardless of the order of the restores.
       const last = this.#components.table.history(fullName(alias)).newest === undefined ? removals.at(-1) : undefined
       const notices = last === undefined || last === own ? [] : await this.#merge(alias, last, options)
       return [...notices, ...(await this.#merge(alias, own ?? [{ version }], options))]
@@ -133,12 +137,12 @@ export class TrashedVersions {
     await records.change(available.map(({ version }) => REMOVED_VERSIONS.delete(removedVersionKey(version))))
     const lost = found.filter(({ version, content }) => isLive(version) && content === undefined).length
     const name = fullName(alias)
+    const notices = mergeNotices(name, merged)
+    if (lost === 0) return notices
     return [
-      lost === 0
-        ? ''
-        : `the content of ${lost} of the ${versions.length} versions of ${name} is denied, purged, or on peers that are down`,
-      ...mergeNotices(name, merged)
-    ].filter(Boolean)
+      `the content of ${lost} of the ${versions.length} versions of ${name} is denied, purged, or on peers that are down`,
+      ...notices
+    ]
   }
 
   async #find(version: Version, options: AbortOptions): Promise<Found['content']> {
@@ -152,7 +156,7 @@ export class TrashedVersions {
     const { records, requests, content, pinning, owners } = this.#components
     const key = pinKey(cid)
     return requests.exclusively(key, async () => {
-      // Another peer can have removed the version again.
+      // Another peer may have removed the version again.
       if (!(await owners.exist(key))) return
       if (typeof found === 'object') await content.putRequested(found)
       await pinning.pinRequested(cid, options)

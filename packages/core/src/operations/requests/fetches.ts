@@ -12,7 +12,7 @@ interface FetchesComponents {
 interface Fetch {
   /** The most bytes that an attempt has reported. Each retry counts from zero. */
   bytes: number
-  /** The bytes that the owners had quota for. */
+  /** The bytes that fit the quotas of the owners. */
   admitted: number
   /** The last users with a quota who had a request. */
   owners: readonly string[]
@@ -21,12 +21,13 @@ interface Fetch {
 }
 
 /**
- * The bytes that this peer has fetched for CIDs whose size is not recorded yet. They count toward the quotas until it is.
- * If the last request ends first, they become leftovers. After a restart, the next attempt reports them again.
+ * The bytes that this peer has fetched for CIDs whose size is not recorded yet. They count toward the quotas until the
+ * size is recorded. If the last request ends first, they count like removed content, as leftovers. After a restart, the
+ * next attempt reports them again.
  */
 export class Fetches {
   readonly #components: FetchesComponents
-  /** By pin key. */
+  /** The fetches, by pin key. */
   readonly #fetches = new Map<string, Fetch>()
 
   constructor(components: FetchesComponents) {
@@ -35,7 +36,7 @@ export class Fetches {
       if (this.#fetches.size === 0) return
       if (after !== undefined) this.#fetches.delete(SIZES.idOf(key) ?? '')
       const request = REQUESTS.decode(key, before)
-      // The next attempt or change settles it.
+      // An error is ignored, because the next attempt or change settles the fetch.
       if (request !== undefined) this.#settle(pinKey(request.cid)).catch(() => {})
     })
   }
@@ -53,12 +54,12 @@ export class Fetches {
     }
   }
 
-  /** Bytes that the owners of a CID had quota for. */
+  /** Returns the fetched bytes of a CID that fit the quotas of its owners. */
   admitted(key: string): number {
     return this.#fetches.get(key)?.admitted ?? 0
   }
 
-  /** Bytes of the fetches of a user, apart from one. */
+  /** Returns the bytes of all fetches of a user, except the fetch of `key`. */
   others(owner: string, key: string): number {
     let sum = 0
     for (const [each, { bytes, owners, isOwned }] of this.#fetches)

@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * Pin requests: each user has their own name, metadata and expiry for a CID, and the content stays pinned until its last
- * request is removed (docs/dev/decisions/0055-users-and-records.md).
+ * Pin requests: each user has their own name, metadata and expiry for a CID, and the content stays pinned until its
+ * last request is removed (docs/dev/decisions/0055-users-and-records.md).
  */
 export type * from './interface.ts'
 export { ownedEvents } from './owned-events.ts'

@@ -1,10 +1,10 @@
-import type { PinRequest, PinResult, Usage } from '@ipfs-cluster/api'
+import type { PinLabels, PinRequest, PinResult, Usage } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { CreationRange } from '../../state/index.ts'
 
 /** The fields of a request that its owner chooses. */
-export type RequestLabels = Pick<PinRequest, 'name' | 'metadata' | 'origins' | 'expireAt'>
+export type RequestLabels = Pick<PinRequest, keyof PinLabels>
 
 /** A request, joined with the pinset. */
 export interface OwnedPin {

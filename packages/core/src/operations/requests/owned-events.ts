@@ -9,7 +9,7 @@ import type { Records } from '../../consensus/records/index.ts'
 import type { OwnedPin } from './interface.ts'
 import type { OwnedState } from './owned-state.ts'
 
-/** Events that wait for the lookup of their request. Further events are dropped. */
+/** The maximum number of events that wait for the lookup of their request. Further events are dropped. */
 const MAX_PENDING = 10_000
 
 type Subscriptions = { [Name in keyof ClusterEvents]?: (listener: (event: ClusterEvents[Name]) => void) => () => void }

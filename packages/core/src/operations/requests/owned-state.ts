@@ -43,7 +43,7 @@ export class OwnedState {
     return (await Array.fromAsync(this.listStored({ keys }))).flat()
   }
 
-  /** Sorted by pin key, in batches of bounded size. */
+  /** Lists the pins of the user, sorted by pin key, in batches of bounded size. */
   async *listOwned({ keys, after, types = 0, limit = Infinity, signal }: ListOptions = {}): AsyncGenerator<OwnedPin[]> {
     if (keys === undefined) this.#authorizeListing()
     const requests =
@@ -70,7 +70,7 @@ export class OwnedState {
     return this.#join(this.#requests.replaced(this.#owner))
   }
 
-  /** The version of a CID for which the user has a live request. Both versions name the same blocks. */
+  /** Returns the CID version (0 or 1) for which the user has a live request. Both versions name the same blocks. */
   async ownedVersion(cid: CID): Promise<CID | undefined> {
     const other = cid.version === 0 ? cid.toV1() : toV0(cid)
     for (const each of other === undefined ? [cid] : [cid, other])
@@ -93,21 +93,17 @@ export class OwnedState {
   async *listByCreation({ behind, types = 0, ...range }: CreationListOptions = {}): AsyncGenerator<
     (StoredPin & CreationPlace)[]
   > {
-    const direction = range.order === 'oldest' ? 1 : -1
-    const start = behind && (direction > 0 ? { after: behind.created - 1 } : { before: behind.created + 1 })
+    const isOldestFirst = range.order === 'oldest'
+    const start = behind && (isOldestFirst ? { after: behind.created - 1 } : { before: behind.created + 1 })
     // Requests from different peers can have the same millisecond. Their IDs order them.
     const last = behind && (await this.#newest(behind.key))
     const follows = ({ created, id }: PinRequest): boolean =>
       last === undefined ||
       created.toMilliseconds() !== behind?.created ||
-      (direction > 0 ? id > last.id : id < last.id)
+      (isOldestFirst ? id > last.id : id < last.id)
     for await (const batch of this.listRequests({ ...range, ...start })) {
-      const newest = new Set(
-        await this.#requests.newestIds(
-          this.#owner,
-          batch.map(({ pin }) => pinKey(pin.cid))
-        )
-      )
+      const keys = batch.map(({ pin }) => pinKey(pin.cid))
+      const newest = new Set(await this.#requests.newestIds(this.#owner, keys))
       yield batch
         .filter(({ request, pin }) => newest.has(request.id) && follows(request) && isOfType(typeBitsOf(pin), types))
         .map((owned) => ({ ...stored(owned), created: owned.request.created.toMilliseconds() }))

@@ -38,7 +38,10 @@ export class OwnedStatuses {
     return { ...since(await query(), owned), ...labels(owned) }
   }
 
-  /** Sorted by pin key, in batches. A `brief` listing omits requests without a pin, and reads no settled requests. */
+  /**
+   * Lists the statuses of the user's requests, sorted by pin key, in batches. A `brief` listing omits requests without
+   * a pin, and reads no settled requests.
+   */
   async *list(
     source: ListStatuses,
     filter: StatusFilter,

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import {
   ClusterError,
+  emptyLabels,
   emptyPin,
   labelsSize,
   readableSize,
@@ -42,7 +43,7 @@ import { bytesError, bytesLeft, checkQuotas } from './quotas.ts'
 import { publicOrigins } from './request-options.ts'
 import { ownedPin, TAKEDOWN } from './request-view.ts'
 
-/** Number and `labelsSize` of the requests of one user for one CID, which are read together. */
+/** The maximum number and `labelsSize` of the requests of one user for one CID, which are read together. */
 const MAX_DUPLICATES = { count: 1000, bytes: 256 * 1024 }
 
 /** Milliseconds by which a burst of requests can push their creation time ahead of the clock. */
@@ -64,7 +65,7 @@ export interface PutRequestOptions extends AbortOptions {
   isSeparate?: boolean
   /** True if the request replaces another, which is possible at the quota on pins. @default false */
   isReplacement?: boolean
-  /** Peers that have the content, for a new pin. @default chosen by the allocator */
+  /** Peers that store the content, for a new pin. @default chosen by the allocator */
   allocations?: readonly PeerId[] | undefined
   /** Size of the content, which is recorded with the request. @default the recorded size, if there is one */
   bytes?: number | undefined
@@ -77,7 +78,7 @@ export interface PutRequestOptions extends AbortOptions {
 export interface NewVersion {
   /** ID of the version to update instead, if it is still live. */
   readonly repeats: string | undefined
-  /** @param repeated - the tag of that version */
+  /** Returns the tag of the version to write. @param repeated - the tag of the repeated version, if any */
   readonly tagFor: (repeated: AliasTag | undefined) => AliasTag
   /** Changes to make just before the request is written, if it is admitted. */
   readonly related: readonly Change[]
@@ -189,7 +190,7 @@ export class PinRequests {
     const { placements, pinning, accepted } = this.#components
     const key = pinKey(cid)
     return this.exclusively(key, async () => {
-      // Before the request is written, because other peers act on it.
+      // The denylists are checked before the request is written, because other peers act on it.
       await this.#components.denials.check(cid)
       const pinned = await this.#components.state.get(cid)
       checkNotDirect(pinned)
@@ -238,7 +239,8 @@ export class PinRequests {
         const origins = publicOrigins(request.origins)
         const write = (): Promise<Pin> => pinning.pinRequested(cid, { ...options, origins, request })
         const isByCid = pinned === undefined && options.allocations === undefined
-        return ownedPin(request, await (isByCid ? accepted.accept(cid, write) : write()), placements)
+        const pin = await (isByCid ? accepted.accept(cid, write) : write())
+        return ownedPin(request, pin, placements)
       } catch (err) {
         await this.#write(request, previous)
         throw err
@@ -292,14 +294,16 @@ export class PinRequests {
   /**
    * Fails the live requests for a pin key on behalf of an operator. Call it within {@link exclusively}.
    *
-   * @param release - precedes the failures, so that no other peer writes a release of its own
+   * @param release - builds the release record. It precedes the failures, so that no other peer writes a release of its
+   *   own
    * @returns the requests, for {@link revive}
    */
   async failAll(key: string, release: (failed: PinRequest[]) => ReleaseRecord): Promise<PinRequest[]> {
     const live = (await Array.fromAsync(this.ofOwners(key))).filter((request) => request.failure === '')
     const failed = live.map((request) => ({ ...request, failure: TAKEDOWN }))
+    const unlabeled = failed.map((request) => ({ ...request, ...emptyLabels(), expireAt: request.expireAt }))
     await this.#records.change([
-      RELEASES.put(key, release(failed.map((request) => ({ ...request, name: '', metadata: {}, origins: [] })))),
+      RELEASES.put(key, release(unlabeled)),
       ...failed.map((request) => REQUESTS.put(requestKey(request), request))
     ])
     return live
@@ -317,7 +321,8 @@ export class PinRequests {
   /**
    * Writes a request from the trash, without its pin. Call it within {@link exclusively}.
    *
-   * @param options - `bytes` is the size of the content, if the trash has it. An operator is not bound by quotas
+   * @param options - `bytes` is the size of the content, if the trash has recorded it. An operator is not bound by
+   *   quotas
    * @throws ClusterError `ERR_QUOTA`
    */
   restore(request: PinRequest, options: { bytes: number | undefined; checksQuota: boolean }): Promise<void> {
@@ -358,25 +363,22 @@ export class PinRequests {
     const owners = (await records.index.owners(key)).sort()
     if (owners.length === 0) return fetches.update(key, bytes, { before: [], after: [] })
     if ((await records.get(SIZES, key)) !== undefined) return
-    // Includes removed users, whose requests stay.
+    // The result includes removed users, whose requests stay.
     const users = await records.getMany(USERS, owners)
     const limited = users.filter((user) => user !== undefined).filter(({ maxBytes }) => maxBytes !== 0)
     await this.#lockOwners(limited, async () => {
       const changes: Change[] = []
       const before = limited.map(({ name }) => name)
       const after = new Set(before)
-      // Later fetches and leftovers cannot take away the quota that these bytes had.
+      // Later fetches and leftovers cannot take away the quota under which these bytes were admitted.
       const wasAdmitted = bytes <= fetches.admitted(key)
       for (const settings of limited) {
         const user = { ...settings, usage: await records.index.usage(settings.name) }
         const others = wasAdmitted ? 0 : fetches.others(user.name, key)
         if (bytes + others <= (wasAdmitted ? user.maxBytes - user.usage.bytes : bytesLeft(user))) continue
         after.delete(user.name)
-        const failure = bytesError(
-          user,
-          bytes + others,
-          others > 0 ? 'your fetches in progress need' : undefined
-        ).message
+        const subject = others > 0 ? 'your fetches in progress need' : undefined
+        const failure = bytesError(user, bytes + others, subject).message
         for (const request of await this.find(user.name, key))
           if (request.failure === '') changes.push(REQUESTS.put(requestKey(request), { ...request, failure }))
       }
@@ -390,7 +392,10 @@ export class PinRequests {
     })
   }
 
-  /** The owners must be sorted by name, which prevents deadlocks. */
+  /**
+   * Runs a task while it holds the locks of several owners. The owners must be sorted by name, which prevents
+   * deadlocks.
+   */
   #lockOwners([first, ...others]: readonly User[], task: () => Promise<void>): Promise<void> {
     return first === undefined ? task() : this.#byOwner.run(first.name, () => this.#lockOwners(others, task))
   }
@@ -401,10 +406,8 @@ export class PinRequests {
   }
 
   async #read(owner: string, ids: readonly string[]): Promise<PinRequest[]> {
-    const requests = await this.#records.getMany(
-      REQUESTS,
-      ids.map((id) => requestKey({ owner, id }))
-    )
+    const keys = ids.map((id) => requestKey({ owner, id }))
+    const requests = await this.#records.getMany(REQUESTS, keys)
     return requests.filter((request) => request !== undefined)
   }
 
@@ -413,12 +416,13 @@ export class PinRequests {
     const now = Date.now()
     const next = this.#lastCreated + 1
     // After a clock was set back, its wrong time must not pass on to later requests: it decides their retention.
-    const time = (this.#lastCreated = next > now && next - now <= MAX_CREATION_LEAD ? next : now)
+    const time = next > now && next - now <= MAX_CREATION_LEAD ? next : now
+    this.#lastCreated = time
     return { id: timeDigits(time) + randomBytes(6).toString('hex'), created: Time.fromDate(new Date(time)) }
   }
 }
 
-/** A request would make the pin recursive, and no quota would bound that. */
+/** Refuses a request for a direct pin. The request would make the pin recursive, and no quota would bound that. */
 function checkNotDirect(pin: Pin | undefined): void {
   if (pin === undefined || !retentionOf(pin).isDirect) return
   throw new ClusterError(

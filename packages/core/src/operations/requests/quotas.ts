@@ -3,13 +3,17 @@ import type { UserInfo } from '@ipfs-cluster/api'
 
 /** The effect of a request on the usage of its owner. */
 export interface Demand {
-  /** False if it updates an existing request. */
+  /** False if the request updates an existing request. */
   readonly isNewRequest: boolean
-  /** Allows one request above the quota on pins. Replacements can stay pending, so more would be unbounded. @default false */
+  /**
+   * Allows one request above the quota on pins. Replacements can stay pending, so more would be unbounded.
+   *
+   * @default false
+   */
   readonly isReplacement?: boolean
   /** False if the user is already charged for the CID. */
   readonly isNewContent: boolean
-  /** Undefined if no peer has the complete content yet. */
+  /** The size of the content; undefined if no peer stores the complete content yet. */
   readonly bytes: number | undefined
 }
 
@@ -28,7 +32,7 @@ export class QuotaError extends ClusterError {
   }
 }
 
-/** The user after a removal. */
+/** Returns the user with the usage that would remain after a removal. */
 export function withCredit(user: UserInfo, { bytes, pins }: Credit): UserInfo {
   if (bytes + pins === 0) return user
   const { usage } = user
@@ -36,7 +40,11 @@ export function withCredit(user: UserInfo, { bytes, pins }: Credit): UserInfo {
   return { ...user, usage: { ...usage, ...removed, bytes: usage.bytes - bytes, pins: usage.pins - pins } }
 }
 
-/** Restored content no longer counts as removed. @throws ClusterError `ERR_QUOTA` unless the user can take this much back */
+/**
+ * Checks the quotas for a restore. Restored content no longer counts as removed.
+ *
+ * @throws ClusterError `ERR_QUOTA` unless the user can take this much back
+ */
 export function checkRestore(user: UserInfo, { bytes, pins }: Credit): void {
   const { removedBytes = 0, removedPins = 0 } = user.usage
   const left = { removedBytes: Math.max(0, removedBytes - bytes), removedPins: Math.max(0, removedPins - pins) }
@@ -71,7 +79,7 @@ export function checkPins({ usage, maxPins }: UserInfo, added: number, subject =
   )
 }
 
-/** Infinity without a quota on bytes. Negative above the quota. */
+/** Returns the remaining quota in bytes. It is Infinity without a quota on bytes, and negative above the quota. */
 export function bytesLeft(user: UserInfo): number {
   return user.maxBytes === 0
     ? Infinity

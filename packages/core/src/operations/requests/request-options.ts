@@ -1,4 +1,4 @@
-import { ClusterError, labelsSize, readableSize, Time } from '@ipfs-cluster/api'
+import { ClusterError, labelsSize, normalizeLabels, readableSize, Time } from '@ipfs-cluster/api'
 import type { AddParams, Multiaddr, PinOptions } from '@ipfs-cluster/api'
 import { multiaddr } from '@multiformats/multiaddr'
 import { publicIp } from '../../network/nat/addresses.ts'
@@ -12,20 +12,19 @@ const MAX_LABELS_SIZE = 16 * 1024
 /** Protocols that can follow the IP address of an origin. Others, such as `sni`, can name another host. */
 const TRANSPORTS = new Set('tcp udp quic-v1 webtransport webrtc-direct certhash tls ws wss p2p p2p-circuit'.split(' '))
 
-/** Origins that an IPFS node dials. */
+/** The maximum number of origins that an IPFS node dials. */
 const MAX_ORIGINS = 10
 
 const USE_POLICY =
   'Omit the option, or select a placement policy with --policy. "ipfs-cluster-ctl whoami" lists the policies that an administrator has allowed'
 
 /**
- * Checks the options that a user has given for a pin.
+ * Checks the options that a user has given for a pin, and returns its labels.
  *
  * @throws ClusterError `ERR_FORBIDDEN`, `ERR_BAD_REQUEST`, `ERR_EXPIRED`
  */
 export function labelsOf(options: PinOptions): RequestLabels {
-  const { name, metadata, origins, expireAt } = withoutControl(options)
-  const labels = { name, metadata: metadata ?? {}, origins: origins ?? [], expireAt }
+  const labels = normalizeLabels(withoutControl(options))
   const hasFactors = options.replicationFactorMin !== 0 || options.replicationFactorMax !== 0
   refuseAny({ 'replication factors': hasFactors, allocations: (options.userAllocations ?? []).length > 0 }, USE_POLICY)
   refuseAny({ 'the pin mode': options.mode !== 'recursive' })
@@ -47,8 +46,8 @@ export function labelsOfAdd(params: AddParams): RequestLabels {
 }
 
 /**
- * The origins that IPFS nodes may dial for a user. A DNS name could resolve to a private address. The others are dropped
- * without an error, because `ipfs pin remote add` sends all addresses of the client.
+ * Returns the origins that IPFS nodes may dial for a user. A DNS name could resolve to a private address. Other origins
+ * are dropped without an error, because `ipfs pin remote add` sends all addresses of the client.
  */
 export function publicOrigins(origins: readonly Multiaddr[]): Multiaddr[] {
   return origins.filter(isPublic).slice(0, MAX_ORIGINS)

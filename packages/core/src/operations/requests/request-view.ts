@@ -1,4 +1,4 @@
-import { emptyPin } from '@ipfs-cluster/api'
+import { emptyPin, pickLabels } from '@ipfs-cluster/api'
 import type { Pin, PinRequest } from '@ipfs-cluster/api'
 import { withPolicyName } from '../../state/policy-pins.ts'
 import type { Placements } from '../pin/placements.ts'
@@ -22,8 +22,8 @@ export function ownedPin(
   shared: Pin | undefined,
   placements: Pick<Placements, 'viewFor'>
 ): OwnedPin {
-  const { cid, name, metadata, origins, expireAt, created, failure } = request
-  const own = { ...emptyPin(cid), name, metadata, origins, expireAt, timestamp: created.truncate() }
+  const { cid, created, failure } = request
+  const own = { ...emptyPin(cid), ...pickLabels(request), timestamp: created.truncate() }
   if (failure !== '') return { request, pin: own, verdict: { status: 'pin_error', error: failure } }
   if (shared === undefined) {
     const isNew = Math.abs(Date.now() - created.toMilliseconds()) < PIN_LAG

@@ -18,7 +18,7 @@ export interface ReservationsComponents {
 
 interface Upload {
   readonly stored: { readonly bytes: number }
-  /** Frees its reservation at once, and fails it at its next block. */
+  /** Frees the reservation of the upload at once, and fails the upload at its next block. */
   refuse(reason: ClusterError): void
 }
 
@@ -108,7 +108,9 @@ export class Reservations {
   }
 
   #open(user: UserInfo): Account {
-    const unsubscribe = this.#components.records.events.on('change', () => void (account.isStale = true))
+    const unsubscribe = this.#components.records.events.on('change', () => {
+      account.isStale = true
+    })
     const account: Account = { user, uploads: new Set(), reserved: 0, isStale: false, unsubscribe }
     this.#accounts.set(user.name, account)
     return account
@@ -117,7 +119,9 @@ export class Reservations {
   #refresh(account: Account): void {
     account.isStale = false
     this.#components.users.get(account.user.name).then(
-      (user) => void (account.user = user),
+      (user) => {
+        account.user = user
+      },
       // The request at the end of the upload reports the error.
       () => {}
     )
@@ -125,8 +129,9 @@ export class Reservations {
 }
 
 /**
- * Refuses uploads until one can grow by some bytes. If they only exceed the quota together, all but the largest fail.
- * Failing one after another, they would leave up to twice the quota behind, and then none could finish.
+ * Refuses uploads until `upload` can grow by `bytes`. If the uploads exceed the quota only together, all but the
+ * largest fail. If they failed one after another, they would leave up to twice the quota behind, and then none could
+ * finish.
  *
  * @param maxBytes - limit of the token for this upload; 0 for none
  */

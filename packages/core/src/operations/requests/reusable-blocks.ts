@@ -7,7 +7,10 @@ import type { CID } from 'multiformats/cid'
 import type { PinState } from '../../state/index.ts'
 import type { BlockHolders } from '../add/holders.ts'
 
-/** Sets of each kind, and blocks in each set: at most 320 MB together. A block that is not cached is sent again. */
+/**
+ * The maximum number of cached sets of each kind, and of blocks in each set. They take at most 320 MB together. A block
+ * that is not cached is sent again.
+ */
 const MAX = { sets: 8, blocks: 500_000 }
 
 /** Bytes of memory for each block of an upload. */
@@ -21,15 +24,16 @@ export interface Reuse {
 }
 
 /**
- * Limits the incremental uploads of a token that cannot read content. It can omit the blocks of the version that it replaces,
- * and those that such tokens of its user have sent to this peer. Any other block counts as missing, so the token neither
- * learns what the cluster stores, nor gets that into its alias. Each admitted block has only admitted ones below it.
+ * Limits the incremental uploads of a token that cannot read content. The token can omit the blocks of the version that
+ * it replaces, and the blocks that such tokens of its user have sent to this peer. Any other block counts as missing,
+ * so the token can neither discover what the cluster stores, nor link that content into its alias. An admitted block
+ * links only to admitted blocks.
  */
 export class ReusableBlocks {
   readonly #components: { state: Pick<PinState, 'get'>; holders: Pick<BlockHolders, 'refs'> }
-  /** By the root. */
+  /** The blocks of each version, by its root. */
   readonly #versions = new BoundedCache<string, FingerprintSet>(MAX.sets)
-  /** By the user. */
+  /** The blocks that each user has sent. */
   readonly #sent = new BoundedCache<string, FingerprintSet>(MAX.sets)
 
   constructor(components: { state: Pick<PinState, 'get'>; holders: Pick<BlockHolders, 'refs'> }) {
@@ -74,15 +78,17 @@ export class ReusableBlocks {
     const blocks = new FingerprintSet()
     blocks.add(keyOf(root))
     const pin = await state.get(root, { signal })
-    for await (const cid of pin?.type === 'pin' ? holders.refs(pin, { signal }) : [])
-      if (blocks.add(keyOf(cid)) && blocks.size === MAX.blocks) break
-    // No holder has responded, unless the version has a single block.
+    for await (const cid of pin?.type === 'pin' ? holders.refs(pin, { signal }) : []) {
+      const isNew = blocks.add(keyOf(cid))
+      if (isNew && blocks.size === MAX.blocks) break
+    }
+    // A set with only the root is not cached, because it can mean that no holder has responded.
     if (blocks.size > 1) this.#versions.set(cidToText(root), blocks)
     return blocks
   }
 }
 
-/** Includes the codec, because the same bytes can have links with another one. */
+/** The key includes the codec, because the same bytes can contain links under another codec. */
 function keyOf(cid: CID): Uint8Array {
   return cid.toV1().bytes
 }

@@ -27,7 +27,7 @@ import type { PeerRow } from '../../members/peer-row.ts'
 import type { Member } from '../../members/member.ts'
 import type { StatusCounts } from '../../tracker/interface.ts'
 
-/** One peer without the others. */
+/** The operations that involve only this peer. */
 export interface LocalPeer extends Pick<Member, 'id' | 'peers' | 'status' | 'list' | 'recoverAll' | 'repoGc'> {
   /** Version of this program. */
   version(): string
@@ -42,7 +42,7 @@ export interface LocalPeer extends Pick<Member, 'id' | 'peers' | 'status' | 'lis
   /**
    * Records the TLS certificate that an API serves, for the `deadlines` check.
    *
-   * @param api - its section in `service.json`
+   * @param api - the section of the API in `service.json`
    */
   setCertificate(api: string, certificate: ServedCertificate): void
   /** The background work of this peer, sorted by name. */
@@ -57,13 +57,15 @@ export interface OverviewOptions extends AbortOptions {
 }
 
 export interface RemovePeerOptions extends AbortOptions {
-  /** Never trust the peer again. A production cluster always does that. @default false */
+  /** Never trust the peer again. A production cluster always revokes a removed peer. @default false */
   revoke?: boolean
 }
 
 /** The peers of a cluster. */
 export interface ClusterMembers {
-  /** The state of each member, this peer first. One that is down is omitted after 30 days, a drain, or its removal. */
+  /**
+   * The state of each member, this peer first. A member that is down is omitted after 30 days, a drain, or its removal.
+   */
   rows(): readonly PeerRow[]
   /** The other peers that are trusted by their ID, even if they have never started. */
   listed(): readonly PeerId[]
@@ -74,7 +76,8 @@ export interface ClusterMembers {
   /**
    * Sets tags of a peer, or trusts it, on all peers.
    *
-   * @throws ClusterError `ERR_BAD_REQUEST` for a revoked peer or an invalid tag, `ERR_NOT_SUPPORTED` for tags of a Go peer
+   * @throws ClusterError `ERR_BAD_REQUEST` for a revoked peer or an invalid tag, `ERR_NOT_SUPPORTED` for tags of a Go
+   *   peer
    */
   change(peer: PeerId, changes: Partial<PeerChanges>, options?: AbortOptions): Promise<void>
   /**
@@ -103,7 +106,8 @@ export interface ClusterMembers {
    */
   safety(options?: SafetyOptions): Promise<Safety>
   /**
-   * Content that peers keep until others have confirmed their replicas; of each peer that responds at most 10,000 pins.
+   * Lists the content that peers keep until others have confirmed their replicas. Includes at most 10,000 pins of each
+   * peer that responds.
    *
    * @throws ClusterError `ERR_PEER_UNREACHABLE` if `peer` is given, and its holdings are unknown
    */
@@ -117,7 +121,7 @@ export interface ClusterMembers {
   release(peer: PeerId, cid: CID | undefined, options?: AbortOptions): Promise<number>
   /** Connections between the peers, and between their IPFS nodes. */
   connectGraph(options?: AbortOptions): Promise<ConnectGraph>
-  /** Total size of the repositories of all IPFS nodes that respond, without those of followers. */
+  /** Total size of the repositories of all IPFS nodes that respond, except the nodes of followers. */
   repoStat(options?: AbortOptions): Promise<IpfsRepoStat>
   /** Collects garbage on all IPFS nodes. Yields the results in parts, peer by peer, in the order of their IDs. */
   repoGc(options?: AbortOptions): AsyncIterable<RepoGc>

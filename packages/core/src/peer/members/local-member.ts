@@ -46,7 +46,7 @@ import type { LocalPeer } from './interface.ts'
 import { exposedNode } from '../../members/trust/exclusion.ts'
 import type { Facts } from '../../members/trust/facts.ts'
 
-/** Results of a garbage collection that are passed on together. */
+/** The number of garbage collection results that are passed on together. */
 const GC_PART_SIZE = 1000
 
 export interface LocalMemberComponents {
@@ -74,13 +74,13 @@ export interface LocalMemberComponents {
   damageReports: DamageReports
   sampler: Sampler
   proofs: Pick<ReplicaProofs, 'whyUnverified'>
-  /** Set on a volunteer. */
+  /** The storage share of this peer. Set only on a volunteer. */
   share?: { readonly allocatable: number } | undefined
   localTrash: Pick<LocalTrash, 'usage' | 'checkCollectable'>
   removalGate: Pick<RemovalGate, 'obstacle'>
   network: Omit<ClusterNetwork, 'member'>
   member: (peer: PeerId) => Pick<Member, 'id'>
-  /** Absent: other peers find the log empty. */
+  /** The recent log entries. If absent, other peers read an empty log. */
   peerLog?: Pick<PeerLog, 'lines'> | undefined
   disk: Pick<Disk, 'usage'>
   /** APIs that require no credentials. */
@@ -140,10 +140,8 @@ export class LocalMember implements Member, LocalPeer {
     const signal = withTimeout(MEMBER_TIMEOUT, options.signal)
     const pending = new Map<PeerId, Promise<[PeerId, Id | undefined]>>()
     for (const peer of await this.#components.consensus.peers(options)) {
-      pending.set(
-        peer,
-        this.#idOf(peer, { signal }).then((id) => [peer, id])
-      )
+      const response = this.#idOf(peer, { signal }).then((id): [PeerId, Id | undefined] => [peer, id])
+      pending.set(peer, response)
     }
     while (pending.size > 0) {
       const [peer, id] = await Promise.race(pending.values())
@@ -158,9 +156,9 @@ export class LocalMember implements Member, LocalPeer {
     const info = await this.#correct(await tracker.status(cid, options), options)
     if (proof === 'none' || info.status !== 'pinned') return info
     const error = proof === 'verification' ? await proofs.whyUnverified(cid, options) : undefined
-    // A verification can be some minutes old.
+    // A verification can be some minutes old, so the blocks are sampled too.
     await sampler.check(cid, options)
-    // The pin can also have moved while its blocks were read.
+    // The pin may also have moved while its blocks were read.
     const latest = await this.status(cid, options)
     return error === undefined || latest.status !== 'pinned' ? latest : { ...latest, status: 'pinning', error }
   }
@@ -195,7 +193,10 @@ export class LocalMember implements Member, LocalPeer {
     return this.#isUnreadable ? outageStatus(info) : info
   }
 
-  /** The tracker takes a pin without progress for one without a provider. */
+  /**
+   * Reports a fault of the IPFS node as the reason why a pin makes no progress. The tracker would blame a missing
+   * provider.
+   */
   #withNodeFault(info: PinInfo): PinInfo {
     const { pinning, reason } = this.#components.nodeWatch.state
     if (pinning === 'ok' || info.detail === undefined || !['pinning', 'pin_queued'].includes(info.status)) return info
@@ -215,7 +216,9 @@ export class LocalMember implements Member, LocalPeer {
   holdings(options: AbortOptions = {}): Promise<PeerHoldings> {
     this.#nextCheck ??= this.#checking.then(() => {
       this.#nextCheck = undefined
-      return (this.#checking = this.#checkHoldings())
+      const check = this.#checkHoldings()
+      this.#checking = check
+      return check
     })
     return abortable(this.#nextCheck, options)
   }
@@ -244,7 +247,7 @@ export class LocalMember implements Member, LocalPeer {
   async #readHoldings(): Promise<Holdings & Pick<PeerHoldings, 'load' | 'verifiedDrains' | 'provisional'>> {
     const { ipfs, tracker, sampler, damageReports, blockWriter } = this.#components
     const isNodeNew = !this.#isResponding
-    // First, so that the holdings have all damage that the verification has found.
+    // This is read first, so that the holdings include all damage that the verification has found.
     const verifiedDrains = await this.#components.verifiedDrains()
     return withDeadline(NODE_TIMEOUT, undefined, async (signal) => {
       const { repoSize } = await ipfs.repoStat({ signal })
@@ -367,7 +370,10 @@ export class LocalMember implements Member, LocalPeer {
     this.#components.deadlines.setCertificate(api, certificate)
   }
 
-  /** A frozen IPFS node must neither stall the health checks, nor make this peer seem unreachable. */
+  /**
+   * Bounds a call to the IPFS node. A frozen IPFS node must neither stall the health checks, nor make this peer seem
+   * unreachable.
+   */
   #forNode({ signal }: AbortOptions): AbortOptions {
     return { signal: withTimeout(this.#isResponding ? 2 * NODE_TIMEOUT : OVERVIEW_TIMEOUT / 2, signal) }
   }

@@ -152,14 +152,14 @@ export class Members implements ClusterMembers, Startable {
     const { log, facts } = this.#components
     await this.checkQuorumWithout(peer, options)
     if (!revoke) await this.#checkDrainOfDownPeer(peer, options)
-    await (revoke || facts.current.requiresInvitation
-      ? this.#revoke(peer, revoke, options)
-      : this.#remove(peer, options))
+    if (revoke || facts.current.requiresInvitation) await this.#revoke(peer, revoke, options)
+    else await this.#remove(peer, options)
     log.info(`Peer removed ${peer}`)
   }
 
   /**
-   * Raft applies a removal before it is committed, so one that the others cannot commit would block all changes.
+   * Raft applies a removal before it is committed, so a removal that the other peers cannot commit would block all
+   * changes.
    *
    * @throws ClusterError `ERR_BAD_REQUEST` if the removal of the peer would end the quorum
    */
@@ -177,7 +177,10 @@ export class Members implements ClusterMembers, Startable {
     throw new ClusterError('ERR_BAD_REQUEST', `${problem}. First start or remove ${namesOf(absent)}`)
   }
 
-  /** The removal would end the drain, although the peer may have last replicas and could be started again. */
+  /**
+   * Refuses to remove a down peer whose drain is incomplete. The removal would end the drain, although the peer may
+   * store last replicas and could be started again.
+   */
   async #checkDrainOfDownPeer(peer: PeerId, options: AbortOptions): Promise<void> {
     const { schedulingStates, repair } = this.#components
     if (schedulingStates.kindOf(peer) !== 'drain' || this.#isUp(peer)) return
@@ -199,7 +202,7 @@ export class Members implements ClusterMembers, Startable {
   }
 
   /**
-   * Repair then moves the pins of the peer, as in a drain.
+   * Revokes a peer. Repair then moves its pins, as in a drain.
    *
    * @param isUrgent - accepts that content becomes unavailable. See also {@link #revokeMember}
    */
@@ -209,7 +212,7 @@ export class Members implements ClusterMembers, Startable {
       throw new ClusterError('ERR_BAD_REQUEST', 'a peer cannot revoke itself. Send the request to another peer')
     if (!isUrgent) await this.#checkDrained(peer, options)
     try {
-      // Before the revocation, because the quorum can need its vote.
+      // The removal precedes the revocation, because the quorum can need the vote of the peer.
       if (consensus.quorum !== undefined) await consensus.removePeer(peer, options)
     } catch (err) {
       throw isUrgent ? await this.#revokeMember(peer, err, options) : err
@@ -218,8 +221,8 @@ export class Members implements ClusterMembers, Startable {
   }
 
   /**
-   * Revokes a Raft member whose removal has failed, because it may be the leader that refuses it. The member then cannot
-   * vote, but still counts toward the quorum. Without a quorum of others, that could end the cluster.
+   * Revokes a Raft member whose removal has failed, because it may be the leader that refuses it. The member then
+   * cannot vote, but still counts toward the quorum. Without a quorum of others, that could end the cluster.
    *
    * @returns the error of the removal, which states the outcome
    */
@@ -233,7 +236,10 @@ export class Members implements ClusterMembers, Startable {
     return new ClusterError('ERR_NO_LEADER', `${problem}: ${messageOf(cause)}`, { cause })
   }
 
-  /** A removed peer may be switched off at once, and a Raft member stops itself. */
+  /**
+   * Refuses a removal that would make content unavailable. A removed peer may be switched off at once, and a Raft
+   * member stops itself.
+   */
   async #checkDrained(peer: PeerId, options: AbortOptions): Promise<void> {
     if (!this.#isUp(peer)) return
     const { unavailable, alreadyUnavailable, outdated } = await this.safety({ ...options, without: [peer] })
@@ -332,8 +338,9 @@ export class Members implements ClusterMembers, Startable {
   }
 
   /**
-   * One trusted peer collects at a time, as in the Go release, because the results of the others would have to be buffered.
-   * Those of untrusted peers are small, and any number of them can be slow.
+   * One trusted peer collects at a time, as in the Go release, because the results of the others would have to be
+   * buffered. Untrusted peers collect concurrently, because their results are small, and any number of those peers can
+   * be slow.
    */
   async *repoGc(options: AbortOptions = {}): AsyncGenerator<RepoGc, void, undefined> {
     const { peerId, consensus } = this.#components
@@ -347,18 +354,15 @@ export class Members implements ClusterMembers, Startable {
 
   #record(state: ClusterState): void {
     const { peerId, consensus, holdings } = this.#components
-    // Followers come and go.
+    // Followers are omitted, because they join and leave freely.
     const peers = state.peers.filter(({ id }) => id === peerId || consensus.isTrusted(id))
     this.#trends.record({ ...state, peers }, holdings.loads(), Date.now())
     this.#timeline.onMembers(peers)
   }
 
   #readState(options?: StateOptions): Promise<ClusterState> {
-    return readState(
-      { ...this.#components, listed: this.listed(), isSettled: () => this.#health.isSettled },
-      this.#init,
-      options
-    )
+    const components = { ...this.#components, listed: this.listed(), isSettled: () => this.#health.isSettled }
+    return readState(components, this.#init, options)
   }
 
   async *#repoGcOf(peer: PeerId, options: AbortOptions): AsyncGenerator<RepoGc, void, undefined> {

@@ -117,9 +117,11 @@ async function* listRequests(
   { requests, records }: UseCases,
   { user, cid, signal }: NonNullable<Parameters<ClusterAccess['requests']>[0]>
 ): AsyncGenerator<PinRequest> {
-  if (cid !== undefined)
+  if (cid !== undefined) {
     yield* user === undefined ? requests.ofOwners(pinKey(cid)) : await requests.find(user, pinKey(cid))
-  else if (user !== undefined)
+  } else if (user !== undefined) {
     for await (const batch of requests.byCreation(user, { order: 'oldest', signal })) yield* batch
-  else for await (const batch of records.list(REQUESTS, { signal })) yield* batch.map(([, request]) => request)
+  } else {
+    for await (const batch of records.list(REQUESTS, { signal })) yield* batch.map(([, request]) => request)
+  }
 }

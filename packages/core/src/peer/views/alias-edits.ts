@@ -13,7 +13,7 @@ import type { Cluster } from '../interface.ts'
 import type { UseCases } from '../use-cases.ts'
 import { uploadRequested } from './requested-upload.ts'
 
-/** Characters of the description of an edit, which becomes the name of its version. */
+/** The maximum characters of the description of an edit, which becomes the name of its version. */
 const MAX_DESCRIPTION = 200
 
 export interface EditAccess {
@@ -40,7 +40,8 @@ export function aliasEdits(useCases: UseCases, access: EditAccess): Pick<Cluster
       const description = `${action} ${splitEditPath(path).join('/')}`.slice(0, MAX_DESCRIPTION).toWellFormed()
       const version = { ...NewAliasVersion.zero(), ifCid, name: description }
       const edit = { alias: fullName(alias), action, path, version, allocations: [], author: gate.caller.user ?? '' }
-      const { cid, warning } = await submit(edit, (await edits.plan(edit, { signal })).params)
+      const { params } = await edits.plan(edit, { signal })
+      const { cid, warning } = await submit(edit, params)
       return { ...(await aliases.get(alias, { signal })), requested: cid, warning }
     })
   }
@@ -77,7 +78,10 @@ export function aliasEdits(useCases: UseCases, access: EditAccess): Pick<Cluster
     return result
   }
 
-  /** Copies the content first, unless it is beside the alias already, so that an unavailable CID makes no version. */
+  /**
+   * Links a CID into an alias. Copies its content first, unless the holders of the alias store it already, so that an
+   * unavailable CID creates no version.
+   */
   async function link(edit: ForwardedEdit, cid: CID, params: AddParams, options: PutPathOptions): Promise<EditResult> {
     const { signal, memory } = options
     await gate.admit({ kind: 'pin', cid, options: params, alias: edit.alias }, { signal })

@@ -26,7 +26,7 @@ import { aliasEdits } from './alias-edits.ts'
  */
 export function aliasesView(useCases: UseCases, gate: Gate, resolve: Cluster['resolve']): ClusterAliases {
   const { aliases, aliasTable, publishing } = useCases
-  /** A dry run is not audited, because it changes nothing. */
+  /** Admits a change, and runs it. A dry run is not audited, because it changes nothing. */
   const call = async <T>(
     change: Change,
     { dryRun, signal }: AliasChangeOptions,
@@ -149,7 +149,10 @@ export function aliasesView(useCases: UseCases, gate: Gate, resolve: Cluster['re
   }
 }
 
-/** The settings of a deployment that follow from its caller. Only those who can remove versions can lower the retention. */
+/**
+ * The settings of a deployment that follow from its caller. Only callers who can remove versions can lower the
+ * retention.
+ */
 export function callerOf(gate: Gate, { owner }: AliasName): Pick<Deployment, 'author' | 'keepsVersions'> {
   const canRemove = refusalOf(gate.caller, ACTIONS['remove-version']) === undefined && (userOf(gate) ?? owner) === owner
   return { author: gate.caller.user, keepsVersions: !canRemove }
@@ -160,7 +163,9 @@ function userOf({ caller }: Gate): string | undefined {
   return caller.role === 'user' ? (caller.user ?? '') : undefined
 }
 
-/** The access that an operation needs. An alias that follows a name would outlast that of a writer. */
+/**
+ * The access that an operation needs. Following a name needs `own`, because it would outlast the access of a writer.
+ */
 type Need = 'read' | 'write' | 'own'
 
 /** @throws ClusterError `ERR_FORBIDDEN` */
@@ -170,10 +175,12 @@ export function accessedAlias({ shares }: AliasTable, gate: Gate, text: string, 
   if (user === undefined || alias.owner === user) return alias
   const access = shares.accessOf(fullName(alias), user)
   if (access !== undefined && (need === 'read' || (need === 'write' && access.write))) return alias
-  const error =
-    access === undefined
-      ? 'the role "user" can access only its own aliases, and those that are shared with it. Ask the owner to share it'
-      : `${need === 'own' ? 'only the owner of the alias can do that' : 'the alias is shared with you only for reading'}. Ask ${alias.owner}`
+  let error: string
+  if (access === undefined)
+    error =
+      'the role "user" can access only its own aliases, and those that are shared with it. Ask the owner to share it'
+  else if (need === 'own') error = `only the owner of the alias can do that. Ask ${alias.owner}`
+  else error = `the alias is shared with you only for reading. Ask ${alias.owner}`
   gate.audit({ operation: 'access-alias', target: text, status: 403, error })
   throw new ClusterError('ERR_FORBIDDEN', error)
 }

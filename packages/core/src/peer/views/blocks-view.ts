@@ -10,8 +10,9 @@ import { accessedAlias } from './aliases-view.ts'
 import { prepareUpload, reuseFor } from './uploads.ts'
 
 /**
- * The query of an incremental upload for one caller. It reveals no more than pinning and reading the CIDs would, but
- * is cheap enough to guess a small file, so it is audited and rate-limited. For a caller who cannot read content, the blocks that it may not omit are missing.
+ * The query of an incremental upload for one caller. It reveals no more than pinning and reading the CIDs would, but is
+ * cheap enough to guess a small file, so it is audited and rate-limited. For a caller who cannot read content, the
+ * blocks that it may not omit are missing.
  *
  * @param place - returns the parameters with which an upload of that caller is allocated
  */
@@ -31,7 +32,8 @@ export function missingBlocks(
       })
     const { alias, placed } = await prepareUpload(useCases, gate, params.alias, params, options)
     const { intended } = aliasTable.history(fullName(alias))
-    const previous = (intended && (await consensus.state.get(intended.cid, options)))?.allocations ?? undefined
+    const previousPin = intended && (await consensus.state.get(intended.cid, options))
+    const previous = previousPin?.allocations ?? undefined
     return adder.selectHolders(cids, placed, { ...options, previous, isRequested: true })
   }
 
@@ -41,11 +43,8 @@ export function missingBlocks(
     const reuse = await reuseFor(useCases, gate, accessedAlias(aliasTable, gate, params.alias.name, 'write'), options)
     if (reuse === undefined) return query(cids, params, options)
     const allowed = [...cids.entries()].filter(([, cid]) => reuse.allows(cid))
-    const result = await query(
-      allowed.map(([, cid]) => cid),
-      params,
-      options
-    )
+    const allowedCids = allowed.map(([, cid]) => cid)
+    const result = await query(allowedCids, params, options)
     const missing = new Set(result.missing)
     const stored = new Set(allowed.filter((_, i) => !missing.has(i)).map(([position]) => position))
     return { ...result, missing: [...cids.keys()].filter((position) => !stored.has(position)) }

@@ -21,7 +21,7 @@ export function denylistView(
   return {
     ...reads(denials, 'list', 'export', 'checkPath'),
     async add(cid, { reason, unpin: unpins = false, signal } = {}) {
-      // First, so that no user can pin the content again between the two steps.
+      // The denial comes first, so that no user can pin the content again between the two steps.
       const denial = await call({ kind: 'deny', cid }, { signal }, () => denials.add(cid, reason))
       const pins: CID[] = []
       const spellings = [...spellingsOf(cid)]

@@ -5,7 +5,7 @@ import { neverStoredReason } from '../../members/status/explain.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import type { UseCases } from '../use-cases.ts'
 
-/** @returns undefined unless there is evidence that no peer has ever had the content of a pin */
+/** @returns undefined unless there is evidence that no peer has ever stored the content of a pin */
 export async function explainNeverStored(
   { consensus, holdings, facts, metrics, peers }: UseCases,
   { cid, peerMap }: GlobalPinInfo,
@@ -14,10 +14,10 @@ export async function explainNeverStored(
   const statuses = Object.values(peerMap).map(({ status }) => status)
   if (statuses.includes('pinned') || statuses.every((status) => status === 'unpinned')) return undefined
   const pin = await consensus.state.get(cid, options)
-  if (pin === undefined || !(await holdings.refresh(options)).replicasOf(pin, pinKey(cid)).isNeverStored)
-    return undefined
+  if (pin === undefined) return undefined
+  const holders = await holdings.refresh(options)
+  if (!holders.replicasOf(pin, pinKey(cid)).isNeverStored) return undefined
   const networks = peers.livePeers().map((peer) => pingOf(metrics, peer).ipfsNetwork)
-  return neverStoredReason(
-    facts.current.isPrivate || networks.every((each) => each === 'private' || each === 'swarm-key')
-  )
+  const isPrivate = facts.current.isPrivate || networks.every((each) => each === 'private' || each === 'swarm-key')
+  return neverStoredReason(isPrivate)
 }

@@ -3,6 +3,7 @@ import {
   ClusterError,
   defaultPinOptions,
   emptyPin,
+  normalizeLabels,
   quote,
   splitIpfsPath,
   tryParseCid,
@@ -19,7 +20,7 @@ import { isVersion, versionId } from '../../operations/aliases/version.ts'
 import type { ResolveOptions } from '../../operations/pin/interface.ts'
 import { labelsOf, labelsOfAdd } from '../../operations/requests/index.ts'
 import { bytesError, bytesLeft } from '../../operations/requests/quotas.ts'
-import type { OwnedRequests, OwnedState, RequestLabels } from '../../operations/requests/index.ts'
+import type { OwnedPin, OwnedRequests, OwnedState, RequestLabels } from '../../operations/requests/index.ts'
 import type { Cluster } from '../interface.ts'
 import { notPinned, policyNameOf, withPolicyName } from '../../state/index.ts'
 import type { UseCases } from '../use-cases.ts'
@@ -28,7 +29,7 @@ import { uploadRequested } from './requested-upload.ts'
 import { uploads } from './uploads.ts'
 import { missingBlocks } from './blocks-view.ts'
 
-/** Segments of a path that a user can resolve. */
+/** The maximum number of segments in a path that a user can resolve. */
 const MAX_SEGMENTS = 32
 
 type OwnerChanges = Pick<
@@ -46,7 +47,10 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
   const { caller, admit, call, stream } = gate
   const canChange = refusalOf(caller, 'pins:write') === undefined
 
-  /** A token for uploads must not rename an existing request, or make it expire. */
+  /**
+   * Keeps the labels of an existing request unless the caller may change them. A token for uploads must not rename an
+   * existing request, or make it expire.
+   */
   const labelsFor =
     (labels: (previous?: RequestLabels) => RequestLabels) =>
     (previous: PinRequest | undefined): RequestLabels =>
@@ -62,7 +66,11 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
     )
   }
 
-  /** The changeable requests of the user for a CID, newest first. @throws ClusterError `ERR_NOT_PINNED`, `ERR_ALIAS_CONFLICT` */
+  /**
+   * The changeable requests of the user for a CID, newest first.
+   *
+   * @throws ClusterError `ERR_NOT_PINNED`, `ERR_ALIAS_CONFLICT`
+   */
   async function requestsFor(cid: CID): Promise<[PinRequest, ...PinRequest[]]> {
     const all = await requests.find(owner, pinKey(cid))
     const [newest = all[0], ...others] = all.filter(({ alias }) => alias === undefined).reverse()
@@ -73,12 +81,11 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
   async function labelsForPin(cid: CID, options: PinOptions): Promise<RequestLabels> {
     const labels = labelsOf(options)
     if (options.pinUpdate === null || options.pinUpdate.equals(cid)) return labels
-    const [{ name, metadata, origins, expireAt }] = await requestsFor(options.pinUpdate)
+    const [source] = await requestsFor(options.pinUpdate)
     return {
-      name: labels.name || name,
-      metadata,
-      origins,
-      expireAt: labels.expireAt.isZero ? expireAt : labels.expireAt
+      ...normalizeLabels(source),
+      name: labels.name || source.name,
+      expireAt: labels.expireAt.isZero ? source.expireAt : labels.expireAt
     }
   }
 
@@ -89,7 +96,7 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
 
   const resolve: Cluster['resolve'] = async (path, options) => {
     const [namespace, , ...names] = splitIpfsPath(path)
-    const segments = names.length + Number(namespace === 'ipns')
+    const segments = namespace === 'ipns' ? names.length + 1 : names.length
     if (segments > MAX_SEGMENTS)
       throw new ClusterError(
         'ERR_BAD_PATH',
@@ -109,17 +116,9 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
       const old = replaced === undefined ? [] : await requestsFor(replaced)
       const allocations = isAdded ? await adder.allocateStored(await placementFor(labels), { signal }) : undefined
       const bytes = isAdded ? await sizes.measureLocal(cid, { signal }) : undefined
-      const owned = await requests.put(
-        owner,
-        cid,
-        labelsFor(() => labels),
-        {
-          isReplacement: old.length > 0,
-          allocations,
-          bytes,
-          signal
-        }
-      )
+      const chooseLabels = labelsFor(() => labels)
+      const isReplacement = old.length > 0
+      const owned = await requests.put(owner, cid, chooseLabels, { isReplacement, allocations, bytes, signal })
       for (const request of old) await requests.replace(request, cid)
       return owned.pin
     })
@@ -151,12 +150,8 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
       user: owner,
       token,
       async request(root, put) {
-        const owned = await requests.put(
-          owner,
-          root,
-          labelsFor(() => labels),
-          put
-        )
+        const chooseLabels = labelsFor(() => labels)
+        const owned = await requests.put(owner, root, chooseLabels, put)
         return owned.pin.warning
       }
     })
@@ -185,34 +180,28 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
     },
     changePin(cid, changes, { create = false, signal } = {}) {
       const changed = (labels?: RequestLabels): PinOptions => withPinChanges({ ...emptyPin(cid), ...labels }, changes)
-      return call(
-        create ? { kind: 'pin', cid, options: changed() } : { kind: 'change-pin', cid, changes },
-        { signal },
-        async () => {
-          if (create) {
-            await checkPinnable(cid)
-            return (
-              await requests.put(
-                owner,
-                cid,
-                labelsFor((previous) => labelsOf(changed(previous))),
-                { signal }
-              )
-            ).pin
-          }
-          const [request] = await requestsFor(cid)
-          // Admission has counted one change, but the whole request is written again.
-          await rates.consume('requests', owner, changesFor(changed(request)) - 1, { signal })
-          const effective = policyNameOf((await requests.join(request)).pin)
-          if (![undefined, policyNameOf(request), effective].includes(policyNameOf(changed(request))))
-            throw new ClusterError(
-              'ERR_FORBIDDEN',
-              'the role "user" cannot change the policy of a pin, which other users can share. Ask an operator'
-            )
-          await requests.update(request, (current) => ({ ...current, ...labelsOf(changed(current)) }))
-          return (await requests.join(await requests.get(owner, request.id))).pin
-        }
-      )
+      const createRequest = async (): Promise<OwnedPin['pin']> => {
+        await checkPinnable(cid)
+        const chooseLabels = labelsFor((previous) => labelsOf(changed(previous)))
+        const owned = await requests.put(owner, cid, chooseLabels, { signal })
+        return owned.pin
+      }
+      const changeRequest = async (): Promise<OwnedPin['pin']> => {
+        const [request] = await requestsFor(cid)
+        // Admission has counted one change, but the whole request is written again.
+        await rates.consume('requests', owner, changesFor(changed(request)) - 1, { signal })
+        const effective = policyNameOf((await requests.join(request)).pin)
+        if (![undefined, policyNameOf(request), effective].includes(policyNameOf(changed(request))))
+          throw new ClusterError(
+            'ERR_FORBIDDEN',
+            'the role "user" cannot change the policy of a pin, which other users can share. Ask an operator'
+          )
+        await requests.update(request, (current) => ({ ...current, ...labelsOf(changed(current)) }))
+        const updated = await requests.get(owner, request.id)
+        return (await requests.join(updated)).pin
+      }
+      if (create) return call({ kind: 'pin', cid, options: changed() }, { signal }, createRequest)
+      return call({ kind: 'change-pin', cid, changes }, { signal }, changeRequest)
     },
     unpin,
     unpinPath: async (path, options) => unpin(await resolve(path, { ...options, allowDenied: true }), options),
@@ -234,7 +223,8 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
           await checkPinnable(cid)
           // Listings show the labels of the newest request.
           const newest = (await requests.find(owner, pinKey(cid))).findLast(({ alias }) => alias === undefined)
-          const owned = await requests.put(owner, cid, () => labelsFor(() => labelsOf(options))(newest), {
+          const chooseLabels = labelsFor(() => labelsOf(options))
+          const owned = await requests.put(owner, cid, () => chooseLabels(newest), {
             isSeparate: true,
             isReplacement: old !== undefined,
             signal
@@ -254,7 +244,10 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
   }
 }
 
-/** The IPFS node fetches the blocks along a path. Unless they belong to a pin of the user, they are leftovers. */
+/**
+ * Charges a user for the blocks that the IPFS node fetches along a path. Unless they belong to a pin of the user, they
+ * count as leftovers.
+ */
 async function chargePath(
   { users, content, reservations, pinning }: UseCases,
   state: OwnedState,
@@ -275,12 +268,15 @@ async function chargePath(
     bytes += block.length
     return block
   }
-  // The IPFS node then reports a path that does not exist, in its own words.
+  // An error is ignored, because the IPFS node then reports a missing path with its own message.
   await resolvePath({ get }, { namespace: 'ipfs', root, segments }, options).catch(() => {})
   await reservations.addLeftovers(owner, { bytes, pins: 0 })
 }
 
-/** Only its alias can remove a version, so that cleaning up pins cannot take a site offline. */
+/**
+ * Refuses a request that is an alias version. Only its alias can remove a version, so that cleaning up pins cannot take
+ * a site offline.
+ */
 function changeable(request: PinRequest): PinRequest {
   if (!isVersion(request)) return request
   throw new ClusterError(

@@ -111,8 +111,8 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
 }
 
 /**
- * The content below a pin of the user, or a version of an alias that is shared with them. A read can make the IPFS node fetch
- * blocks, so it ends when the request fails.
+ * The content below a pin of the user, or a version of an alias that is shared with them. A read can make the IPFS node
+ * fetch blocks, so it ends when the request fails.
  */
 function ownedContent(
   { denials, aliasTable }: UseCases,

@@ -11,7 +11,7 @@ import type { UseCases } from '../use-cases.ts'
 interface RequestedUpload extends Pick<AddOptions, 'signal' | 'beforePin' | 'memory' | 'inspectBlock' | 'base'> {
   /** The user whose quotas apply. Undefined for an alias of the cluster. */
   user: string | undefined
-  /** Must still be valid at the end of the upload. */
+  /** The token of the caller, which must still be valid at the end of the upload. */
   token: TokenInfo | undefined
   /** Usage that `request` frees if the upload does not fit otherwise. @default none */
   credit?: Credit
@@ -37,14 +37,18 @@ export async function* uploadRequested(
     signal,
     async beforePin(roots) {
       expected = new Set(roots.map(pinKey)).size
-      // A CAR has all of its roots at the end.
+      // A CAR reports all of its roots at the end.
       reservation?.countRoots(expected)
       await beforePin?.(roots)
     },
     memory,
     inspectBlock,
     base,
-    onRoot: () => reservation?.countRoots(++rootCount),
+    onRoot() {
+      if (reservation === undefined) return
+      rootCount++
+      reservation.countRoots(rootCount)
+    },
     onBlock: (bytes) => reservation?.grow(bytes),
     onSize(root, bytes, isUnrelated) {
       counted.set(pinKey(root), bytes)

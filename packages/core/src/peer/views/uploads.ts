@@ -19,8 +19,8 @@ import { accessedAlias, callerOf } from './aliases-view.ts'
 import { uploadRequested } from './requested-upload.ts'
 
 /**
- * The uploads of one caller, on every API. They must be encrypted if the user or the alias demands it. With the parameter
- * `alias`, the root becomes a version.
+ * The uploads of one caller, on every API. They must be encrypted if the user or the alias demands it. With the
+ * parameter `alias`, the root becomes a version.
  *
  * @param upload - adds content without an alias
  */
@@ -66,7 +66,7 @@ export function uploads(useCases: UseCases, gate: Gate, upload: Cluster['add']):
     }
   }
 
-  /** Adds the version. The condition of an edit is checked by the peer that owns the alias. @returns a warning */
+  /** Adds the version. The condition of an edit is checked by the coordinator of the alias. @returns a warning */
   async function commit(
     alias: AliasName,
     root: CID,
@@ -101,7 +101,11 @@ export function uploads(useCases: UseCases, gate: Gate, upload: Cluster['add']):
   }
 }
 
-/** Checks an upload to an alias. @returns its parameters with the placement of the version as `placed` */
+/**
+ * Checks an upload to an alias.
+ *
+ * @returns the alias, the deployment, and as `placed` the parameters with the placement of the version
+ */
 export async function prepareUpload(
   { aliases, aliasTable, requests }: UseCases,
   gate: Gate,
@@ -122,7 +126,10 @@ export async function prepareUpload(
   return { alias, deployment, placed }
 }
 
-/** The blocks that an upload to an alias may omit. Undefined if the caller can read content, and so may omit any. */
+/**
+ * Returns the blocks that an upload to an alias may omit. Returns undefined if the caller can read content, and so may
+ * omit any.
+ */
 export async function reuseFor(
   { aliasTable, reusableBlocks }: UseCases,
   { caller }: Gate,

@@ -2,12 +2,12 @@ import { quote } from '@ipfs-cluster/api'
 
 const INITIAL_SIZE = 1024
 
-/** Largest buffer in bytes that is reused; one that an unusual line has enlarged is released. */
+/** The largest buffer that is reused, in bytes. A buffer that an unusual line has enlarged beyond this is released. */
 const MAX_KEPT = 256 * 1024
 
 const QUOTE = 0x22
 
-/** For each byte, true if the Go release does not escape it in JSON, which escapes more than required. */
+/** For each byte, true if the Go release does not escape it in JSON. Go escapes more bytes than JSON requires. */
 const IS_PLAIN: readonly boolean[] = Array.from({ length: 256 }, (_, byte) => {
   return byte < 0x7f && quote(String.fromCharCode(byte)) === `"${String.fromCharCode(byte)}"`
 })
@@ -38,7 +38,7 @@ export class LineBuffer {
     this.#length += fragment.length
   }
 
-  /** Appends text that has a character for each byte, such as ASCII. */
+  /** Appends text with one character per byte, such as ASCII. */
   latin1(text: string): void {
     this.#pending += text
   }

@@ -9,7 +9,7 @@ import {
 } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 
-/** Most digits of a digest. A quantifier would take twice the time. */
+/** Matches the middle 50 digits of a digest. The class is repeated, because a quantifier would take twice the time. */
 const DIGITS = '[A-Z2-7]'.repeat(50)
 
 /** Keys of nearly all CIDs: version 0, and version 1 with a SHA2-256 digest. The last digit has trailing zero bits. */
@@ -51,11 +51,12 @@ export function cidTextOfKey(key: string): string {
 
 /**
  * True if the key encodes a CID. Any member can put other keys into the replicated set, where they have to stay as long
- * as other replicas have them; such entries are no pins.
+ * as other replicas store them. Such entries are not pins.
  */
 export function isPinKey(key: string): boolean {
   if (COMMON_KEY.test(key)) return true
-  // Fast path: a delta may have tens of thousands of invalid keys, and an exception for each would block the event loop.
+  // This is a fast path. A delta may contain tens of thousands of invalid keys, and an exception for each would block
+  // the event loop.
   if (!BASE32_UPPER.test(key)) return false
   try {
     return pinKey(pinKeyToCid(key)) === key

@@ -20,8 +20,8 @@ const NOWHERE: Span = { start: 0, end: 0 }
 const NONE: readonly never[] = []
 
 /**
- * The fields of a stored pin, without copies of its texts and IDs: they are ranges and views of the stored bytes, of
- * which each reader decodes what it needs.
+ * The fields of a stored pin, without copies of its texts and IDs: they are ranges and views of the stored bytes, and
+ * each reader decodes only the fields that it needs.
  */
 export interface PinSpans {
   cid: Span
@@ -36,7 +36,7 @@ export interface PinSpans {
   replicationFactorMax: number
   name: Span
   shardSize: number
-  /** If a key is repeated, its last entry counts. */
+  /** The metadata entries. If a key is repeated, its last entry counts. */
   metadata: readonly MetadataSpans[]
   pinUpdate: CID | null
   expireAt: Time
@@ -124,7 +124,8 @@ function readOptions(reader: ProtobufReader, view: PinSpans): void {
         view.expireAt = timeOfSeconds(reader.int64())
         break
       case OptionsField.ORIGINS:
-        ;(view.origins ??= []).push(reader.bytes())
+        view.origins ??= []
+        view.origins.push(reader.bytes())
         break
       case OptionsField.SORTED_METADATA:
         metadata = withEntry(metadata, reader)
@@ -136,7 +137,9 @@ function readOptions(reader: ProtobufReader, view: PinSpans): void {
   view.metadata = deprecated?.concat(metadata ?? []) ?? metadata ?? view.metadata
 }
 
-/** Adds a metadata entry. The first uses a literal, because V8 over-allocates on a push to an empty array. */
+/**
+ * Adds a metadata entry. The first entry uses an array literal, because V8 over-allocates on a push to an empty array.
+ */
 function withEntry(entries: MetadataSpans[] | undefined, reader: ProtobufReader): MetadataSpans[] {
   const entry = { key: NOWHERE, value: NOWHERE }
   reader.message(readEntry, entry)

@@ -15,13 +15,13 @@ export interface PinFields extends Pick<
   cid: Uint8Array | undefined
   allocations: readonly Uint8Array[]
   reference: Uint8Array | undefined
-  /** Sorted by key, so that equal pins have equal encodings. */
+  /** The metadata entries, sorted by key, so that equal pins have equal encodings. */
   metadata: readonly (readonly [key: string, value: string])[]
   pinUpdate: Uint8Array | undefined
-  /** 0 if it never expires. */
+  /** The expiry; 0 if the pin never expires. */
   expireAt: number
   origins: readonly Uint8Array[]
-  /** 0 if unknown. */
+  /** The time of the pin; 0 if unknown. */
   timestamp: number
 }
 

@@ -7,7 +7,10 @@ import { decodePin, encodePin } from './pin.ts'
 
 const MAX_ORDINARY = 1_000_000
 
-/** Returns the reason why a pin would not come back unchanged from the pinset and from a backup; undefined if it would. */
+/**
+ * Returns the reason why a pin would not survive a round trip through the pinset and a backup unchanged; undefined if
+ * it would.
+ */
 export function whyUnstorable(pin: Pin): string | undefined {
   try {
     if (isOrdinary(pin)) return undefined

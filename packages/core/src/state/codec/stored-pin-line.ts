@@ -46,7 +46,7 @@ export function putStoredPin(line: LineBuffer, key: string, value: Uint8Array): 
   line.put(pinFragment.expiry(pin.expireAt.seconds, metadata.length > 0))
   putMetadata(line, value, metadata)
   line.put(pinFragment.links(quotedCid(pin.pinUpdate), quotedOrigins(pin)))
-  // These differ from pin to pin.
+  // The remaining values differ from pin to pin, so they are not cached.
   line.latin1(
     `${cidTextOfKey(key)}","type":"${pin.type}","allocations":[${quotedAllocations(pin)}],"max_depth":${maxDepth},` +
       `"reference":${quotedCid(pin.reference)},"timestamp":"${pin.timestamp.toString()}"}\n`
@@ -67,7 +67,7 @@ function quotedOrigins({ origins }: PinSpans): string {
   return origins === undefined ? '' : origins.map((origin) => quote(multiaddrFromBytes(origin))).join()
 }
 
-/** Writes nothing if there is none. */
+/** Appends the metadata as a JSON object. Appends nothing if there is no metadata. */
 function putMetadata(line: LineBuffer, source: Uint8Array, metadata: readonly MetadataSpans[]): void {
   if (metadata.length === 0) return
   line.put(punctuation.open)

@@ -16,7 +16,7 @@ export class ChangeCursor implements AsyncDisposable {
     this.#records = store.keys(pages.changeRange(first, END), options)[Symbol.asyncIterator]()
   }
 
-  /** The next keys below a bound, each once, and at most `max`. */
+  /** Returns up to `max` of the next keys below `end`, without duplicates. */
   async take(end: string, max: number): Promise<string[]> {
     const keys: string[] = []
     for (;;) {

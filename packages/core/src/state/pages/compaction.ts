@@ -7,11 +7,11 @@ import type { PinKeys } from './page-reader.ts'
 import { PageWriter } from './page-writer.ts'
 import type { PinPages } from './pin-pages.ts'
 
-/** Changed pins from which on a compaction is worth its work: a number, and a share of all pins. */
+/** The thresholds at which a compaction pays off: a number of changed pins, and their share of all pins. */
 const MIN_CHANGES = 1000
 const MIN_CHANGED_SHARE = 1 / 16
 
-/** Milliseconds between two compactions, so that a burst of changes does not write the same pages again and again. */
+/** Milliseconds between two compactions, so that a burst of changes does not write the same pages repeatedly. */
 const INTERVAL = 60_000
 
 /** Bytes of lines in a batch. */
@@ -20,7 +20,7 @@ const BATCH_SIZE = 1024 * 1024
 /** Options of {@link compactPages}. */
 export interface CompactionInit {
   datastore: Datastore
-  /** Where the pins are. */
+  /** The location of the pins in the datastore. */
   pins: PinKeys
   pages: PinPages
 }
@@ -44,8 +44,8 @@ export function pageCompaction(init: CompactionInit & { count(): number; log: Lo
 }
 
 /**
- * Writes missing pages, and those with changed pins. What changes meanwhile stays recorded. An interruption at any
- * point leaves pages that are right: a record is deleted only when the page is stored.
+ * Writes the missing pages, and the pages with changed pins. Concurrent changes stay recorded. An interruption at any
+ * point leaves the pages correct, because a change record is deleted only after its page is stored.
  */
 export async function compactPages({ datastore, pins, pages }: CompactionInit, signal?: AbortSignal): Promise<void> {
   await using snapshot = datastore.snapshot()
@@ -61,7 +61,7 @@ export async function compactPages({ datastore, pins, pages }: CompactionInit, s
     first = end
   }
   for await (const page of paced(readPages({ snapshot, pins, pages }, '', options), options)) {
-    // Pages behind a gap would overlap with those that fill it.
+    // The stored pages after a gap would overlap with the pages that fill it.
     if (page.origin === 'missing' && !isMissing) {
       await datastore.deleteRange(pages.pageRange(page.first), options)
       await datastore.deleteRange(pages.namesRange(page.first), options)

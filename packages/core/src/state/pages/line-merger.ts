@@ -4,7 +4,7 @@ import type { UnreadablePin } from '../interface.ts'
 import { storedPinTypeBit } from '../stored-pin.ts'
 import { LINE_FEED, PAGE_SIZE } from './page.ts'
 
-/** Damaged pins after which a page ends, so that any number of them takes little memory. */
+/** The number of damaged pins after which a page ends, so that any number of them takes little memory. */
 const MAX_UNREADABLE = 100
 
 /** Lines of a range of pins. */
@@ -13,7 +13,7 @@ export interface MergedLines {
   readonly unreadable: readonly UnreadablePin[]
 }
 
-/** Puts changed pins into lines of pins. Keys must be passed in ascending order. */
+/** Merges changed pins into existing pin lines. Keys must be passed in ascending order. */
 export class LineMerger {
   readonly #output = new LineBuffer()
   #source: Buffer = Buffer.alloc(0)
@@ -21,18 +21,18 @@ export class LineMerger {
   #at = 0
   #unreadable: UnreadablePin[] = []
 
-  /** True if there is enough for a page. */
+  /** True if the output is large enough for a page. */
   get isFull(): boolean {
     return this.#output.length >= PAGE_SIZE || this.#unreadable.length >= MAX_UNREADABLE
   }
 
-  /** Continues with other lines. */
+  /** Sets the lines into which the next changes are merged. */
   open(lines: Buffer): void {
     this.#source = lines
     this.#at = 0
   }
 
-  /** @param value - the encoded pin; undefined if there is none any more */
+  /** @param value - the encoded pin; undefined if the pin was removed */
   replace(key: string, value: Uint8Array | undefined): void {
     this.#copyUntil(key)
     this.#skip(key)
@@ -46,7 +46,7 @@ export class LineMerger {
     }
   }
 
-  /** Returns everything below a key that was not returned yet. */
+  /** Returns the lines and damaged pins below a key that were not returned yet. */
   takeUntil(end: string): MergedLines {
     this.#copyUntil(end)
     const unreadable = this.#unreadable

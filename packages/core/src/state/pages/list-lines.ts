@@ -7,7 +7,7 @@ import { behind } from './page.ts'
 import { readPages } from './page-reader.ts'
 import type { CurrentPage, PageSource } from './page-reader.ts'
 
-/** Lists the pins as of now. Pages without changes are returned as they are stored. */
+/** Lists a snapshot of the pins. Pages without changes are returned as they are stored. */
 export async function* listLines(
   { datastore, ...source }: Omit<PageSource, 'snapshot'> & { datastore: Datastore },
   options: LineOptions
@@ -21,7 +21,7 @@ export async function* listLines(
     const { lines, unreadable, count } = select(page, options, left)
     left -= count
     const release = (): void => page.stored && datastore.release(page.stored)
-    // A few lines that wait for a slow client must not keep the whole page.
+    // A few lines that wait for a slow client must not keep the whole page in memory.
     const isShared = lines === page.lines && lines.length > 0
     if (!isShared) release()
     if (lines.length + unreadable.length === 0) continue
@@ -30,7 +30,7 @@ export async function* listLines(
   }
 }
 
-/** Beginning of the page that a key belongs to; without such a page the position behind the key. */
+/** Returns the start of the page that contains a key. Without such a page, returns the position after the key. */
 async function pageWith({ snapshot, pages }: PageSource, key: string): Promise<string> {
   for await (const [entry] of snapshot.entries({ ...pages.pageRangeUntil(key), reverse: true, limit: 1 })) {
     const page = entry && pages.readPage(entry)

@@ -6,16 +6,16 @@ import { PageWriter } from './page-writer.ts'
 import type { PinPages } from './pin-pages.ts'
 
 /**
- * Makes the pages of a pinset that is loaded into an empty one, so that the first list does not have to read pin by pin.
- * Works as long as the keys are ascending, as in an exported file; the next compaction makes the other pages.
+ * Builds pages while pins are loaded into an empty pinset, so that the first listing does not have to read pin by pin.
+ * Works as long as the keys are ascending, as in an exported file. The next compaction builds the remaining pages.
  */
 export class PageLoader {
   readonly #pages: PinPages
   readonly #writer: PageWriter
   readonly #merger = new LineMerger()
-  /** Where the complete pages end, and the next one begins. */
+  /** The key at which the complete pages end, and the current page begins. */
   #first = ''
-  /** Where that one ends so far. */
+  /** The key at which the current page ends so far. */
   #end = ''
   #isSorted = true
 
@@ -24,7 +24,7 @@ export class PageLoader {
     this.#writer = new PageWriter(pages)
   }
 
-  /** Writes for the batch of these pins, with the pages that they complete. */
+  /** Adds pins, and returns the writes for their batch, including the pages that they complete. */
   add(pins: readonly StoredPin[]): readonly Write[] {
     const changed: string[] = []
     for (const { key, value } of pins) {
@@ -35,7 +35,7 @@ export class PageLoader {
     return [...this.#writer.take(), ...this.#pages.changeWrites(changed)]
   }
 
-  /** Writes of the incomplete page. Others may follow it. */
+  /** Returns the writes for the incomplete page. More pages may follow it. */
   flush(): readonly Write[] {
     if (this.#isSorted) this.#endPage()
     else this.#pages.hasGaps = true

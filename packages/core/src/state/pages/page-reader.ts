@@ -8,20 +8,23 @@ import { behind, END } from './page.ts'
 import type { KeyBounds, Page } from './page.ts'
 import type { PinPages } from './pin-pages.ts'
 
-/** Changed pins that are merged at once. */
+/** The number of changed pins that are merged at once. */
 const MAX_CHANGES = 500
 
 const NO_LINES = Buffer.alloc(0)
 
-/** A page as of now. */
+/** A page with all recorded changes applied. */
 export interface CurrentPage extends Page {
   /** Damaged pins of the range. */
   readonly unreadable: readonly UnreadablePin[]
-  /** `stored` as it is, with `changed` pins, or `missing`, so that it was made from the pins. */
+  /**
+   * `stored`: the page is unchanged. `changed`: changed pins were merged into it. `missing`: it was built from the
+   * pins.
+   */
   readonly origin: 'stored' | 'changed' | 'missing'
 }
 
-/** Where the pins are in the datastore. */
+/** The location of the pins in the datastore. */
 export interface PinKeys {
   /** Prefix of the key of each pin, with its trailing slash. */
   readonly prefix: string
@@ -29,19 +32,19 @@ export interface PinKeys {
   readonly suffix: string
 }
 
-/** What {@link readPages} reads from. */
+/** The data that {@link readPages} reads. */
 export interface PageSource {
-  /** Must be a snapshot: pages, changes and pins belong together. */
+  /** Must be a snapshot, so that pages, changes and pins are consistent. */
   readonly snapshot: DatastoreReader
   readonly pins: PinKeys
   readonly pages: PinPages
 }
 
 /**
- * Reads all pins from a key on, as pages that follow each other without a gap. Where a stored page is missing, damaged or
- * outdated, the rest is made from the pins.
+ * Reads all pins from a key onward, as contiguous pages. After a stored page that is missing, damaged or outdated, the
+ * remaining pages are built from the pins.
  *
- * @param first - where a page begins; from any other position on, all pages are made from the pins
+ * @param first - the start of a page. From any other position, all pages are built from the pins
  */
 export async function* readPages(
   source: PageSource,
@@ -62,7 +65,7 @@ export async function* readPages(
   if (next !== END) yield* missingPages(source, next, merger, options)
 }
 
-/** The stored pages, up to the first gap. Where no name can match, there is a page without lines instead. */
+/** Yields the stored pages up to the first gap. A range in which no name can match yields an empty page instead. */
 async function* matchingPages(
   source: PageSource,
   first: string,
@@ -109,7 +112,7 @@ async function* storedPages(
   }
 }
 
-/** A page with its changed pins in place; several pages if many have changed. */
+/** Yields a page with its changed pins merged in, or several pages if many pins have changed. */
 async function* withChanges(
   { snapshot, pins }: PageSource,
   page: Page,
@@ -119,17 +122,19 @@ async function* withChanges(
   let keys = await changes.take(page.end, MAX_CHANGES)
   if (keys.length === 0) return yield { ...page, unreadable: [], origin: 'stored' }
   merger.open(page.lines)
-  for (let { first } = page; first !== page.end; keys = await changes.take(page.end, MAX_CHANGES)) {
+  let { first } = page
+  while (first !== page.end) {
     const last = keys[MAX_CHANGES - 1]
     const end = last === undefined ? page.end : behind(last)
     const values = await snapshot.getMany(keys.map((key) => pins.prefix + key + pins.suffix))
     keys.forEach((key, i) => merger.replace(key, values[i]))
     yield { first, end, ...merger.takeUntil(end), origin: 'changed' }
     first = end
+    keys = await changes.take(page.end, MAX_CHANGES)
   }
 }
 
-/** Pages of all pins from a key on, made from the pins. */
+/** Builds the pages from a key onward, by reading each pin. */
 async function* missingPages(
   { snapshot, pins: { prefix, suffix } }: PageSource,
   start: string,

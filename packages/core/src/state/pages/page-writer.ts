@@ -5,10 +5,10 @@ import type { Page } from './page.ts'
 import type { CurrentPage } from './page-reader.ts'
 import type { PinPages } from './pin-pages.ts'
 
-/** Collects the writes that replace pages by current ones of similar sizes. */
+/** Collects the writes that replace outdated pages with current pages of similar sizes. */
 export class PageWriter {
   readonly #pages: PinPages
-  /** Pages without a gap between them, to be written as one or several. */
+  /** Contiguous pages that will be written as one page or several. */
   #joined: CurrentPage[] = []
   #joinedSize = 0
   #writes: Write[] = []
@@ -23,7 +23,7 @@ export class PageWriter {
     return this.#size
   }
 
-  /** Adds the next page. A small one is joined with those behind it. */
+  /** Adds the next page. A small page is joined with the pages that follow it. */
   add(page: CurrentPage): void {
     if (page.origin === 'stored' && this.#joined.length === 0) return
     this.#joined.push(page)

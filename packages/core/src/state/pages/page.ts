@@ -10,27 +10,29 @@ const VERSION = 2
 export const END = '~'
 
 /**
- * Bytes of lines after which a new page begins: some 200 pins. Each page passes a dozen steps on its way to a socket,
- * which took half of a list with 32 KiB. Pages have up to 1.5 times this size, and from 128 KiB on each would be mapped
- * again.
+ * The bytes of lines after which a new page begins: about 200 pins. Each page passes through a dozen steps on its way
+ * to a socket, and with 32 KiB pages those steps take half the time of a listing. Pages grow to 1.5 times this size,
+ * and must stay below 128 KiB, from which each allocation needs a new memory mapping.
  */
 export const PAGE_SIZE = 80 * 1024
 
 export const LINE_FEED = 0x0a
 
-/** Digits of a checksum, with which a page begins. */
+/** The number of digits in the checksum at the start of a page. */
 const CHECKSUM_LENGTH = 8
 
-/** Times of pins in milliseconds: the first ones of a cluster, and expiries of the coming years. */
+/**
+ * The range of pin times in Unix milliseconds: from the first pins of any cluster to the expiries of the coming years.
+ */
 const FIRST_WEEK = Date.UTC(2015, 0)
 const LAST_WEEK = Date.UTC(2040, 0)
 const WEEK = 7 * 24 * 60 * 60 * 1000
 
 /** A range of keys. */
 export interface KeyBounds {
-  /** Inclusive. */
+  /** The inclusive lower bound. */
   readonly first: string
-  /** Exclusive. */
+  /** The exclusive upper bound. */
   readonly end: string
 }
 
@@ -42,14 +44,17 @@ export interface Page extends KeyBounds {
   readonly stored?: Uint8Array
 }
 
-/** Exclusive upper bound of a range that ends with a key: no key contains a zero. */
+/**
+ * Returns the exclusive upper bound of a range that ends with a key. Appending `0` works because base32 keys never
+ * contain that digit.
+ */
 export function behind(key: string): string {
   return `${key}0`
 }
 
 /**
- * Encodes pages and checks them: a page that does not match its checksum does not exist. The checksum includes what
- * else a page depends on, such as the local time zone, in which its lines have their times.
+ * Encodes and verifies pages. A page that does not match its checksum counts as missing. The checksum also covers the
+ * settings that a page depends on, such as the local time zone in which its lines are formatted.
  */
 export class PageCodec {
   readonly #seed: number
@@ -85,8 +90,8 @@ export class PageCodec {
 }
 
 /**
- * UTC offsets of the local time zone, one for each week. Unlike its name, they change with its rules, which a release
- * of Node may correct. To ask `Intl` for the name takes a hundred times as long.
+ * UTC offsets of the local time zone, one for each week. Unlike the name of the zone, the offsets change with its
+ * rules, which a release of Node may correct. Asking `Intl` for the name also takes a hundred times as long.
  */
 function localOffsets(): string {
   let offsets = ''

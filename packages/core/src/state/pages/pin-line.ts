@@ -11,11 +11,11 @@ const NUMBER = '[^,]+'
 const CID = '(?:null|"[^"]*")'
 
 /**
- * A line as `putStoredPin` writes it. One regular expression finds all its values: unlike a loop over the bytes, it is fast
- * also in the first listing of a process, when V8 has compiled nothing else.
+ * A line as `putStoredPin` writes it. One regular expression finds all its values: unlike a loop over the bytes, it is
+ * fast even in the first listing of a process, when V8 has compiled nothing else.
  *
- * Texts end where the next member begins, which cannot be a part of them, as their quotes are escaped and values of metadata
- * are no arrays. A pattern for JSON strings would overflow the stack with millions of escapes.
+ * Each text ends where the next member begins. That delimiter cannot occur within a text, because quotes are escaped
+ * and metadata values are never arrays. A pattern for JSON strings would overflow the stack with millions of escapes.
  */
 const LINE = new RegExp(
   [
@@ -39,18 +39,18 @@ const LINE = new RegExp(
 )
 
 /**
- * The line of JSON of a stored pin, and its values, which are found without a JSON parser. Texts have a character for each
- * byte of their UTF-8, so they can be copied to other lines without decoding.
+ * The line of JSON of a stored pin, and its values, which are found without a JSON parser. Texts use one character per
+ * UTF-8 byte, so they can be copied to other lines without decoding.
  */
 export class PinLine implements PinView {
   readonly isDamaged = false
   /** The whole line with its line feed. */
   readonly text: string
-  /** The members for both replication factors. */
+  /** The JSON members for both replication factors. */
   readonly replication: string
   /** A JSON string. */
   readonly name: string
-  /** In the local time zone. */
+  /** The expiry, in the local time zone. */
   readonly expireAt: string
   /** A JSON object, or `null`. */
   readonly metadata: string
@@ -61,7 +61,7 @@ export class PinLine implements PinView {
   /** A JSON array. */
   readonly allocations: string
   readonly maxDepth: number
-  /** In the local time zone. */
+  /** The timestamp, in the local time zone. */
   readonly timestamp: string
   #seconds: number | undefined
   #key: string | undefined
@@ -121,7 +121,8 @@ export class PinLine implements PinView {
 export function splitPinLines(bytes: Buffer): PinLine[] {
   const text = bytes.toString('latin1')
   const lines: PinLine[] = []
-  for (LINE.lastIndex = 0; LINE.lastIndex < text.length;) {
+  LINE.lastIndex = 0
+  while (LINE.lastIndex < text.length) {
     const found = LINE.exec(text)
     if (found === null) throw unknownForm()
     lines.push(new PinLine(found))
@@ -132,14 +133,14 @@ export function splitPinLines(bytes: Buffer): PinLine[] {
 const LINE_FEED = 0x0a
 const QUOTE = 0x22
 
-/** Precedes the CID of a pin. Metadata may have this key as well, but no text of a user follows the CID. */
+/** Precedes the CID of a pin. Metadata may contain this key as well, but no user-supplied text follows the CID. */
 const CID_MEMBER = Buffer.from(',"cid":"')
 
 /**
  * Key of the pin of one line, without reading its other values.
  *
  * @param bytes - complete lines, as written by `putStoredPin`
- * @param end - offset behind the line
+ * @param end - offset after the line
  */
 export function keyOfLine(bytes: Buffer, end: number): string {
   const start = bytes.lastIndexOf(CID_MEMBER, end - 1) + CID_MEMBER.length
@@ -169,13 +170,13 @@ export function seekPinLine(bytes: Buffer, bound: string, start = 0): number {
 const LINES = new RegExp(LINE, 'gy')
 
 /**
- * Names and metadata of pins as in their lines: all that searches look for, in a seventh of the bytes.
+ * Extracts the names and metadata from pin lines. Searches need nothing else, and this text is a seventh of the size.
  *
  * @throws ClusterError `ERR_INTERNAL` for lines that `putStoredPin` has not written
  */
 export function searchTextOf(lines: Buffer): Buffer {
   const text = lines.toString('latin1').replace(LINES, '"name":$2$4\n')
-  // The replacement ends at a line of another form, and leaves the rest.
+  // The replacement stops at the first line in another format, and leaves the rest unchanged.
   if (text.startsWith('{') || text.includes('\n{')) throw unknownForm()
   return Buffer.from(text, 'latin1')
 }

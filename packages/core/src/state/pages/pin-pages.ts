@@ -7,8 +7,8 @@ import type { Page } from './page.ts'
 const EMPTY = new Uint8Array(0)
 
 /**
- * Entries of the pages in the datastore. Each change of the pinset has to record the changed pins in the same batch;
- * then every stored page is right for its range of keys, but for the recorded pins.
+ * The datastore entries of the pages. Each change of the pinset must record the changed pins in the same batch. Every
+ * stored page is then correct for its range of keys, except for the recorded pins.
  */
 export class PinPages {
   /** Set once this process has loaded pins without making their pages. */
@@ -21,7 +21,7 @@ export class PinPages {
   readonly #id = randomUUID().slice(0, 8)
   #changeCount = 0
 
-  /** @param prefix - with its trailing slash */
+  /** @param prefix - key prefix, with its trailing slash */
   constructor(prefix: string, codec: PageCodec = new PageCodec()) {
     this.#pages = `${prefix}pages/`
     this.#names = `${prefix}names/`
@@ -35,8 +35,8 @@ export class PinPages {
   }
 
   /**
-   * Records changed pins. Every record has a key of its own, so that a compaction, which deletes those that it has read,
-   * never deletes that of a later change.
+   * Records changed pins. Every record gets a unique key, so that a compaction, which deletes the records that it has
+   * read, never deletes the record of a later change.
    */
   changeWrites(keys: readonly string[]): Write[] {
     return keys.map((key) => ({
@@ -56,7 +56,7 @@ export class PinPages {
     return record.slice(this.#changes.length, record.lastIndexOf('/'))
   }
 
-  /** Range of the pages from one on. */
+  /** Returns the key range of the pages from `first` onward. */
   pageRange(first: string, end: string = END): ForwardRange {
     return { prefix: this.#pages, gte: this.#pages + first, lt: this.#pages + end }
   }
@@ -66,7 +66,7 @@ export class PinPages {
     return { prefix: this.#pages, lt: `${this.#pages}${key}!` }
   }
 
-  /** Range of the entries of {@link readNames}, from a page on. */
+  /** Returns the key range of the entries for {@link readNames}, from `first` onward. */
   namesRange(first: string): ForwardRange {
     return { prefix: this.#names, gte: this.#names + first }
   }
@@ -77,10 +77,11 @@ export class PinPages {
   }
 
   /**
-   * Reads entries that are stored beside the pages for searches. Instead of lines they have {@link searchTextOf} them.
+   * Reads the search entries that are stored beside the pages. They contain the result of {@link searchTextOf} instead
+   * of lines.
    *
-   * @param first - where the first of them has to begin
-   * @returns the pages up to the first gap, which is also where one is damaged or outdated
+   * @param first - the key at which the first entry must begin
+   * @returns the pages up to the first gap. A damaged or outdated entry counts as a gap
    */
   readNames(entries: readonly Entry[], first: string): Page[] {
     const pages: Page[] = []

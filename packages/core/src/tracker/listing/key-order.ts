@@ -3,16 +3,16 @@ import type { CidKey } from '../../state/cid-key.ts'
 /** Number of keys that are sorted at once. */
 const SORT_SIZE = 1000
 
-/** Keys that are looked at before others get a turn on the event loop: some 2 ms. */
+/** Number of keys that are visited before yielding to the event loop: about 2 ms. */
 const TURN_SIZE = 20_000
 
 /**
- * Compares CIDs in the order of the pinset, which is that of their texts in base32. In ASCII its digits 2 to 7, for the
- * values 26 to 31, come before the letters.
+ * Compares CIDs in the order of the pinset, which is the order of their base32 texts. In ASCII, the base32 digits 2 to
+ * 7, for the values 26 to 31, come before the letters.
  */
 export function compareKeys(a: CidKey, b: CidKey): number {
   const bit = firstDifference(a, b)
-  // No CID is the beginning of another one.
+  // No CID is a prefix of another CID.
   return bit === Infinity ? a.length - b.length : rankAt(a, bit) - rankAt(b, bit)
 }
 
@@ -21,22 +21,25 @@ function firstDifference(a: CidKey, b: CidKey): number {
   const length = Math.min(a.length, b.length)
   let at = 0
   while (at < length && a.charCodeAt(at) === b.charCodeAt(at)) at++
-  return at === length ? Infinity : at * 8 + Math.clz32(a.charCodeAt(at) ^ b.charCodeAt(at)) - 24
+  if (at === length) return Infinity
+  // `clz32` also counts the 24 zero bits above a byte.
+  const bitInByte = Math.clz32(a.charCodeAt(at) ^ b.charCodeAt(at)) - 24
+  return at * 8 + bitInByte
 }
 
 /** Rank of the base32 character that contains a bit. */
 function rankAt(key: CidKey, bit: number): number {
   const start = bit - (bit % 5)
   const at = start >>> 3
-  // NaN behind the end counts as 0, like the padding bits of the text.
+  // Beyond the end, `charCodeAt` returns NaN, which counts as 0 like the padding bits of the text.
   const bits = (key.charCodeAt(at) << 8) | key.charCodeAt(at + 1)
   const value = (bits >>> (11 - (start & 7))) & 31
   return (value + 6) & 31
 }
 
 /**
- * Sorts distinct CIDs in the order of the pinset, lazily: the first ones are there after a few passes, however many
- * follow. A million keys are 8 MB here, since their texts are shared with the operations.
+ * Sorts distinct CIDs in the order of the pinset, lazily: the first keys are available after a few passes, however many
+ * follow. A million keys take 8 MB here, since their texts are shared with the operations.
  */
 export async function* sortKeys(keys: CidKey[]): AsyncGenerator<readonly CidKey[], void, undefined> {
   if (keys.length <= SORT_SIZE) {

@@ -29,16 +29,19 @@ export interface PinsetListingComponents {
   infoOf(operation: Operation, pin: Pin): PinInfo
 }
 
-/** What the pins of a listing are compared with. */
+/** The state against which the pins of a listing are compared. */
 interface Comparison {
   readonly filter: StatusFilter
   readonly held: IpfsPinsetSnapshot
-  /** Shared by all pins of the listing, so that readers can cache what they make of a status. */
+  /**
+   * Status objects that all pins of the listing share, so that readers can cache the results that they derive from a
+   * status.
+   */
   readonly settled: ReturnType<typeof settledStatuses>
   readonly tally?: Tally
 }
 
-/** Lists the pinset with the status of each pin on this peer, by comparing it with that of the IPFS node. */
+/** Lists the pinset with the status of each pin on this peer, by comparing it with the pins of the IPFS node. */
 export class PinsetListing {
   readonly #components: PinsetListingComponents
   readonly #isEverywhere = byPlacement(isPinnedEverywhere)
@@ -47,7 +50,7 @@ export class PinsetListing {
     this.#components = components
   }
 
-  /** Matching pins, sorted by key. */
+  /** Yields the matching pins, sorted by key. */
   async *list(
     filter: StatusFilter,
     { isAutomatic, ...options }: AbortOptions & SnapshotOptions
@@ -58,11 +61,12 @@ export class PinsetListing {
     using held = ipfsPinset.openSnapshot({ isAutomatic, ...(asksIpfs && { size: await this.expectedPins(options) }) })
     const tally = settledCounts.newTally()
     try {
-      // An IPFS node takes seconds to list a large pinset. It looks up the first pins before, so that these need not wait.
+      // An IPFS node takes seconds to list a large pinset, so the first batch is looked up separately and need not
+      // wait.
       const looksUp = asksIpfs && count > MIN_LOOKUP_PINSET
       const load = (): Promise<void> => {
         const recursive = held.load(options, ['recursive'])
-        // It may fail before it is awaited.
+        // The promise may reject before it is awaited.
         recursive.catch(() => {})
         return recursive
       }
@@ -70,8 +74,9 @@ export class PinsetListing {
       let hasDirectPins = false
       const settled = settledStatuses(this.#components.source())
       const pages = listViews(state, options)
-      // A small pinset is read as a whole, while other peers list theirs.
-      for await (const batch of count <= MAX_BUFFERED_PINSET ? await Array.fromAsync(pages) : pages) {
+      // A small pinset is read as a whole, while other peers list their pins.
+      const batches = count <= MAX_BUFFERED_PINSET ? await Array.fromAsync(pages) : pages
+      for await (const batch of batches) {
         if (looksUp && loading === undefined) {
           await held.find(this.#demandsOf(batch), options)
           loading = load()
@@ -79,7 +84,8 @@ export class PinsetListing {
         } else {
           await loading
         }
-        // Few pinsets have direct pins, and a small list takes as long as the calls for it.
+        // Direct pins are loaded on demand, because few pinsets contain any, and the calls dominate the time of a small
+        // listing.
         if (asksIpfs && !hasDirectPins && batch.some(({ maxDepth }) => maxDepth === 0)) {
           await held.load(options, ['direct'])
           hasDirectPins = true
@@ -125,7 +131,8 @@ export class PinsetListing {
   }
 
   /**
-   * Status of a pin of the pinset: a word if it has no operation. `cluster_error` means that the pin cannot be decoded.
+   * Returns the status of a pin: a plain `TrackerStatus` if the pin has no operation. `cluster_error` means that the
+   * pin cannot be decoded.
    */
   statusOf(pin: PinView, held: IpfsPinsetSnapshot): TrackerStatus | PinInfo {
     if (pin.isDamaged) return 'cluster_error'
@@ -160,13 +167,16 @@ export class PinsetListing {
     return operations.size === 0 ? undefined : operations.get(keyOfBytes(decodeBase32(pin.key)))
   }
 
-  /** Pins whose status depends on the IPFS node. */
+  /** Returns the pins whose status depends on the IPFS node. */
   #demandsOf(pins: readonly PinView[]): PinDemand[] {
     return pins.filter((pin) => !pin.isDamaged && this.#isWanted(pin) && this.#operationOf(pin) === undefined)
   }
 }
 
-/** Computes its key on demand: the listing of a single peer needs no keys, and that of a CIDv0 is expensive. */
+/**
+ * An entry that computes its key on demand. The listing of a single peer needs no keys, and the key of a CIDv0 is
+ * expensive.
+ */
 class LazyKeyEntry implements MemberEntry {
   readonly pin: PinView
   readonly peers: MemberEntry['peers']

@@ -8,15 +8,15 @@ import { STATUSES } from '../queue/operation.ts'
 /** Statuses that a settled pin can have besides `pinned`. */
 const UNPINNED_STATUSES = ['remote', 'sharded', 'unexpectedly_unpinned', 'cluster_error'] as const
 
-/** Minimum milliseconds for which counts are current, whatever changes. */
+/** Minimum milliseconds for which the counts stay valid, even if the pinset changes. */
 const FRESHNESS = 10_000
 
 /** Counts of one listing. */
 export interface Tally {
   add(status: TrackerStatus): void
-  /** The listing covered the whole pinset, so its counts replace the previous ones. */
+  /** Replaces the previous counts. Call it if the listing covered the whole pinset. */
   done(): void
-  /** Call it in any case. */
+  /** Closes the tally. Call it whether or not the listing has succeeded. */
   end(): void
 }
 
@@ -29,7 +29,7 @@ export class SettledCounts {
   readonly #tallies = new Set<Map<TrackerStatus, number>>()
   #comparedAt = Time.ZERO
   #freshness = FRESHNESS
-  /** Number of changes that may not be pinned here, and the part of them that the counts include. */
+  /** Number of changed pins that may not be pinned here. `#knownChanges` is the part that the counts include. */
   #changes = 0
   #knownChanges = 0
 
@@ -38,12 +38,12 @@ export class SettledCounts {
     return this.#unpinned.get('unexpectedly_unpinned') ?? 0
   }
 
-  /** Records a change that may not be pinned here. */
+  /** Records a change of a pin that may not be pinned here. */
   onChange(): void {
     this.#changes++
   }
 
-  /** True if the pinset should be compared again: it has changed, and the last comparison is not recent. */
+  /** True if the pinset should be compared again: the pinset has changed, and the last comparison is not recent. */
   isOutdated(now: Time): boolean {
     if (this.#comparedAt.isZero) return true
     const age = now.toMilliseconds() - this.#comparedAt.toMilliseconds()
@@ -67,18 +67,18 @@ export class SettledCounts {
     }
   }
 
-  /** An unexpectedly unpinned pin is being pinned. */
+  /** Records that an unexpectedly unpinned pin is being pinned. */
   onRepin(): void {
     this.#add('unexpectedly_unpinned', -1)
   }
 
-  /** A new pin has no operation yet, and must not count as pinned. */
+  /** Records a new pin that has no operation yet, and must not count as pinned. */
   onDeferred(): void {
     this.onChange()
     this.#add('unexpectedly_unpinned', 1)
   }
 
-  /** A new pin is outside the share of a volunteer, and must not count as pinned. */
+  /** Records a new pin that is outside the share of a volunteer, and must not count as pinned. */
   onExcluded(): void {
     this.#add('remote', 1)
   }
@@ -89,9 +89,9 @@ export class SettledCounts {
   }
 
   /**
-   * Adds the active operations.
+   * Combines the settled counts with the active operations.
    *
-   * @param total - pins of the pinset
+   * @param total - number of pins in the pinset
    * @param isUnavailable - the IPFS node is unavailable, so the status of its pins is unknown
    * @param isCatchingUp - missing pins are about to be requested, and count as queued
    */

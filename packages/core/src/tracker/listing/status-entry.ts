@@ -7,15 +7,15 @@ import { settledInfo } from '../status.ts'
 /**
  * An entry of a status listing: the status of one pin on each peer that reported it.
  *
- * This is the lazy form of `GlobalPinInfo`. A listing may have millions of pins, and most have no operation: their status
- * is one word, and all other fields follow from the pin.
+ * This is the lazy form of `GlobalPinInfo`. A listing may have millions of pins, and most have no operation: their
+ * status is one word, and all other fields follow from the pin.
  */
 export interface StatusEntry {
   /** Key of the pin in the pinset. May be an accessor, which spreading does not copy. */
   readonly key: string
   /** The pin in the pinset of this peer. Needed to decode a {@link SettledStatus}. */
   readonly pin: PinView | undefined
-  /** Sorted by peer ID. */
+  /** The status on each peer, sorted by peer ID. */
   readonly peers: readonly PeerStatus[]
 }
 
@@ -29,7 +29,10 @@ export interface MemberEntry extends StatusEntry {
 /** Status of a pin on one peer. */
 export type PeerStatus = SettledStatus | DetailedStatus
 
-/** Status without an operation. Everything else follows from the pin, so pins of a listing share these objects. */
+/**
+ * The status of a pin without an operation. All other fields follow from the pin, so the pins of a listing share these
+ * objects.
+ */
 export interface SettledStatus {
   readonly source: StatusSource
   /** `cluster_error` means that the pin cannot be decoded. */
@@ -39,7 +42,7 @@ export interface SettledStatus {
   readonly info?: undefined
 }
 
-/** Status with details of its own, usually those of an operation. */
+/** Status with details of its own, usually from an operation. */
 export interface DetailedStatus {
   readonly info: PinInfo
 }
@@ -49,7 +52,10 @@ export function settledStatuses(source: StatusSource): (status: TrackerStatus) =
   const known = new Map<TrackerStatus, readonly [SettledStatus]>()
   return (status) => {
     let peers = known.get(status)
-    if (peers === undefined) known.set(status, (peers = [{ source, status }]))
+    if (peers === undefined) {
+      peers = [{ source, status }]
+      known.set(status, peers)
+    }
     return peers
   }
 }
@@ -70,7 +76,7 @@ export function infoOf({ pin, peers: [peer] }: MemberEntry): PinInfo {
   return settledInfo(pin.decode(), peer.source, peer.status)
 }
 
-/** So that the pins of a listing still share one status, which spares decoding them. */
+/** Caches the queued form of each status, so that the pins of a listing still share one status and need no decoding. */
 const queuedStatuses = new WeakMap<SettledStatus, readonly [SettledStatus]>()
 
 /** Reports a pin that the IPFS node lacks as queued, if the peer is about to pin it. */
@@ -78,11 +84,14 @@ export function missingAsQueued(entry: MemberEntry): MemberEntry {
   const [peer] = entry.peers
   if (entry.pin === undefined || peer.info !== undefined || peer.status !== 'unexpectedly_unpinned') return entry
   let peers = queuedStatuses.get(peer)
-  if (peers === undefined) queuedStatuses.set(peer, (peers = [{ source: peer.source, status: 'pin_queued' }]))
+  if (peers === undefined) {
+    peers = [{ source: peer.source, status: 'pin_queued' }]
+    queuedStatuses.set(peer, peers)
+  }
   return { key: entry.key, pin: entry.pin, peers }
 }
 
-/** Merges batches of sorted pins with other sorted pins. If both contain a pin, that of the batches is used. */
+/** Merges batches of sorted pins with other sorted pins. If both contain a pin, the entry from the batches is used. */
 export async function* mergeSorted<T extends { readonly key: string }>(
   batches: AsyncIterable<readonly T[]>,
   others: AsyncIterable<T>
@@ -104,15 +113,19 @@ export async function* mergeSorted<T extends { readonly key: string }>(
       }
       const pins: T[] = []
       for (const pin of batch) {
-        for (; other !== undefined && other.key <= pin.key; await advance()) {
+        while (other !== undefined && other.key <= pin.key) {
           if (other.key !== pin.key) pins.push(other)
+          await advance()
         }
         pins.push(pin)
       }
       yield pins
     }
     if (!isBegun) await advance()
-    for (; other !== undefined; await advance()) yield [other]
+    while (other !== undefined) {
+      yield [other]
+      await advance()
+    }
   } finally {
     await iterator.return?.()
   }

@@ -12,8 +12,9 @@ export class DueSet<T> {
   /** @param at - due time in milliseconds */
   add(item: T, at: number): void {
     const bucket = bucketOf(at)
-    const items = this.#buckets.get(bucket) ?? new Set()
-    this.#buckets.set(bucket, items.add(item))
+    const items = this.#buckets.get(bucket) ?? new Set<T>()
+    items.add(item)
+    this.#buckets.set(bucket, items)
     this.#first = Math.min(this.#first, bucket)
   }
 
@@ -21,7 +22,9 @@ export class DueSet<T> {
   delete(item: T, at: number): void {
     const bucket = bucketOf(at)
     const items = this.#buckets.get(bucket)
-    if (items?.delete(item) === true && items.size === 0) this.#drop(bucket)
+    if (items === undefined) return
+    const isDeleted = items.delete(item)
+    if (isDeleted && items.size === 0) this.#drop(bucket)
   }
 
   /** Time of the next due item; undefined if the set is empty. */

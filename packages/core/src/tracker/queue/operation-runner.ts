@@ -31,7 +31,7 @@ const LONGEST_DELAY = 2 ** 31 - 1
 export interface StatusChange {
   cid: CID
   status: TrackerStatus
-  /** Failure; empty if there is none. */
+  /** The error message; empty if there is none. */
   error: string
   /** Number of starts. */
   attemptCount: number
@@ -71,7 +71,7 @@ export interface OperationRunnerComponents {
   checkRelease: ReleaseCheck
   share?: PinShare | undefined
   events?: Pick<EventBus<PinTrackerEvents>, 'emit' | 'hasListeners'> | undefined
-  /** Absent: operations do not survive the process. */
+  /** If absent, operations do not survive a restart. */
   retryStore?: RetryStore | undefined
   /** See {@link PinTrackerComponents}. */
   rebuildLost?: ((pin: Pin, options: PinCallOptions) => Promise<void>) | undefined
@@ -109,7 +109,7 @@ export class OperationRunner {
     this.#stopped = new AbortController()
     this.#stats.start()
     this.step({ type: 'opened' })
-    // The node was unavailable when the runner was stopped.
+    // An outage persists if the node was unavailable when the runner was stopped.
     if (this.operations.outage !== undefined && this.#probe === undefined) this.#startProbe(0)
     await this.#resumeStored(options)
     this.#recheckFailures(this.#stopped).catch((err: unknown) => this.#components.log.debug(messageOf(err)))
@@ -132,7 +132,11 @@ export class OperationRunner {
     if (this.#hasStoredUnpins) await this.#resumeStored(options)
   }
 
-  /** @returns false if the queue is full */
+  /**
+   * Requests an operation for a CID.
+   *
+   * @returns false if the queue is full
+   */
   request(kind: OperationKind, cid: CID, pinnedAt: number, mayBeHeld = false): boolean {
     const effects = this.step({ type: 'requested', kind, key: keyOfCid(cid), pinnedAt, mayBeHeld })
     const refused = effects.some((effect) => effect.type === 'refused')
@@ -154,7 +158,10 @@ export class OperationRunner {
     return effects
   }
 
-  /** Keeps a timer that fires too early: that is harmless, and cheaper than a new timer at each step. */
+  /**
+   * Sets the timer for the next wake-up. An existing timer that fires too early is kept: that is harmless, and cheaper
+   * than a new timer at each step.
+   */
   #scheduleTimer(): void {
     const at = this.operations.nextWake
     if (at === undefined || at < this.#wakesAt) this.#clearTimer()
@@ -233,7 +240,7 @@ export class OperationRunner {
       },
       () => {
         this.#probe = undefined
-        // The probe failed without being aborted: retry after a pause.
+        // The probe failed without being aborted, so it is retried after a pause.
         if (!signal.aborted) this.#startProbe(Math.max(1000, delay))
       }
     )
@@ -245,7 +252,7 @@ export class OperationRunner {
     await this.#components.ipfs.ready({ signal })
   }
 
-  /** Why no block arrives for a running pin, if the IPFS node reports it. */
+  /** Returns the reason why no block arrives for a running pin, if the IPFS node reports one. */
   stallOf(operation: Operation): string | undefined {
     return this.#calls.get(operation)?.stall
   }
@@ -264,7 +271,10 @@ export class OperationRunner {
     this.#calls.set(operation, { abort, done, stall: undefined })
   }
 
-  /** An outage pauses all pins, and the text of an error can come from content. */
+  /**
+   * Confirms with a separate call that the IPFS node is down. An outage pauses all pins, and the text of an error can
+   * come from content.
+   */
   #isDown({ key }: Operation, signal: AbortSignal): Promise<boolean> {
     return this.#components.ipfs
       .pinStatus({ cid: cidOfKey(key), maxDepth: -1 }, { signal })
@@ -280,14 +290,16 @@ export class OperationRunner {
   }
 
   /**
-   * Reads the pin at the start of the call: its options may have changed, and queued operations need no memory for it.
+   * Executes an operation. The pin is read at the start of the call, because its options may have changed, and so that
+   * queued operations need not store it.
    *
    * @returns the reason to retain the content, for an operation of the kind `remote`
    */
   async #call(operation: Operation, signal: AbortSignal): Promise<string | undefined> {
     const cid = cidOfKey(operation.key)
     if (operation.kind === 'remote') return this.#release(operation, cid, signal)
-    await (operation.kind === 'pin' ? this.#pin(operation, cid, signal) : this.#unpin(cid, signal))
+    if (operation.kind === 'pin') await this.#pin(operation, cid, signal)
+    else await this.#unpin(cid, signal)
     return undefined
   }
 
@@ -299,9 +311,11 @@ export class OperationRunner {
     if (pin === 'damaged') return 'its pin cannot be decoded'
     const isHeld = async (maxDepth: number): Promise<boolean> =>
       isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, { signal, incomplete: operation.mayBeHeld }), maxDepth)
-    // The content of a sharded pin was pinned recursively. An earlier pin may have had another depth than this one.
+    // The content of a sharded pin was pinned recursively. An earlier pin may have had a different depth.
     const depth = pin.type === 'meta-pin' || pin.maxDepth !== 0 ? -1 : 0
-    if (!(await isHeld(depth)) && !(operation.mayBeHeld && (await isHeld(depth === 0 ? -1 : 0)))) return undefined
+    const otherDepth = depth === 0 ? -1 : 0
+    const hasContent = (await isHeld(depth)) || (operation.mayBeHeld && (await isHeld(otherDepth)))
+    if (!hasContent) return undefined
     const now = performance.now()
     const reason = await checkRelease(pin, { signal, retainedFor: now - (operation.retainedAt ?? now) })
     if (reason === undefined) await this.#unpin(cid, signal)
@@ -309,8 +323,8 @@ export class OperationRunner {
   }
 
   /**
-   * An unpin that was sent is not aborted when a newer operation replaces it. The IPFS node could still carry it out
-   * after that operation has found the CID pinned.
+   * Unpins a CID. An unpin that was sent is not aborted when a newer operation replaces it, because the IPFS node could
+   * still carry it out after that operation has found the CID pinned.
    */
   async #unpin(cid: CID, signal: AbortSignal): Promise<void> {
     await this.#components.retryStore?.sync()
@@ -362,7 +376,10 @@ export class OperationRunner {
     }
   }
 
-  /** A crash can restore the failure of a pin that has succeeded since. Its next retry may be an hour away. */
+  /**
+   * Requests the failed pins again that the IPFS node already holds. A crash can restore the failure of a pin that has
+   * succeeded since, and its next retry may be an hour away.
+   */
   async #recheckFailures({ signal }: AbortController): Promise<void> {
     const { state, ipfs } = this.#components
     const failed = [...this.operations.values()].filter(({ kind, attempts }) => kind === 'pin' && attempts > 0)
@@ -378,7 +395,8 @@ export class OperationRunner {
   #resume({ key, kind, failed }: StoredOperation, pin: Pin | undefined): void {
     if (this.operations.get(key) !== undefined) return
     const wanted = operationFor(pin, this.#components.peerId, this.#components.share) ?? 'remote'
-    if ((wanted === 'pin') !== (kind === 'pin')) {
+    const isObsolete = (wanted === 'pin') !== (kind === 'pin')
+    if (isObsolete) {
       this.#components.retryStore?.delete(key)
     } else if (failed === undefined || wanted === 'remote') {
       this.step({ type: 'requested', kind: wanted, key, pinnedAt: 0, mayBeHeld: wanted === 'remote' })
@@ -390,8 +408,8 @@ export class OperationRunner {
 }
 
 /**
- * Catches lost shards: content that no peer has may still come from other IPFS nodes, such as those of the cluster from
- * which the pinset was exported.
+ * Returns an `ERR_SHARDS_LOST` error, and rethrows any other. Content that no peer stores may still come from other
+ * IPFS nodes, such as the nodes of the cluster from which the pinset was exported.
  */
 function shardsLost(err: unknown): ClusterError {
   if (err instanceof ClusterError && err.code === 'ERR_SHARDS_LOST') return err

@@ -3,8 +3,8 @@ import type { BurstDelayInit } from './burst-delay.ts'
 import type { CidKey } from '../../state/cid-key.ts'
 
 /**
- * Desired state of a CID. `remote`: it is allocated to other peers, so release it here once they have confirmed their
- * replicas.
+ * Desired state of a CID. `remote` means that the CID is allocated to other peers, and is released here once those
+ * peers have confirmed their replicas.
  */
 export type OperationKind = 'pin' | 'unpin' | 'remote'
 
@@ -32,15 +32,15 @@ export interface Operation {
   readonly progressAt: Time
   /** Number of preemptions. */
   readonly preemptions: number
-  /** Time of the next retry on the clock {@link StepContext.ms}; 0 unless it has failed. */
+  /** Time of the next retry on the clock {@link StepContext.ms}; 0 unless the operation has failed. */
   readonly retryAt: number
   /** True during a scheduled retry of a pin, until a new block arrives. The pin is still reported as failed. */
   readonly isRetry: boolean
   /** True if the IPFS node may have pinned the CID before the request. */
   readonly mayBeHeld: boolean
   /**
-   * For `remote`: time on the clock {@link StepContext.ms} since which the content is retained, because other peers have
-   * not confirmed their replicas. {@link error} is the reason then. Undefined if it is not retained.
+   * For `remote`: time on the clock {@link StepContext.ms} since which the content is retained, because other peers
+   * have not confirmed their replicas. {@link error} is the reason then. Undefined if it is not retained.
    */
   readonly retainedAt: number | undefined
 }
@@ -66,7 +66,7 @@ export type OperationEvent =
   | ({ readonly type: 'requested' } & OperationRequest)
   /** An operation that failed in an earlier run of the peer. `retryIn` is in milliseconds. */
   | { readonly type: 'remembered'; readonly failure: Failure; readonly retryIn: number }
-  /** The IPFS node has this many blocks of the pin. */
+  /** The IPFS node has fetched this many blocks of the pin. */
   | { readonly type: 'progress'; readonly operation: Operation; readonly blocks: number }
   /**
    * The call of an operation has ended, successfully unless there is an error.
@@ -113,13 +113,13 @@ export interface OperationLimits {
   maxPinQueueSize: number
   concurrentPins: number
   concurrentUnpins: number
-  /** Operations of the kind `remote`. */
+  /** Concurrent operations of the kind `remote`. */
   concurrentReleases: number
-  /** Absent: a queued pin starts as soon as there is a slot. */
+  /** If absent, a queued pin starts as soon as a slot is free. */
   burstDelay?: BurstDelayInit
   /** Disables preemption: each pin keeps its slot to its end, even if it stalls. */
   isOneByOne?: boolean
-  /** Seconds. */
+  /** Age in seconds up to which a pin has priority. */
   priorityPinMaxAge: number
   priorityPinMaxRetries: number
   /** Retry delays in milliseconds: after the first failure, and at most. */

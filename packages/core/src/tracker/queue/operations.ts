@@ -44,9 +44,12 @@ interface MutableOperation extends Operation {
   isRetry: boolean
   mayBeHeld: boolean
   retainedAt: number | undefined
-  /** Requested again while running: the pin may have changed, so it has to run once more. */
+  /**
+   * True if the operation was requested again while it was running. The pin may have changed, so the operation must run
+   * once more.
+   */
   needsRerun: boolean
-  /** Outages of the IPFS node during its calls since its last progress. */
+  /** Number of outages of the IPFS node during this operation's calls since its last progress. */
   interruptions: number
 }
 
@@ -54,16 +57,16 @@ interface MutableOperation extends Operation {
 interface Call {
   readonly operation: MutableOperation
   readonly startedAt: number
-  /** Time of the last progress, at first that of the start. */
+  /** Time of the last progress, initially the start time. */
   progressAt: number
   hasProgress: boolean
-  /** Stalled: it does not occupy a slot. */
+  /** True if the call is stalled, and so does not occupy a slot. */
   isStalled: boolean
-  /** Preempted: its abort is pending. */
+  /** True if the call was preempted, and its abort is pending. */
   isPreempted: boolean
 }
 
-/** Each kind of operation has a lane of its own, so that none waits for another. */
+/** The queue and the slots of one kind of operation. Each kind has its own lane, so that no kind waits for another. */
 interface Lane {
   readonly queue: PriorityQueue<MutableOperation>
   readonly slots: number
@@ -81,10 +84,10 @@ export interface OperationView {
 }
 
 /**
- * Schedules operations. There is at most one per CID: a newer one of another kind replaces it. A pure state machine:
- * events and time go in, effects come out.
+ * Schedules operations. A CID has at most one operation, which a newer operation of another kind replaces. This class
+ * is a pure state machine: events and time go in, effects come out.
  *
- * - A stalled pin frees its slot; if too many are stalled, it is preempted by a waiting one and queued again.
+ * - A stalled pin frees its slot; if too many are stalled, a waiting pin preempts it, and it is requeued.
  * - Each preemption lengthens the next turn of a pin, but a new pin always gets the slot of the latest call soon.
  * - Failed operations are retried with backoff, and so are releases of content that has to be retained.
  * - While the IPFS node is unavailable nothing is started, and queued operations are shown as failed.
@@ -104,7 +107,10 @@ export class Operations {
   readonly #pins: Lane
   readonly #unpins: Lane
   readonly #releases: Lane
-  /** By CID, in the order of their starts. The call of a replaced operation delays the next one of its CID. */
+  /**
+   * Unsettled calls by CID, in the order of their starts. The call of a replaced operation delays the next call for its
+   * CID.
+   */
   readonly #calls = new Map<CidKey, Call>()
   readonly #failed = new FifoSet<MutableOperation>()
   readonly #retained = new Set<Operation>()
@@ -115,7 +121,7 @@ export class Operations {
   #latestPinCall: Call | undefined
   #preempting = 0
   #stalled = 0
-  /** See {@link Operations.#nextTimeout}. Cleared by each change of a call. */
+  /** Caches {@link Operations.#nextTimeout}. Cleared by each change of a call. */
   #timeout: { readonly at: number; readonly isCrowded: boolean; readonly hasNew: boolean } | undefined
   #open = false
   #effects: OperationEffect[] = []
@@ -191,7 +197,7 @@ export class Operations {
     return { status, error: hasFailed ? error : '', since }
   }
 
-  /** The status of {@link Operations.view} without the rest, which is faster. */
+  /** Returns only the status of {@link Operations.view}, which is faster. */
   statusOf(operation: Operation): TrackerStatus {
     const isHeldUp = operation.phase === 'queued' && this.#breaker.outage !== undefined
     return STATUSES[operation.kind][isHeldUp ? 'error' : shownPhase(operation)]
@@ -246,18 +252,18 @@ export class Operations {
     return effects
   }
 
-  /** Includes scheduled retries, which are counted as failed but occupy the queue. */
+  /** Number of waiting pins, including scheduled retries, which are counted as failed but occupy the queue. */
   get #waitingPins(): number {
     return Math.max(this.queuedPins, this.#pins.queue.size)
   }
 
-  /** True if pins wait for the slots of others. */
+  /** True if queued pins wait for the slots of running pins, and may preempt them. */
   get #isWaitedFor(): boolean {
     return this.#pins.queue.size > 0 && this.#limits.isOneByOne !== true
   }
 
   /**
-   * Time at which the next call stalls or is preempted; Infinity if no pin waits for its slot. Kept while no call
+   * Time at which the next call stalls or is preempted; Infinity if no pin waits for its slot. Cached while no call
    * changes, since a recover may request a million pins in a row.
    */
   get #nextTimeout(): number {
@@ -299,7 +305,7 @@ export class Operations {
     this.#startNext(this.#releases, now)
   }
 
-  /** @param isScheduled - true for a retry that nobody has requested */
+  /** @param isScheduled - true for a retry that the backoff timer has triggered */
   #request({ kind, key, pinnedAt, mayBeHeld = false }: OperationRequest, isScheduled: boolean, now: StepContext): void {
     const existing = this.#operations.get(key)
     const isReleased = kind === 'remote' && mayBeHeld
@@ -315,7 +321,7 @@ export class Operations {
         ? { ...existing, pinnedAt, mayBeHeld: existing.mayBeHeld || isReleased }
         : { ...newOperation(kind, key, pinnedAt), mayBeHeld: mayBeHeld || isUnreleased(existing) }
     operation.isRetry = isScheduled && kind === 'pin' && operation.attempts > 0
-    // New allocations are confirmed without the backoff of the old ones.
+    // New allocations are confirmed without the backoff of the old allocations.
     if (kind === 'remote' && !isScheduled) operation.attempts = 0
     if (existing !== undefined) this.#discard(existing)
     this.#enqueue({ ...operation, since: now.time, priority: this.#isPriority(operation, now.time) }, now)
@@ -405,7 +411,7 @@ export class Operations {
     }
   }
 
-  /** Time at which a call counts as stalled; Infinity if it is already. */
+  /** Time at which a call counts as stalled; Infinity if it is already stalled, or is not a pin. */
   #stallsAt({ operation, isStalled, hasProgress, progressAt }: Call): number {
     if (operation.kind !== 'pin' || isStalled) return Infinity
     return progressAt + (hasProgress ? PROGRESS_TIMEOUT : this.#stallTimeout.milliseconds)
@@ -444,7 +450,7 @@ export class Operations {
     while (lane.running < this.#slotsOf(lane)) {
       const operation = lane.queue.shift()
       if (operation === undefined) return
-      // An earlier call for this CID is being aborted; #settle requeues this one.
+      // An earlier call for this CID is being aborted; #settle requeues this operation.
       if (this.#calls.has(operation.key)) continue
       this.#startCall(operation, now)
     }
@@ -489,14 +495,18 @@ export class Operations {
     }
     if (current !== operation) {
       if (current?.phase === 'queued') this.#lane(current).queue.push(current, levelOf(current), true)
-    } else if (error === undefined) {
+      return
+    }
+    if (error === undefined) {
       this.#succeed(operation, now)
-    } else if (
-      !this.#open ||
-      call.isPreempted ||
-      operation.needsRerun ||
-      (isOutage && ++operation.interruptions <= MAX_INTERRUPTIONS)
-    ) {
+      return
+    }
+    let runsAgain = !this.#open || call.isPreempted || operation.needsRerun
+    if (!runsAgain && isOutage) {
+      operation.interruptions++
+      runsAgain = operation.interruptions <= MAX_INTERRUPTIONS
+    }
+    if (runsAgain) {
       operation.needsRerun = false
       if (isOutage) operation.error = truncate(error)
       this.#requeue(operation, now)
@@ -543,7 +553,7 @@ export class Operations {
     this.#report(operation)
     this.#failed.push(operation)
     if (this.#failed.size <= this.#limits.maxPinQueueSize) return
-    // Bounds the failed operations. A dropped pin is reported as unexpectedly unpinned.
+    // The number of failed operations is bounded. A dropped pin is reported as unexpectedly unpinned.
     const oldest = this.#failed.shift()
     if (oldest === undefined) return
     this.#discard(oldest)
@@ -576,8 +586,8 @@ export class Operations {
 }
 
 /**
- * Recent pins come first, then their retries, then old and preempted pins. Content that may be held here comes before other
- * remote pins.
+ * Returns the priority level of an operation. Recent pins come first, then their retries, then old and preempted pins.
+ * Content that may be held here comes before other remote pins.
  */
 function levelOf({ kind, priority, preemptions, mayBeHeld, retainedAt, isRetry }: Operation): number {
   if (kind === 'remote') return mayBeHeld && retainedAt === undefined ? 0 : 1
@@ -618,8 +628,8 @@ function newOperation(kind: OperationKind, key: CidKey, pinnedAt: number): Mutab
 }
 
 /**
- * Truncates an error, since those of proxies may be pages of HTML. Copied, because a substring keeps the whole text in
- * memory.
+ * Truncates an error message, because a proxy may return a whole HTML page. The text is copied, because a substring
+ * keeps the whole text in memory.
  */
 function truncate(error: string): string {
   return error.length <= MAX_ERROR_LENGTH ? error : Buffer.from(error.slice(0, MAX_ERROR_LENGTH)).toString()

@@ -20,12 +20,18 @@ export class OutageBreaker {
     return this.#outage
   }
 
-  /** @returns milliseconds until the node should be probed; undefined if a probe is active */
+  /**
+   * Opens the breaker.
+   *
+   * @returns milliseconds until the node should be probed; undefined if a probe is active
+   */
   open(error: string, now: StepContext): number | undefined {
     if (this.#outage !== undefined) return undefined
     this.#outage = { since: now.time, error }
+    const earlierOutages = this.#repeated
+    this.#repeated++
     // The first failure may be a single broken connection.
-    return this.#repeated++ === 0 ? 0 : backoff(this.#repeated - 1, OUTAGE_BACKOFF, now.random)
+    return earlierOutages === 0 ? 0 : backoff(earlierOutages, OUTAGE_BACKOFF, now.random)
   }
 
   close(): void {

@@ -53,7 +53,7 @@ export class PriorityQueue<T> implements Iterable<T> {
     return undefined
   }
 
-  /** The first item of each level that has any. */
+  /** Returns the first item of each level that is not empty. */
   heads(): T[] {
     return this.#levels.flatMap((level) => {
       const [head] = level

@@ -18,16 +18,16 @@ export interface RequeueComponents {
   ipfsPinset: Pick<IpfsPinset, 'openSnapshot'>
   /** Estimates the number of pins on the IPFS node. */
   expectedPins(options: AbortOptions): Promise<number>
-  /** Status of a pin of the pinset: a word if it has no operation. */
+  /** Returns the status of a pin: a plain `TrackerStatus` if the pin has no operation. */
   statusOf(pin: PinView, held: IpfsPinsetSnapshot): TrackerStatus | PinInfo
   /** Requests a pin if it is still missing. */
   request(pin: Pin): void
 }
 
 /**
- * Queues missing pins whenever the queue is half empty: those that were deferred or dropped from memory, and those that
- * the IPFS node has lost. One scan of the pinset and one snapshot of the IPFS node's pinset serve all of them, however
- * small the queue is: the scan pauses while the queue is full.
+ * Queues missing pins whenever the queue is half empty. A pin is missing if it was deferred or dropped from memory, or
+ * if the IPFS node has lost it. One scan of the pinset and one snapshot of the IPFS node's pinset serve all missing
+ * pins, however small the queue is: the scan pauses while the queue is full.
  */
 export class Requeue implements Startable {
   readonly #components: RequeueComponents
@@ -83,7 +83,7 @@ export class Requeue implements Startable {
         await sleep(this.#pause, undefined, { signal, ref: false })
       }
     } catch {
-      // Stopped: the first recover after the next start finds the remaining pins.
+      // The requeue was stopped. The first recover after the next start finds the remaining pins.
     } finally {
       this.#running = undefined
     }
@@ -108,7 +108,11 @@ export class Requeue implements Startable {
     }
   }
 
-  /** @returns the key at which the queue was full; undefined at the end of the pinset */
+  /**
+   * Requests missing pins until the queue is full.
+   *
+   * @returns the key at which the queue was full; undefined at the end of the pinset
+   */
   async #requeue(
     held: IpfsPinsetSnapshot,
     after: string | undefined,
@@ -121,7 +125,7 @@ export class Requeue implements Startable {
     return undefined
   }
 
-  /** Missing pins after a key, sorted, as the pinset has them now. */
+  /** Yields the current version of each missing pin after a key, sorted. */
   async *#missingPins(held: IpfsPinsetSnapshot, after: string | undefined, options: AbortOptions): AsyncGenerator<Pin> {
     const { state } = this.#components
     for await (const batch of listViews(state, { ...options, ...(after !== undefined && { after }) })) {

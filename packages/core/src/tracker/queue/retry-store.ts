@@ -28,9 +28,9 @@ interface FailureRecord {
   kind: OperationKind
   attempts: number
   error: string
-  /** RFC 3339. */
+  /** Time of the failure, in RFC 3339 format. */
   since: string
-  /** Unix milliseconds. */
+  /** Time of the next retry, in Unix milliseconds. */
   retryAt: number
 }
 
@@ -47,12 +47,13 @@ export function unpinRecord(key: string): Write {
 export interface StoredOperation {
   readonly key: CidKey
   readonly kind: 'pin' | 'unpin'
-  /** Last failure, and milliseconds until the retry; absent if it has not failed. */
+  /** Last failure, and milliseconds until the retry; absent if the operation has not failed. */
   readonly failed?: { readonly failure: Omit<Failure, 'pinnedAt'>; readonly retryIn: number }
 }
 
 /**
- * Operations that survive the process: unpins until they are carried out, and failures with their number of attempts.
+ * Stores the operations that must survive a restart: unpins until they are carried out, and failures with their number
+ * of attempts.
  *
  * An unpin is recorded in the batch that removes the pin from the pinset, see {@link RetryStore.outbox}. Failures are
  * written rarely and in batches, since a crash costs no more than the attempts of the last seconds.
@@ -81,7 +82,7 @@ export class RetryStore {
     this.#log = log
   }
 
-  /** Records of the unpins that these changes of the pinset require, for the same batch. */
+  /** Returns the records of the unpins that these changes of the pinset require, for the same batch. */
   outbox(changes: readonly PinChange[]): Write[] {
     return changes.flatMap((change) => {
       const key = isTakenFrom(change, this.#peer) ? keyOfPinKey(change.key) : undefined
@@ -94,7 +95,7 @@ export class RetryStore {
   }
 
   /**
-   * The tracker was notified of a change of that CID.
+   * Records that the tracker was notified of a change of a CID.
    *
    * @returns true if the change removed the pin from this peer
    */
@@ -105,7 +106,7 @@ export class RetryStore {
 
   /**
    * Resolves when all acknowledged changes of the pinset are on disk. Changes of other peers are merged without a sync.
-   * If a power cut undid one after the IPFS node had pinned its content, nothing would ever unpin that.
+   * If a power cut undid a change after the IPFS node had pinned its content, nothing would ever unpin that content.
    */
   sync(): Promise<void> {
     if (!this.#hasUnsyncedChanges) return this.#syncing
@@ -120,17 +121,17 @@ export class RetryStore {
     return this.#syncing
   }
 
-  /** Records that a CID has to be unpinned, unless there is a record of it. */
+  /** Records that a CID has to be unpinned, unless the CID already has a record. */
   recordUnpin(key: CidKey): void {
     if (this.#known.has(key)) return
     this.#known.add(key)
     this.#write(key, PENDING_UNPIN)
   }
 
-  /** Stored operations, without unreadable ones. */
+  /** Yields the stored operations, and skips unreadable ones. */
   async *load(options: AbortOptions = {}): AsyncGenerator<readonly StoredOperation[], void, undefined> {
     for await (const entries of this.#datastore.entries({ prefix: RETRY_PREFIX }, options)) {
-      // After the first load all records are known: any other was deleted after the read started.
+      // After the first load, `#known` lists all records. Any other record was deleted after the read started.
       const stored = entries.flatMap((entry) => decodeOperation(entry) ?? [])
       const current = this.#isLoaded ? stored.filter(({ key }) => this.#known.has(key)) : stored
       for (const { key } of current) this.#known.add(key)
@@ -177,7 +178,7 @@ export class RetryStore {
       return record === undefined ? { type: 'del', key: path } : { type: 'put', key: path, value: record }
     })
     this.#waiting = new Map()
-    // Not delayed: after a later batch of the consensus it would delete the record of that batch.
+    // The write must not be delayed: after a later batch of the consensus, it would delete the record of that batch.
     const written = this.#datastore
       .batch(writes)
       .catch((err: unknown) =>

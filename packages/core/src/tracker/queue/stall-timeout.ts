@@ -6,8 +6,8 @@ const FACTOR = 1.5
 const WEIGHT = 0.2
 
 /**
- * Time after which a pin without a block counts as stalled, derived from the pins before it: milliseconds for content that
- * the IPFS node has, seconds where it has to find providers.
+ * Time after which a pin without a block counts as stalled, derived from the pins before it: milliseconds for content
+ * that the IPFS node stores, seconds where the node has to find providers.
  */
 export class StallTimeout {
   #usual: number | undefined
@@ -16,7 +16,7 @@ export class StallTimeout {
     return Math.max(MIN_STALL_TIMEOUT, FACTOR * (this.#usual ?? 0))
   }
 
-  /** A pin got its first block, or was completed, this many milliseconds after its start. */
+  /** Records that a pin got its first block, or was completed, this many milliseconds after its start. */
   onFirstProgress(after: number): void {
     this.#usual = this.#usual === undefined ? after : this.#usual + WEIGHT * (after - this.#usual)
   }

@@ -7,13 +7,15 @@ import type { CID } from 'multiformats/cid'
 export interface LocalEntry {
   /** The encoded pin. Empty if the entry is damaged. */
   pin: Uint8Array
-  /** Unix milliseconds. Only for display. */
+  /** Time of the removal, in Unix milliseconds. Only for display. */
   removedAt: number
-  /** Running time of the peer, in milliseconds. Infinity if the entry is damaged. */
+  /**
+   * Time at which the entry is purged, in milliseconds of the peer's running time. Infinity if the entry is damaged.
+   */
   dueAt: number
   /** False if the entry only describes sharded content that other peers hold. */
   isHeld: boolean
-  /** 0 if unknown. */
+  /** Size of the content; 0 if unknown. */
   bytes: number
   /** The user whose removal ended the pin; empty for the operator. */
   owner: string
@@ -40,7 +42,7 @@ export function decodeEntry(value: Uint8Array): LocalEntry {
   }
 }
 
-/** A pin that cannot be decoded is replaced by one with the default options. */
+/** Decodes the pin of an entry. A pin that cannot be decoded is replaced by a pin with the default options. */
 export function trashedPin(cid: CID, value: Uint8Array): Pin {
   try {
     return value.length === 0 ? emptyPin(cid) : decodePin(value, cid)

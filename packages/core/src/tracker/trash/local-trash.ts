@@ -1,9 +1,9 @@
 /**
  * The trash of this peer, through which every unpin passes on its way to the IPFS node.
  *
- * The batch that removes a pin from the pinset also writes its entry. While that exists, an unpin does nothing, until a
- * *purge* unpins the content. Entries age by the running time of the peer, so no clock can hasten them, and a crash only
- * delays them. They stay on disk, so their number does not affect memory.
+ * The batch that removes a pin from the pinset also writes its entry. While the entry exists, an unpin does nothing,
+ * until a *purge* unpins the content. Entries age by the running time of the peer, so no clock can hasten them, and a
+ * crash only delays them. Entries stay on disk, so their number does not affect memory.
  *
  * Pinning the CID again deletes the entry, unless the new pin is lesser (see `isLesser`). Lesser pins have an entry of
  * their own, so that no user can displace the options and the replicas of the operator by pinning the CID.
@@ -38,20 +38,23 @@ import type { LocalEntry } from './entry.ts'
 
 const PREFIX = ledgerPrefix('trash')
 
-/** Ends the datastore key of the entry of a lesser pin, which therefore follows the other entry of its CID. */
+/** Suffix of the datastore key of a lesser pin's entry, which therefore sorts after the other entry of its CID. */
 const LESSER = '/lesser'
 
 /** Bytes of new trash after which the peer reports its free space, so that uploads are not refused meanwhile. */
 const REPORT_BYTES = 2 ** 20
 
-/** Entries that one eviction purges at most, and purges that run at once. */
+/** Maximum number of entries that one eviction purges. `CONCURRENCY` purges run at once. */
 const MAX_EVICTED = 2000
 const CONCURRENCY = 16
 
 /** Milliseconds for measuring content that has no recorded size. */
 const MEASURE_TIMEOUT = 10_000
 
-/** Shards have no owner. They count separately, so that those of users cannot displace the trash of the operator. */
+/**
+ * The pseudo-owner of shards, which have no real owner. Shards count separately, so that the shards of users cannot
+ * displace the trash of the operator.
+ */
 const SHARD_OWNER = '_shards'
 
 export interface LocalTrashComponents {
@@ -71,14 +74,14 @@ export interface LocalTrashComponents {
 export type KeyedEntry = LocalEntry & { key: string }
 
 export class LocalTrash implements Startable {
-  /** Milliseconds. 0 adds no entries, but keeps the existing ones until they are due. */
+  /** Milliseconds for which an entry is kept. 0 adds no entries, but keeps the existing entries until they are due. */
   readonly retention: number
   readonly #components: LocalTrashComponents
   readonly #peer: Uint8Array
   readonly #clock: Ledger
   /** Orders the calls to the IPFS node by pin key. */
   readonly #locks = new KeyedQueue<string>()
-  /** The running time less `performance.now`. */
+  /** The running time minus `performance.now()`. */
   #offset = 0
   #isUsed = false
   #usage: TrashUsage = { pins: 0, bytes: 0 }
@@ -91,7 +94,7 @@ export class LocalTrash implements Startable {
     this.#clock = new Ledger(components.datastore, 'trash-clock')
   }
 
-  /** Call it before the consensus starts. */
+  /** Loads the running time. Call it before the consensus starts. */
   async start(): Promise<void> {
     const saved = (await this.#clock.get('now')) ?? ''
     this.#offset = (/^\d{1,13}$/.test(saved) ? Number(saved) : 0) - performance.now()
@@ -104,7 +107,7 @@ export class LocalTrash implements Startable {
     return Math.round(performance.now() + this.#offset)
   }
 
-  /** As of the last {@link survey}, with the unpins and purges since. */
+  /** The usage at the last {@link survey}, adjusted for later unpins and purges. */
   get usage(): TrashUsage {
     return this.#usage
   }
@@ -136,7 +139,7 @@ export class LocalTrash implements Startable {
     return first && second ? this.#merged(first, second) : first
   }
 
-  /** Sorted by key, in batches. */
+  /** Yields all entries, sorted by key, in batches. */
   async *entries(options: AbortOptions): AsyncGenerator<KeyedEntry[]> {
     if (!this.#isUsed) return
     let last: KeyedEntry | undefined
@@ -153,12 +156,17 @@ export class LocalTrash implements Startable {
     if (last !== undefined) yield [last]
   }
 
-  /** The entry of the operator hides that of a lesser pin until it is due. */
+  /**
+   * Picks one of the two entries of a CID. The entry of the operator hides the entry of a lesser pin until it is due.
+   */
   #merged<T extends LocalEntry>(first: T, lesser: T): T {
     return first.dueAt > this.now ? first : lesser
   }
 
-  /** True if the IPFS node has the content of a pin, even with damage. Sharded content can still have a replica from before its conversion. */
+  /**
+   * True if the IPFS node stores the content of a pin, even with damage. Sharded content can still have a replica from
+   * before its conversion.
+   */
   async holds({ cid, type, maxDepth }: Pin, options: AbortOptions): Promise<boolean> {
     const isPinned = async (root: CID, depth: number): Promise<boolean> =>
       isPinnedAs(
@@ -171,7 +179,10 @@ export class LocalTrash implements Startable {
     return (await this.get(pinKey(holder))) !== undefined && isPinned(holder, -1)
   }
 
-  /** Call it before the IPFS node pins a CID. Waits for a running purge, which would remove the new pin. */
+  /**
+   * Prepares the IPFS node to pin a CID; call it before each pin. Waits for a running purge, which would remove the new
+   * pin.
+   */
   async beforePin(
     { cid, type, maxDepth }: Pick<Pin, 'cid' | 'type' | 'maxDepth'>,
     options: AbortOptions
@@ -209,7 +220,7 @@ export class LocalTrash implements Startable {
     })
   }
 
-  /** True unless the pinset has a pin that takes the place of an entry. */
+  /** True unless the pinset contains a pin that takes the place of an entry. */
   async #isUnreplaced(cid: CID, entry: LocalEntry): Promise<boolean> {
     const { state } = this.#components
     const current = await state.lookup(cid)
@@ -229,7 +240,7 @@ export class LocalTrash implements Startable {
       if (entry === undefined || (ifDue && (await this.#filterDue([{ key, ...entry }])).length === 0)) return undefined
       const pin = await state.get(cid)
       if (pin !== undefined) {
-        // After a crash, nothing else would show that the node has the content.
+        // After a crash, nothing else would show that the node stores the content.
         await this.#components.datastore.batch([unpinRecord(key)])
         this.#components.track(pin)
       } else if (!(await state.has(cid)) && !this.#components.isProvisional(cid)) await ipfs.unpin(cid, options)
@@ -240,14 +251,14 @@ export class LocalTrash implements Startable {
     })
   }
 
-  /** Purges entries now. @param keys - empty for all */
+  /** Purges entries now. @param keys - pin keys; an empty list purges all entries */
   async empty(keys: readonly string[], options: AbortOptions): Promise<TrashUsage> {
     let freed: TrashUsage = { pins: 0, bytes: 0 }
-    for await (const batch of keys.length > 0 ? [keys.map((key) => ({ key }))] : this.entries(options))
-      for await (const entry of pMapIterable(batch, ({ key }) => this.purge(key, options), {
-        concurrency: CONCURRENCY
-      }))
-        freed = counted(freed, entry, 1)
+    const batches = keys.length > 0 ? [keys.map((key) => ({ key }))] : this.entries(options)
+    for await (const batch of batches) {
+      const purged = pMapIterable(batch, ({ key }) => this.purge(key, options), { concurrency: CONCURRENCY })
+      for await (const entry of purged) freed = counted(freed, entry, 1)
+    }
     return freed
   }
 
@@ -264,15 +275,19 @@ export class LocalTrash implements Startable {
     const totals = new Map<string, number>()
     for await (const batch of this.entries(options))
       for (const entry of batch) if (entry.isHeld) totals.set(entry.owner, (totals.get(entry.owner) ?? 0) + entry.bytes)
-    const [owner] = [...totals].sort(([, a], [, b]) => b - a)[0] ?? []
+    const largestFirst = [...totals].sort(([, a], [, b]) => b - a)
+    const owner = largestFirst[0]?.[0]
     let oldest: KeyedEntry[] = []
     for await (const batch of this.entries(options)) {
       const owned = batch.filter((entry) => entry.isHeld && entry.owner === owner)
       oldest = [...oldest, ...owned].sort((a, b) => a.dueAt - b.dueAt).slice(0, MAX_EVICTED)
     }
     let left = bytes
-    // Content that could not be measured may be large enough alone.
-    const last = oldest.findIndex((entry) => (left -= entry.bytes || Infinity) <= 0)
+    const last = oldest.findIndex((entry) => {
+      // Content that could not be measured may be large enough alone.
+      left -= entry.bytes || Infinity
+      return left <= 0
+    })
     const keys = oldest.slice(0, last < 0 ? undefined : last + 1).map(({ key }) => key)
     return keys.length > 0 ? this.empty(keys, options) : { pins: 0, bytes: 0 }
   }
@@ -286,7 +301,7 @@ export class LocalTrash implements Startable {
       yield* await this.#filterDue(batch)
     }
     this.#usage = usage
-    // On a full disk, the entries only stay longer after a restart.
+    // A failure is ignored: on a full disk, the entries only stay longer after a restart.
     await this.#clock.put('now', String(this.now)).catch(() => {})
   }
 
@@ -304,7 +319,7 @@ export class LocalTrash implements Startable {
     }
   }
 
-  /** The pins of the IPFS node that nothing on this peer accounts for, in batches. */
+  /** Yields the pins of the IPFS node that nothing on this peer accounts for, in batches. */
   async *untracked(options: AbortOptions): AsyncGenerator<CID[]> {
     const { ipfs, state } = this.#components
     for await (const pins of ipfs.pins(['recursive', 'direct'], options)) {
@@ -316,7 +331,11 @@ export class LocalTrash implements Startable {
     }
   }
 
-  /** Completes a new entry with the facts that its batch could not wait for. @returns false if it is of no use */
+  /**
+   * Completes a new entry with the facts that its batch could not wait for.
+   *
+   * @returns false if the entry need not be kept
+   */
   async #keep(cid: CID, entry: LocalEntry, options: AbortOptions): Promise<boolean> {
     const { datastore, records } = this.#components
     const key = pinKey(cid)
@@ -327,7 +346,8 @@ export class LocalTrash implements Startable {
     if (!isHeld && pin.type === 'pin') return false
     const release = isRequested(pin) ? await records.get(RELEASES, key) : undefined
     const owner = isChildPin(pin) ? SHARD_OWNER : (release?.requests?.[0]?.owner ?? '')
-    const complete = { ...entry, isHeld, owner, bytes: isHeld ? await this.#sizeOf(pin, options).catch(() => 0) : 0 }
+    const bytes = isHeld ? await this.#sizeOf(pin, options).catch(() => 0) : 0
+    const complete = { ...entry, isHeld, owner, bytes }
     await datastore.put(slotOf(key, entry), encodeEntry(complete))
     this.#usage = counted(this.#usage, complete, 1)
     this.#unreportedBytes += complete.bytes
@@ -345,7 +365,9 @@ export class LocalTrash implements Startable {
     return (await records.get(SIZES, pinKey(cid)))?.bytes ?? measureDag(ipfs, cid, local)
   }
 
-  /** A takedown makes an entry due at once, also on a peer that learns of it late. */
+  /**
+   * Returns the keys of the due entries. A takedown makes an entry due at once, even on a peer that receives it late.
+   */
   async #filterDue(entries: readonly KeyedEntry[]): Promise<string[]> {
     const { records } = this.#components
     const releases = records.hasDenials
@@ -362,7 +384,7 @@ export class LocalTrash implements Startable {
     return due
   }
 
-  /** @param entry - if it was counted */
+  /** @param entry - the deleted entry, if {@link usage} includes it */
   async #delete(key: string, entry?: LocalEntry): Promise<void> {
     await this.#components.datastore.batch(slotsOf(key).map((slot) => ({ type: 'del', key: slot })))
     this.#usage = counted(this.#usage, entry, -1)

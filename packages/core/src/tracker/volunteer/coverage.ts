@@ -6,12 +6,18 @@ const SHARE_METRIC = 'volunteer'
 /** A decimal number from 0 to 1. */
 const FRACTION = /^(?:0(?:\.\d{1,9})?|1(?:\.0{1,9})?)$/
 
-/** @param ttl - milliseconds. Pass the TTL of the ping, so that a volunteer is known as one while it is online */
+/**
+ * @param ttl - milliseconds. Pass the TTL of the ping, so that a volunteer is recognized as a volunteer while it is
+ *   online
+ */
 export function shareInformer(share: { readonly fraction: number }, ttl: number): Informer {
   return { name: SHARE_METRIC, ttl, read: async () => [{ name: SHARE_METRIC, value: share.fraction.toFixed(9) }] }
 }
 
-/** The fraction that each online volunteer claims to store. Any peer can send any text, so an invalid value counts as 0. */
+/**
+ * Returns the fraction that each online volunteer claims to store. Any peer can send any text, so an invalid value
+ * counts as 0.
+ */
 export function reportedShares(metrics: {
   latest(name: string): readonly Pick<Metric, 'peer' | 'value'>[]
 }): Map<PeerId, number> {

@@ -63,7 +63,7 @@ export class Fetches {
     }
     const signal = options.signal ? AbortSignal.any([options.signal, exceeded.signal]) : exceeded.signal
     try {
-      // An update reports no progress.
+      // `pinUpdate` is cleared, because an update reports no progress.
       await this.#ipfs.pin({ ...pin, pinUpdate: null }, { ...options, signal, onBytes, onProgress })
       return true
     } catch (err) {

@@ -10,7 +10,8 @@ export interface VolunteerInit {
   /** Bytes of pinned content, including the pins that are allocated to this peer by name. */
   budget: number
   /**
-   * True if nothing else uses the IPFS node. Otherwise, the peer neither counts nor removes pins that it did not create.
+   * True if nothing else uses the IPFS node. Otherwise, the peer neither counts nor removes pins that it did not
+   * create.
    *
    * @default false
    */
@@ -28,7 +29,7 @@ export interface VolunteerInit {
    */
   interval?: number
   /**
-   * False while the pins that the IPFS node already has must stay outside the budget.
+   * False while the pins that the IPFS node already holds must stay outside the budget.
    *
    * @default always true
    */

@@ -15,24 +15,26 @@ const PINS_PREFIX = `${PREFIX}pins/`
 /** Hexadecimal digits of a rank. A double represents 48 bits exactly. */
 const RANK_DIGITS = 12
 
-/** Entries that are read at once in the order of ranks. Most readers need only the first. */
+/** Number of entries that are read at once in rank order. Most readers need only the first entry. */
 const PAGE_SIZE = 16
 
 const PIN_NAME_PREFIX = 'ipfs-cluster-follow'
 
-/** Name of the pins of a follower in Kubo. If the owner of the node pins the same CID, Kubo replaces it. */
+/** Name of the pins of a follower in Kubo. If the owner of the node pins the same CID, Kubo replaces the name. */
 export function pinNameOf(follower: PeerId): string {
   return `${PIN_NAME_PREFIX} ${follower}`
 }
 
-/** `shared`: the pin is for every peer, and can be evicted. `allocated`: the cluster relies on this replica. */
+/**
+ * `shared`: the pin is allocated to every peer, and can be evicted. `allocated`: the cluster relies on this replica.
+ */
 export type ReplicaKind = 'shared' | 'allocated'
 
 /** A pin that this peer has created on its IPFS node, or is about to create. */
 export interface LedgerEntry {
   readonly cid: string
   readonly kind: ReplicaKind
-  /** Size of the DAG. Absent until it is pinned. */
+  /** Size of the DAG. Absent until the content is pinned. */
   readonly bytes?: number | undefined
   /** True if the replica has ever been `allocated`, so it may be the last one. */
   readonly needsSafeRelease: boolean
@@ -95,7 +97,7 @@ export class ShareLedger {
     for await (const entry of this.entries(options)) this.#count(entry, 1)
   }
 
-  /** Position of a CID in the order of this peer, uniformly distributed in [0, 1). */
+  /** Returns the position of a CID in the order of this peer, uniformly distributed in [0, 1). */
   rank(cid: string): number {
     return Number.parseInt(this.#digest(cid), 16) / 16 ** RANK_DIGITS
   }

@@ -26,24 +26,26 @@ const HEADROOM = 0.1
 /** Fraction of the budget that unpinned blocks may use before a garbage collection. */
 const MAX_GARBAGE = 0.05
 
-/** Skipped pins at which the share stops growing. Each one has wasted a download of up to the budget. */
+/**
+ * Number of skipped pins at which the share stops growing. Each skipped pin has wasted a download of up to the budget.
+ */
 const MAX_SKIPPED_TO_GROW = 16
 
-/** Skipped pins in memory. A further one lowers the threshold instead. */
+/** Maximum number of skipped pins in memory. A further skip lowers the threshold instead. */
 const MAX_SKIPPED = 10_000
 
 /** Milliseconds without a new pin after which an incomplete pinset no longer delays the share. */
 const SYNC_STALL_TIMEOUT = 60_000
 
 /**
- * Milliseconds without any new block after which the remaining pins no longer delay the share. The time grows with their
- * number for each stored pin, so that a volunteer without a network does not queue the whole pinset at once.
+ * Milliseconds without any new block after which the remaining pins no longer delay the share. The time grows with the
+ * ratio of remaining to stored pins, so that a volunteer without a network does not queue the whole pinset at once.
  */
 const STALL_TIMEOUT = { min: 2000, max: 120_000, presumedPins: 8 }
 
 /**
  * Keeps the pins of a volunteer within its budget, by moving a threshold on their ranks. The tracker pins and unpins
- * through it.
+ * through this class.
  */
 export class Share implements PinShare, Startable {
   readonly #components: ShareComponents
@@ -51,9 +53,11 @@ export class Share implements PinShare, Startable {
   readonly #ledger: ShareLedger
   readonly #fetches: Fetches
   readonly #task: RepeatingTask
-  /** Serializes changes of the ledger with their unpins. New pins wait for it, so they cannot outrun evictions. */
+  /**
+   * Serializes changes of the ledger with their unpins. New pins wait for this lock, so they cannot outrun evictions.
+   */
   readonly #exclusive = pLimit(1)
-  /** CIDs that are being pinned. Until an entry has a size, only that call changes it. */
+  /** CIDs that are being pinned. Until an entry has a size, only the call that pins it changes the entry. */
   readonly #pinning = new Set<string>()
   #stopped = new AbortController()
   /** Bytes unpinned since the last garbage collection. Unknown after a start. */
@@ -95,7 +99,10 @@ export class Share implements PinShare, Startable {
     return this.#isGrowing
   }
 
-  /** Estimated fraction of the pins for every peer that this peer stores: the threshold, less what is not pinned. */
+  /**
+   * Estimated fraction that this peer stores of the pins allocated to every peer: the threshold, reduced by the part of
+   * the share that is not pinned.
+   */
   get fraction(): number {
     const { pinned, header } = this.#ledger
     const { inProgress, failed } = this.#components.tracker().operationTotals()
@@ -113,7 +120,9 @@ export class Share implements PinShare, Startable {
     return this.#isBelowThreshold(cid) ? undefined : 'the pin is outside the share that this volunteer stores'
   }
 
-  /** Pins content and evicts other pins for it. A pin that leaves the share meanwhile returns to the tracker as remote. */
+  /**
+   * Pins content and evicts other pins for it. A pin that leaves the share meanwhile returns to the tracker as remote.
+   */
   async pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
     const cid = cidToText(pin.cid)
     const isExcluded = (): boolean => isPinnedEverywhere(pin) && this.exclusion(cid) !== undefined
@@ -231,7 +240,10 @@ export class Share implements PinShare, Startable {
     if (this.#isGrowing) await this.#requestMissing(options)
   }
 
-  /** Registers the pins of a follower that has run without a budget, or has stored the same content for a former cluster. */
+  /**
+   * Registers the pins of a follower that has run without a budget, or has stored the same content for a former
+   * cluster.
+   */
   async #importPins(options: AbortOptions): Promise<void> {
     const { state, peerId } = this.#components
     let { threshold } = this.#ledger.header
@@ -264,7 +276,7 @@ export class Share implements PinShare, Startable {
       if (this.#used > budget && this.#ledger.header.threshold + this.#ledger.bytes.shared > 0)
         await this.#shrink(options)
       if (!collectsGarbage || this.#garbage <= MAX_GARBAGE * budget) return
-      // Reset first, so that a collection that fails is not repeated every second.
+      // The counter is reset first, so that a failing collection is not repeated every second.
       this.#garbage = 0
       await this.#components.tracker().checkCollectable(options)
       for await (const _ of this.#components.ipfs.repoGc(options));
@@ -285,7 +297,7 @@ export class Share implements PinShare, Startable {
     if (this.#ledger.bytes.allocated > budget) await this.#ledger.update({ threshold: 0 })
   }
 
-  /** The size of the share is known only when each of its pins is stored, or seems unavailable. */
+  /** True if the share may grow. Its size is known only when each of its pins is stored, or seems unavailable. */
   async #canGrow(): Promise<boolean> {
     if (this.#used >= LOW_WATERMARK * this.#init.budget || (await this.#isSyncing())) return false
     const { statuses, comparedAt } = await this.#components.tracker().lastCounts()
@@ -297,7 +309,10 @@ export class Share implements PinShare, Startable {
     return waiting === 0 || performance.now() - this.#activeAt >= timeout
   }
 
-  /** A threshold for a partial pinset would be too high, and the excess would be downloaded in vain. */
+  /**
+   * True while the pinset is being synced. A threshold for a partial pinset would be too high, and the excess would be
+   * downloaded in vain.
+   */
   async #isSyncing(): Promise<boolean> {
     const count = await this.#components.state.count()
     if (count !== this.#pinset.count) this.#pinset = { count, since: performance.now() }
@@ -386,7 +401,10 @@ export class Share implements PinShare, Startable {
     return isPinnedAs(await this.#components.ipfs.pinStatus(pin, { signal, incomplete }), pin.maxDepth)
   }
 
-  /** True also for a pin that this follower has created without a budget, or for a former cluster. */
+  /**
+   * True if the pin on the IPFS node carries this follower's name. That includes pins that it created without a budget,
+   * or for a former cluster.
+   */
   async #hasOwnName(cid: CID, { signal }: AbortOptions): Promise<boolean> {
     const { ipfs, peerId } = this.#components
     return (await ipfs.pinName?.(cid, { signal })) === pinNameOf(peerId)

@@ -21,10 +21,16 @@ let services: Startable[]
 async function start(): Promise<{ denials: Denials; records: Records }> {
   await stopAll(services)
   const datastore = memoryDatastore()
-  const mark = { read: () => heads, write: (text: string) => void (heads = text) }
+  const mark = {
+    read: () => heads,
+    write(text: string): void {
+      heads = text
+    }
+  }
   const records = new Records({ datastore, logger: nullLogger, mark })
   const denials = new Denials({ records, log: nullLogger.forComponent('test') }, { mirror })
-  await startAll((services = [datastore, records, denials]))
+  services = [datastore, records, denials]
+  await startAll(services)
   return { denials, records }
 }
 

@@ -362,7 +362,8 @@ describe('a Go peer', () => {
   it('is not full if only the error of a pin mentions disk space, and is probed at most once a minute', async () => {
     pin(0)
     goPeer([['pin_error', 'cannot repeat map key "no space left on device"']])
-    const putBlocks = (sources[B]!.putBlocks = jest.fn(async () => {}))
+    const putBlocks = jest.fn(async () => {})
+    sources[B]!.putBlocks = putBlocks
     await start()
     for (let i = 0; i < 3; i++) await watch.refresh()
     expect([watch.fullPeers(), putBlocks.mock.calls.length]).toEqual([[], 1])

@@ -1,5 +1,5 @@
 import type { Pin } from '@ipfs-cluster/api'
-import { testOwnership, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
+import { testCoordination, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
 import { testPin, viewOf } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
@@ -18,7 +18,7 @@ let onAllocate: (() => void) | undefined
 
 const change = (fields: Partial<Pin>): void => cluster.put({ ...cluster.state.now(cid)!, ...fields })
 
-/** B owns all pins. A is down, C and D are online. */
+/** B coordinates all pins. A is down, C and D are online. */
 beforeEach(async () => {
   useFakeClock()
   cluster = new Simulation({}, 3_600_000)
@@ -31,7 +31,7 @@ beforeEach(async () => {
   }
   await cluster.startOne(B, {
     allocator: { allocate },
-    ownership: testOwnership(B),
+    coordination: testCoordination(B),
     consensus: { ...consensus, leader: B }
   })
   await elapse()

@@ -2,7 +2,7 @@ import { ClusterError, Time, withControl } from '@ipfs-cluster/api'
 import type { ControlState, Id, Metric, Pin, PinInfo } from '@ipfs-cluster/api'
 import { EventBus, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
-import { testOwnership, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
+import { testCoordination, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
 import { declaredPing, testFacts, testPeerTable, WRITER } from '@ipfs-cluster/testing/core/members'
 import { FakeState, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import type { CID } from 'multiformats/cid'
@@ -13,7 +13,7 @@ import { Repair } from '../../../src/controllers/placement/index.ts'
 import type { RepairComponents, RepairInit } from '../../../src/controllers/placement/index.ts'
 import type { RepairTimes } from '../../../src/controllers/placement/repair.ts'
 import type { ClusterEvents } from '../../../src/members/events.ts'
-import type { Ownership } from '../../../src/members/ownership.ts'
+import type { Coordination } from '../../../src/members/coordination.ts'
 import type { PeerTable } from '../../../src/members/peer-table.ts'
 import { SchedulingStates } from '../../../src/members/scheduling-states.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
@@ -150,7 +150,7 @@ export class Simulation {
         log: this.#logger.forComponent(''),
         state: this.state,
         events: this.#events,
-        ownership: this.#ownershipOf(peer)
+        coordination: this.#coordinationOf(peer)
       },
       { interval: this.#scanInterval }
     )
@@ -309,8 +309,8 @@ export class Simulation {
     return testPeerTable(pings, { peerId, facts: this.#facts, isTrusted: (peer) => !this.untrusted.has(peer) })
   }
 
-  #ownershipOf(peerId: string): Ownership {
-    return testOwnership(peerId, undefined, {
+  #coordinationOf(peerId: string): Coordination {
+    return testCoordination(peerId, undefined, {
       peerTable: this.#tableOf(peerId),
       holdings: { mergeFailedAt: () => undefined, nodeDownFor: (peer) => this.#nodeDownFor(peer) }
     })
@@ -335,7 +335,7 @@ export class Simulation {
         logPin: unexpected,
         logUnpin: unexpected
       }),
-      ownership: this.#ownershipOf(peerId),
+      coordination: this.#coordinationOf(peerId),
       livePeers: async () => [...this.online],
       facts: this.#facts,
       peerTable: this.#tableOf(peerId),

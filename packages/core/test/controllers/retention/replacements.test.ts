@@ -1,14 +1,14 @@
 import { cidToText, controlKey, controlOf, defaultPinOptions, Time } from '@ipfs-cluster/api'
 import type { Pin, PinChanges, PinOptions } from '@ipfs-cluster/api'
 import { EventBus } from '@ipfs-cluster/runtime'
-import { testOwnership } from '@ipfs-cluster/testing/core/controllers'
+import { testCoordination } from '@ipfs-cluster/testing/core/controllers'
 import { SyncingConsensus } from '@ipfs-cluster/testing/core/peer/fakes'
 import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { reallocated } from '../../../src/controllers/placement/placement-rules.ts'
-import type { Ownership } from '../../../src/members/ownership.ts'
+import type { Coordination } from '../../../src/members/coordination.ts'
 import type { Confirmations } from '../../../src/operations/pin/confirmations.ts'
 import type { ClusterEvents } from '../../../src/peer/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
@@ -36,12 +36,12 @@ function pinOf(cid: CID, fields: Partial<Pin> = {}): Pin {
   return testPin(cid, { ...placement, timestamp: CREATED, ...fields })
 }
 
-function start(ownership?: Ownership): void {
+function start(coordination?: Coordination): void {
   const confirm: Confirmations['confirm'] = async ({ cid }) => {
     await onConfirm()
     return confirmed.some((each) => each.equals(cid)) ? undefined : { reason: UNCONFIRMED, isRefused: false }
   }
-  peer = replacingPeer(consensus, confirm, events, ownership)
+  peer = replacingPeer(consensus, confirm, events, coordination)
 }
 
 const repin = (options: Partial<PinOptions> = {}): Promise<Pin> =>
@@ -149,8 +149,8 @@ describe('a replacement', () => {
     expect(isPinned(A)).toBe(true)
   })
 
-  it('is finished by another peer, after the owner has had its time', async () => {
-    start(testOwnership(OTHER_PEER, () => [PEER], { consensus: { leader: PEER } }))
+  it('is finished by another peer, after the coordinator has had its time', async () => {
+    start(testCoordination(OTHER_PEER, () => [PEER], { consensus: { leader: PEER } }))
     confirmed = [B]
     peer.runtime.run()
     await elapse(2000)

@@ -1,5 +1,5 @@
 import { EventBus, nullLogger } from '@ipfs-cluster/runtime'
-import { openGate, testFreshness, testOwnership, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
+import { openGate, testFreshness, testCoordination, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
 import { scratchDatastore } from '@ipfs-cluster/testing/core/datastore'
 import { FakeIpfsNode } from '@ipfs-cluster/testing/core/peer/fakes'
 import { PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
@@ -33,12 +33,12 @@ export function replacingPeer(
   consensus: Consensus,
   confirm: Confirmations['confirm'],
   events = new EventBus<ClusterEvents>(),
-  ownership = testOwnership()
+  coordination = testCoordination()
 ): ReplacingPeer {
   const base = {
     consensus,
     events,
-    ownership,
+    coordination,
     peerId: PEER,
     state: consensus.state,
     log: nullLogger.forComponent(''),

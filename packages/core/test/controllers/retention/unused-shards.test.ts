@@ -1,7 +1,7 @@
 import type { Pin } from '@ipfs-cluster/api'
 import { cborBlock } from '@ipfs-cluster/dag'
 import { EventBus, nullLogger } from '@ipfs-cluster/runtime'
-import { openGate, testFreshness, testOwnership, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
+import { openGate, testFreshness, testCoordination, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
 import { FakeIpfsNode, SyncingConsensus } from '@ipfs-cluster/testing/core/peer/fakes'
 import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
@@ -48,11 +48,11 @@ beforeEach(async () => {
     return isConfirmed ? undefined : { reason: '0 of 1', isRefused: false }
   }
   const { state } = consensus
-  const ownership = testOwnership(PEER, () => (isOurs ? [] : [OTHER_PEER]), {
+  const coordination = testCoordination(PEER, () => (isOurs ? [] : [OTHER_PEER]), {
     consensus: { leader: OTHER_PEER }
   })
   start = () => {
-    runtime = new TestRuntime({ state, events, ownership, freshness: testFreshness({ consensus }) })
+    runtime = new TestRuntime({ state, events, coordination, freshness: testFreshness({ consensus }) })
     runtime.run(
       unusedShardsController({ removalGate: openGate(), state, childPins, confirmations: { confirm } }, GRACE_PERIOD)
     )

@@ -1,6 +1,6 @@
 import type { Pin } from '@ipfs-cluster/api'
 import { EventBus } from '@ipfs-cluster/runtime'
-import { testFreshness, testOwnership, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
+import { testFreshness, testCoordination, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
 import { SyncingConsensus } from '@ipfs-cluster/testing/core/peer/fakes'
 import { FakeState, OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
@@ -114,11 +114,11 @@ describe('a key', () => {
     [{ takeoverAfter: 3000 }, 0],
     [{}, 1]
   ])('of another peer is taken over only as %j allows', async (fields, left) => {
-    const reconcile: Controller['reconcile'] = async (_, { owns }) =>
-      owns(testCid(1), [OTHER_PEER]) ? undefined : 'wait'
+    const reconcile: Controller['reconcile'] = async (_, { coordinates }) =>
+      coordinates(testCid(1), [OTHER_PEER]) ? undefined : 'wait'
     const queue = run(
       { ...fields, keys: () => ['a'], reconcile },
-      { ownership: testOwnership(PEER, () => [OTHER_PEER]) }
+      { coordination: testCoordination(PEER, () => [OTHER_PEER]) }
     )
     await elapse(2900)
     expect(queue.size).toBe(1)

@@ -5,7 +5,7 @@ import { cborBlock } from '@ipfs-cluster/dag'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { EventBus, nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
-import { testFreshness, testOwnership, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
+import { testFreshness, testCoordination, TestRuntime } from '@ipfs-cluster/testing/core/controllers'
 import { falseRoot, randomBlock } from '@ipfs-cluster/testing/core/controllers/sizes/dags'
 import { FakeConsensus, FakeIpfsNode } from '@ipfs-cluster/testing/core/peer/fakes'
 import { PEER as GO_PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
@@ -79,7 +79,7 @@ function startPeer(followerMode = false): { sizes: Sizes; consensus: FakeConsens
     ipfs,
     statuses,
     freshness: testFreshness({ records }),
-    ownership: testOwnership(peerId, () => writers)
+    coordination: testCoordination(peerId, () => writers)
   }
   const sizes = new Sizes(components, { followerMode })
   sizes.start()
@@ -119,7 +119,9 @@ it('writes each size once, with one change for each holder', async () => {
 })
 
 it('takes over from holders that report no size', async () => {
-  const [{ sizes }] = [startPeer(), startPeer(), startPeer()]
+  const { sizes } = startPeer()
+  startPeer()
+  startPeer()
   for (let i = 0; i < 30; i++) await sizes.fetch(newPin(), {})
   await elapse(20)
   expect((await records.index.sizes()).count).toBe(30)

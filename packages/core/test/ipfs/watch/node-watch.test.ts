@@ -130,7 +130,8 @@ describe('the state', () => {
   })
 
   it('is busy while a long listing makes progress and blocks all other calls', async () => {
-    node.onCheck = node.onStatus = hang
+    node.onCheck = hang
+    node.onStatus = hang
     void Array.fromAsync(watch.ipfs.pins(['recursive']))
     for (let round = 0; round < 5; round++) {
       await elapse(NOTICE)
@@ -147,7 +148,8 @@ it('fails a status at once while the node hangs on listings', async () => {
 })
 
 it('restarts a pin that a fault has stalled, once the node has recovered', async () => {
-  node.onCheck = node.onPin = hang
+  node.onCheck = hang
+  node.onPin = hang
   const pin = watch.ipfs.pin(PIN).catch((error: unknown) => error)
   await elapse(NOTICE)
   node.onCheck = succeed
@@ -156,7 +158,8 @@ it('restarts a pin that a fault has stalled, once the node has recovered', async
 })
 
 it('ends an upload to a failing node, so that its other destinations continue', async () => {
-  node.onCheck = node.onPin = hang
+  node.onCheck = hang
+  node.onPin = hang
   const upload = watch.ipfs.putBlocks([]).catch(String)
   await elapse(NOTICE)
   expect(await upload).toContain('cannot change pins')
@@ -187,7 +190,8 @@ describe('a collection', () => {
   })
 
   it('is still named as the cause if the node blocks pins after its client has left', async () => {
-    node.onCollect = node.onCheck = hang
+    node.onCollect = hang
+    node.onCheck = hang
     const client = new AbortController()
     void Array.fromAsync(watch.ipfs.repoGc(client)).catch(() => {})
     await elapse()
@@ -198,7 +202,8 @@ describe('a collection', () => {
 
   it('that blocks pins is no failure of the node', async () => {
     const collected = Promise.withResolvers<void>()
-    node.onCollect = node.onCheck = (options = {}) => abortable(collected.promise, options)
+    node.onCheck = (options = {}) => abortable(collected.promise, options)
+    node.onCollect = (options = {}) => abortable(collected.promise, options)
     void Array.fromAsync(watch.ipfs.repoGc())
     await elapse(3 * NOTICE)
     collected.resolve()

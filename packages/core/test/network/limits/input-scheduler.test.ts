@@ -4,8 +4,12 @@ import { InputScheduler } from '../../../src/network/limits/input-scheduler.ts'
 
 class FakeInput {
   readStatus: 'readable' | 'paused' = 'readable'
-  pause = (): void => void (this.readStatus = 'paused')
-  resume = (): void => void (this.readStatus = 'readable')
+  pause = (): void => {
+    this.readStatus = 'paused'
+  }
+  resume = (): void => {
+    this.readStatus = 'readable'
+  }
 }
 
 it('pauses inputs beyond the time slice, and resumes one per turn in their order', async () => {

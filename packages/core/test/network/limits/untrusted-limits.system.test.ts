@@ -50,7 +50,10 @@ describe('untrusted peers', () => {
     await victim.net.handle(PROTOCOL, (stream) => {
       const reject = async (): Promise<void> => {
         let received = 0
-        for await (const { length } of stream) if ((received += length) >= 100_000) break
+        for await (const { length } of stream) {
+          received += length
+          if (received >= 100_000) break
+        }
         stream.abort(new Error('too large'))
         resets++
       }

@@ -109,7 +109,10 @@ describe('the server, with requests recorded from Go clients', () => {
       expect(await readAll(stream)).toBe(edge.response_hex)
     } else {
       let read = ''
-      for await (const chunk of stream) if ((read += toHex(chunk)) === edge.response_hex) break
+      for await (const chunk of stream) {
+        read += toHex(chunk)
+        if (read === edge.response_hex) break
+      }
       // The server waits for more arguments.
       const [, there] = peers.network.streams[0]!
       await new Promise((resolve) => setTimeout(resolve, 20))

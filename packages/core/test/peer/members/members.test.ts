@@ -167,7 +167,9 @@ describe('a cluster with three members', () => {
     const fields = { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [PEER] }
     peer.ipfs.immediate = false
     peer.tracker.track(peer.consensus.state.put(testPin(testCid(1), fields)))
-    other.error = third.error = new Error('failed to dial')
+    const error = new Error('failed to dial')
+    other.error = error
+    third.error = error
     const filter = TrackerStatusBits.pinning | TrackerStatusBits.pin_queued | TrackerStatusBits.cluster_error
     const listed = (await collect(peer.cluster.listStatuses(filter, { brief: true }))).flat().map(decodeStatusEntry)
     expect(listed.map(({ allocations }) => allocations)).toEqual([[PEER]])

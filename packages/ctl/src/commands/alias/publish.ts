@@ -60,7 +60,10 @@ alias keeps its key, until you import another one.
   }
 }
 
-/** Kubo continues from its own last sequence number, so its records would lose against that of the cluster. */
+/**
+ * Returns the commands that move an IPNS name to Kubo. They pass the sequence number, because Kubo would continue from
+ * its own, and its records would lose against the record of the cluster.
+ */
 function stepsForKubo(alias: string, file: string, { nextSequence, cid }: ExportedIpnsKey): string {
   if (cid === undefined) return ''
   return `To move the name to Kubo, run these commands before the alias changes again:

@@ -70,7 +70,7 @@ A version inherits the replication factors or the policy of the previous one.
   async run(): Promise<number> {
     const { args, flags, given } = this.input(AliasSetCommand)
     const name = readAliasName(args.alias)
-    // An empty target is a script whose upload has failed.
+    // An empty target usually comes from a script whose upload has failed.
     if (args.target === '') throw new ExitError('error : specify the CID or the path of the content')
     return args.target === undefined ? this.#change(name, flags, given) : this.#deploy(name, args.target, flags, given)
   }

@@ -42,7 +42,8 @@ CIDs they have.
       const alias = flags.cancel
         ? await client.aliases.unshare(name, user)
         : await client.aliases.share(name, user, { write: flags.write })
-      // A job can use the other form of the name. The one that the peer reports must not gain a recipient.
+      // A job can use either form of the name. The name that the peer reports is untrusted, so it must not gain a
+      // recipient.
       const names = flags.cancel ? [name, splitAliasName(name).name, alias.name] : [name]
       const access = flags.write ? 'writer' : 'reader'
       for (const each of new Set(names))

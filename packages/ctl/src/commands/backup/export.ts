@@ -48,7 +48,7 @@ so after it has written a backup that may be incomplete, and prints warnings.
       await (file === '-' ? output.rawStream(bytes()) : writeAtomically(file, bytes(), { mode: 0o600 }))
       const { pins, records, warnings } = await verified
       for (const warning of warnings) stderr.write(`warning: ${escapeControls(warning)}\n`)
-      // Cron mails any output.
+      // The summary goes only to a terminal, because cron mails any output.
       if (stderr.isTTY === true) stderr.write(`Backed up ${countOf(pins)} and ${countOf(records, 'record')}.\n`)
       return warnings.length > 0 ? EXIT.refused : 0
     })
@@ -56,13 +56,16 @@ so after it has written a backup that may be incomplete, and prints warnings.
 }
 
 /**
- * After a total or an accepted loss, a peer looks like a new cluster, so only the previous backup shows the loss. A
- * pinset may shrink, but not to nothing, not together with a new datastore, and not by half on another peer.
+ * Refuses to replace a backup with a suspiciously small one. After a total or an accepted loss, a peer looks like a new
+ * cluster, so only the previous backup shows the loss. A pinset may shrink, but not to nothing, not together with a new
+ * datastore, and not by half on another peer.
  */
 function checkReplacement(file: string, before: BackupFooter | undefined, after: BackupFooter): void {
   if (before === undefined) return
   const isSamePeer = before.source.split(' ')[0] === after.source.split(' ')[0]
-  const share = before.source === after.source ? 0 : isSamePeer ? 1 : 0.5
+  // These are the shares of the previous pins that the new backup must contain.
+  const shareForNewSource = isSamePeer ? 1 : 0.5
+  const share = before.source === after.source ? 0 : shareForNewSource
   const lost = (['pins', 'records'] as const).find(
     (kind) => before[kind] > 0 && after[kind] < Math.max(1, kind === 'pins' ? share * before[kind] : 0)
   )

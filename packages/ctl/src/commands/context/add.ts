@@ -33,15 +33,15 @@ context with --context, CLUSTER_CONTEXT or "context use".
     const old = await this.existing(contexts, name)
     const host = options.has('host') ? globals.host : old?.host
     if (host === undefined) throw new ExitError('error : a new context requires --host')
-    // Not from the environment, whose token may belong to another cluster.
+    // The token in the environment is ignored, because it may belong to another cluster.
     const token = options.has('token') ? await this.#token() : old?.token
     parseSettings({ ...globals, host, token: token ?? '' })
     const ca = given.has('ca-file') ? await readCertificates(flags['ca-file']) : old?.ca
-    // Keeps the fields of later versions.
+    // Spreading the old context preserves fields that later versions have added.
     await contexts.set(name, { ...old, host, token, ca })
   }
 
-  /** The settings that omitted options keep. */
+  /** Returns the saved settings that omitted options keep. */
   protected async existing(contexts: SavedContexts, name: string): Promise<SavedContext | undefined> {
     if (!(await contexts.all()).has(name)) return undefined
     throw new ExitError(`error : the context "${name}" already exists. To change it, run "context set ${name}"`)
@@ -53,7 +53,7 @@ context with --context, CLUSTER_CONTEXT or "context use".
   }
 }
 
-/** Drops everything else in the file, such as a private key. */
+/** Reads the certificates in a PEM file, and drops everything else, such as a private key. */
 async function readCertificates(file: string): Promise<string | undefined> {
   if (file === '') return undefined
   const pem = await readFile(file, 'utf8').catch((error: unknown) => {

@@ -44,7 +44,7 @@ remaining work. The exit status is 2 if a shard cannot be rebuilt.
       await requireExtended(client, 'repair shards')
       const totals = { count: 0, read: 0, written: 0 }
       let failed = 0
-      // The rows of a plan wait for its summary.
+      // The rows of a plan are buffered, so that its summary is printed first.
       const plan: ShardRepairInfo[] | undefined = dryRun && output.isTable ? [] : undefined
       for await (const repair of client.repairShards(cid, { dryRun })) {
         if (plan === undefined) output.print(shardRepairPrinter, repair)

@@ -75,7 +75,7 @@ catches up from the base of another peer.
 
 function worstOf(checks: readonly HealthCheck[]): State {
   const ranks = checks.map(({ state }) => SEVERITY.findIndex((each) => each === state))
-  // A state that this program does not know.
+  // A newer peer can report a state that this version does not support.
   if (ranks.includes(-1)) return 'unknown'
   return SEVERITY[Math.max(0, ...ranks)] ?? 'unknown'
 }

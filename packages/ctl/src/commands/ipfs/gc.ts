@@ -23,10 +23,11 @@ Content in the trash stays pinned. To delete it too, first run "trash empty".
   async run(): Promise<number> {
     const { flags } = this.input(IpfsGcCommand)
     return this.ask(async (client, output) => {
-      // JSON is one document, as in the Go release. The other formats need no memory for the keys.
+      // JSON is one document, as in the Go release. The other formats are streamed, so they do not keep the keys in
+      // memory.
       const isJson = output.encoding === 'json'
       const parts: RepoGc[] = []
-      /** Kubo reports an aborted collection among the keys. */
+      /** Errors by peer. Kubo reports an aborted collection as an error among the keys. */
       const keyErrors = new Map<string, string>()
       for await (const part of client.repoGc(flags)) {
         if (!isJson) output.print(repoGcPrinter, { ...part, isContinued: part.peer === parts.at(-1)?.peer })

@@ -57,7 +57,7 @@ select pins by type, use --filter with these values:
     })
   }
 
-  /** Ignores unknown types. An empty filter must not be sent, as it selects everything. */
+  /** Parses `--filter`, and ignores unknown types. An empty filter must not be sent, as it selects everything. */
   #readTypes(filter: string): PinType[] {
     const words = filter.split(',')
     if (words.some((word) => word === 'all' || word === '')) return ['all']

@@ -70,7 +70,7 @@ replication options.
     })
   }
 
-  /** The policy that the flags change. */
+  /** Returns the policy that the flags change, or undefined for a new policy. */
   protected async existing({ policies }: ClusterClient, name: string): Promise<VersionedPolicy | undefined> {
     if (!(await policies.list()).some(({ policy, removed }) => policy.name === name && !removed)) return undefined
     const message = `error : the policy "${name}" already exists. To change it, run "policy set ${name}"`
@@ -116,7 +116,7 @@ function withFlags(policy: Policy, values: FlagValues<typeof settings>, given: R
   return parsePolicy(json)
 }
 
-/** Rejects `a=1,b=2`, which would otherwise be one tag with the value `b=2`. */
+/** Parses tag rules. Rejects `a=1,b=2`, which would otherwise be one tag with the value `b=2`. */
 function readTags(flag: string, rules: readonly string[]): Record<string, string[]> | undefined {
   if (rules.join('') === '') return undefined
   const tags = new Map<string, string[]>()

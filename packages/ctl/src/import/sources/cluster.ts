@@ -46,7 +46,8 @@ export async function* listCluster(remote: Remote): Listing {
 async function nodesOf(client: ClusterClient, source: URL): Promise<Map<PeerId, Multiaddr[]>> {
   const nodes: [PeerId, Multiaddr[]][] = []
   for await (const { id, ipfs } of client.peers()) {
-    if (nodes.push([id, usableAddresses(ipfs.addresses, source)]) === MAX_PEERS) break
+    nodes.push([id, usableAddresses(ipfs.addresses, source)])
+    if (nodes.length === MAX_PEERS) break
   }
   return new Map(nodes)
 }

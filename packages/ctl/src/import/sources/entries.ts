@@ -7,10 +7,10 @@ import type { SourcePin } from './interface.ts'
 /** Longest entry of a listing, in characters. */
 export const MAX_ENTRY = 1024 * 1024
 
-/** Longer texts are not parsed, because decoding base58 takes quadratic time. */
+/** Maximum length of a CID. Longer texts are not parsed, because decoding base58 takes quadratic time. */
 export const MAX_CID = 512
 
-/** Characters of an invalid CID that an error quotes. */
+/** Maximum number of characters of an invalid CID that an error quotes. */
 const MAX_QUOTED = 80
 
 /** Builds a pin from unverified values. */
@@ -22,7 +22,10 @@ export function entryOf(text: unknown, name: unknown, fields: Partial<SourcePin>
   return { cid, name: typeof name === 'string' ? name : '', mode: 'recursive', metadata: {}, origins: [], ...fields }
 }
 
-/** Converts an entry of a pinset. Sharded content becomes one recursive pin of its root, so its child pins yield nothing. */
+/**
+ * Converts an entry of a pinset. Sharded content becomes one recursive pin of its root, so its child pins yield
+ * nothing.
+ */
 export function* entriesOfPin({ cid, type, name, mode, metadata, origins }: Pin): Generator<SourcePin | Error> {
   if (type === 'shard-pin' || type === 'clusterdag-pin') return
   if (isDefined(cid)) yield { cid, name, mode: type === 'meta-pin' ? 'recursive' : mode, metadata, origins }

@@ -22,17 +22,17 @@ const NOT_A_NAME = /[\p{Cc}\uFFFD]/u
 
 /** Text after a CID that is more likely the columns of another tool than a name. */
 const COLUMNS = [
-  // Separators and comments, and the size of a directory in `ipfs ls`.
+  // This matches separators, comments, and the size of a directory in `ipfs ls`.
   /^(?:[|#,;:="']|->?\s)|\s\|\s|\s\s/,
-  // A size or a date before the name, as in `ipfs ls`.
+  // This matches a size or a date before the name, as in `ipfs ls`.
   /^\d\S*\s|^\d+$/,
-  // A status, as in `ipfs pin verify`.
+  // This matches a status, as in `ipfs pin verify`.
   /^(?:queued|pinning|pinned|unpinned|failed|ok|broken)(?!\S)/i,
-  // A mode in another place or spelling.
+  // This matches a mode in another position or spelling.
   /^(?:recursive|direct|indirect)(?:ly)?(?!\S)|\s(?:recursive|direct|indirect)$/i
 ]
 
-/** A shorter word is not tried as a CID, because a failed attempt is slow. */
+/** Minimum length of a word that is tried as a CID. A failed attempt is slow. */
 const MIN_CID = 32
 
 const FROM_CLUSTER = 'Use --from cluster=URL, or the output of "ipfs-cluster-service state export"'
@@ -109,7 +109,7 @@ function entriesOfObject(text: string): Entries {
   const json = parseJSON(text)
   const fields = fieldsOf(json)
   const { Keys, Cid, Type, Status, Name, cid, mode = 'recursive' } = fields
-  // `ipfs pin ls --enc=json`, without and with --stream, and `ipfs pin remote ls --enc=json`.
+  // The next cases cover `ipfs pin ls --enc=json`, without and with --stream, and `ipfs pin remote ls --enc=json`.
   if (Object.keys(fields).length === 0) return []
   if (Keys === null || (typeof Keys === 'object' && !Array.isArray(Keys)))
     return Object.entries(fieldsOf(Keys)).flatMap(([key, pin]) => entriesOfKubo(key, pin))

@@ -46,7 +46,7 @@ function openFile(path: string, io: Io): Source {
   }
 }
 
-/** The details are hashed, because a path can contain a secret. */
+/** Builds the label of a source. The details are hashed, because a path can contain a secret. */
 function labelOf(name: string, details: string): string {
   return details === '' ? name : `${name}:${createHash('sha256').update(details).digest('hex').slice(0, 8)}`
 }

@@ -6,7 +6,7 @@ import { checkFraming, entryOf, ignoreUnavailable, MAX_ENTRY } from './entries.t
 import type { Listing } from './interface.ts'
 import { usableAddresses } from './origins.ts'
 
-/** Both values are empty for a hosted RPC API that does not offer the command `id`. */
+/** Returns the ID and the addresses of a node. Both are empty for a hosted RPC API that lacks the command `id`. */
 export async function identifyKubo(remote: Remote): Promise<{ id: string; origins: Multiaddr[] }> {
   const { ID, Addresses } = (await remote.json('POST', '/api/v0/id', MAX_ENTRY).catch(ignoreUnavailable)) ?? {}
   return { id: typeof ID === 'string' ? ID : '', origins: usableAddresses(Addresses, remote.url) }

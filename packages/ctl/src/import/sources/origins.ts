@@ -5,7 +5,7 @@ import { endpointOf } from '@ipfs-cluster/client'
 /** Peers dial only this many origins of a pin. */
 const MAX_ORIGINS = 10
 
-/** Every pin stores its origins, and a node can have dozens of addresses. */
+/** Maximum number of origins per node. Every pin stores its origins, and a node can have dozens of addresses. */
 const MAX_PER_NODE = 4
 
 const MAX_CANDIDATES = 256
@@ -25,13 +25,13 @@ export function usableAddresses(addresses: unknown, source: URL): Multiaddr[] {
   return originsOf([...Map.groupBy(ranked, (address) => address.split('/').at(-1)).values()])
 }
 
-/** Takes the addresses of nodes in turns, so that the origins cover as many nodes as possible. */
+/** Picks the addresses of nodes round-robin, so that the origins cover as many nodes as possible. */
 export function originsOf(nodes: readonly (readonly Multiaddr[])[]): Multiaddr[] {
   const turns = Array.from({ length: MAX_PER_NODE }, (_, turn) => nodes.flatMap((addresses) => addresses[turn] ?? []))
   return [...new Set(turns.flat())].slice(0, MAX_ORIGINS)
 }
 
-/** Lower is better, and `Infinity` is unusable. */
+/** Ranks an address. Lower is better, and `Infinity` means unusable. */
 function rankOf(address: string, sourceHost: string): number {
   let parts
   try {

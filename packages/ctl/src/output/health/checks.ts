@@ -28,7 +28,7 @@ function listed(checks: readonly HealthCheck[], withPassing: boolean): HealthChe
   return checks.filter(({ state }) => withPassing || state !== 'ok')
 }
 
-/** One line for monitoring programs, which show only the first. */
+/** Returns a one-line summary, because monitoring programs show only the first line. */
 function summaryOf(checks: readonly HealthCheck[]): string {
   const problems = checks.filter(({ state }) => state === 'critical' || state === 'warning')
   const [first] = problems

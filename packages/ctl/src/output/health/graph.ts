@@ -2,7 +2,7 @@ import { compareText, escapeControls } from '@ipfs-cluster/api'
 import type { ConnectGraph, PeerId } from '@ipfs-cluster/api'
 
 export interface GraphOptions {
-  /** Includes IPFS nodes outside the cluster that are connected to those inside. */
+  /** Includes IPFS nodes outside the cluster that are connected to nodes of the cluster. */
   readonly allIpfsPeers: boolean
 }
 
@@ -119,12 +119,12 @@ function nodeLine(group: string, { name, label, detail, color, shape, isSelf }: 
   return `${name} [${fields.join(' ')} ]`
 }
 
-/** Labels are a kind of HTML, and peers choose their names. */
+/** Escapes a label. Graphviz labels are a kind of HTML, and peers choose their own names. */
 function escapeHtml(text: string): string {
   return escapeControls(text).replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`)
 }
 
-/** No edge if one of its nodes is not shown. */
+/** Formats an edge. Returns nothing if one of its nodes is not shown. */
 function edge(from: string | undefined, to: string | undefined, style: string = ''): string[] {
   return from === undefined || to === undefined ? [] : [`${from} -> ${to}${style}`]
 }

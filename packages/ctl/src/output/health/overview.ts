@@ -117,7 +117,7 @@ function freeOf({ repoSize, storageMax }: PeerOverview): string {
 const SECOND = [1000, 's'] as const
 const UNITS = [[86_400_000, 'd'], [3_600_000, 'h'], [60_000, 'min'], SECOND] as const
 
-/** Time since a point in its largest unit. */
+/** Formats the time elapsed since `time`, in its largest unit. */
 function ageOf(time: Time, now: number): string {
   if (time.isZero) return ''
   const age = Math.max(1000, now - time.toMilliseconds())

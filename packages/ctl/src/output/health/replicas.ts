@@ -41,7 +41,7 @@ export function erasureSummary({ total, reduced, critical, lost, unknown }: Code
   return [`${countOf(total, 'erasure-coded pin')}${counts}`]
 }
 
-/** Counts with their words, without zeros. */
+/** Formats counts with their labels, and omits zeros. */
 function listCounts(counts: readonly (readonly [number, string])[]): string {
   const present = counts.filter(([number]) => number > 0).map(([number, words]) => `${number} ${words}`)
   return present.length === 0 ? '' : `: ${present.join(', ')}`

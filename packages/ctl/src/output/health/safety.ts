@@ -29,7 +29,10 @@ export function safetyPrinter(nameOf: NameOf): Printer<Safety> {
   }
 }
 
-/** True if content is unavailable, or may be. With lost peers, content that is unavailable already counts only if they have part of it. */
+/**
+ * True if content is unavailable, or may be. When peers are treated as down, content that is already unavailable counts
+ * only if those peers store part of it.
+ */
 export function isUnsafe(safety: Safety): boolean {
   const { without, unavailable, alreadyUnavailable, possiblyUnavailable, erasure, outdated } = safety
   if (erasure === undefined || outdated !== undefined || safety.damaged !== undefined) return true
@@ -41,7 +44,7 @@ function writeWarnings(safety: Safety): string[] {
   return (safety.blockedWrites ?? []).map((reason) => `Warning: without these peers, ${reason}.`)
 }
 
-/** Prints what the cluster would lack without a peer. This is only advice, so a failed request is ignored. */
+/** Warns about the effects of an outage of a peer. This is only advice, so a failed request is ignored. */
 export async function warnOfOutage(client: ClusterClient, peer: PeerId, stderr: TextSink): Promise<void> {
   const safety = await client.safety({ without: [peer] }).catch(() => undefined)
   if (safety === undefined) return

@@ -24,7 +24,7 @@ const NARROW = /^[ -~…]*$/
 /** A word, or a command in double quotes with the punctuation around it. */
 const UNBREAKABLE = /(?:"[^"]*"|[^ ])+/g
 
-/** Created on first use, because it loads Unicode data. */
+/** The segmenter is created on first use, because it loads Unicode data. */
 let graphemes: Intl.Segmenter | undefined
 
 /** Converts a cell to text that is safe to print. */

@@ -5,10 +5,10 @@ import { painted } from '../text/paint.ts'
 import { escapeCell, GAP, widthOf, wrap, wrapIndented } from './cell.ts'
 import type { Screen } from './cell.ts'
 
-/** With less space beside the labels, the paragraphs are printed below them. */
+/** Minimum width of paragraphs beside their labels. With less space, they are printed below the labels. */
 const MIN_PARAGRAPH_WIDTH = 24
 
-/** Most rows, and most characters of a cell, that cli-table3 gets (docs/upstream/cli-table3.md). */
+/** Maximum number of rows, and of characters per cell, passed to cli-table3 (docs/upstream/cli-table3.md). */
 const MAX_SIZE = 1000
 
 const BORDERS =

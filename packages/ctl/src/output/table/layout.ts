@@ -9,7 +9,7 @@ const READABLE_TEXT_WIDTH = 18
 
 /** A column with its width in terminal columns. */
 export interface Slot {
-  /** Position of its cells in a row. */
+  /** Position of the column's cell in a row. */
   readonly index: number
   readonly title: string
   readonly kind: ColumnKind
@@ -54,12 +54,15 @@ function fit(slots: readonly Slot[], width: number): Slot[] {
   // The remainder of the division goes to the leftmost truncated columns.
   const limited = limitText(kept, limit)
   let spare = width - totalWidth(limited)
-  return limited.map((slot, i) =>
-    slot.width !== kept[i]?.width && spare-- > 0 ? { ...slot, width: slot.width + 1 } : slot
-  )
+  return limited.map((slot, i) => {
+    const isTruncated = slot.width !== kept[i]?.width
+    if (!isTruncated || spare <= 0) return slot
+    spare--
+    return { ...slot, width: slot.width + 1 }
+  })
 }
 
-/** Omits columns of a kind, from right to left, until the text columns can have `textWidth`. */
+/** Omits columns of a kind, from right to left, until the text columns can be `textWidth` wide. */
 function omitToFit(slots: readonly Slot[], kind: ColumnKind, textWidth: number, width: number): readonly Slot[] {
   const last = slots.findLastIndex((slot) => slot.kind === kind)
   if (last === -1 || totalWidth(limitText(slots, textWidth)) <= width) return slots

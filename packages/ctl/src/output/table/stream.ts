@@ -6,7 +6,7 @@ import type { Screen } from './cell.ts'
 import { isText, layOut } from './layout.ts'
 import type { Layout, Slot } from './layout.ts'
 
-/** Most rows in memory. They are measured together. */
+/** Maximum number of buffered rows. They are measured together. */
 const BATCH_SIZE = 500
 
 /** Widest padding, so that one huge name cannot inflate all rows. */
@@ -41,7 +41,8 @@ export class TableStream {
 
   /** Buffers a row. Returns the buffered lines when a batch is full. */
   add(row: readonly Cell[]): string {
-    return this.#rows.push(row.map(escapeCell)) < BATCH_SIZE ? '' : this.flush()
+    this.#rows.push(row.map(escapeCell))
+    return this.#rows.length < BATCH_SIZE ? '' : this.flush()
   }
 
   /** Returns the buffered lines. Further rows may follow. */
@@ -65,7 +66,8 @@ export class TableStream {
   #drain(isRepresentative: boolean): string {
     this.#slots = this.#slots.map((slot) => this.#measured(slot))
     if (isRepresentative && this.#layout === undefined) this.#narrowAbbreviated()
-    const layout = (this.#layout = layOut(this.#slots, this.#screen.width))
+    const layout = layOut(this.#slots, this.#screen.width)
+    this.#layout = layout
     const titles = Object.keys(this.columns).map((text): RichCell => ({ text, tone: 'strong' }))
     const header = this.#format(titles, { ...layout, below: [] })
     const start = header === this.#header ? '' : header

@@ -41,7 +41,9 @@ function silent(cluster: Pick<Cluster, 'add'>): Pick<Cluster, 'add'> {
   }
 }
 
-/** Some of Kubo's options have other names in a cluster, or imply others. */
+/**
+ * Reads the parameters of an add. Some of Kubo's options are named differently in a cluster, or imply other options.
+ */
 function readKuboParams({ query }: CommandRequest): AddParams {
   // Clients of the REST API send the pin mode under the same name.
   const mode = query.get('mode') ?? 'recursive'
@@ -56,7 +58,7 @@ function readKuboParams({ query }: CommandRequest): AddParams {
   return params
 }
 
-/** The message of the Go release has no space after the colon. */
+/** Parses the parameters. The error message omits the space after the colon, as in the Go release. */
 function readParams(query: Parameters<typeof addParamsFromQuery>[0]): AddParams {
   try {
     return addParamsFromQuery(query)

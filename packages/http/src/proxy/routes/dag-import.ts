@@ -32,15 +32,15 @@ export const dagImportRoutes: readonly Route<ProxyContext>[] = commandRoutes({
   }
 })
 
-/** What the CARs of one request contain. */
+/** The contents of the CARs in one request. */
 interface Import {
   readonly roots: Set<string>
-  /** Has only the blocks of a user, who is charged for those that no root links to. */
+  /** Counts blocks only for a user, who is charged for the blocks that no root links to. */
   readonly counter: DagCounter
   readonly memory: Account | undefined
 }
 
-/** Yields a CAR unchanged. */
+/** Records the roots and blocks of a CAR, and yields its bytes unchanged. */
 async function* inspectCar(car: FileChunks, { roots, counter, memory }: Import, reservation?: Reservation): FileChunks {
   const parsed: Uint8Array[] = []
   async function* recorded(): FileChunks {
@@ -71,7 +71,10 @@ async function* inspectCar(car: FileChunks, { roots, counter, memory }: Import, 
   yield* car
 }
 
-/** The parser wraps the errors of its source, such as an exceeded quota. */
+/**
+ * Throws the error for an invalid CAR. The parser wraps the errors of its source, such as an exceeded quota, so these
+ * are unwrapped.
+ */
 function refuseCar(err: unknown): never {
   const refusal = [err, err instanceof Error && err.cause].find((each) => each instanceof ClusterError)
   throw refusal ?? new ClusterError('ERR_BAD_CAR', messageOf(err), { cause: err })
@@ -93,7 +96,8 @@ async function* pinRoots(
     try {
       await cluster.pinProvisionally(cid, { signal })
       await cluster.pin(cid, defaultPinOptions(), { signal, isAdded: true })
-      if (pinned.push(cid) === roots.size && counter.finish(pinned).isAllLinked) await reservation?.keep(pinned)
+      pinned.push(cid)
+      if (pinned.length === roots.size && counter.finish(pinned).isAllLinked) await reservation?.keep(pinned)
     } catch (err) {
       if (!(err instanceof ClusterError) || err.code !== 'ERR_IPFS') throw err
       error = plainReason(err.message)

@@ -16,7 +16,7 @@ interface Listing {
   readonly isStream: boolean
   /** True to include the names of pins. */
   readonly hasNames: boolean
-  /** Text that the name of a pin has to contain; empty: any name. */
+  /** Text that the name of a pin must contain. An empty text matches any name. */
   readonly name: string
   readonly encodeCid: CommandRequest['encodeCid']
 }
@@ -44,7 +44,7 @@ export const pinLsRoutes: readonly Route<ProxyContext>[] = commandRoutes({
     const { cluster, waitForPins } = context
     const { args, params, signal } = request
     const listing = readListing(request)
-    // The Go release takes an empty `arg` for none.
+    // The Go release treats an empty `arg` as absent.
     if (args.join('') === '' && params['arg'] === undefined)
       return list((waitForPins ? cluster.confirmed : cluster.state).list({ signal }), listing)
     // As in Kubo, `name` does not filter arguments.
@@ -94,7 +94,7 @@ async function list(pins: AsyncIterable<Pin>, options: Listing): Promise<Reply> 
   return documentOrStream(keysMap(pins, options))
 }
 
-/** A single document. Only a large one is streamed, as streams have no `Content-Length`. */
+/** Responds with a single document. Only a large document is streamed, because a stream lacks `Content-Length`. */
 async function documentOrStream(texts: AsyncGenerator<string, void, undefined>): Promise<Reply> {
   let start = ''
   for (;;) {

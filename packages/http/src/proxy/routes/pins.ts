@@ -58,7 +58,7 @@ async function add({ cluster, waitForPins }: ProxyContext, request: CommandReque
   return whenConfirmed(cluster, pins, result, { signal, hasProgress: query.bool('progress') === true })
 }
 
-/** Responds with `result` when the pins have their replicas. */
+/** Responds with `result` when the pins reach their minimum number of replicas. */
 function whenConfirmed(
   cluster: ProxyContext['cluster'],
   pins: readonly AwaitedPin[],

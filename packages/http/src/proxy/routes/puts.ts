@@ -35,7 +35,8 @@ export const putRoutes: readonly Route<ProxyContext>[] = (['block', 'dag'] as co
     handle: (context, request) => {
       let count = 0
       const inspect: Upload['inspect'] = (block, reservation) => {
-        reservation?.countRoots(++count)
+        count++
+        reservation?.countRoots(count)
         request.memory?.charge(ROOT_BYTES)
         return limitSize(block, 'the block', 'use "add" for large files')
       }
@@ -57,12 +58,18 @@ export function storesWithoutPin({ name }: Route<ProxyContext>, { query }: HttpR
   return putRoutes.some((route) => route.name === name) && option('pin', false) === false
 }
 
-/** Kubo reports the CIDs of `dag/put` before it has stored their blocks, so only the end of the response confirms them. */
+/**
+ * Buffers a whole response. Kubo reports the CIDs of `dag/put` before it has stored their blocks, so only the end of
+ * the response confirms them.
+ */
 async function* afterEnd(body: AsyncIterable<Uint8Array>, { memory }: CommandRequest): AsyncGenerator<Uint8Array> {
   yield* await Array.fromAsync(charged(body, memory))
 }
 
-/** Fails with an error status if the first block cannot be pinned. Later ones are listed, since the node has them. */
+/**
+ * Pins each stored block. Fails with an error status if the first block cannot be pinned. Later blocks are listed even
+ * if they fail, because the node stores them.
+ */
 async function* pinEach(
   { cluster, node, logger }: ProxyContext,
   body: AsyncIterable<Uint8Array>,

@@ -77,7 +77,7 @@ function describe({ NumObjects = 0, RepoPath = '', Version = '' }: NodeRepo): st
   return `"NumObjects":${NumObjects},"RepoPath":${quote(RepoPath)},"Version":${quote(Version)}`
 }
 
-/** Kubo's value for no limit, 2^64-1, is also the largest that clients can parse. */
+/** Clamps a size to 2^64-1, which is Kubo's value for no limit, and the largest value that clients can parse. */
 function limited(size: bigint): bigint {
   return size > MAX_UINT64 ? MAX_UINT64 : size
 }

@@ -30,7 +30,7 @@ export async function addReply(
   encode: (output: AddedOutput) => string
 ): Promise<Reply> {
   const added = cluster.add(await multipartEntries(request), params, { signal: request.signal, memory: request.memory })
-  // The Go release has neither of these, so an early error keeps its status instead of 500.
+  // The Go release supports neither aliases nor this format, so an early error keeps its status instead of 500.
   const isExtension = params.alias !== undefined || params.format === 'blocks'
   const outputs = mapStream((isExtension ? await awaitFirst(added) : undefined) ?? added, encode)
   if (!params.streamChannels) return listReply(outputs, request)
@@ -62,7 +62,7 @@ async function multipartEntries({ raw }: HttpRequest): Promise<AsyncIterable<Add
   return entries
 }
 
-/** A single list. Its status depends on the last object, so it is sent at the end. */
+/** Responds with a single JSON array. The status depends on the last object, so the response is sent at the end. */
 async function listReply(outputs: AsyncIterable<string>, request: HttpRequest): Promise<Reply> {
   try {
     return {

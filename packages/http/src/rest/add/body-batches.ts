@@ -1,17 +1,17 @@
 import type { IncomingMessage } from 'node:http'
 import { finished } from 'node:stream'
 
-/** Bytes of memory that are passed on together, unless a single read exceeds it. */
+/** Maximum memory of a batch in bytes, unless a single read exceeds it. */
 const MAX_BATCH = 256 * 1024
 
 /** Estimated memory of a piece besides its bytes, so that the limit holds for an upload that comes byte by byte. */
 const OVERHEAD_BYTES = 256
 
 /**
- * Reads the body of an upload. Yields together what arrives in one turn of the event loop: every step behind it costs the
- * same for one piece of 64 KiB as for four.
+ * Reads the body of an upload. Yields the pieces that arrive in one iteration of the event loop as a batch, because
+ * every later step costs the same for one piece of 64 KiB as for four.
  *
- * Leaving it early does not close the connection, which the response still needs.
+ * Ending the iteration early does not close the connection, which the response still needs.
  *
  * @throws Error if the client disconnects
  */
@@ -21,7 +21,8 @@ export async function* bodyBatches(request: IncomingMessage): AsyncGenerator<rea
   let end: { readonly error?: Error | null | undefined } | undefined
   let wake = (): void => {}
   const onData = (piece: Uint8Array): void => {
-    if (batch.push(piece) === 1) setImmediate(() => wake())
+    batch.push(piece)
+    if (batch.length === 1) setImmediate(() => wake())
     size += piece.length + OVERHEAD_BYTES
     if (size >= MAX_BATCH) request.pause()
   }

@@ -35,7 +35,7 @@ export async function* toEntries(parts: AsyncIterable<Part>): AsyncGenerator<Add
   }
 }
 
-/** Path of a file on the client. Kubo sends it percent-encoded, other clients as it is. */
+/** Path of a file on the client. Kubo sends the path percent-encoded, and other clients send it unencoded. */
 function sourceOf(headers: Part['headers']): string | undefined {
   const encoded = headers.get('abspath-encoded') ?? ''
   return encoded === '' ? headers.get('abspath') : decodeEscapes(encoded.replaceAll('+', ' '))
@@ -54,7 +54,10 @@ function kindOf(contentType: string | undefined): AddEntry['kind'] {
   }
 }
 
-/** Form that IPFS clients write. Parsing it with `MIMEType` would take most of the time for a small file. */
+/**
+ * The disposition that IPFS clients usually write. Parsing it with `MIMEType` would take most of the time for a small
+ * file.
+ */
 const USUAL_DISPOSITION = /^form-data; name="file"; filename="([\w%.~+-]*)"$/
 
 /** File name of a content disposition, which has the syntax of a media type except for the slash. */

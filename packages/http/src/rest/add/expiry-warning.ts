@@ -3,7 +3,10 @@ import type { Pin } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
 import type { CID } from 'multiformats/cid'
 
-/** Reports an add that shortens the expiry of an existing pin. Clients learn the CID too late to check that. */
+/**
+ * Reports an add that shortens the expiry of an existing pin. Clients receive the CID too late to check that
+ * themselves.
+ */
 export function withExpiryWarning(cluster: Cluster): Pick<Cluster, 'add'> {
   return {
     async *add(entries, params, options) {

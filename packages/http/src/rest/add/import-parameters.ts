@@ -1,7 +1,7 @@
 import { DEFAULT_IMPORT_OPTIONS as DEFAULTS, HAMT_SIZE_ESTIMATIONS, IMPORT_PROFILE_NAMES } from '@ipfs-cluster/api'
 import type { QueryGroup } from '../../routing/route.ts'
 
-/** Import options of Kubo that the Go release does not have. */
+/** Import options of Kubo that the Go release does not support. */
 export const importParameters: QueryGroup<unknown>['parameters'] = [
   {
     name: 'profile',

@@ -1,6 +1,6 @@
 /**
- * Waits for the first item of a stream, which stays in the stream. An error is thrown to the reader of the stream
- * instead.
+ * Waits for the first item of a stream without consuming it. If reading the item fails, the returned stream throws the
+ * error.
  *
  * @returns undefined for an empty stream
  */

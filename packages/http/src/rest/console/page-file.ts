@@ -27,7 +27,10 @@ const POLICY = [
   "trusted-types 'none'"
 ].join('; ')
 
-/** The page shows names and errors from anywhere, and holds a token: no text may become a script, nor leave the origin. */
+/**
+ * Security headers. The page shows untrusted names and errors, and holds a token, so no text may run as a script or
+ * leave the origin.
+ */
 const SECURITY: HeaderList = [
   ...['Content-Security-Policy', POLICY],
   ...['Cross-Origin-Opener-Policy', 'same-origin'],
@@ -40,7 +43,7 @@ const SECURITY: HeaderList = [
 const HASHED_NAME = /-[0-9A-Z]{8}\.\w+$/
 const IMMUTABLE = 'max-age=31536000, immutable'
 
-/** Sends a file of the console, compressed as it was built if the browser accepts that. */
+/** Sends a file of the console. Uses the precompressed file if the browser accepts Brotli. */
 export async function pageFile(directory: string, name: string, headers: IncomingHttpHeaders): Promise<Reply> {
   const [, extension = ''] = /^[\w-]+\.(\w+)$/.exec(name) ?? []
   const contentType = TYPES.get(extension)

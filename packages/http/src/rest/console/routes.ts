@@ -7,7 +7,7 @@ import { pageFile } from './page-file.ts'
 
 const COMMON = {
   method: 'GET',
-  // The page itself asks for user and password, and has no data without them.
+  // The page itself prompts for the credentials, and contains no data without them.
   access: 'public',
   isExtension: true,
   supportsHead: true
@@ -16,7 +16,7 @@ const COMMON = {
 const FILE = { status: 200, doc: 'The file', contentType: 'text/html' }
 
 /**
- * Routes of the web console. They are no part of the API, nor of its OpenAPI document.
+ * Routes of the web console. They are not part of the API or of its OpenAPI document.
  *
  * @param directory - directory with the built console
  */
@@ -57,7 +57,7 @@ export function consoleRoutes(directory: string): readonly Route<Cluster>[] {
       summary: 'Redirects to the web console',
       responses: [{ status: 307, doc: 'The page is at `console/`' }],
       errors: {},
-      // Relative, so that it also leads there behind a reverse proxy that serves the API under a path.
+      // The location is relative, so that it also works behind a reverse proxy that serves the API under a path.
       handle: () => ({ ...empty(307), headers: ['Location', 'console/'] })
     })
   ]

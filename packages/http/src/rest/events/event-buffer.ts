@@ -18,7 +18,7 @@ export class EventBuffer {
     return this.#next
   }
 
-  /** Number of the oldest event in the buffer; that of the next one if it is empty. */
+  /** Number of the oldest event in the buffer, or of the next event if the buffer is empty. */
   get oldest(): number {
     return Math.max(this.#first, this.#next - this.#ring.length)
   }

@@ -16,7 +16,11 @@ import type { EventType, FeedEvents } from './event.ts'
 import { PeerWatch } from './peer-watch.ts'
 
 export interface EventFeedInit {
-  /** Events in the buffer: how far a subscriber may fall behind, or miss while offline. @default 4096 */
+  /**
+   * Number of events in the buffer, which limits how far a subscriber can fall behind or stay offline.
+   *
+   * @default 4096
+   */
   bufferSize?: number
   /** @default 1000 */
   maxSubscribers?: number
@@ -26,14 +30,16 @@ export interface EventFeedInit {
   keepAlive?: number
 }
 
-/** The peer polls new pins while these events have listeners, so they are recorded only once a subscriber wants them. */
+/**
+ * The peer polls new pins while these events have listeners, so they are recorded only once a subscriber wants them.
+ */
 const POLLED = ['pin:complete', 'pin:failed'] as const
 
 /** Source of the events. Without `members`, there are no events about peers. */
 type FeedSource = Pick<Cluster, 'events'> & Partial<Pick<Cluster, 'members'>>
 
 export interface SubscribeOptions {
-  /** Empty: all types. */
+  /** Event types to send. An empty set selects all types. */
   readonly types: ReadonlySet<EventType>
   /** ID of the last event that the client has seen. Events since then are sent first. */
   readonly lastId?: string
@@ -51,8 +57,8 @@ interface Subscriber {
 }
 
 /**
- * Server-sent events of a peer. All subscribers read from one buffer, so that each costs only a position in it. Events are
- * buffered from the first subscription on.
+ * Server-sent events of a peer. All subscribers read from one buffer, so that each costs only a position in it. Events
+ * are buffered from the first subscription on.
  */
 export class EventFeed {
   readonly #cluster: FeedSource
@@ -62,7 +68,7 @@ export class EventFeed {
   /** The functions that unsubscribe from {@link POLLED} events. */
   readonly #polled = new Map<EventType, () => void>()
   #buffer: EventBuffer
-  /** First part of event IDs, to detect those of an earlier recording or of another peer. */
+  /** First part of each event ID, which detects IDs from an earlier recording or from another peer. */
   #recording = ''
   #stop: (() => void) | undefined
   #idleTimer: NodeJS.Timeout | undefined
@@ -106,7 +112,7 @@ export class EventFeed {
     return feed
   }
 
-  /** Stops recording events, also for users. */
+  /** Stops recording events, including in the feeds of users. */
   close(): void {
     for (const feed of this.#userFeeds.values()) feed.close()
     this.#stopRecording()

@@ -14,7 +14,7 @@ export interface Place extends CreationPlace {
 const MAX_KEY = 4096
 const CURSOR = /^(key|newest|oldest):(-?\d{1,16}):([A-Z2-7]{1,4096})$/
 
-/** Greater than any character of a key, to get past all keys with the same beginning. */
+/** A character that sorts after any character of a key, to skip all keys with the same prefix. */
 const LAST = 'Z'
 
 /** Encodes a position as an opaque text for clients. */

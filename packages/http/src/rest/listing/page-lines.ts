@@ -7,7 +7,10 @@ export const PAGE_HEADERS = {
   [NEXT_CURSOR]: 'Cursor of the next page if the request sets `limit`. Omitted on the last page'
 }
 
-/** A page as lines. The cursor of the next page is a header, as it is known in advance and browsers hide trailers. */
+/**
+ * Responds with a page of lines. The cursor of the next page is a header, because it is known in advance and browsers
+ * hide trailers.
+ */
 export function pageLines(source: AsyncIterable<LineBytes>, next: string | undefined): LinesReply {
   if (next === undefined) return lines(source)
   return { ...lines(source), headers: [NEXT_CURSOR, next, 'Access-Control-Expose-Headers', NEXT_CURSOR] }

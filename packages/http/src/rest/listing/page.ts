@@ -10,11 +10,11 @@ import type { Selection, SelectionFilter } from './selection.ts'
 
 const READ_AT_ONCE = 128
 
-/** The pinset, and what the IPFS nodes hold of it. */
+/** Access to the pinset, and to the replicas that the IPFS nodes store. */
 export type PinSource = Pick<Cluster, 'holdings' | 'mayHaveOwners' | 'owners' | 'state'>
 
 export interface PageOptions {
-  /** Sum of `PinTypeBits`; 0: all. */
+  /** Sum of `PinTypeBits`, or 0 for all types. */
   readonly types: number
   readonly signal: AbortSignal
 }
@@ -25,10 +25,13 @@ export interface Page {
   readonly next?: string
 }
 
-/** `value` is undefined if the pin was removed since it was found; it still counts for the position of the next page. */
+/**
+ * A pin with its position. `value` is undefined if the pin was removed after it was found. Such a pin still counts for
+ * the position of the next page.
+ */
 type RankedPin = CreationPlace & { readonly value: Uint8Array | undefined }
 
-/** Reads a page, which ends early if its pins are large. Holds few more pins in memory than it returns. */
+/** Reads a page, which ends early if its pins are large. Keeps only slightly more pins in memory than it returns. */
 export async function readPage(
   source: PinSource,
   selection: Selection,
@@ -39,7 +42,8 @@ export async function readPage(
   let count = 0
   let bytes = 0
   let last = undefined as RankedPin | undefined
-  for await (const batch of (selection.order === 'key' ? byKey : byTime)(source, selection, limit + 1, options))
+  const listPins = selection.order === 'key' ? byKey : byTime
+  for await (const batch of listPins(source, selection, limit + 1, options))
     for (const pin of batch) {
       if (last !== undefined && (count === limit || bytes > MAX_PAGE_BYTES))
         return { pins, next: formatCursor({ order: selection.order, created: last.created, key: last.key }) }
@@ -76,7 +80,7 @@ async function* search(
   yield* scan({ listLines: (range) => listByReplicas(state, { states, holders }, range) }, filter, options, source)
 }
 
-/** Reads only `count` pins, if there is no predicate. */
+/** Lists pins in key order. Without a filter, reads only `count` pins. */
 async function* byKey(
   source: PinSource,
   selection: Selection,
@@ -87,7 +91,7 @@ async function* byKey(
     yield batch.map((pin) => ({ ...pin, created: 0 }))
 }
 
-/** Uses the creation index, unless a filter requires a scan. */
+/** Lists pins by creation time. Uses the creation index, unless a filter requires a scan. */
 async function* byTime(
   source: PinSource,
   { order, behind, filter }: Selection,

@@ -15,7 +15,7 @@ import { statusLines } from './status-lines.ts'
 /** Milliseconds for which a search collects pins before their statuses are requested. */
 const MAX_DELAY = 100
 
-/** Lists the statuses of pins, which it gets by their sorted keys. */
+/** Lists the statuses of the pins with the given keys, which must be sorted. */
 type ListStatuses = (keys: readonly string[]) => AsyncIterable<readonly StatusEntry[]>
 
 export interface StatusSources {
@@ -24,7 +24,7 @@ export interface StatusSources {
   fetch: (cid: CID) => Promise<GlobalPinInfo>
 }
 
-/** Statuses of a page, or of all pins that were searched for. Every peer is asked once for up to 1000 pins. */
+/** Responds with the statuses of a page, or of all matching pins. Each peer is queried once for up to 1000 pins. */
 export async function selectedStatuses(
   source: PinSource,
   selected: Selection,
@@ -42,7 +42,7 @@ export async function selectedStatuses(
   return pageLines(statusLines(order === 'key' ? list(keys) : listInOrder(keys, list)), next)
 }
 
-/** A page shows damaged pins too, with the reason: an operator finds them there. */
+/** Includes damaged pins with the reason, so that an operator can find them in the listing. */
 async function* withDamaged(
   batches: AsyncIterable<readonly StatusEntry[]>,
   { fetch }: StatusSources

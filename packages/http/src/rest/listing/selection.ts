@@ -34,7 +34,7 @@ export interface SelectionFilter extends PinFilter {
 
 const allocatedPeer = peerQuery('Return only pins that are allocated to this peer, or to every peer')
 
-/** Query parameters that the Go release does not have; undefined if there are none. */
+/** Query parameters that the Go release does not support. The value is undefined if the request sets none of them. */
 export const selection: QueryGroup<Selection | undefined> = {
   parameters: [
     {
@@ -84,9 +84,10 @@ export const selection: QueryGroup<Selection | undefined> = {
 }
 
 /**
- * The cluster whose pins a selection lists. Every role but `user` may read the pin requests of all users.
+ * Returns the view of the cluster whose pins a selection lists. Every role except `user` may read the pin requests of
+ * all users.
  *
- * @throws ClusterError `ERR_FORBIDDEN` if a user names another one
+ * @throws ClusterError `ERR_FORBIDDEN` if a user names another user
  */
 export function viewFor(cluster: Cluster, { owner }: Pick<Selection, 'owner'> = {}): Cluster {
   if (owner === undefined || owner === cluster.requests?.owner) return cluster

@@ -43,7 +43,7 @@ function entryOf(peer: PeerStatus, pin: PinView, entries: PeerEntries): string {
   return before + (isConverted ? new Time(pin.seconds, 0, 0).toString() : pin.timestamp) + after
 }
 
-/** An entry of `peer_map` with a character for each byte, for {@link PinView.statusJson}. */
+/** Encodes an entry of `peer_map` with one character for each UTF-8 byte, as {@link PinView.statusJson} requires. */
 function entryText(peer: PeerId, info: PinInfoShort): string {
   return Buffer.from(`${quote(peer)}:${stringify(PinInfoShort.toJSON(info))}`).toString('latin1')
 }
@@ -60,7 +60,10 @@ class PeerEntries {
 
   of(status: SettledStatus): PeerEntry {
     let entry = this.#entries.get(status)
-    if (entry === undefined) this.#entries.set(status, (entry = peerEntry(status)))
+    if (entry === undefined) {
+      entry = peerEntry(status)
+      this.#entries.set(status, entry)
+    }
     return entry
   }
 }

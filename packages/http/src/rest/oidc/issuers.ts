@@ -8,12 +8,12 @@ import { providerFetch } from './provider-fetch.ts'
 import { issuerForms, withStandardResponses } from './quirks.ts'
 import type { Claims } from './rules.ts'
 
-/** Only asymmetric algorithms. With HMAC, the public key would be enough to sign. */
+/** The accepted algorithms, which are all asymmetric. With HMAC, the public key would be enough to sign. */
 const ALGORITHMS = ['RS', 'PS', 'ES']
   .flatMap((family) => [256, 384, 512].map((bits) => `${family}${bits}`))
   .concat('EdDSA', 'Ed25519')
 
-/** Seconds. */
+/** Tolerated clock skew, and the timeout of a request to the provider, both in seconds. */
 const CLOCK_TOLERANCE = 60
 const REQUEST_TIMEOUT = 5
 /** Seconds between two attempts to redeem a device code, unless the provider sets them (RFC 8628, section 3.2). */
@@ -21,10 +21,10 @@ const POLL_INTERVAL = 5
 
 const DEVICE_GRANT = 'urn:ietf:params:oauth:grant-type:device_code'
 
-/** Characters of an error of the provider that a response quotes. */
+/** Maximum number of characters that a response quotes from an error of the provider. */
 const MAX_QUOTED = 350
 
-/** The fix for an OAuth error that another login would repeat. */
+/** Suggested fixes for the OAuth errors that another login would not resolve. */
 const FIXES = new Map([
   ['invalid_client', 'Check the client ID and secret in access.oidc, and the type of the client at the provider'],
   ['unauthorized_client', 'Check the client ID and secret in access.oidc, and enable this flow for the client'],
@@ -219,7 +219,7 @@ class Issuer {
 
   #authentication(metadata: openid.ServerMetadata, secret: string): openid.ClientAuth {
     if (secret === '') return openid.None()
-    // The default is that of OpenID Connect Discovery 1.0, section 3.
+    // OpenID Connect Discovery 1.0, section 3, defines this default.
     const methods = metadata.token_endpoint_auth_methods_supported ?? ['client_secret_basic']
     // Providers disagree on whether the credentials in a Basic header are percent-encoded.
     if (methods.includes('client_secret_post')) return openid.ClientSecretPost(secret)
@@ -283,7 +283,9 @@ function issuerInMetadata(error: unknown): string | undefined {
   return (error.cause as { body?: { issuer?: string } } | undefined)?.body?.issuer
 }
 
-/** Matches a text with any of its characters percent-encoded. Forms, URLs and Basic headers encode different ones. */
+/**
+ * Matches a text with any of its characters percent-encoded. Forms, URLs and Basic headers encode different characters.
+ */
 function inAnyEncoding(text: string): RegExp {
   const characters = Array.from(text, (character) => {
     const encoded = Buffer.from(character).toString('hex').replace(/../g, '%$&')
@@ -308,7 +310,10 @@ function jwtProblem(error: unknown): string {
   return `the JWT is invalid: ${causeOf(error)}`
 }
 
-/** The libraries and `fetch` wrap the specific error in generic ones. */
+/**
+ * Returns the message of the innermost cause, because the libraries and `fetch` wrap the specific error in generic
+ * errors.
+ */
 function causeOf(error: unknown): string {
   const inner = error instanceof Error && error.cause instanceof Error ? causeOf(error.cause) : ''
   return inner || plainLine(messageOf(error))

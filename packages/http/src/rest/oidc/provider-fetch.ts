@@ -1,14 +1,14 @@
 import { isSecureUrl } from '@ipfs-cluster/api'
 
-/** Largest response in bytes. A key set has a few kilobytes. */
+/** Largest response in bytes. A key set is only a few kilobytes. */
 const MAX_BYTES = 1024 * 1024
 
 /** Milliseconds for which a failed download is not repeated. */
 const RETRY_DELAY = 5000
 
 /**
- * Creates the `fetch` for one provider. Anonymous clients cause these requests, and the libraries neither limit the size
- * of a response nor back off after a failure.
+ * Creates the `fetch` for one provider. Anonymous clients cause these requests, and the libraries neither limit the
+ * size of a response nor back off after a failure.
  */
 export function providerFetch(): (url: string, init: object) => Promise<Response> {
   let failure: { error: unknown; at: number } | undefined

@@ -1,10 +1,10 @@
-/** Where common providers differ from what the libraries accept. */
+/** Workarounds for common providers whose responses the libraries do not accept. */
 
 const GOOGLE = 'https://accounts.google.com'
 
 type Fetch = (url: string, init: object) => Promise<Response>
 
-/** The values of the claim `iss` that identify an issuer. Google documents a second one. */
+/** The values of the claim `iss` that identify an issuer. Google documents a second value. */
 export function issuerForms(issuer: string): string[] {
   return issuer === GOOGLE ? [issuer, 'accounts.google.com'] : [issuer]
 }

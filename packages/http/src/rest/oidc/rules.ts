@@ -50,7 +50,7 @@ function valuesOf(claims: Claims, name: string): string[] {
     .map(String)
 }
 
-/** A pattern has at most one `*`, which matches any text. */
+/** True if a value matches a pattern. A pattern contains at most one `*`, which matches any text. */
 function fits(value: string, pattern: string): boolean {
   const star = pattern.indexOf('*')
   if (star < 0) return value === pattern

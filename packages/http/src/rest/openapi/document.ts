@@ -22,7 +22,7 @@ const STREAM_ERROR =
   'Trailer that contains the error message if the stream is incomplete. If your client cannot read trailers, ' +
   `send \`Accept: ${FRAMED_STREAM_TYPE}\` to receive errors in the response body`
 
-/** Errors that any change can have on a route that the Go release lacks. */
+/** Errors that any change can return on a route that the Go release lacks. */
 const CHANGE_ERRORS = {
   400: 'The request is invalid, or this peer does not support it',
   409: 'The request conflicts with the state of the cluster, for example because there are too few peers'
@@ -47,11 +47,14 @@ export function openApiDocument(info: OpenApiInfo, routes: readonly DescribedRou
     return { $ref: `#/components/schemas/${name}` }
   }
   const paths: Record<string, Record<string, JsonValue>> = {}
-  for (const route of routes) (paths[pathOf(route)] ??= {})[route.method.toLowerCase()] = operation(route, define)
+  for (const route of routes) {
+    const operations = (paths[pathOf(route)] ??= {})
+    operations[route.method.toLowerCase()] = operation(route, define)
+  }
   return {
     openapi: '3.1.0',
     info: { ...info },
-    // The API serves this document itself, so `/` is right there. Copies of the document need an address.
+    // The API serves this document itself, so `/` is correct there. Copies of the document need an absolute address.
     servers: [
       { url: '/', description: 'The peer that serves this document' },
       { url: 'http://127.0.0.1:9094', description: 'A peer on this machine with the default configuration' }
@@ -73,7 +76,7 @@ function described(path: string, schema: JsonObject): JsonObject {
   return { ...(description !== undefined && { description }), ...schema, ...(members.length > 0 && { properties }) }
 }
 
-/** OpenAPI has no placeholder for several segments. */
+/** Converts a route path to OpenAPI, which has no placeholder for several segments. */
 function pathOf({ path }: RouteDoc): string {
   return path.replace('...}', '}')
 }
@@ -116,8 +119,9 @@ function operation(route: DescribedRoute, define: DefineSchema): JsonObject {
 }
 
 /**
- * A default is only described, because generated clients send the `default` of a schema with every request. That differs
- * from an absent parameter: it would override `cid-version=1` with `raw-leaves=false`, or a policy with `redundancy=none`.
+ * Describes a parameter. A default appears only in the description, because generated clients send the `default` of a
+ * schema with every request. That differs from an absent parameter: it would override `cid-version=1` with
+ * `raw-leaves=false`, or a policy with `redundancy=none`.
  */
 function parameter({
   name,
@@ -162,15 +166,15 @@ function requestBody({ contentType, doc, type, optional = false }: BodyDoc, defi
 }
 
 /**
- * In OpenAPI 3.1, `schema` describes the whole body, so a client would parse a stream as one document. The schema of each
- * line is in an extension, because `itemSchema` requires version 3.2.
+ * In OpenAPI 3.1, `schema` describes the whole body, so a client would parse a stream as one document. The schema of
+ * each line is in an extension, because `itemSchema` requires version 3.2.
  */
 function mediaType(contentType: string, schema: JsonObject): JsonObject {
   if (!STREAM_TYPES.includes(contentType)) return { schema }
   return { schema: { type: 'string', ...(contentType === NDJSON && { format: 'binary' }) }, 'x-oai-itemSchema': schema }
 }
 
-/** OpenAPI has one response for each status, which may have several forms. */
+/** Groups the responses by status. OpenAPI allows one response for each status, which can list several forms. */
 function successes(responses: readonly ResponseDoc[], define: DefineSchema): Record<string, JsonValue> {
   const byStatus = Map.groupBy(responses, ({ status }) => status)
   return Object.fromEntries([...byStatus].map(([status, group]) => [String(status), success(group, define)]))
@@ -213,7 +217,7 @@ function anyOf(schemas: readonly JsonObject[]): JsonObject {
   return schemas.length === 1 ? (schemas[0] ?? {}) : { anyOf: schemas }
 }
 
-/** Schema of a response; that of a stream describes each line. */
+/** Returns the schema of a response. For a stream, the schema describes each line. */
 function schemaOf({ type, form }: ResponseDoc, define: DefineSchema): JsonObject {
   const schema = type?.schema(define) ?? {}
   switch (form) {

@@ -20,7 +20,7 @@ import { BAD_ARGUMENT, clusterRoute, DENIED, FAILED, OWNED } from '../route.ts'
 import { mapStream } from '../streams.ts'
 import { parseStrict, readText } from '../../routing/body.ts'
 
-/** Enough for CIDs with the longest digests. */
+/** Maximum size of a block query in bytes, which is enough for CIDs with the longest digests. */
 const MAX_QUERY_BYTES = 256 * MAX_QUERIED_BLOCKS
 
 const redundancyLevel: QueryGroup<Redundancy> = {
@@ -125,7 +125,7 @@ export const addRoutes: readonly Route<Cluster>[] = [
     ],
     errors: { 400: BAD_ARGUMENT, 404: 'The CID is not pinned', 500: FAILED },
     handle: async (cluster, { cid, redundancy }, { signal }) => {
-      // Errors of the content get a status of their own, as nothing was sent yet.
+      // Errors of the content get their own status, because nothing was sent yet.
       const outputs = await awaitFirst(cluster.convert(cid, redundancy, { signal }))
       return outputs === undefined ? empty() : lines(mapStream(outputs, AddedOutput.toLine))
     }

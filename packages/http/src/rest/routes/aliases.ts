@@ -39,7 +39,10 @@ const versionParams = {
 
 const query = { dryRun: flag('dry-run', 'Change nothing, and return the alias as it would be') }
 
-/** In the query, because clients resolve `..` in the path of a URL, which would then name the alias itself. */
+/**
+ * The path of an edit. It is a query parameter, because clients resolve `..` in the path of a URL, which would then
+ * name the alias itself.
+ */
 const editPath: QueryGroup<string> = {
   parameters: [
     { name: 'path', type: 'string', isRequired: true, doc: 'Path in the alias. Missing parents are created' }

@@ -7,7 +7,7 @@ import { clusterRoute } from '../route.ts'
 /** Returns the settings of the peer, without the values of secrets. */
 export type ReadSettings = () => Iterable<SettingInfo>
 
-/** Settings of the peer, for people who wonder why it behaves as it does. */
+/** Route that lists the effective settings of the peer. */
 export function configRoute(settings: ReadSettings = () => []): Route<Cluster> {
   return clusterRoute({
     name: 'config',

@@ -93,7 +93,7 @@ function readFormat(text: string): ContentForm['format'] {
   throw new ClusterError('ERR_BAD_REQUEST', `unknown format ${quote(text)}: use one of ${CONTENT_FORMATS.join(', ')}`)
 }
 
-/** Stored pages may come from anyone, and must not act as pages of this API. */
+/** Sandbox headers. Stored pages may come from anyone, and must not run with the origin of this API. */
 const HEADERS: HeaderList = ['Content-Security-Policy', 'sandbox', 'X-Content-Type-Options', 'nosniff']
 
 /** Generated clients use the first media type that they support, and need a specific one to return bytes. */
@@ -103,7 +103,7 @@ const NOT_MODIFIED = { status: 304, doc: 'The `If-None-Match` header matches the
 const NOT_FOUND = 'The content was not found'
 const TIMED_OUT = 'The content is pinned, but no peer sent it in time'
 
-/** Content of the cluster, whichever peers have it. */
+/** Route that serves content of the cluster, regardless of which peers store it. */
 export const contentRoute: Route<Cluster> = clusterRoute({
   name: 'content',
   method: 'GET',
@@ -186,13 +186,13 @@ async function resolveName(cluster: Cluster, { namespace, name }: NamedPath, sig
   try {
     return await cluster.resolve(`/ipns/${name}`, { signal })
   } catch (cause) {
-    // The node has responded, so the name is at fault. A node that is down or slow has other codes.
+    // The node has responded, so the name is at fault. A node that is down or slow causes other error codes.
     if (!(cause instanceof ClusterError) || cause.code !== 'ERR_IPFS') throw cause
     throw new ClusterError('ERR_NO_FILE', `cannot resolve /ipns/${name}: ${cause.message}`, { cause })
   }
 }
 
-/** Content that the cluster never pinned is the client's mistake, and no gateway timeout. */
+/** Responds with content. Content that the cluster never pinned is a client error, and not a gateway timeout. */
 async function clusterContent(
   cluster: Cluster,
   path: ContentPath,

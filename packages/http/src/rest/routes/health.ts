@@ -122,7 +122,10 @@ export const healthRoutes: readonly Route<Cluster>[] = [
 /** Returns the background workers of a peer, including those in other processes, sorted by name. */
 export type ReadWorkers = () => Promise<readonly WorkerStatus[]>
 
-/** Requires the same permission as the log, because errors contain paths, addresses and the CIDs of any user. */
+/**
+ * Route that lists the workers. It requires the same permission as the log, because errors contain paths, addresses and
+ * the CIDs of any user.
+ */
 export function workersRoute(read: ReadWorkers | undefined): Route<Cluster> {
   return clusterRoute({
     name: 'healthWorkers',

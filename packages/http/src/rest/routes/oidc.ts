@@ -38,7 +38,10 @@ const TOKEN_ERRORS = {
   403: 'No rule matches, or the user cannot get a token'
 }
 
-/** What the handler of an anonymous request can use. The cluster of a public route would permit everything. */
+/**
+ * The only operations available to the handler of an anonymous request. The cluster of a public route would permit
+ * everything.
+ */
 interface LoginContext {
   readonly issuers: Issuers
   /** Verifies a JWT, and responds with a token. */

@@ -17,7 +17,7 @@ const INFO = {
     'Write boolean parameters as `true` or `false`.'
 }
 
-/** Generates the OpenAPI document of the given REST routes, and of the routes that every API has. */
+/** Generates the OpenAPI document of the given REST routes, and of the routes that are common to all APIs. */
 export function restOpenApi(routes: readonly DescribedRoute[]): JsonObject {
   return openApiDocument(INFO, [...routes, tokenRoute({ tokenFor: async () => undefined }), healthRoute])
 }

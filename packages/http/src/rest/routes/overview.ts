@@ -39,7 +39,7 @@ const trendRange: QueryGroup<TrendRange> = {
   read: (query) => readChoice(query, 'range', TREND_RANGES)
 }
 
-/** Routes that answer whether all is well. */
+/** Routes that report the overall health of the cluster. */
 export const overviewRoutes: readonly Route<Cluster>[] = [
   clusterRoute({
     name: 'overview',

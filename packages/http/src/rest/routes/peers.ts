@@ -173,7 +173,7 @@ function parseObject(text: string): Record<string, unknown> {
   try {
     value = JSON.parse(text)
   } catch {
-    // Refused below, with the same message as JSON that is not an object.
+    // The check below rejects invalid JSON with the same message as JSON that is not an object.
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new ClusterError('ERR_BAD_REQUEST', 'error decoding request body')

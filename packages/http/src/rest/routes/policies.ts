@@ -119,7 +119,7 @@ function tagged(text: string, version: string): Reply {
   return { ...document(text), headers: ['ETag', `"${version}"`] }
 }
 
-/** An unknown policy has the status 400 in the options of a pin, but 404 in a path. */
+/** Responds with 404 for an unknown policy in a path. In the options of a pin, the same error gets the status 400. */
 function notFound(error: unknown): Reply {
   if (error instanceof ClusterError && error.code === 'ERR_UNKNOWN_POLICY')
     return failure(restErrorBody, { status: 404, code: error.code, message: error.message })

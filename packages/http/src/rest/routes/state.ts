@@ -11,7 +11,7 @@ import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 import { mapStream } from '../streams.ts'
 import { textLines } from '../text-lines.ts'
 
-/** Bytes. An entry includes the shards of its pin. */
+/** Maximum size of a backup line in bytes. An entry includes the shards of its pin. */
 const MAX_BACKUP_LINE = 256 * 2 ** 20
 
 const NOT_SYNCED = 'This peer may lack changes of other peers'

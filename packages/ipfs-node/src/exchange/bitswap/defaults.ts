@@ -16,11 +16,15 @@ export const MIN_MESSAGE_COST = 128
 
 /** Size of a response in bytes, beyond which no further blocks are added. */
 export const TARGET_MESSAGE_SIZE = 256 << 10
-/** Wants of a peer that are queued, and wants that are kept in case the block is stored later. */
+/**
+ * Maximum number of queued wants of a peer, and also of the wants that are kept in case their block is stored later.
+ */
 export const MAX_WANTS = 1024
-/** Erasure-coded blocks that are recovered concurrently for one peer. */
+/** Maximum number of erasure-coded blocks that are recovered concurrently for one peer. */
 export const MAX_RECOVERED = 16
-/** Milliseconds in which the peers that store a block of an erasure-coded pin should send it, before it is recovered. */
+/**
+ * Milliseconds in which the peers that store a block of an erasure-coded pin should send it, before it is recovered.
+ */
 export const RECOVERY_DELAY = 500
 /** Like {@link RECOVERY_DELAY}, for a peer that is still receiving other blocks. */
 export const MAX_RECOVERY_DELAY = 10_000

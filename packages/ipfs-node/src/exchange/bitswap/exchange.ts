@@ -33,7 +33,7 @@ import { WantManager } from './want-manager.ts'
 import type { WantPeer } from './want-manager.ts'
 import { WantSender } from './want-sender.ts'
 
-/** The empty block, which every node has since its CID contains it. */
+/** The empty block, which is inlined in its CID and therefore available on every node. */
 const EMPTY_BLOCK = CID.parse('bafkqaaa')
 
 export interface BitswapComponents {
@@ -49,9 +49,9 @@ export interface BitswapComponents {
   isMember?: (id: string) => boolean
   /** Faster way to fetch a block, which is tried first. */
   fetchFirst?: FetchFirst
-  /** Limits the rate at which blocks are served. Absent: no limit. */
+  /** Limits the rate at which blocks are served. If absent, the rate is unlimited. */
   upload?: BandwidthLimiter | undefined
-  /** Limits the rate at which blocks are requested, in any way. Absent: no limit. */
+  /** Limits the rate at which blocks are requested, by any protocol. If absent, the rate is unlimited. */
   download?: BandwidthLimiter | undefined
   /** True for a peer whose wants should wait. */
   isDeferred?: (id: string) => boolean
@@ -128,7 +128,7 @@ export class BitswapExchange implements BlockBroker {
     this.#peers.clear()
   }
 
-  /** Fetches a block, and waits until a peer has it. @returns verified bytes */
+  /** Fetches a block, and waits until a peer sends it. @returns verified bytes */
   async retrieve(cid: CID, { signal }: AbortOptions = {}): Promise<Uint8Array> {
     const bytes = await this.#sharedWants.want(cid, signal)
     count(this.#counters.received, bytes)
@@ -145,8 +145,8 @@ export class BitswapExchange implements BlockBroker {
   }
 
   /**
-   * Makes a connected Kubo ask this node for blocks. Without a provider record, Kubo asks only nodes in its own network,
-   * and those that have reported any block before (`Internal.Bitswap.BroadcastControl`).
+   * Makes a connected Kubo ask this node for blocks. Without a provider record, Kubo asks only nodes in its own
+   * network, and those that have reported any block before (`Internal.Bitswap.BroadcastControl`).
    */
   introduce(id: string): void {
     this.#peers.get(id)?.introduce()
@@ -156,7 +156,7 @@ export class BitswapExchange implements BlockBroker {
     return { wantlist: this.#wantManager.wantlist(), ...structuredClone(this.#counters) }
   }
 
-  /** Counts a block for another node, also one that another protocol carries. */
+  /** Counts a block that was sent to another node, by Bitswap or by another protocol. */
   countSent(block: Uint8Array): void {
     count(this.#counters.sent, block)
   }
@@ -218,7 +218,7 @@ export class BitswapExchange implements BlockBroker {
     peer.close()
   }
 
-  /** The newest connection, as older ones may be stale. Relays allow too few bytes for blocks. */
+  /** Returns the newest unlimited connection. Older ones may be stale, and relays allow too few bytes for blocks. */
   #connectionTo(id: PeerId): Connection | undefined {
     const connections = this.#components.libp2p.getConnections(id)
     return connections.findLast(({ status, limits }) => status === 'open' && limits === undefined)
@@ -284,7 +284,7 @@ class Peer implements WantPeer {
   readonly #newSender: NewSender
 
   constructor(id: string, components: ResponderComponents, newSender: NewSender) {
-    // Two streams, so that our wants are not queued behind blocks.
+    // There are two streams, so that our wants are not queued behind blocks.
     const forResponses = newSender(true)
     const forWants = newSender(false)
     this.id = id

@@ -26,7 +26,11 @@ export class MessageSender {
     this.#memory = memory
   }
 
-  /** Resolves once the message has left this process; the next call must wait for that. @throws Error if the stream fails */
+  /**
+   * Resolves once the message has left this process; the next call must wait for that.
+   *
+   * @throws Error if the stream fails
+   */
   async send(message: Uint8ArrayList): Promise<void> {
     if (this.#upload !== undefined) await this.#throttle(this.#upload, message.byteLength)
     clearTimeout(this.#timer)
@@ -50,7 +54,8 @@ export class MessageSender {
 
   /** Waits until a whole message may be sent, because a receiver may reset a stream whose message arrives slowly. */
   async #throttle(upload: BandwidthLimiter, bytes: number): Promise<void> {
-    const throttled = (this.#throttled = new AbortController())
+    const throttled = new AbortController()
+    this.#throttled = throttled
     this.#memory.hold(throttled, bytes)
     try {
       await Array.fromAsync(upload.slices(bytes, { signal: throttled.signal }))

@@ -6,13 +6,13 @@ import { CID } from 'multiformats/cid'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { MAX_DIGEST_SIZE, MAX_WANTS } from './defaults.ts'
 
-/** `block` requests a block, `have` only asks whether the peer has it, and `cancel` withdraws either. */
+/** `block` requests a block, `have` only asks whether the peer stores it, and `cancel` withdraws either. */
 export type WantKind = 'block' | 'have' | 'cancel'
 
 export interface WantEntry {
   cid: CID
   kind: WantKind
-  /** True if the peer should respond if it does not have the block. */
+  /** True if the peer should respond if it lacks the block. */
   sendDontHave: boolean
 }
 
@@ -34,7 +34,7 @@ export interface Payload {
 /** [Bitswap message](https://specs.ipfs.tech/bitswap-protocol/#bitswap-1-2-0-wire-format) */
 export interface Message {
   wants: WantEntry[]
-  /** True if the wants replace the wantlist of the peer, instead of adding to it. */
+  /** True if the wants replace the wantlist of the peer, instead of extending it. */
   isFull: boolean
   presences: BlockPresence[]
   blocks: Payload[]
@@ -70,7 +70,7 @@ function readPresence({ cid, type }: proto.BlockPresence): BlockPresence[] {
 }
 
 function readPayload({ prefix = V0_PREFIX, data = new Uint8Array(0) }: proto.Block): Payload {
-  // CID version, codec, hash function, size of the digest
+  // The prefix consists of the CID version, the codec, the hash function and the digest size.
   const numbers: number[] = []
   for (let at = 0; at < prefix.length;) {
     const [value, size] = varint.decode(prefix, at)

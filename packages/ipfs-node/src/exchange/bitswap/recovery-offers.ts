@@ -33,7 +33,7 @@ export class RecoveryOffers {
     this.#respondAgain = respondAgain
   }
 
-  /** Decides about a want for a block that is not stored. */
+  /** Chooses the response to a want for a block that is not stored. */
   async offer(key: string, cid: CID, kind: WantKind): Promise<Offer> {
     const place = await this.#recovery.find(cid)
     if (place === undefined) return 'dont-have'

@@ -24,7 +24,7 @@ export interface ResponderComponents {
   isDeferred?: () => boolean
 }
 
-/** Want of a peer. The key in its map has the multihash: as a CID it would take four times the memory. */
+/** A want of a peer. The multihash is stored only in the map key, because a CID would take four times the memory. */
 interface QueuedWant {
   version: 0 | 1
   codec: number
@@ -88,7 +88,7 @@ export class Responder {
     this.update([], true)
   }
 
-  /** Sends a block that was stored or recovered, if the peer wants it. @returns whether it does */
+  /** Sends a block that was stored or recovered, if the peer wants it. @returns whether the peer wants the block */
   onBlockStored(key: string): boolean {
     const want = this.#unmet.get(key)
     if (want === undefined) return false
@@ -111,7 +111,7 @@ export class Responder {
         if (response.length > 0) await this.#sender.send(response.finish())
       }
     } catch {
-      // The peer has disconnected or does not read. It repeats wants that it still has.
+      // The peer has disconnected or does not read. It will repeat the wants that are still open.
       this.#queue.clear()
     } finally {
       this.#isResponding = false
@@ -132,7 +132,7 @@ export class Responder {
   async #respond(key: string, want: QueuedWant, response: ResponseBuilder): Promise<void> {
     const multihash = Buffer.from(key, 'latin1')
     const cid = CID.create(want.version, want.codec, decodeDigest(multihash))
-    // Until this ends, the peer may withdraw or replace the want, and the block may be stored.
+    // While the lookup runs, the peer may withdraw or replace the want, and the block may be stored.
     this.#unmet.set(key, want)
     const isCurrent = (): boolean => this.#unmet.get(key) === want
     const found = await this.#find(multihash, want.kind)
@@ -153,7 +153,7 @@ export class Responder {
     }
   }
 
-  /** Reads a stored block, unless it is enough to tell the peer about it. */
+  /** Reads a stored block, or returns `have` if a presence is a sufficient response. */
   async #find(multihash: Uint8Array, kind: WantEntry['kind']): Promise<Uint8Array | 'have' | undefined> {
     const size = await this.#store.size(multihash)
     if (size === undefined || size > MAX_BLOCK_SIZE) return undefined

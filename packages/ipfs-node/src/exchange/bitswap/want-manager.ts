@@ -17,9 +17,9 @@ export type FindMorePeers = (cid: CID) => void
 interface Want {
   readonly cid: CID
   readonly result: PromiseWithResolvers<Uint8Array>
-  /** Peers that have our want in their wantlist. */
+  /** Peers to which our want was sent. */
   readonly asked: Set<WantPeer>
-  /** Peers that have the block, and were not asked to send it. */
+  /** Peers that reported that they store the block, and were not asked to send it. */
   readonly providers: Set<WantPeer>
   /** Peers that were last asked to send the block. */
   readonly senders: Set<WantPeer>
@@ -31,9 +31,10 @@ interface Want {
 }
 
 /**
- * Chooses the peers to ask for blocks. The sender of the last block probably has the next one, too, so it is asked alone
- * at first. If it does not have it, or stalls, all peers are asked whether they have it, and one of those is asked to
- * send it: a trusted or proven one if possible. Anyone can claim to have a block, so others get little time.
+ * Chooses the peers to ask for blocks. The sender of the last block probably stores the next one, too, so it is asked
+ * alone at first. If it lacks the block or stalls, all peers get a want-have, and one of the providers is asked to send
+ * the block: a trusted or proven one if possible. Any peer can claim to store a block, so other providers get little
+ * time.
  */
 export class WantManager {
   readonly #reputation: Reputation
@@ -142,13 +143,13 @@ export class WantManager {
     for (const peer of want.asked) peer.sendWant(want.cid, 'cancel')
   }
 
-  /** Stops counting on a peer for a block. */
+  /** Removes a peer from the providers and senders of a block. */
   #drop(want: Want, peer: WantPeer): void {
     want.providers.delete(peer)
     if (want.senders.delete(peer) && want.senders.size === 0) this.#askNext(want)
   }
 
-  /** Former senders keep the want, and may still send the block. */
+  /** Asks the next peers for a block. Former senders keep the want, and may still send the block. */
   #askNext(want: Want): void {
     clearTimeout(want.timer)
     want.senders.clear()
@@ -169,17 +170,26 @@ export class WantManager {
     return this.#peers.size === 1 ? [...this.#peers] : []
   }
 
-  /** The number of providers grows with each attempt, so that many false ones cause only a short delay. */
+  /**
+   * Chooses the providers to ask. Their number grows with each attempt, so that many false ones cause only a short
+   * delay.
+   */
   #bestProviders(want: Want): WantPeer[] {
     const reputation = this.#reputation
-    const order = ({ id }: WantPeer): number => (reputation.isPreferred(id) ? 0 : reputation.isDemoted(id) ? 2 : 1)
+    const order = ({ id }: WantPeer): number => {
+      if (reputation.isPreferred(id)) return 0
+      return reputation.isDemoted(id) ? 2 : 1
+    }
     const sorted = [...want.providers].sort(
       (a, b) => order(a) - order(b) || reputation.rankOf(b.id) - reputation.rankOf(a.id)
     )
     if (sorted.length === 0) return []
     if (want.attempts++ === 0) return sorted.slice(0, 1)
     let budget = 2 ** (want.attempts - 2)
-    return sorted.filter(({ id }) => (budget -= reputation.hedgeCost(id)) >= 0)
+    return sorted.filter(({ id }) => {
+      budget -= reputation.hedgeCost(id)
+      return budget >= 0
+    })
   }
 
   #askAll(want: Want): void {
@@ -194,7 +204,7 @@ export class WantManager {
     peer.sendWant(want.cid, 'have')
   }
 
-  /** Asks other peers if the senders stall. A sender does not as long as it sends other blocks. */
+  /** Asks other peers if the senders stall. A sender that delivers other blocks does not count as stalled. */
   #watch(want: Want, isOverdue: boolean): void {
     const mayTakeLong = [...want.senders].some(({ id }) => this.#reputation.isProven(id)) || this.#peers.size === 1
     const onTimeout = (): void => {

@@ -22,7 +22,7 @@ export class WantSender {
   async #sendAll(): Promise<void> {
     this.#isSending = true
     try {
-      // Coalesces all entries of the same turn of the event loop.
+      // The wait coalesces all entries of the same turn of the event loop.
       await Promise.resolve()
       while (this.#unsent.size > 0) {
         const wants = [...this.#unsent.values()]

@@ -76,7 +76,7 @@ export class BlockClient {
     return this.#unsent.length + this.#sent.length
   }
 
-  /** Milliseconds for which it has waited for the next response; 0 while it is idle. */
+  /** Milliseconds that the client has waited for the next response; 0 while the client is idle. */
   get stalledFor(): number {
     return this.#isWaiting ? performance.now() - this.#progressAt : 0
   }
@@ -93,7 +93,7 @@ export class BlockClient {
   /**
    * Requests a block.
    *
-   * @returns verified bytes, or undefined if the peer does not have the block
+   * @returns verified bytes, or undefined if the peer lacks the block
    * @throws ProtocolError
    * @throws PeerUnavailableError
    * @throws PeerBusyError
@@ -126,14 +126,16 @@ export class BlockClient {
     if (this.#isSending) return
     this.#isSending = true
     try {
-      // Coalesces all wants of the same turn of the event loop.
+      // The wait coalesces all wants of the same turn of the event loop.
       await Promise.resolve()
       while (this.#unsent.length > 0 && this.#sent.length < MAX_PENDING_WANTS) {
         const stream = this.#stream ?? (await this.#connect())
         const wants = this.#unsent.splice(0, MAX_PENDING_WANTS - this.#sent.length)
         if (wants.length === 0) break
         // Further wants must not extend the deadline for the next response.
-        if (this.#sent.push(...wants) === wants.length) this.#restartTimer()
+        const wasIdle = this.#sent.length === 0
+        this.#sent.push(...wants)
+        if (wasIdle) this.#restartTimer()
         await sendAndWait(stream, new Uint8ArrayList(encodeWants(wants.map(({ cid }) => cid))), MAX_UNSENT)
       }
     } catch (err) {
@@ -162,7 +164,10 @@ export class BlockClient {
     return stream
   }
 
-  /** A peer with an upload limit can take longer than the timeout for one block. */
+  /**
+   * Extends the deadline while data arrives. A peer with an upload limit can take longer than the timeout for one
+   * block.
+   */
   #onData(bytes: number): void {
     this.#received += bytes
     if (this.#received < MIN_SLICE_SIZE) return
@@ -182,7 +187,8 @@ export class BlockClient {
     else throw new Error('the block does not match the requested CID')
     this.#sent.shift()
     this.#progressAt = performance.now()
-    if (this.#responseTimes.push(this.#progressAt) > 2 * MAX_PENDING_WANTS) this.#responseTimes.shift()
+    this.#responseTimes.push(this.#progressAt)
+    if (this.#responseTimes.length > 2 * MAX_PENDING_WANTS) this.#responseTimes.shift()
     this.#restartTimer()
     if (this.#unsent.length > 0) void this.#sendWants()
   }

@@ -5,12 +5,12 @@ import type { Source } from './source.ts'
 
 /** Maximum milliseconds between two hedges of a request. */
 const MAX_HEDGE_INTERVAL = 1000
-/** Shared, as a new error with its stack for each block would cost more than the rest of a request. */
+/** A shared abort reason. A new error with a stack trace for each block would cost more than the rest of a request. */
 const ENDED = new Error('the request has ended')
 
 export interface BlockRequestInit {
   cid: CID
-  /** In the order in which to ask them. */
+  /** The sources, in the order in which to ask them. */
   sources: Source[]
   reputation: Reputation
   /** Milliseconds until the first hedge. */
@@ -20,8 +20,8 @@ export interface BlockRequestInit {
 }
 
 /**
- * The request for one block. It asks the next source when one lacks the block. While sources are slow it also asks further
- * ones, twice as many each time.
+ * The request for one block. It asks the next source when one lacks the block. While sources are slow it also asks
+ * further ones, twice as many each time.
  */
 export class BlockRequest {
   readonly #init: BlockRequestInit
@@ -41,11 +41,11 @@ export class BlockRequest {
     this.#unasked = init.sources
   }
 
-  /** @returns verified bytes, or undefined if no source has the block */
+  /** @returns verified bytes, or undefined if no source stores the block */
   async run(signal: AbortSignal): Promise<Uint8Array | undefined> {
     signal.throwIfAborted()
     const onAbort = (): void => {
-      // Usually the block has arrived in the other way.
+      // Usually, the request is aborted because the fallback has delivered the block.
       if (this.#slowAt !== undefined) this.#demoteAskedBefore(this.#slowAt)
       this.#result.reject(signal.reason)
     }

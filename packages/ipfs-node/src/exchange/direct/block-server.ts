@@ -31,24 +31,27 @@ export interface BlockServerComponents {
   trustedStore?: ServedStore | undefined
   members: Pick<Members, 'rankOf'>
   log: LimitLog
-  /** Limits the rate at which blocks are served. Absent: no limit. */
+  /** Limits the rate at which blocks are served. If absent, the rate is unlimited. */
   upload?: BandwidthLimiter | undefined
 }
 
 export interface BlockServerInit {
   /**
-   * Maximum number of streams served at once. Clients on further ones are told that the server is busy.
+   * Maximum number of streams served at once. Clients on further ones get the status `BUSY`.
    *
    * @default 32
    */
   maxServed?: number
 }
 
-/** Serves blocks to peers. When all slots are in use, a client takes that of a lower rank, or an idle one of its own rank. */
+/**
+ * Serves blocks to peers. When all slots are in use, a client takes the slot of a lower-ranked client, or an idle slot
+ * of a client of the same rank.
+ */
 export class BlockServer {
   readonly #components: BlockServerComponents
   readonly #maxServed: number
-  /** Oldest first. */
+  /** The slots in use, oldest first. */
   readonly #slots = new Set<Slot>()
 
   constructor(components: BlockServerComponents, init: BlockServerInit = {}) {
@@ -155,7 +158,7 @@ class Session {
     }
   }
 
-  /** True while it waits for wants, with nothing to send. */
+  /** True while the session waits for wants, with nothing to send. */
   get isIdle(): boolean {
     return this.#isWaiting && this.#stream.writeBufferLength === 0
   }

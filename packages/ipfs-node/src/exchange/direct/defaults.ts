@@ -1,6 +1,6 @@
 import { MAX_BLOCK_SIZE } from '../../defaults.ts'
 
-/** Changes that older nodes would misinterpret get a new version. */
+/** ID of the protocol. A change that older nodes would misinterpret needs a new version. */
 export const BLOCKS_PROTOCOL = '/ipfscluster-ts/blocks/1.0.0'
 
 /** Maximum number of pending wants on a stream. A client that exceeds it is disconnected. */

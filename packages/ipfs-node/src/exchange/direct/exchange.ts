@@ -27,7 +27,7 @@ export interface DirectComponents {
   trustedStore?: ServedStore | undefined
   reputation: Reputation
   log: LimitLog
-  /** Limits the rate at which blocks are served. Absent: no limit. */
+  /** Limits the rate at which blocks are served. If absent, the rate is unlimited. */
   upload?: BandwidthLimiter | undefined
 }
 
@@ -47,7 +47,7 @@ export class DirectExchange {
   readonly #hedgeDelay: number
   readonly #server: BlockServer
   readonly #unread: StreamMemory
-  /** The one whose last trial is the longest ago comes first. */
+  /** Sources by peer ID, ordered by the time of their last trial, oldest first. */
   readonly #sources = new Map<string, Source>()
   /** Unproven source that is asked like a preferred one, so that it can prove itself. */
   #trial: { source: Source; endsAt: number } | undefined
@@ -81,10 +81,11 @@ export class DirectExchange {
   }
 
   /**
-   * Requests a block from connected nodes, starting with the least busy of those that are trusted or have delivered before.
+   * Requests a block from connected nodes, starting with the least busy of those that are trusted or have delivered
+   * before.
    *
    * @param onSlow - called if the block should also be fetched in another way, while this request continues
-   * @returns verified bytes, or undefined if no node has the block now
+   * @returns verified bytes, or undefined if no node stores the block now
    */
   async fetch(cid: CID, signal: AbortSignal, onSlow: () => void = () => {}): Promise<Uint8Array | undefined> {
     return this.#request(cid, this.#sortedSources(), signal, onSlow)
@@ -119,9 +120,11 @@ export class DirectExchange {
     const keyed = available.map((source) => {
       const { isStalled, missedLast } = source
       const isFirstClass = source.isPreferred || (source === trial && !isStalled && !missedLast)
-      const tier = isFirstClass ? 0 : isStalled ? 2 : 1
+      const lowerTier = isStalled ? 2 : 1
+      const tier = isFirstClass ? 0 : lowerTier
       const rank = this.#reputation.rankOf(source.id)
-      // Among unproven sources the rank decides. Among the others it would leave all the work to trusted nodes.
+      // Unproven sources are ordered by rank. The others are ordered by load first, or trusted nodes would do all the
+      // work.
       const load = isFirstClass ? source.client.pending : 0
       return { source, tier, missed: Number(missedLast), load, rank }
     })
@@ -129,7 +132,10 @@ export class DirectExchange {
     return keyed.map(({ source }) => source)
   }
 
-  /** A failed trial delays some blocks until they are hedged, so only a successful one is followed by the next at once. */
+  /**
+   * Chooses the unproven source to try. A failed trial delays some blocks until they are hedged, so the next trial
+   * starts at once only after a successful one.
+   */
   #chooseTrial(available: readonly Source[]): Source | undefined {
     const now = performance.now()
     if (this.#trial !== undefined && now < this.#trial.endsAt && !this.#trial.source.isPreferred)

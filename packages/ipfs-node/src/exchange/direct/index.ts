@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * Blocks between embedded nodes, several times as fast as by Bitswap. Bitswap remains for other peers, and for blocks
- * that no embedded node has.
+ * Transfers blocks between embedded nodes, several times as fast as Bitswap. Bitswap remains for other peers, and for
+ * blocks that no embedded node stores.
  *
  * @example
  * const direct = new DirectExchange({ libp2p, store, reputation, log })
@@ -23,15 +23,16 @@
  * }
  * ```
  *
- * - The client walks the DAG, and the server looks up blocks. So no request makes the server walk, blocks that the client
- *   has are not sent, an interrupted pin resumes, and wants are distributed among all peers that have the DAG.
+ * - The client walks the DAG, and the server looks up blocks. So no request makes the server walk, blocks that the
+ *   client stores are not sent, an interrupted pin resumes, and wants are distributed among all peers that store the
+ *   DAG.
  * - A client has at most 256 wants without a response, which limits the memory of both sides. If it does not read, the
  *   server pauses.
- * - The block of a response must match the CID of its want, and other fields must not exceed 64 bytes. After a violation,
- *   the client ignores the server for ten minutes.
+ * - The block of a response must match the CID of its want, and other fields must not exceed 64 bytes. After a
+ *   violation, the client ignores the server for ten minutes.
  * - A busy server closes the stream after its responses.
- * - The next response, or 16 KiB of it, must arrive within 30 seconds. Without wants, the client closes the stream after
- *   5 seconds, and the server after a minute.
+ * - The next response, or 16 KiB of it, must arrive within 30 seconds. Without wants, the client closes the stream
+ *   after 5 seconds, and the server after a minute.
  *
  * Protocols of this project are named `/ipfscluster-ts/SUBJECT/VERSION`. They are optional: peers learn from identify
  * which ones the other side supports.

@@ -32,7 +32,7 @@ export function decodeWants(message: Uint8Array): CID[] {
   return cids
 }
 
-/** Encodes what precedes the bytes of a block in a length-prefixed response, so that the block is not copied. */
+/** Encodes the header of a length-prefixed block response. The block is sent separately, so that it is not copied. */
 export function encodeBlockHeader(blockSize: number): Uint8Array {
   const fields = new ProtobufWriter()
     .uint64(RESPONSE_STATUS, Status.BLOCK)
@@ -56,7 +56,7 @@ export function decodeResponse(message: Uint8Array): Response {
   return response
 }
 
-/** Decodes the fields of a message: a varint has a `value`, and a length-delimited field has `bytes`, a view. */
+/** Decodes the fields of a message: a varint sets `value`, and a length-delimited field sets `bytes` to a view. */
 function* fieldsOf(message: Uint8Array): Generator<{ field: number; value: number; bytes: Uint8Array }> {
   const input = reader(message)
   while (input.pos < input.len) {

@@ -14,11 +14,11 @@ export interface SourceComponents {
   memory: MemoryAccount
 }
 
-/** A connected node that supports the protocol, and what to expect from it. */
+/** A connected node that supports the protocol, with its state as a source of blocks. */
 export class Source {
   readonly id: string
   readonly client: BlockClient
-  /** True if it lacked the last block requested from it. */
+  /** True if the node lacked the last block requested from it. */
   missedLast = false
   readonly #reputation: Reputation
   #busyUntil = -Infinity
@@ -46,29 +46,29 @@ export class Source {
     return this.client.stalledFor > HEDGE_DELAY
   }
 
-  /** True if it is worth waiting for its response before a block is fetched in another way. */
+  /** True if the node's response is worth waiting for before a block is fetched in another way. */
   get isExpected(): boolean {
     return (
       this.isPreferred || (this.#reputation.rankOf(this.id) === Rank.TRUSTED && this.client.stalledFor < STALL_TIMEOUT)
     )
   }
 
-  /** True if it is not even worth a short wait. */
+  /** True if the node's response is not worth even a short wait. */
   get isUnlikely(): boolean {
     return !this.isExpected && (this.missedLast || this.isStalled)
   }
 
-  /** True if it is idle, or would respond to one more want in half of the time that has passed since `since`. */
+  /** True if the node is idle, or would respond to one more want in half of the time that has passed since `since`. */
   hasCapacity(since: number): boolean {
     const { pending } = this.client
     return pending === 0 ? !this.isStalled : this.client.hasResponded(2 * pending, since)
   }
 
   /**
-   * Lets one overdue request at a time try another way. That detects a source that is slow on purpose, without fetching all
-   * blocks twice over a slow link.
+   * Lets one overdue request at a time try another way. That detects a source that is slow on purpose, without fetching
+   * all blocks twice over a slow link.
    *
-   * @returns false if another request does so already
+   * @returns false if another request is already probing
    */
   beginProbe(request: object): boolean {
     return (this.#probe ??= request) === request

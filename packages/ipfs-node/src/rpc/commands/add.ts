@@ -38,7 +38,7 @@ export const add: Command = {
     'max-hamt-fanout': 'int',
     'empty-dirs': 'bool',
     E: '=empty-dirs',
-    // Kubo has these three in its configuration only.
+    // Kubo accepts these three options only in its configuration.
     profile: 'string',
     'hamt-threshold': 'int',
     'hamt-size-estimation': 'string',
@@ -114,7 +114,7 @@ async function addOne(context: RpcContext, entries: AsyncIterable<AddEntry>, req
   await report(context, request, last)
 }
 
-/** Yields outputs with Kubo's names: progress has the full path, and a file without a name has its CID. */
+/** Yields outputs with Kubo's names: progress carries the full path, and an unnamed file is named by its CID. */
 async function* outputsOf(session: UnixfsSession, entries: AsyncIterable<AddEntry>): AsyncGenerator<AddedOutput> {
   for await (const entry of entries) {
     for await (const output of session.add(entry))
@@ -132,7 +132,9 @@ async function report(
   else if (!silent) await context.reply.emit({ Name: name, Hash: context.encode(cid), Size: String(size) })
 }
 
-/** Groups entries by DAG: a top-level directory with its contents, or a single file. With `wrap`, there is one group. */
+/**
+ * Groups entries by DAG: a top-level directory with its contents, or a single file. With `wrap`, there is one group.
+ */
 async function* topLevelEntries(context: RpcContext): AsyncGenerator<AsyncIterable<AddEntry>> {
   const wrap = context.options.bool('wrap-with-directory') === true
   const parts = readEntries(context)

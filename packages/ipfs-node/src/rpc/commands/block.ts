@@ -67,7 +67,10 @@ export const blockGet: Command<ReadContext> = {
   }
 }
 
-/** `block/get` with `uncached`, with which the cluster peer samples replicas. Kubo lacks it. It implies `offline`. */
+/**
+ * `block/get` with the option `uncached`, which the cluster peer uses to sample replicas. The option does not exist in
+ * Kubo, and implies `offline`.
+ */
 export const storedBlockGet: Command = {
   ...blockGet,
   options: { uncached: 'bool' },
@@ -126,7 +129,7 @@ export function blockBuffers(options: Options): BufferPool {
   return new BufferPool(limit, () => blockTooLarge(limit))
 }
 
-/** Error for a block that exceeds the limit. For the default limit, it has Kubo's message. */
+/** Error for a block that exceeds the limit. For the default limit, the message is Kubo's. */
 export function blockTooLarge(limit: number): KuboError {
   if (limit !== MAX_BLOCK_SIZE) return new KuboError(`produced block is over ${limit >> 20}MiB`)
   return new KuboError(

@@ -11,11 +11,11 @@ import { reportProgress, sendHeartbeats } from '../progress.ts'
 import { importCars } from './dag.ts'
 import type { Transfers } from '../../exchange/transfers.ts'
 
-/** Bytes of the list of accepted losses. */
+/** Maximum size of the list of accepted losses, in bytes. */
 const MAX_LOSS_LIST = 32 << 20
 
 /**
- * `cluster/members`, which Kubo does not have: names IPFS nodes of the cluster. They count as members for 30 minutes. With
+ * `cluster/members` (not in Kubo): registers IPFS nodes of the cluster. They count as members for 30 minutes. With
  * `trusted`, they are asked for blocks first, and are served first when capacity is scarce.
  */
 export const clusterMembers: Command = {
@@ -27,7 +27,9 @@ export const clusterMembers: Command = {
   }
 }
 
-/** `cluster/missing`, which Kubo does not have: responds with those of some CIDs that the node lacks, without reading blocks. */
+/**
+ * `cluster/missing` (not in Kubo): responds with the given CIDs whose blocks the node lacks, without reading blocks.
+ */
 export const clusterMissing: Command = {
   args: { name: 'cid', min: 1 },
   async run({ node, args, reply }) {
@@ -37,7 +39,9 @@ export const clusterMissing: Command = {
   }
 }
 
-/** `cluster/accepted-losses`, which Kubo does not have: replaces the blocks whose loss is accepted. The file has a CID on each line. */
+/**
+ * `cluster/accepted-losses` (not in Kubo): replaces the blocks whose loss is accepted. The file lists one CID per line.
+ */
 export const clusterAcceptedLosses: Command = {
   file: 'list',
   async run({ node, files, reply }) {
@@ -52,7 +56,7 @@ export const clusterAcceptedLosses: Command = {
   }
 }
 
-/** `cluster/compare`, which Kubo does not have: responds with the result of `Pins.compare` for a root and its base. */
+/** `cluster/compare` (not in Kubo): responds with the result of `Pins.compare` for a root and its base. */
 export const clusterCompare: Command = {
   args: { name: 'cid', min: 2, max: 2 },
   async run({ node, args: [root = '', base = ''], reply, signal }) {
@@ -64,7 +68,7 @@ export const clusterCompare: Command = {
   }
 }
 
-/** `cluster/network`, which Kubo does not have: responds with the `Problems` of the node by name. */
+/** `cluster/network` (not in Kubo): responds with the `Problems` of the node by name. */
 export const clusterNetwork: Command = {
   async run({ node, reply }) {
     const gcSuspended = node.repo.restored.isSet ? 'the index was rebuilt, so pins may be missing' : undefined
@@ -75,8 +79,8 @@ export const clusterNetwork: Command = {
 }
 
 /**
- * `cluster/receive`, which Kubo does not have: stores the blocks of a transfer from another node. Responds with the `ID` of
- * this node once the transfer is open, and with `Stats` once the blocks are durable. They are then protected from garbage
+ * `cluster/receive` (not in Kubo): stores the blocks of a transfer from another node. Responds with the `ID` of this
+ * node once the transfer is open, and with `Stats` once the blocks are durable. They are then protected from garbage
  * collection until the client disconnects. An upload can pause for any time, so empty objects are sent as heartbeats.
  */
 export const clusterReceive: Command = {
@@ -100,7 +104,7 @@ export const clusterReceive: Command = {
   }
 }
 
-/** `cluster/send`, which Kubo does not have: passes a CAR on to the node that has opened a transfer. */
+/** `cluster/send` (not in Kubo): passes a CAR on to the node that has opened a transfer. */
 export const clusterSend: Command = {
   args: { name: 'peerid', min: 2, max: 2 },
   file: 'path',
@@ -117,7 +121,9 @@ export const clusterSend: Command = {
   }
 }
 
-/** `cluster/ipns-get`, like Kubo's `routing/get`: responds with the best record of `/ipns/NAME` as `Extra`, in Base64. */
+/**
+ * `cluster/ipns-get`, like Kubo's `routing/get`: responds with the best record of `/ipns/NAME` as `Extra`, in Base64.
+ */
 export const clusterIpnsGet: Command = {
   args: { name: 'key', min: 1, max: 1 },
   async run(context) {

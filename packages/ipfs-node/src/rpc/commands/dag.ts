@@ -28,7 +28,9 @@ import { WriteWindow } from '../write-window.ts'
 import { blockTooLarge, blockBuffers, maxBlockSize } from './block.ts'
 import type { ReceivedFile } from '../multipart.ts'
 
-/** Bytes of a block above which only one is decoded at a time. A value can take 80 times the memory of its block. */
+/**
+ * Block size in bytes above which blocks are decoded one at a time. A value can take 80 times the memory of its block.
+ */
 const LARGE_VALUE = 16 << 10
 const largeValues = new Mutex()
 

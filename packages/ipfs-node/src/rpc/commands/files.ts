@@ -116,18 +116,19 @@ export const ls: Command<ReadContext> = {
         }
         links.push(link)
         const size = LINK_SIZE + link.Name.length + link.Target.length
-        if ((collected += size) > MAX_LISTING) throw new KuboError('too many entries for one response: use stream=true')
+        collected += size
+        if (collected > MAX_LISTING) throw new KuboError('too many entries for one response: use stream=true')
         // The response copies the entry as text, and as bytes.
         read.memory?.charge(2 * size)
       }
-      links.sort((a, b) => (a.Name < b.Name ? -1 : a.Name > b.Name ? 1 : 0))
+      links.sort(compareNames)
       objects.push({ Hash, Links: links })
     }
     if (!stream) await reply.once({ Objects: objects })
   }
 }
 
-/** `files/stat` of a content path. This node has no MFS. */
+/** `files/stat` of a content path. This node does not support MFS. */
 export const filesStat: Command<ReadContext> = {
   args: { name: 'path', min: 1, max: 1 },
   options: { hash: 'bool', size: 'bool', 'with-local': 'bool', format: 'string' },
@@ -181,19 +182,24 @@ async function sizeOf(node: UnixfsNode): Promise<number> {
   return size
 }
 
+function compareNames(a: LsLink, b: LsLink): number {
+  if (a.Name === b.Name) return 0
+  return a.Name < b.Name ? -1 : 1
+}
+
 function contentSize(node: UnixfsNode): number {
   if (node.type === 'symlink') return Buffer.byteLength(node.target)
   return node.type === 'file' ? node.size : 0
 }
 
-/** Mode as Go's `os.FileMode`; 0 if the node has none. */
+/** Mode as Go's `os.FileMode`; 0 if the UnixFS node stores no mode. */
 function goMode({ mode = 0, type }: UnixfsNode): number {
   if ((mode & 0o7777) === 0) return 0
   const special = GO_SPECIAL_BITS.reduce((sum, [unix, go]) => sum + ((mode & unix) === 0 ? 0 : go), 0)
   return GO_TYPES[type] + special + (mode & 0o777)
 }
 
-/** Time in the format of Go, which has up to nine decimals. */
+/** Formats the modification time like Go, with up to nine decimals. */
 function goTime({ mtime }: UnixfsNode): string {
   if (mtime === undefined) return ZERO_TIME
   const fraction = `.${String(mtime.nsecs ?? 0).padStart(9, '0')}`.replace(/\.?0*$/, '')
@@ -206,7 +212,9 @@ async function locality(blocks: DagBlocks, root: CID, total: number, read: ReadO
   await walk(blocks, root, {
     ...read,
     offline: true,
-    onBlock: (_, size) => void (found.bytes += size),
+    onBlock: (_, size) => {
+      found.bytes += size
+    },
     onMissing: (cid, err) => {
       skipMissing(cid, err)
       found.isComplete = false

@@ -86,7 +86,10 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   version
 }
 
-/** Lets a command ignore the denylist. The peer and its operator need these to repair, measure and find denied content. */
+/**
+ * Lets a command ignore the denylist. The peer and its operator need such commands to repair, measure and find denied
+ * content.
+ */
 function withDenied(command: Command): Command {
   return { ...command, run: (context) => command.run({ ...context, blocksOf: () => context.node.blocks }) }
 }

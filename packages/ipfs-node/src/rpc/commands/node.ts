@@ -150,7 +150,7 @@ export const configShow: Command = {
   }
 }
 
-/** `bitswap/stat`. Blocks count whichever protocol has carried them. */
+/** `bitswap/stat`. The counters include the blocks of all exchange protocols. */
 export const bitswapStat: Command = {
   async run(context) {
     const swarm = online(context)
@@ -169,7 +169,10 @@ export const bitswapStat: Command = {
   }
 }
 
-/** The keys of Kubo's configuration with which clients find a node. The values are those in use, not those in its file. */
+/**
+ * The keys of Kubo's configuration with which clients find a node. The values are the ones in use, which may differ
+ * from the config file.
+ */
 function configOf({ identity, repo, swarm }: RpcContext['node']): object {
   const { api, gateway = '' } = repo.addresses
   return {

@@ -8,17 +8,18 @@ import type { Command, RpcContext } from '../context.ts'
 import { PROGRESS_MS } from '../progress.ts'
 import { checkPinName } from './pin-name.ts'
 
-/** Progress reports without a new block until they explain the delay. */
+/** Number of progress reports without a new block, after which the reports explain the delay. */
 const STALL_REPORTS = 4
 
-/** Omitted blocks that the result of a pin lists. */
+/** Maximum number of omitted blocks that the result of a pin lists. */
 const MAX_LOST_BLOCKS = 1000
 
 /**
- * `pin/add`. Unlike in Kubo, a progress report has the member `Waiting`, with the reason, while no block arrives. The last
- * one has `FetchedAll` if no block was stored before, so that all were verified just now. With `progress`, the pin omits
- * blocks whose loss is accepted: the result then has their number as `Lost`, and the first of them as `LostBlocks`. If
- * the option `base` is a complete recursive pin, the subtrees that it shares are skipped.
+ * `pin/add`. Unlike in Kubo, a progress report includes the member `Waiting`, with the reason, while no block arrives.
+ * The last report includes `FetchedAll` if no block was stored before, which means that all were just verified. With
+ * `progress`, the pin omits blocks whose loss is accepted: the result then reports their number as `Lost`, and lists
+ * the first ones as `LostBlocks`. If the option `base` is a complete recursive pin, the subtrees that it shares with
+ * the new pin are skipped.
  */
 export const pinAdd: Command = {
   args: { name: 'ipfs-path', min: 1 },
@@ -36,7 +37,8 @@ export const pinAdd: Command = {
     let idleReports = 0
     const fetching = new Set<CID>()
     const report = (): void => {
-      const [oldest] = ++idleReports > STALL_REPORTS ? fetching : []
+      idleReports++
+      const [oldest] = idleReports > STALL_REPORTS ? fetching : []
       reply
         .emit({ Progress: blocks, Bytes: bytes, Waiting: oldest && context.node.swarm?.explain(oldest) })
         .catch(() => {})
@@ -56,7 +58,7 @@ export const pinAdd: Command = {
     try {
       const hooks = { onProgress: onBlock, onFetched: () => fetched++, fetching, onAcceptedLoss, onRestart }
       const pins = await pinAll(context, hooks)
-      // Without the bytes, the walk has skipped the blocks of a base.
+      // An undefined byte count means that the walk skipped the blocks of a base.
       const hasFetchedAll = fetched === blocks && bytes !== undefined && lost.size === 0
       if (blocks > 0) await reply.emit({ Progress: blocks, Bytes: bytes, ...(hasFetchedAll && { FetchedAll: true }) })
       const loss = lost.size > 0 && { Lost: lost.size, LostBlocks: [...lost.values().take(MAX_LOST_BLOCKS)] }
@@ -107,7 +109,7 @@ export const pinLs: Command = {
     stream: 'bool',
     s: '=stream',
     names: 'bool',
-    // Not in Kubo: also accepts arguments whose pins have lost blocks.
+    // This option, which Kubo lacks, also accepts arguments whose pins have lost blocks.
     incomplete: 'bool'
   },
   async run(context) {

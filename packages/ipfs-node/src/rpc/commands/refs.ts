@@ -6,7 +6,7 @@ import { rawCid } from '../../dag/hashes.ts'
 import { KuboError, messageOf } from '../../errors.ts'
 import type { Command, ReadContext } from '../context.ts'
 
-/** Approximate bytes of memory for a level of the DAG without its block, and for a CID that `unique` remembers. */
+/** Approximate bytes of memory for a level of the DAG without its block, and for a CID that `unique` tracks. */
 const LEVEL_BYTES = 2048
 const SEEN_BYTES = 512
 

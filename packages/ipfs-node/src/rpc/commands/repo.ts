@@ -3,7 +3,7 @@ import { REPO_VERSION } from '../../defaults.ts'
 import { KuboError } from '../../errors.ts'
 import type { Command } from '../context.ts'
 
-/** `repo/stat`. Kubo does not have the fields `Cache…` and `Bucket…`, which are for the cluster peer. */
+/** `repo/stat`. Kubo lacks the fields `Cache…` and `Bucket…`, which are for the cluster peer. */
 export const repoStat: Command = {
   options: { 'size-only': 'bool', s: '=size-only', human: 'bool', H: '=human' },
   async run({ node, options, reply }) {
@@ -13,7 +13,7 @@ export const repoStat: Command = {
     const { count } = blocks.store.segments.totals()
     const { hits, misses, evictions } = node.cacheStat()
     const stat = {
-      // The cluster peer aborts uploads at the storage limit, also those that a compaction is making space for.
+      // The cluster peer aborts uploads at the storage limit, even uploads that a compaction is making space for.
       RepoSize: blocks.store.segments.settledSize,
       StorageMax: await blocks.store.segments.capacity(),
       CacheHits: hits,

@@ -10,7 +10,10 @@ import type { Command, ReadContext, RpcContext } from '../context.ts'
 import type { OptionSpecs } from '../options.ts'
 import { unsupported } from '../unsupported.ts'
 
-/** Kubo's defaults, which its CLI sends with every request. The timeout, in milliseconds, is also the limit of {@link Names}. */
+/**
+ * Kubo's defaults, which its CLI sends with every request. The timeout, in milliseconds, is also the limit of
+ * {@link Names}.
+ */
 const RECORD_COUNT = 16
 const DHT_TIMEOUT = 60_000
 
@@ -29,7 +32,7 @@ export const resolveContent: Command<ReadContext> = {
   options: NAME_OPTIONS,
   async run({ blocksOf, args: [path = ''], read, reply, options, encode }) {
     const { cid, remainder } = await resolvePath(blocksOf(path), path, read)
-    // Encoded like the CID in the request, unless it has the option `cid-base`.
+    // The result is encoded like the CID in the request, unless the option `cid-base` is set.
     const text = options.has('cid-base') ? encode(cid) : sameForm(path, cid)
     await reply.once({ Path: ['', 'ipfs', text, ...remainder].join('/') })
   }
@@ -44,7 +47,7 @@ export const resolve: Command = {
   }
 }
 
-/** `name/resolve`: resolves a name, by default that of this node. */
+/** `name/resolve`: resolves a name, by default this node's peer ID. */
 export const nameResolve: Command = {
   args: { name: 'name', min: 0, max: 1 },
   // Names are never read from the cache here, and the only result of a stream is the final one.

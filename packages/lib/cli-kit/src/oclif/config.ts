@@ -12,7 +12,7 @@ import type { CommandClass, CommandContext, Leaf, Program } from '../program.ts'
 export class ProgramConfig<G extends FlagMap = FlagMap> extends Config {
   /** Context of the command that is run. */
   readonly context: CommandContext<G>
-  /** True if the Go release does not have the command that is run. */
+  /** True if the Go release lacks the command that is run. */
   readonly isAddition: boolean
   /** See `Leaf.goFlags`. */
   readonly goFlags: readonly string[] | undefined

@@ -16,7 +16,7 @@ export class ProgramHelp extends Help {
     return commandHelp(this.#pathOf(id), { ...command, usage: argumentUsage })
   }
 
-  /** The command as typed. IDs have colons in a manifest. */
+  /** Returns the command as the user types it. IDs in a manifest use colons. */
   #pathOf(id: string): string {
     return `${this.config.bin} ${toConfiguredId(id, this.config)}`
   }

@@ -54,7 +54,7 @@ function sortedLines(text: string): string {
     .join('\n')
 }
 
-/** Messages of the cluster itself. Those of libraries may differ. */
+/** Messages of the cluster itself. Messages from libraries may differ. */
 const OWN_ERRORS = /unauthorized: |pin is not part of the pinset|larger than max|must be -1|is not|not enough peers/
 
 function isErrorReport(text: string): boolean {

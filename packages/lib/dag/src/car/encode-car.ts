@@ -8,7 +8,7 @@ export function encodeCarHeader(roots: readonly CID[]): Uint8Array {
   return Buffer.concat([varintOf(header.length), header])
 }
 
-/** Encodes what precedes a block in its [section](https://ipld.io/specs/transport/car/carv1/#data): length and CID. */
+/** Encodes the start of a block's [section](https://ipld.io/specs/transport/car/carv1/#data): length and CID. */
 export function encodeSectionHeader(cid: Uint8Array, blockSize: number): Uint8Array {
   return Buffer.concat([varintOf(cid.length + blockSize), cid])
 }

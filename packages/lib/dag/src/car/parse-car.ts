@@ -26,8 +26,8 @@ const V2_PRAGMA_BYTES = 11
 /**
  * Reads a CARv1 or CARv2 as a stream, without the index of a CARv2. Does not verify blocks against their CIDs.
  *
- * @throws ClusterError `ERR_BAD_CAR`, also while iterating over the blocks, with the messages of the Go release where
- * it has one
+ * @throws ClusterError `ERR_BAD_CAR`, also while iterating over the blocks, with the Go release's message where one
+ *   exists
  */
 export async function parseCar(source: AsyncIterable<Uint8Array | readonly Uint8Array[]>): Promise<Car> {
   const reader = new ByteReader(source)

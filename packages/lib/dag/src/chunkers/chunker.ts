@@ -1,4 +1,4 @@
-/** Finds the boundaries of chunks. Pure: the same content always has the same chunks. */
+/** Finds the boundaries of chunks. Pure: the same content always yields the same chunks. */
 export interface Chunker {
   /** Maximum size of a chunk, and the number of bytes that {@link Chunker.cut} needs. */
   readonly maxSize: number

@@ -22,14 +22,16 @@ export function rabinChunker(min: number, average: number, max: number): Chunker
 function cut(bytes: Uint8Array, min: number, mask: number): number {
   const { mod, out } = (tables ??= makeTables())
   const window = new Uint8Array(RABIN_WINDOW)
-  // A fingerprint of 53 bits in two halves. Its initial value is that of a byte 1.
+  // The 53-bit fingerprint is stored in two halves. It starts as the fingerprint of a single byte 1.
   window[0] = 1
   let high = 0
   let low = 1
-  for (let i = min - RABIN_WINDOW, place = 1; i < bytes.length; i++, place = (place + 1) & (RABIN_WINDOW - 1)) {
+  let place = 1
+  for (let i = min - RABIN_WINDOW; i < bytes.length; i++) {
     const byte = bytes[i] as number
     const leaving = 2 * (window[place] as number)
     window[place] = byte
+    place = (place + 1) & (RABIN_WINDOW - 1)
     high ^= out[leaving + 1] as number
     low ^= out[leaving] as number
     const index = 2 * (high >>> (DEGREE - 8 - 32))

@@ -23,13 +23,13 @@ const CHECK_INTERVAL = 512
 
 type Directory = UnixfsNode & { type: 'directory' }
 
-/** A change of one entry. Without a child, it is removed. */
+/** A change of one entry. Without a child, the entry is removed. */
 interface Change {
   readonly name: string
   readonly child: DagNode | undefined
 }
 
-/** The links of a shard after a change, and the entry that it has replaced. */
+/** The links of a shard after a change, and the entry that the change replaced. */
 interface ChangedShard {
   readonly links: NamedNode[]
   readonly replaced: NamedNode | undefined
@@ -40,14 +40,14 @@ export interface EditedDirectory extends DagNode {
 }
 
 export interface DirectoryEditorInit extends AbortOptions {
-  /** Also reads the blocks that were passed to `put`. */
+  /** Source of the blocks. It must also return the blocks that were passed to `put`. */
   readonly blocks: BlockReader
   /** Receives each new block, children before their parents. Some end up unused. */
   readonly put: (block: BuiltNode) => void
   readonly profile: ImportProfile
 }
 
-/** Changes one entry of a directory, which can make it a HAMT or a single block again. */
+/** Changes one entry of a directory, which can convert the directory to a HAMT or back to a single block. */
 export class DirectoryEditor {
   readonly #init: DirectoryEditorInit
   readonly #nodes: NodeBuilder
@@ -82,7 +82,10 @@ export class DirectoryEditor {
     return { ...node, isEmpty: links.length === 0 }
   }
 
-  /** The entries of a HAMT after a change. Undefined if they still need a HAMT, which the first few thousand show. */
+  /**
+   * Returns the entries of a HAMT after a change, or undefined if they still need a HAMT. The first few thousand
+   * entries are enough to decide that.
+   */
   async #entriesIfFew(directory: Directory, change: Change, metadataBytes: number): Promise<NamedNode[] | undefined> {
     const { blocks, profile, signal } = this.#init
     const entries = withChange([], change)
@@ -91,9 +94,10 @@ export class DirectoryEditor {
       const entry = namedNode(link)
       if (entry.name === change.name) continue
       bytes += nameToBytes(entry.name).length + entry.cid.byteLength
-      // A linked directory can be far larger than the profile would ever make one block.
+      // A linked directory can be far larger than any single block that the profile would build.
       if (bytes > MAX_BLOCK_BYTES) return undefined
-      if (entries.push(entry) % CHECK_INTERVAL === 0 && needsHamt(entries, profile, metadataBytes)) return undefined
+      entries.push(entry)
+      if (entries.length % CHECK_INTERVAL === 0 && needsHamt(entries, profile, metadataBytes)) return undefined
     }
     return needsHamt(entries, profile, metadataBytes) ? undefined : entries
   }
@@ -123,7 +127,9 @@ export class DirectoryEditor {
     return { links: inSlot([{ ...this.#put(below), name: '' }]), replaced }
   }
 
-  /** The link from the parent, without its slot. A single entry moves up instead, as in an import. */
+  /**
+   * Returns the link from the parent to a shard, without its slot. A single entry moves up instead, as in an import.
+   */
   #linkToShard(links: NamedNode[], fanout: number): NamedNode[] {
     const prefixLength = slotName(0, fanout).length
     if (links.length < 2 && links.every(({ name }) => name.length > prefixLength))

@@ -14,14 +14,16 @@ import { resolve } from '../read/path.ts'
 import type { DagNode } from '../unixfs/nodes.ts'
 import { DirectoryEditor } from './directory-editor.ts'
 
-/** Bytes of the new blocks of one edit, which stay in memory. Only a crafted tree has that many along a path. */
+/**
+ * Maximum bytes of the new blocks of one edit, which stay in memory. Only a crafted tree needs that many along a path.
+ */
 const MAX_NEW_BYTES = 32 * 1024 * 1024
 
 /** A change of one path. Paths are lists of names, and are not empty. */
 export type TreeEdit =
   /** Replaces a directory only with a directory, and a file or link only with a file or link. */
   | { readonly action: 'put'; readonly path: readonly string[]; readonly cid: CID }
-  /** Replaces nothing. */
+  /** Fails if the target path exists. */
   | { readonly action: 'move'; readonly path: readonly string[]; readonly source: readonly string[] }
   | { readonly action: 'remove'; readonly path: readonly string[] }
 
@@ -40,8 +42,8 @@ export interface EditedTree {
  * Applies an edit, and creates missing parents. Existing directories keep their modes and times.
  *
  * @param root - undefined for an empty directory
- * @throws ClusterError `ERR_NO_FILE` if a path to move or remove does not exist; `ERR_BAD_REQUEST` if a path leads through a
- *   file or link, cannot be replaced, or has something other than UnixFS; and the errors of `blocks`
+ * @throws ClusterError `ERR_NO_FILE` if a path to move or remove does not exist; `ERR_BAD_REQUEST` if a path leads
+ *   through a file or link, cannot be replaced, or contains non-UnixFS data; and the errors of `blocks`
  */
 export async function editTree(
   blocks: BlockReader,
@@ -63,7 +65,7 @@ class Tree {
   readonly #blocks: BlockReader
   readonly #options: EditOptions
   readonly #editor: DirectoryEditor
-  /** By the text of the CID, in the order of their creation. */
+  /** The new blocks by CID string, in the order of their creation. */
   readonly #built = new Map<string, Block>()
   #bytes = 0
 

@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
  *
- * Changes one path of a stored UnixFS directory. The cost follows the depth of the path, and the result has the CID that
- * importing the whole tree with the same profile gives.
+ * Changes one path of a stored UnixFS directory. The cost depends on the depth of the path. The resulting CID is the
+ * same as after importing the whole tree with the same profile.
  *
  * @example
  * const edited = await editTree(blocks, root, { action: 'remove', path: ['docs', 'old.txt'] }, { profile })

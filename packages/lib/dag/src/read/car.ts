@@ -31,7 +31,10 @@ async function* blocksOf(source: Car['blocks']): Car['blocks'] {
   }
 }
 
-/** Encodes a DAG as a CAR of version 1, in depth-first order and without duplicates. With `readAhead`, it has the limits of `selectBlocks`. */
+/**
+ * Encodes a DAG as a CAR of version 1, in depth-first order and without duplicates. With `readAhead`, the limits of
+ * `selectBlocks` apply.
+ */
 export async function* writeCar(blocks: DagBlocks, root: CID, options: ReadOptions = {}): AsyncGenerator<Uint8Array> {
   yield encodeCarHeader([root])
   if (options.readAhead !== undefined) {

@@ -20,7 +20,10 @@ export function decodeCbor(bytes: Uint8Array): unknown {
   return decode(bytes, { ...OPTIONS, tags: {}, tokenizer: new KuboTokenizer(bytes) })
 }
 
-/** Adds what cborg has no options for: it joins chunked strings, and ignores tags except on byte strings. */
+/**
+ * Tokenizer for the Kubo behavior that cborg offers no options for: joins chunked strings, and ignores tags except on
+ * byte strings.
+ */
 export class KuboTokenizer extends Tokenizer {
   #tagged: Token | undefined
 

@@ -1,6 +1,6 @@
 import { CID } from 'multiformats/cid'
 
-/** Approximate overhead of a list. */
+/** Approximate overhead of a list, in bytes. */
 const LIST_BYTES = 256
 
 /** Stack of CID lists, stored as bytes: as an object, a CID takes twenty times the memory. */

@@ -68,15 +68,18 @@ export function codecByName(name: string): Codec {
   throw new KuboError(`unknown multicodec: ${JSON.stringify(name)}`)
 }
 
-/** True if the codec has links. */
+/** True if blocks of the codec can contain links. */
 export function canLink(code: number): boolean {
   return !LINKLESS.has(code)
 }
 
 export interface BlockLink {
-  /** Empty for other codecs than dag-pb. Has replacement characters if it is not UTF-8. */
+  /**
+   * Name of the link; empty for codecs other than dag-pb. Contains replacement characters if the name is not valid
+   * UTF-8.
+   */
   name: string
-  /** Only if the name is not UTF-8. See `nameFromBytes`. */
+  /** The lossless name; present only if the name is not valid UTF-8. See `nameFromBytes`. */
   exactName?: string
   cid: CID
   /** `Tsize` of a dag-pb link: the size of the DAG that it refers to, in bytes. Not verified; 0 for other codecs. */
@@ -84,7 +87,7 @@ export interface BlockLink {
 }
 
 /**
- * Links of a block, in their order. Those of dag-pb are decoded during the iteration, others by this call.
+ * Links of a block, in their order. dag-pb links are decoded during the iteration, and other links by this call.
  *
  * @throws KuboError if the codec is unknown, the block is malformed, or the digest of a link is too large
  */
@@ -98,14 +101,16 @@ export function linksOf(cid: CID, bytes: Uint8Array): IterableIterator<BlockLink
 }
 
 function* packedLinks(cids: Uint8Array): Generator<BlockLink, void, undefined> {
-  for (let rest = cids, cid; rest.length > 0;) {
-    ;[cid, rest] = CID.decodeFirst(rest)
+  let rest = cids
+  while (rest.length > 0) {
+    const [cid, remainder] = CID.decodeFirst(rest)
+    rest = remainder
     yield { name: '', cid, size: 0 }
   }
 }
 
 /**
- * Checks that both Kubo and the embedded node can decode a block, and have the codecs of its links.
+ * Checks that both Kubo and the embedded node can decode a block, and support the codecs of its links.
  *
  * @throws KuboError if a recursive pin of the block would fail even with all linked blocks
  */
@@ -127,7 +132,9 @@ function assertPinnableCodec(cid: CID): void {
 const PB_DATA = 0x0a
 const PB_LINK_NAME = 0x12
 
-/** Decodes the links of a dag-pb block one at a time: a block can have 200,000, which would take 150 MB as objects. */
+/**
+ * Decodes the links of a dag-pb block one at a time: a block can contain 200,000, which would take 150 MB as objects.
+ */
 function* pbLinks(cid: CID, bytes: Uint8Array): Generator<BlockLink, void, undefined> {
   let dataAt: number | undefined
   for (let at = 0; at < bytes.length;) {
@@ -176,7 +183,7 @@ export function pbData(cid: CID, bytes: Uint8Array): Uint8Array | undefined {
 }
 
 /**
- * First link of a dag-pb block with a name. Decodes only links whose bytes contain the name: a directory can have
+ * First link of a dag-pb block with a name. Decodes only links whose bytes contain the name: a directory can contain
  * thousands, and the gateway looks one up for each file that it serves.
  *
  * @throws KuboError if the block is malformed up to that link
@@ -236,12 +243,12 @@ export function decodePb(cid: CID, bytes: Uint8Array): dagPb.PBNode {
 /** Bytes of a block that take a millisecond to decode, if its author has chosen the worst content. */
 const DECODED_PER_MS = 5000
 
-/** Most milliseconds to decode a block, or to encode its value. */
+/** Estimates the worst-case milliseconds to decode a block, or to encode its value. */
 export function codecTime(block: Uint8Array): number {
   return block.length / DECODED_PER_MS
 }
 
-/** Runs a step that decodes a block, in its turn. See `timeSliced`. */
+/** Runs a step that decodes a block, once the scheduler gives it a time slice. See `timeSliced`. */
 export async function decoding<T>(
   cid: CID,
   bytes: Uint8Array,
@@ -253,10 +260,10 @@ export async function decoding<T>(
   return await timeSliced(() => step(cid, bytes), { estimate: isCheap ? 0 : codecTime(bytes), signal })
 }
 
-/** Size of the varint that gives the length of a field, at most. */
+/** Maximum size of the varint that encodes the length of a field. */
 const MAX_LENGTH_SIZE = 5
 
-/** True if a block has no links when it is read as dag-pb, because its data field spans all of it. */
+/** True if a block contains no links when it is read as dag-pb, because its data field spans all of it. */
 export function isPbLeaf(bytes: Uint8Array): boolean {
   if (bytes.length === 0) return true
   if (bytes[0] !== PB_DATA) return false

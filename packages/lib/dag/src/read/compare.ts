@@ -4,7 +4,9 @@ import type { DagBlocks } from './interface.ts'
 import { walk } from './walk.ts'
 import type { WalkOptions } from './walk.ts'
 
-/** Bytes of the blocks that only one of two DAGs has. Both also count blocks that occur again in a shared subtree. */
+/**
+ * Bytes of the blocks that only one of two DAGs contains. Both also count blocks that occur again in a shared subtree.
+ */
 export interface DagDifference {
   addedBytes: number
   removedBytes: number
@@ -13,7 +15,7 @@ export interface DagDifference {
 /**
  * Compares a DAG with an earlier version, at a cost that depends on their difference. The earlier one can lack blocks.
  *
- * @throws if a block is missing that only the later one has
+ * @throws if a block is missing that only the later version contains
  */
 export async function compareDags(
   blocks: DagBlocks,
@@ -28,7 +30,7 @@ export async function compareDags(
     options.onBlock?.(cid, size)
   }
   const onRemoved = (cid: CID, size: number): void => {
-    // The first walk can take a subtree that has moved for a new one.
+    // The first walk can mistake a moved subtree for a new one.
     if (added.has(cid.bytes)) difference.addedBytes -= size
     else difference.removedBytes += size
     options.onBlock?.(cid, size)

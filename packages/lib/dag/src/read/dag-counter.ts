@@ -7,7 +7,7 @@ import { FingerprintSet } from '../fingerprint-set.ts'
 import { IDENTITY } from '../multicodec.ts'
 import { canLink, decoding, linksOf } from './codecs.ts'
 
-/** CIDs above which the result stays unknown. Their fingerprints take 48 MiB. */
+/** Maximum number of CIDs to track; with more, the result stays unknown. Their fingerprints take 48 MiB. */
 const MAX_CIDS = 2_500_000
 
 const LINKED = 1
@@ -15,13 +15,16 @@ const STORED = 2
 
 /** How the blocks of an upload relate to its roots. */
 export interface DagCount {
-  /** Size of the distinct blocks. Undefined unless they are exactly the DAGs of the roots. */
+  /** Size of the distinct blocks. Undefined unless the blocks are exactly the DAGs of the roots. */
   readonly bytes: number | undefined
   /** True if the pins of the roots keep every block. */
   readonly isAllLinked: boolean
 }
 
-/** Matches the blocks of an upload with their links. It can omit blocks, contain unrelated ones, and have any order. */
+/**
+ * Matches the blocks of an upload with their links. The upload can omit blocks, contain unrelated ones, and arrive in
+ * any order.
+ */
 export class DagCounter {
   readonly #cids = new FingerprintSet()
   readonly #hold: Hold
@@ -31,7 +34,7 @@ export class DagCounter {
   #bytes = 0
   #isValid = true
 
-  /** @param memory - is charged until {@link finish} */
+  /** @param memory - the account that is charged until {@link finish} */
   constructor(memory?: Account) {
     this.#hold = new Hold(memory)
   }
@@ -66,7 +69,7 @@ export class DagCounter {
     if (this.#mark(cid, LINKED) && cid.multihash.code === IDENTITY) this.#add({ cid, data: cid.multihash.digest })
   }
 
-  /** @returns false if the CID had the flag already */
+  /** @returns false if the flag was already set for the CID */
   #mark({ bytes }: CID, flag: number): boolean {
     const flags = this.#cids.get(bytes)
     if ((flags & flag) !== 0) return false
@@ -76,7 +79,7 @@ export class DagCounter {
   }
 }
 
-/** Only chunks of files have `parts`. Decoding one would copy its data. */
+/** True for a block without links. Only file chunks come in `parts`, and decoding one would copy its data. */
 function isLeaf({ cid, parts }: Block): boolean {
   return parts !== undefined || !canLink(cid.code)
 }

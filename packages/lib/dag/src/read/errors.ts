@@ -1,7 +1,8 @@
 import type { CID } from 'multiformats/cid'
 
 /**
- * Error that clients of a Kubo RPC API receive. Messages that Kubo has, too, are the same, as clients match them.
+ * Error that clients of a Kubo RPC API receive. Where Kubo reports the same error, the message is identical, as clients
+ * match it.
  *
  * @example
  * throw new KuboError('not pinned or pinned indirectly')

@@ -1,6 +1,6 @@
 /**
- * Converts between IPLD codecs with the same bytes as Kubo, so that `dag put` returns the same CIDs. The usual JavaScript
- * values lose what those bytes depend on: whether 2.0 is a float, and the order of keys such as "1".
+ * Converts between IPLD codecs with the same bytes as Kubo, so that `dag put` returns the same CIDs. The usual
+ * JavaScript values lose what those bytes depend on: whether 2.0 is a float, and the order of keys such as "1".
  */
 import { isUtf8 } from 'node:buffer'
 import * as dagPb from '@ipld/dag-pb'
@@ -18,9 +18,9 @@ import { parseCid } from './path.ts'
 
 /** CBOR tag of a link. */
 const LINK_TAG = 42
-/** Characters of a link in DAG-JSON. Decoding base58 takes quadratic time. */
+/** Maximum length of a link in DAG-JSON. Decoding base58 takes quadratic time. */
 const MAX_LINK_LENGTH = 256
-/** Levels of indentation in plain JSON. Each level can add as many bytes as the block has. */
+/** Maximum levels of indentation in plain JSON. Each level can add as many bytes as the block contains. */
 const MAX_INDENT = 32
 const INT64_LIMIT = 2n ** 63n
 
@@ -69,8 +69,8 @@ export function decodeExactly(codec: Codec, bytes: Uint8Array): unknown {
 }
 
 /**
- * Encodes a value of {@link decodeExactly}. The JSON codecs also take the values of `Codec.decode`, and do not block the
- * event loop.
+ * Encodes a value of {@link decodeExactly}. The JSON codecs also take the values of `Codec.decode`, and do not block
+ * the event loop.
  *
  * @throws Error if the codec cannot represent the value
  */

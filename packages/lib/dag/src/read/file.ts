@@ -9,12 +9,15 @@ import type { UnixfsNode } from './node.ts'
 import { parseNode } from './node.ts'
 import { FetchWindow } from './window.ts'
 
-/** Blocks that stay in memory although deeper ones come first. A file can be of any depth. */
+/**
+ * Maximum number of read-ahead blocks that stay in memory while deeper blocks are read first. A file can be of any
+ * depth.
+ */
 const MAX_POSTPONED = 24
 /** Maximum bytes of memory for the nodes above the current block, and the approximate overhead of each. */
 const MAX_PATH_BYTES = 16 << 20
 const FRAME_BYTES = 4096
-/** A larger piece is a node with links. */
+/** Maximum size of a leaf, in bytes. A larger piece is a node with links. */
 const MAX_LEAF_BYTES = 2 << 20
 /** Bytes needed to detect the content type of a file. */
 const START_SIZE = 4096
@@ -46,7 +49,7 @@ interface Piece {
 /**
  * Reads a file or a range of it. The number of bytes always matches the size of the file.
  *
- * @throws KuboError if a node has more or fewer bytes than its parent says
+ * @throws KuboError if the size of a node differs from the size that its parent declares
  */
 export async function* readFile(
   blocks: BlockReader,
@@ -70,7 +73,7 @@ export async function* readFile(
   }
 }
 
-/** The bytes of the range that a node has itself. @param start - position of the node in the file */
+/** The bytes of the range that are stored in the node itself. @param start - position of the node in the file */
 function dataOf({ data }: FileNode, start: number, from: number, to: number): Uint8Array[] {
   const part = data.subarray(Math.max(0, from - start), Math.max(0, to - start))
   return part.length > 0 ? [part] : []
@@ -82,9 +85,11 @@ export async function readStart(blocks: BlockReader, file: UnixfsNode, options: 
   return new Uint8Array(0)
 }
 
-/** The remaining children of a node that overlap the range. A node can have 200,000, so they are decoded on demand. */
+/**
+ * The remaining children of a node that overlap the range. A node can link to 200,000, so they are decoded on demand.
+ */
 class Frame {
-  /** Bytes of memory. */
+  /** Approximate memory usage, in bytes. */
   readonly cost: number
   /** The next children, in order. */
   readonly next: Piece[] = []
@@ -104,14 +109,16 @@ class Frame {
     this.#to = to
   }
 
-  /** Decodes children until {@link next} has this many, or all. */
+  /** Decodes children until {@link next} contains `count` of them, or none are left. */
   async fill(count: number): Promise<void> {
     while (this.next.length < count && this.#start < this.#to) {
       await yieldIfDue()
       const link = this.#links.next()
       if (link.done === true) return
       const start = this.#start
-      const end = (this.#start += this.#sizes[this.#index++] ?? 0)
+      const end = start + (this.#sizes[this.#index] ?? 0)
+      this.#index++
+      this.#start = end
       if (end > start && end > this.#from) this.next.push({ cid: link.value.cid, start, end })
     }
   }
@@ -121,9 +128,9 @@ class Frame {
 class PieceStack implements Disposable {
   readonly #blocks: BlockReader
   readonly #options: ReadOptions
-  /** Each has at least one piece. */
+  /** The frames of the current path. Each contains at least one piece. */
   readonly #frames: Frame[] = []
-  /** Oldest first. */
+  /** The blocks that are read ahead, oldest first. */
   readonly #ahead = new Map<Piece, HeldBlock>()
   readonly #hold: Hold
   readonly #window = new FetchWindow()
@@ -139,7 +146,8 @@ class PieceStack implements Disposable {
   async push(frame: Frame): Promise<void> {
     if (this.#cost + frame.cost > MAX_PATH_BYTES) throw new KuboError('the file is too deep: request a range of it')
     this.#frames.push(frame)
-    this.#hold.resize((this.#cost += frame.cost))
+    this.#cost += frame.cost
+    this.#hold.resize(this.#cost)
     await this.#dropIfDone(frame)
   }
 
@@ -151,7 +159,7 @@ class PieceStack implements Disposable {
     if (frame === undefined || piece === undefined || block === undefined) return undefined
     this.#ahead.delete(piece)
     this.#window.onBlock(Math.min(piece.end - piece.start, MAX_LEAF_BYTES))
-    // Before the children are pushed, so that a linked list takes constant memory.
+    // The frame is dropped before the children are pushed, so that a linked list takes constant memory.
     await this.#dropIfDone(frame)
     return { piece, block }
   }
@@ -164,7 +172,8 @@ class PieceStack implements Disposable {
     await top.fill(1)
     if (top.next.length > 0) return
     this.#frames.pop()
-    this.#hold.resize((this.#cost -= top.cost))
+    this.#cost -= top.cost
+    this.#hold.resize(this.#cost)
   }
 
   async #readAhead(): Promise<void> {

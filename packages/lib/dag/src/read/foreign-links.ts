@@ -11,8 +11,8 @@ const JWS_FIELDS = new Set(['payload', 'signatures'])
 const JWE_FIELDS = new Set(['aad', 'ciphertext', 'iv', 'protected', 'recipients', 'tag', 'unprotected'])
 
 /**
- * A signature links to its payload, and an encrypted object has no links. The package `dag-jose` also accepts JSON
- * payloads, which Kubo cannot pin.
+ * Returns the links of a DAG-JOSE block: a signature links to its payload, and an encrypted object links to nothing.
+ * The package `dag-jose` also accepts JSON payloads, which Kubo cannot pin.
  *
  * @see https://ipld.io/specs/codecs/dag-jose/spec/
  */
@@ -39,7 +39,7 @@ export function gitLinks(bytes: Uint8Array): CID[] {
 }
 
 function treeLinks(body: string): CID[] {
-  // Mode, name and hash.
+  // An entry consists of the mode, the name and the hash.
   const entry = /\d+ [^\0]*\0(.{20})/sy
   const links: CID[] = []
   while (entry.lastIndex < body.length) {

@@ -11,14 +11,20 @@ export function readAheadOf({ readAhead = READ_AHEAD, memory }: ReadOptions): nu
   return memory?.isScarce === true ? 1 : readAhead
 }
 
-/** A block that is being read, or waits for its turn. It counts toward {@link ReadOptions.memory} until it is disposed of. */
+/**
+ * A block that is being read, or waits for its turn. It counts toward {@link ReadOptions.memory} until it is disposed
+ * of.
+ */
 export class HeldBlock implements Disposable {
   #bytes: Promise<Uint8Array> | undefined
   readonly #hold: Hold
 
   constructor(blocks: BlockReader, cid: CID, options: ReadOptions) {
     this.#hold = new Hold(options.memory, DEFAULT_CHUNK_SIZE)
-    this.#bytes = blocks.get(cid, options).then((bytes) => (this.#hold.resize(bytes.length), bytes))
+    this.#bytes = blocks.get(cid, options).then((bytes) => {
+      this.#hold.resize(bytes.length)
+      return bytes
+    })
     // Errors are handled when the block is due.
     this.#bytes.catch(() => {})
   }

@@ -1,7 +1,7 @@
 /**
  * @packageDocumentation
  *
- * Reads DAGs, paths, and UnixFS files and directories from any source of blocks. Errors have Kubo's messages.
+ * Reads DAGs, paths, and UnixFS files and directories from any source of blocks. Errors use Kubo's messages.
  *
  * @example
  * const { cid } = await resolve(blocks, `${root}/photos/cat.jpg`)
@@ -16,6 +16,7 @@ export * from './directory.ts'
 export * from './errors.ts'
 export * from './exact-values.ts'
 export * from './file.ts'
+export * from './http-range.ts'
 export type * from './interface.ts'
 export * from './node.ts'
 export * from './path.ts'

@@ -19,7 +19,8 @@ export interface ReadOptions extends AbortOptions {
    */
   readAhead?: number | undefined
   /**
-   * Is charged for the bytes that the read keeps in memory. While they are scarce, no blocks are read ahead.
+   * The account that is charged for the bytes that the read keeps in memory. While memory is scarce, no blocks are read
+   * ahead.
    *
    * @default no limit
    */
@@ -32,7 +33,7 @@ export interface BlockReader {
   get(cid: CID, options?: ReadOptions): Promise<Uint8Array>
   /** Like {@link get}, for blocks that paths are resolved through, which are likely to be read again. */
   getCached?(cid: CID, options?: ReadOptions): Promise<Uint8Array>
-  /** Called before a path below a CID is resolved or archived. Throws if it must not be read. */
+  /** Called before a path below a CID is resolved or archived. Throws if the path must not be read. */
   checkPath?(cid: CID, path: string): void
 }
 
@@ -40,7 +41,7 @@ export interface BlockReader {
 export interface DagBlocks extends BlockReader {
   /** Fetches a block if it is not stored. @returns its size in bytes */
   ensure(cid: CID, options?: ReadOptions): Promise<number>
-  /** Size of a stored dag-pb block in bytes, if it is known to have no links without reading it. */
+  /** Size of a stored dag-pb block in bytes, if it is known to be a leaf without being read. */
   leafSize(cid: CID): Promise<number | undefined>
 }
 

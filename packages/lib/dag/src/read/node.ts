@@ -11,7 +11,7 @@ import { KuboError } from './errors.ts'
 /** Decoded [UnixFS](https://specs.ipfs.tech/unixfs/) node. */
 export type UnixfsNode = {
   cid: CID
-  /** Absent unless the block has a mode. */
+  /** The file mode; absent unless the block stores one. */
   mode?: number
   mtime?: { secs: bigint; nsecs?: number }
   /** Links of the block. They are decoded at each iteration, as there can be 200,000. */
@@ -39,7 +39,7 @@ export function parseNode(cid: CID, bytes: Uint8Array): UnixfsNode {
   if (cid.code !== DAG_PB) throw new KuboError('operation not supported: the CID is not a UnixFS file or directory')
   const unixfs = unmarshal(cid, pbData(cid, bytes))
   const links = { [Symbol.iterator]: () => linksOf(cid, bytes) }
-  // The library substitutes a default for a mode that the block does not have.
+  // The library substitutes a default for a mode that the block does not store.
   const mode = unixfs['_originalMode'] === 0 ? undefined : unixfs.mode
   const common = { cid, links, blockSize, mode, mtime: unixfs.mtime }
   switch (unixfs.type) {

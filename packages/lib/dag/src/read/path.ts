@@ -162,7 +162,7 @@ async function findInShard(
 /**
  * Fanout of a HAMT-sharded directory.
  *
- * @throws KuboError if it is not a power of two up to 1024, Kubo's limit
+ * @throws KuboError if the fanout is not a power of two up to 1024, Kubo's limit
  */
 export function fanoutOf({ fanout = DEFAULT_FANOUT }: Pick<UnixFS, 'fanout'>): number {
   if (fanout < 2n || fanout > MAX_FANOUT || (fanout & (fanout - 1n)) !== 0n) {

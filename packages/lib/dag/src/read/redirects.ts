@@ -1,6 +1,7 @@
 /**
- * Reads the [`_redirects` file](https://specs.ipfs.tech/http-gateways/web-redirects-file/) of a site, for the gateway and for
- * the check of a deployment. It accepts every file that Kubo accepts, because one invalid line fails all routes of a site.
+ * Reads the [`_redirects` file](https://specs.ipfs.tech/http-gateways/web-redirects-file/) of a site, for the gateway
+ * and for the check of a deployment. It accepts every file that Kubo accepts, because one invalid line fails all routes
+ * of a site.
  */
 import { text } from 'node:stream/consumers'
 import { readFile } from './file.ts'

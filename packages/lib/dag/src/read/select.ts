@@ -14,7 +14,10 @@ import type { UnixfsNode } from './node.ts'
 /** Maximum bytes of memory for links that are not visited yet, and the approximate overhead of each list of them. */
 const MAX_QUEUED_BYTES = 16 << 20
 const FRAME_BYTES = 256
-/** More than the links of an ordinary block. A client that stops reading must not cost the time for 200,000. */
+/**
+ * Number of links that are packed in one step, more than an ordinary block contains. A client that stops reading must
+ * not cost the time to pack 200,000.
+ */
 const PACKED_AT_ONCE = 2048
 /** Maximum number of blocks among which duplicates are detected. They take 100 MiB. */
 const MAX_UNIQUE_BLOCKS = 5_000_000
@@ -41,7 +44,7 @@ interface Links {
   cids: Uint8Array
   /** Further links of a wide block, which are packed when they are due, and the bytes of that block. */
   rest?: { links: Iterator<BlockLink>; bytes: number } | undefined
-  /** Absent if all blocks below the links are selected. */
+  /** The selected byte range; absent if all blocks below the links are selected. */
   range?: EntityRange | undefined
 }
 
@@ -115,7 +118,7 @@ class LinkStack {
     for (let frame = this.#frames.at(-1); frame !== undefined; frame = this.#frames.at(-1)) {
       await this.#readAhead(frame)
       const next = frame.ahead.shift()
-      // Before the children are pushed, so that a linked list takes constant memory.
+      // The frame is dropped before the children are pushed, so that a linked list takes constant memory.
       if (frame.ahead.length === 0 && frame.cids.length === 0) {
         this.#frames.pop()
         this.#cost -= frame.cost

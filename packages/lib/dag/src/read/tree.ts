@@ -48,7 +48,7 @@ export async function* walkTree(
   name: string,
   options: TreeOptions
 ): AsyncGenerator<{ path: string; node: UnixfsNode }> {
-  // Not recursive, as directories can be nested deeper than the call stack.
+  // The walk is not recursive, as directories can be nested deeper than the call stack.
   const stack: OpenDirectory[] = []
   const enter = (path: string, node: UnixfsNode): void => {
     if (node.type === 'directory') stack.push({ path, entries: listDirectory(blocks, node, options), ahead: [] })
@@ -79,7 +79,7 @@ export async function* walkTree(
 function entryPath(root: string, directory: string, name: string, { allowRelativeNames }: TreeOptions): string {
   let parent = directory
   let rest = name
-  // Only upwards: a name that descends could lead through a symbolic link.
+  // Names may only lead upwards: a name that descends could lead through a symbolic link.
   while (allowRelativeNames === true && rest.startsWith('../') && parent !== root) {
     parent = parent.slice(0, parent.lastIndexOf('/'))
     rest = rest.slice('../'.length)

@@ -9,15 +9,18 @@ import { FingerprintSet } from '../fingerprint-set.ts'
 import { DAG_PB, IDENTITY } from '../multicodec.ts'
 import { FetchWindow } from './window.ts'
 
-/** Blocks of a walk that can have a {@link WalkOptions.base} counterpart at once. Further ones are compared with none. */
+/**
+ * Maximum number of blocks that are paired with a {@link WalkOptions.base} counterpart at once. Further blocks are not
+ * compared.
+ */
 const MAX_COUNTERPARTS = 100_000
 /** Blocks after which a walk yields to the event loop: if all are in memory, nothing else makes it wait. */
 const BLOCKS_PER_TURN = 256
 
 export interface WalkOptions extends ReadOptions {
   /**
-   * CIDs that were visited before, to share among several walks. These are no multihashes, as a block may have links
-   * under one codec and none under another.
+   * CIDs that were visited before, to share among several walks. The keys are not multihashes, as a block may contain
+   * links under one codec and none under another.
    */
   seen?: { has(cid: Uint8Array): boolean; add(cid: Uint8Array): boolean }
   /**
@@ -27,8 +30,8 @@ export interface WalkOptions extends ReadOptions {
    */
   readLeaves?: boolean
   /**
-   * Root of an earlier version of the DAG, all of whose blocks are stored. {@link walk} skips the subtrees that both share,
-   * so that its cost depends on their difference.
+   * Root of an earlier version of the DAG, all of whose blocks are stored. {@link walk} skips the subtrees that both
+   * share, so that its cost depends on their difference.
    */
   base?: CID | undefined
   /** Protects all visited blocks from garbage collection. */
@@ -62,7 +65,11 @@ export async function walk(blocks: DagBlocks, root: CID, options: WalkOptions = 
     seen.add(options.base.bytes)
   }
 
-  /** Marks the links of the counterpart of a block as seen. @returns a function that pairs them with those of the block */
+  /**
+   * Marks the links of a block's counterpart as seen.
+   *
+   * @returns a function that pairs these links with the links of the block
+   */
   const compare = async (base: CID): Promise<(link: BlockLink) => void> => {
     // Without the base, the walk only takes longer.
     const { bytes } = await readLinking(blocks, base, { ...options, offline: true }).catch(() => ({ bytes: undefined }))
@@ -86,7 +93,11 @@ export async function walk(blocks: DagBlocks, root: CID, options: WalkOptions = 
     if (options.skips !== undefined && (await options.skips(cid))) return undefined
     try {
       const pair = base && (await compare(base))
-      const { links, size } = await visitBlock(blocks, cid, (link) => (pair?.(link), isWanted(link.cid)), options)
+      const pairAndCheck = (link: BlockLink): boolean => {
+        pair?.(link)
+        return isWanted(link.cid)
+      }
+      const { links, size } = await visitBlock(blocks, cid, pairAndCheck, options)
       window.onBlock(size)
       return links
     } catch (err) {
@@ -98,8 +109,8 @@ export async function walk(blocks: DagBlocks, root: CID, options: WalkOptions = 
 }
 
 /**
- * Matches the links of a block, in their order, with those of its earlier version: by name, or by position if they have
- * none. dag-pb sorts links by name, so one pass is enough.
+ * Matches the links of a block, in their order, with the links of its earlier version: by name, or by position if they
+ * are unnamed. dag-pb sorts links by name, so one pass is enough.
  */
 function matchLinks(earlier: Iterator<BlockLink, void>): (link: BlockLink) => CID | undefined {
   let next = earlier.next()
@@ -154,7 +165,9 @@ export async function traverse(
   if (failure !== undefined) throw failure.err
 }
 
-/** Yields the CIDs of a DAG in depth-first order, one block at a time. Use {@link walk} where blocks must be fetched. */
+/**
+ * Yields the CIDs of a DAG in depth-first order, one block at a time. Use {@link walk} where blocks must be fetched.
+ */
 export async function* walkDepthFirst(blocks: DagBlocks, root: CID, options: WalkOptions = {}): AsyncGenerator<CID> {
   const seen = options.seen ?? new FingerprintSet()
   const stack = new CidStack()

@@ -6,7 +6,10 @@ export const WINDOW = { bytes: 16 << 20, blocks: 256 } as const
 /** Weight of the latest block in the expected size. */
 const SMOOTHING = 1 / 8
 
-/** Number of blocks to request at once. Their sizes are unknown until they arrive, so they are estimated from earlier ones. */
+/**
+ * Number of blocks to request at once. Their sizes are unknown until they arrive, so they are estimated from earlier
+ * ones.
+ */
 export class FetchWindow {
   #expectedSize = DEFAULT_CHUNK_SIZE
 

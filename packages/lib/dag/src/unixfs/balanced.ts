@@ -2,12 +2,12 @@ import { withoutData } from './nodes.ts'
 import type { FileLayout } from './layout.ts'
 import type { BuiltNode, DagBlocks, DagNode, NodeBuilder } from './nodes.ts'
 
-/** The default layout: all leaves have the same depth, and all nodes but the last of each level are full. */
+/** The default layout: all leaves are at the same depth, and all nodes but the last of each level are full. */
 export class BalancedLayout implements FileLayout {
   readonly leafType = 'file'
   readonly #nodes: NodeBuilder
   readonly #maxLinks: number
-  /** Nodes without a parent, by level, the leaves first. Each level has fewer than `maxLinks`. */
+  /** Nodes without a parent, by level, the leaves first. Each level contains fewer than `maxLinks`. */
   readonly #levels: DagNode[][] = []
 
   constructor(nodes: NodeBuilder, maxLinks: number) {
@@ -38,7 +38,8 @@ export class BalancedLayout implements FileLayout {
       if (only === undefined) continue
       const parent = this.#nodes.inner(siblings)
       yield parent
-      ;(this.#levels[level + 1] ??= []).push(withoutData(parent))
+      const parents = (this.#levels[level + 1] ??= [])
+      parents.push(withoutData(parent))
     }
   }
 

@@ -38,7 +38,8 @@ function compareBytes(a: string, b: string): number {
 }
 
 function compareUnits(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0
+  if (a === b) return 0
+  return a < b ? -1 : 1
 }
 
 /** True if a directory has too many children for one block, or they take too many bytes. */

@@ -7,7 +7,7 @@ import type { FileLayout } from './layout.ts'
 import type { BuiltNode, DagBlocks, NodeBuilder } from './nodes.ts'
 
 /**
- * Builds the DAG of one file. Memory holds a chunk, the latest pieces of content and some links.
+ * Builds the DAG of one file. Keeps in memory only a chunk, the latest pieces of content and some links.
  *
  * @example
  * for (const pieces of content) for (const block of file.push(pieces)) store(block)

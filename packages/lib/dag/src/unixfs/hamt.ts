@@ -15,8 +15,8 @@ interface HashedNode {
 }
 
 /**
- * Builds a large directory as a [HAMT](https://specs.ipfs.tech/unixfs/#dag-pb-hamtdirectory), a tree in which children are
- * placed by the hashes of their names. Its shape does not depend on the order of the children.
+ * Builds a large directory as a [HAMT](https://specs.ipfs.tech/unixfs/#dag-pb-hamtdirectory), a tree in which children
+ * are placed by the hashes of their names. Its shape does not depend on the order of the children.
  *
  * @param fanout - slots of a node, a power of two
  * @param depth - level of the root, if it is a part of a larger HAMT
@@ -67,7 +67,7 @@ export function shardNode(nodes: NodeBuilder, links: readonly NamedNode[], fanou
   return nodes.shard(sorted, withoutLeadingZeros(bits), fanout, HASH_CODE)
 }
 
-/** The slot of a hash at a level. @throws ClusterError `ERR_BAD_REQUEST` if the hash has no bits left */
+/** The slot of a hash at a level. @throws ClusterError `ERR_BAD_REQUEST` if all bits of the hash are used up */
 export function slotOf(hash: bigint, fanout: number, depth: number): number {
   const shift = BigInt(HASH_BITS - (depth + 1) * Math.log2(fanout))
   if (shift < 0n) throw new ClusterError('ERR_BAD_REQUEST', 'sharded directory too deep')

@@ -123,7 +123,7 @@ export interface NamedNode extends DagNode {
 /** Protobuf tags of a node and of its links, see https://ipld.io/specs/codecs/dag-pb/spec/#serial-format */
 const PB_TAGS = { data: 0x0a, link: 0x12, hash: 0x0a, name: 0x12, size: 0x18 }
 
-/** `@ipld/dag-pb` can encode only names in UTF-8. */
+/** Encodes a dag-pb link by hand, because `@ipld/dag-pb` can encode only names in UTF-8. */
 function encodeLink({ cid, name = '', size }: DagNode & { name?: string }): Uint8Array[] {
   const sizeField = Uint8Array.of(PB_TAGS.size, ...varintOf(size))
   return field(PB_TAGS.link, [

@@ -5,7 +5,7 @@ import type { BuiltNode, DagBlocks, DagNode, NodeBuilder } from './nodes.ts'
 
 /** A node that is not full. Its children are leaves, then four subtrees of depth 1, four of depth 2, and so on. */
 interface OpenNode {
-  /** Depth of its subtrees, exclusive. */
+  /** Maximum depth of the node's subtrees, exclusive. */
   maxDepth: number
   children: DagNode[]
 }

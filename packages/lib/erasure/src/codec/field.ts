@@ -6,7 +6,8 @@ const EXP = new Uint8Array(510)
 const LOG = new Uint8Array(256)
 
 for (let i = 0, power = 1; i < 255; i++) {
-  EXP[i] = EXP[i + 255] = power
+  EXP[i] = power
+  EXP[i + 255] = power
   LOG[power] = i
   power = power < 128 ? power << 1 : (power << 1) ^ POLYNOMIAL
 }

@@ -10,13 +10,13 @@ const OUTPUTS = MAX_SHARDS * TILE_BYTES
 const TABLES = OUTPUTS + 2 * TILE_BYTES
 const MEMORY_BYTES = TABLES + MAX_SHARDS * TABLE_BYTES
 
-/** Kernel in WebAssembly with SIMD. @returns undefined if the engine does not support it */
+/** Kernel in WebAssembly with SIMD. @returns undefined if the engine does not support WebAssembly SIMD */
 export function wasmKernel(): Kernel | undefined {
   const wasm = wasmFunction({ memoryBytes: MEMORY_BYTES, ...VARIABLES, body: multiplyCode() })
   return wasm && ((matrix) => multiplierOf(wasm, matrix))
 }
 
-/** Multipliers share the memory, since they leave nothing in it between calls. */
+/** Creates the multiplier of a matrix. Multipliers share the memory, since they leave nothing in it between calls. */
 function multiplierOf({ memory: bytes, run }: WasmFunction, matrix: readonly Uint8Array[]): Multiplier {
   const pairs = matrix.flatMap((row, i) => (i % 2 === 0 ? [tablesOf(row, matrix[i + 1])] : []))
   return (inputs, outputs) => {

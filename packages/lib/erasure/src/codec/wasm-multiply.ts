@@ -5,12 +5,12 @@ import type { Code } from './wasm.ts'
  * The function `run(tables, inputs, count, outputs, length)` in WebAssembly. Computes two outputs, each a linear
  * combination of `count` inputs.
  *
- * The inputs, and the two outputs, are `TILE_BYTES` apart. Each input has a table of 64 bytes. For each output it has
- * the products of the coefficient with 0x00, 0x01 ... 0x0f, then with 0x00, 0x10 ... 0xf0. A byte is the sum of its
- * nibbles, so two lookups multiply it, for 16 bytes at once (`i8x16.swizzle`).
+ * The inputs, and the two outputs, are `TILE_BYTES` apart. Each input uses a table of 64 bytes. For each output, the
+ * table contains the products of the coefficient with 0x00, 0x01 ... 0x0f, then with 0x00, 0x10 ... 0xf0. A byte is the
+ * sum of its nibbles, so two lookups multiply it, for 16 bytes at once (`i8x16.swizzle`).
  */
 
-/** Bytes of each input per call, few enough to stay in the processor cache. */
+/** Bytes of each input per call, few enough to stay in the CPU cache. */
 export const TILE_BYTES = 16 * 1024
 
 /** Size of the lookup tables of an input. */

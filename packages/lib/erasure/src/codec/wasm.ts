@@ -112,12 +112,12 @@ function bytesOf(code: Code): number[] {
   return code.flatMap((part) => (typeof part === 'number' ? part : bytesOf(part)))
 }
 
-/** LEB128. */
+/** Encodes an unsigned LEB128 integer. */
 function unsigned(value: number): number[] {
   return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...unsigned(value >>> 7)]
 }
 
-/** Signed LEB128: the last byte must have the sign in its highest bit but one. */
+/** Encodes a signed LEB128 integer. The second-highest bit of the last byte must be the sign. */
 function signed(value: number): number[] {
   const rest = value >> 7
   return rest === ((value & 0x40) === 0 ? 0 : -1) ? [value & 0x7f] : [(value & 0x7f) | 0x80, ...signed(rest)]

@@ -13,7 +13,8 @@ export interface ShardSite {
 
 /**
  * Counts the shards of a group on each peer and in each failure domain. The best site for another shard is the one
- * whose loss would affect the fewest shards: of the peer first, then of its fullest failure domain.
+ * whose loss would affect the fewest shards: counting the peer's shards first, then the shards in its fullest failure
+ * domain.
  */
 export class GroupSpread {
   readonly #shards = new Map<string, number>()
@@ -42,7 +43,7 @@ export class GroupSpread {
   }
 
   /**
-   * True if another shard is a lower risk on one site than on the other: its peer has fewer shards, or fewer of its
+   * True if another shard is a lower risk on one site than on the other: its peer stores fewer shards, or fewer of its
    * failure domains have reached the limit.
    *
    * @param limit - number of shards that may be lost
@@ -84,8 +85,8 @@ export function placeShards(
 }
 
 /**
- * Finds the fewest shards of a group that have to move, because a peer has several of them or a failure domain has more
- * than may be lost, and a better site is available.
+ * Finds the fewest shards of a group that have to move, because a peer stores several of them or a failure domain
+ * contains more than may be lost, and a better site is available.
  *
  * @param shards - site of each shard
  * @param able - sites that can store more shards, in order of preference among equals

@@ -8,7 +8,7 @@ import type { Tolerance } from './tolerance.ts'
 import { failureDomains, fewestPeers, toleranceOf } from './tolerance.ts'
 
 export interface RedundancyPlan {
-  /** With a single data shard, all shards are replicas. */
+  /** The selected code. With a single data shard, all shards are replicas. */
   readonly code: ErasureCode
   readonly tolerates: Tolerance
   /** Description for the user. */

@@ -26,7 +26,7 @@ export function planRepair({ data }: ErasureCode, states: readonly ShardState[])
   return { rebuild: shardsWith('lost'), read, margin: healthy.length - data, isPossible: read.length >= data }
 }
 
-/** Sorts plans by urgency: those with the smallest margin first, impossible ones last. */
+/** Sorts plans by urgency: the smallest margin first, impossible ones last. */
 export function compareUrgency(a: RepairPlan, b: RepairPlan): number {
   return Number(b.isPossible) - Number(a.isPossible) || a.margin - b.margin || b.rebuild.length - a.rebuild.length
 }

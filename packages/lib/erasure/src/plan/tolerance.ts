@@ -24,7 +24,7 @@ export function toleranceOf({ data, parity }: ErasureCode, sites: readonly Shard
 
 /**
  * Returns the failure domains of peers. Ignores kinds of domains that are the same for all peers or different for each:
- * their loss is that of all peers or of a single one.
+ * losing such a domain equals losing all peers or a single one.
  */
 export function failureDomains(sites: readonly ShardSite[]): string[] {
   const kinds = sites[0]?.domains.map((_, kind) => new Set(sites.map(({ domains }) => domains[kind] ?? ''))) ?? []

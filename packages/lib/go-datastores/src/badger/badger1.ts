@@ -22,7 +22,7 @@ const CHUNK = 256 * 1024
 export const badger1: BadgerFormat = { version: 4, logEnding: '.vlog', readTable, entryLength, readEntry, readPointer }
 
 function* readTable(file: DataFile, { sha256 }: Table): Generator<Version> {
-  // The hash of the file replaces checksums of blocks, which this version does not have.
+  // The hash of the file replaces block checksums, which this version lacks.
   if (sha256 !== undefined && !hashOf(file).equals(sha256)) damaged(file.name, 'the file does not match its hash')
   let start = 0
   for (const end of decoding(file.name, () => blockEnds(file))) {
@@ -48,7 +48,7 @@ function blockEnds(file: DataFile): number[] {
   return Array.from({ length: count }, (_, index) => ends.readUInt32BE(4 * index))
 }
 
-/** Keys are stored without the prefix that they share with the first one. */
+/** Keys are stored without the prefix that they share with the first key. */
 function* versionsIn(block: Buffer): Generator<Version> {
   let first: Buffer | undefined
   for (let at = 0; at + ROW_HEADER <= block.length;) {

@@ -78,7 +78,7 @@ function decompress(bytes: Buffer, compression: number, file: string): Buffer {
 
 /**
  * Reads from the end: 4 bytes checksum length, the checksum, 4 bytes number of entries, 4 bytes for the offset of each.
- * Keys are stored without the prefix that they share with the first one.
+ * Keys are stored without the prefix that they share with the first key.
  */
 function* versionsIn(block: Buffer, file: string): Generator<Version> {
   const checksumEnd = block.length - 4

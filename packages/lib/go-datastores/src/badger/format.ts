@@ -2,10 +2,10 @@ import type { DataFile } from '../data-file.ts'
 import type { Table } from './manifest.ts'
 import type { Version } from './version.ts'
 
-/** Most bytes before the key of an entry in a log. */
+/** Maximum number of bytes before the key of an entry in a log. */
 export const MAX_ENTRY_HEADER = 22
 
-/** Longest key and value; longer ones are damaged. */
+/** Maximum lengths of a key and a value in bytes. A longer one indicates damage. */
 export const MAX_KEY = 65_536
 export const MAX_VALUE = 32 * 1024 * 1024
 

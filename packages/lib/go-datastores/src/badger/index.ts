@@ -103,7 +103,7 @@ function openTables(
   return newestFirst.map(sourceOf)
 }
 
-/** Badger 3 has a log beside each table in memory. */
+/** Badger 3 keeps a write-ahead log for each in-memory table. */
 function readMemoryLogs({ location, names, opened }: Files): Source[] {
   const logs = names
     .filter((name) => name.endsWith(badger3.logEnding))

@@ -16,7 +16,7 @@ export interface LogOptions {
   format: EntryFormat
   /** Offset of the first entry. */
   start: number
-  /** The log may end in a partial write, as after a power failure. */
+  /** True if the log may end in a partial write, as after a power failure. */
   mayBeTorn: boolean
 }
 

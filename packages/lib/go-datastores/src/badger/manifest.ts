@@ -21,14 +21,14 @@ export interface Table {
   readonly level: number
   /** SHA-256 of the file; absent in Badger 3, whose tables have checksums. */
   readonly sha256?: Uint8Array
-  /** 0: none. */
+  /** Compression type; 0 for none. */
   readonly compression: number
 }
 
 /** Content of a manifest. */
 export interface Manifest {
   readonly tables: readonly Table[]
-  /** True if it ends in a partial set of changes. */
+  /** True if the manifest ends in a partial set of changes. */
   readonly isTorn: boolean
 }
 

@@ -5,8 +5,8 @@ import type { Version } from './version.ts'
 export type Source = Iterable<Version>
 
 /**
- * Merges sorted sources, and yields all versions of a key together, the newest first. Of equal versions, that of the
- * earlier source comes first.
+ * Merges sorted sources, and yields all versions of a key together, the newest first. Of equal versions, the one from
+ * the earlier source comes first.
  *
  * @param sources - the newest first
  */

@@ -22,7 +22,7 @@ export class ColumnBlock {
   constructor(bytes: Buffer, start = 0) {
     if (bytes.readUInt8(start) !== VERSION) throw new RangeError('a columnar block has an unexpected version')
     this.rows = bytes.readUInt32LE(start + 3)
-    // Limits the number of iterations: a row takes more than a bit.
+    // A row takes more than one bit. This check limits the number of iterations.
     if (this.rows > 8 * bytes.length) throw new RangeError('a block has more rows than bytes')
     this.#bytes = bytes
     this.#start = start + HEADER_SIZE
@@ -123,7 +123,7 @@ class Numbers {
     if (this.end > bytes.length) throw new RangeError('a column reaches beyond its block')
   }
 
-  /** Exact up to 2^53. */
+  /** Returns the number at an index, exact up to 2^53. */
   at(index: number): number {
     const at = this.#start + index * this.#width
     if (this.#width === 0) return this.#base

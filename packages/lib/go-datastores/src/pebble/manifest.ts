@@ -25,7 +25,7 @@ const Tag = {
   DELETED_BLOB: 108
 } as const
 
-/** Tags of the extra fields of a table. Those below 64 may be ignored. */
+/** Tags of the extra fields of a table. Tags below 64 may be ignored. */
 const END_OF_FIELDS = 1
 const FIRST_REQUIRED_FIELD = 64
 
@@ -63,7 +63,7 @@ export function readManifest(file: DataFile): Version {
 }
 
 interface Draft {
-  /** Keyed by `level/number`, since one edit removes and adds a table that moves to another level. */
+  /** Tables by `level/number`, since one edit removes and adds a table that moves to another level. */
   readonly tables: Map<string, Table>
   log: number
 }
@@ -123,7 +123,9 @@ function readTable(tag: number, reader: ByteReader, file: string): Table {
   const size = reader.varint()
   reader.prefixed()
   reader.prefixed()
-  const [smallestSequence, largestSequence] = tag === Tag.NEW_TABLE ? [0, 0] : [reader.varint(), reader.varint()]
+  const hasSequences = tag !== Tag.NEW_TABLE
+  const smallestSequence = hasSequences ? reader.varint() : 0
+  const largestSequence = hasSequences ? reader.varint() : 0
   if (tag === Tag.NEW_TABLE_4) skipFields(reader, file)
   return { number, level, size, smallestSequence, largestSequence }
 }

@@ -24,7 +24,7 @@ interface Chunk {
 export interface RecordLogOptions {
   /** Number of the log; absent for a manifest. Recycled files contain old chunks with other numbers at the end. */
   number?: number
-  /** The log may end in a partial record, as after a power failure. */
+  /** True if the log may end in a partial record, as after a power failure. */
   mayBeTorn: boolean
 }
 

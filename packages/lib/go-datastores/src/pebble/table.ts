@@ -31,7 +31,10 @@ const RANGES = ['rocksdb.range_del', 'rocksdb.range_del2', 'pebble.range_key']
 /** Bytes after a key in a data block: `sequence × 256 + kind`, little-endian. */
 const TRAILER_SIZE = 8
 
-/** From this table version on, values have a prefix byte. These bits of it mean that the value is in another block. */
+/**
+ * The first table version whose values start with a prefix byte, and the bits of that byte that mark a value in another
+ * block.
+ */
 const FIRST_WITH_VALUE_PREFIX = 3
 const IN_OTHER_BLOCK = 0xc0
 
@@ -76,7 +79,7 @@ interface Footer {
   readonly version: number
   readonly metaIndex: Handle
   readonly index: Handle
-  /** Absent in older versions, which store it in the properties. */
+  /** True if the index has two levels. Absent in older versions, which store this in the properties. */
   readonly hasTwoLevels?: boolean
 }
 
@@ -87,7 +90,7 @@ function readFooter(file: DataFile): Footer {
   if (magic !== PEBBLE_MAGIC && magic !== ROCKSDB_MAGIC) damaged(file.name, 'the footer is missing or damaged')
   const version = magic === PEBBLE_MAGIC ? ending.readUInt32LE(0) : 0
   if (version > NEWEST_VERSION) unsupported(file.name, `a table of version ${version}`)
-  const length = version >= 7 ? 61 : version === 6 ? 57 : 53
+  const length = footerSize(version)
   if (file.size < length) damaged(file.name, 'the footer is missing')
   const footer = file.readAt(file.size - length, length)
   if (version >= 6) requireChecksum(footer, length - 16, file)
@@ -99,6 +102,11 @@ function readFooter(file: DataFile): Footer {
     index: readHandle(reader),
     ...(version >= 7 && { hasTwoLevels: (footer.readUInt32LE(41) & TWO_LEVELS) !== 0 })
   }))
+}
+
+function footerSize(version: number): number {
+  if (version >= 7) return 61
+  return version === 6 ? 57 : 53
 }
 
 /** Verifies the checksum of the footer, which covers all its other bytes. */

@@ -26,11 +26,7 @@ export function encodeMsgpack<T>(codec: MsgpackCodec<T>, value: T): Uint8Array<A
  * @param position - offset of the bytes in their stream, for error messages
  * @throws ClusterError if they are malformed, of another type, or longer than the value
  */
-export function decodeMsgpack<T>(
-  codec: MsgpackCodec<T> /** Bytes, copied when read. Empty ones are never omitted: in Go they differ from nil. */,
-  bytes: Uint8Array,
-  position?: number
-): T {
+export function decodeMsgpack<T>(codec: MsgpackCodec<T>, bytes: Uint8Array, position?: number): T {
   const reader = new MsgpackReader(bytes, position)
   const value = readValue(codec, reader)
   if (!reader.done) throw reader.fail('bytes after the value')
@@ -101,7 +97,7 @@ export const float: MsgpackCodec<number> = {
   isEmpty: (value) => value === 0
 }
 
-/** Bytes, copied when read. Empty ones are not left out: in Go they differ from none. */
+/** Bytes, copied when read. An empty value is never omitted, because in Go it differs from nil. */
 export const bytes: MsgpackCodec<Uint8Array> = {
   write: (writer, value) => writer.bytes(value),
   read: (reader) => Uint8Array.from(reader.bytes()),

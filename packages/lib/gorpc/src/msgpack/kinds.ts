@@ -61,13 +61,18 @@ const TWO_34 = 2 ** 34
 const TIMESTAMP = -1
 
 /** 4 bytes for small whole seconds, 8 for seconds below 2^34 with a fraction, otherwise 12. */
+function timeSize({ seconds, nanoseconds }: Time): number {
+  if (seconds < 0 || seconds >= TWO_34) return 12
+  return nanoseconds === 0 && seconds < TWO_32 ? 4 : 8
+}
+
 function writeTime(writer: MsgpackWriter, time: Time): void {
   const { seconds, nanoseconds } = time
   if (time.isZero) {
     writer.nil()
     return
   }
-  const size = seconds < 0 || seconds >= TWO_34 ? 12 : nanoseconds === 0 && seconds < TWO_32 ? 4 : 8
+  const size = timeSize(time)
   const buffer = Buffer.alloc(size)
   if (size === 4) {
     buffer.writeUInt32BE(seconds)

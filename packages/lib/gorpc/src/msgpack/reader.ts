@@ -54,7 +54,7 @@ export class MsgpackReader {
     return true
   }
 
-  /** Accepts 1 and 0 as well, as in Go. */
+  /** Reads a boolean. Accepts 1 and 0 as well, as in Go. */
   boolean(): boolean {
     const { kind, fixed, size } = this.#next()
     if (kind === Kind.TRUE || kind === Kind.FALSE) return kind === Kind.TRUE

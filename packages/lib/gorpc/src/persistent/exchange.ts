@@ -2,9 +2,9 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { ChunkQueue } from '@ipfs-cluster/p2p'
 import type { ByteStream } from '@ipfs-cluster/p2p'
 
-/** What an {@link Exchange} needs of the stream that carries it. */
+/** The operations that an {@link Exchange} needs from the stream that carries it. */
 export interface Carrier {
-  /** Sends a frame. An empty one ends this direction of the exchange. */
+  /** Sends a frame. An empty frame ends this direction of the exchange. */
   send(bytes: Uint8Array, options?: AbortOptions): Promise<void>
   /** Called when {@link Exchange.unread} has shrunk. */
   resume(): void

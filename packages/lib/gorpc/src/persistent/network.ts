@@ -14,18 +14,18 @@ export interface PersistentNetworkComponents {
   supports(peer: PeerId, protocol: string): boolean
   /**
    * Identifies the connection on which a new stream to that peer would open. Streams on other connections are not
-   * reused: the peer may have restarted without closing them. Absent: all streams are reused.
+   * reused: the peer may have restarted without closing them. If the method is absent, all streams are reused.
    */
   connectionId?(peer: PeerId): string | undefined
 }
 
 /**
  * A network that keeps streams open from one call to the next, with peers that support it: opening a libp2p stream costs
- * more than a short call. Other peers get a stream per call as before.
+ * more than a short call. Other peers get a stream per call.
  */
 export class PersistentNetwork implements RpcNetwork {
   readonly #components: PersistentNetworkComponents
-  /** By peer, connection and protocol. */
+  /** Pools by peer, connection and protocol. */
   readonly #pools = new Map<string, StreamPool>()
 
   constructor(components: PersistentNetworkComponents) {

@@ -15,7 +15,7 @@ export interface PersistentStreamInit {
   idleTimeout: number
   /** Called when an exchange is over for both sides. */
   onIdle?: () => void
-  /** Called with an exchange of the other side. Absent: only this side begins exchanges. */
+  /** Called with each exchange that the other side begins. If absent, only this side begins exchanges. */
   onExchange?: (exchange: ByteStream) => void
   /** Called once, when the stream can carry no further exchange. */
   onClosed: () => void

@@ -4,7 +4,9 @@ import { PersistentStream } from './persistent-stream.ts'
 
 /** Persistent streams to one peer, each of which carries one exchange at a time. */
 export class StreamPool {
-  /** Last in, first out: streams beyond the usual number of concurrent calls time out. */
+  /**
+   * The idle streams. The newest is reused first, so that streams beyond the usual number of concurrent calls time out.
+   */
   readonly #idle: PersistentStream[] = []
   readonly #onEmpty: () => void
   #size = 0

@@ -21,7 +21,7 @@ import {
 } from './rows.ts'
 import type { Row, ShortId } from './rows.ts'
 
-/** The rows of a stored base do not match its manifest. */
+/** Thrown if the rows of a stored base do not match its manifest. */
 export class BaseDamagedError extends ClusterError {
   constructor() {
     super('ERR_DATASTORE_CORRUPT', 'the history base does not match its checksum')
@@ -37,16 +37,16 @@ export interface BaseChanges {
 }
 
 /**
- * The combined effect of a set of blocks, which can replace them (docs/dev/decisions/0074-history-compaction.md). It
- * has their IDs and the additions that they do not revoke. So if it has the ID but not the addition, the addition was
- * revoked.
+ * The combined effect of a set of blocks, which can replace them (docs/dev/decisions/0074-history-compaction.md). The
+ * base stores their IDs and the additions that they do not revoke. So if it contains the ID of a block but not an
+ * addition of that block, the addition was revoked.
  */
 export class BaseReader {
   protected readonly rowPrefix: string
   protected readonly manifestKey: string
   readonly #store: DatastoreReader
 
-  /** @param prefix - of all keys of the base, with a trailing slash */
+  /** @param prefix - the prefix of all keys of the base, with a trailing slash */
   constructor(store: DatastoreReader, prefix: string) {
     this.#store = store
     this.rowPrefix = `${prefix}r/`
@@ -186,7 +186,7 @@ export class Base extends BaseReader {
   }
 }
 
-/** Calls `visit` for each item without blocking the event loop. One block can have tens of thousands of changes. */
+/** Calls `visit` for each item without blocking the event loop. One block can contain tens of thousands of changes. */
 export async function forEachSliced<T>(items: readonly T[], visit: (item: T, index: number) => void): Promise<void> {
   for (let start = 0; start < items.length; start += MAX_CHANGES_PER_TURN) {
     await timeSliced(() =>

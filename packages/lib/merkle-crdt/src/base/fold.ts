@@ -123,7 +123,7 @@ async function dagChanges(base: Base, blocks: ReadonlyMap<BlockId, DeltaBlock>):
   return { remove, insert }
 }
 
-/** Of several elements with one key, the last counts, as in a merge. */
+/** Lists the additions of a block. If several elements share a key, the last one counts, as in a merge. */
 function additionsOf({ id, delta: { elements, priority } }: DeltaBlock): Addition[] {
   return [...new Map(elements.map(({ key, value }) => [key, { key, id, value, priority }])).values()]
 }

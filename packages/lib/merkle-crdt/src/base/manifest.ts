@@ -6,8 +6,8 @@ import type { Row } from './rows.ts'
 const CHECKSUM_SIZE = 16
 
 /**
- * Checksum and counts of the rows of a base. It does not depend on their order, so that each write can update it. It
- * detects damage, but not forgery: a base is accepted only from a trusted peer.
+ * Checksum and counts of the rows of a base. The checksum does not depend on their order, so that each write can update
+ * it. It detects damage, but not forgery: a base is accepted only from a trusted peer.
  */
 export class Manifest {
   /** Approximate bytes of all rows. */

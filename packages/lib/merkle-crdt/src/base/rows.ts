@@ -34,7 +34,10 @@ export const SHORT_ID_SIZE = 12
 /** The value of rows that have only a key. */
 export const NO_VALUE: Uint8Array = new Uint8Array(0)
 
-/** Gives 4,096 buckets. Per block, a bucket takes half the disk space of a row. */
+/**
+ * Hex digits of a short ID that select its bucket, which gives 4,096 buckets. Per block, a bucket takes half the disk
+ * space of a row.
+ */
 const BUCKET_DIGITS = 3
 const MULTIHASH_PREFIX_SIZE = 2
 

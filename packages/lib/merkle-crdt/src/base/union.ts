@@ -28,14 +28,14 @@ export async function unite(target: Base, other: BaseReader, options: AbortOptio
   await uniteHeads(target, other)
   await uniteReferences(target, other, RowKind.TOMBSTONE, options)
   await uniteReferences(target, other, RowKind.GAP, options)
-  // Last, because the other steps depend on which blocks each side has.
+  // The IDs come last, because the other steps depend on which blocks each side contains.
   for await (const ids of other.looseIds(options)) await addIds(target, ids)
   for await (const buckets of other.rows(RowKind.BUCKET, options)) {
     for (const { value } of buckets) await addIds(target, decodeBucket(value))
   }
 }
 
-/** True if `target` is certain to have all blocks of `other`. */
+/** True if `target` certainly contains all blocks of `other`. */
 async function contains(target: BaseReader, other: BaseReader): Promise<boolean> {
   const heads = await other.heads()
   if (heads.size === 0) return true

@@ -4,10 +4,10 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { blockIdOf, matches } from './block-id.ts'
 
-/** Blocks that this replica has and serves to others. */
+/** Blocks that this replica stores and serves to other replicas. */
 export interface BlockReader {
   /**
-   * @returns undefined if this replica does not have the block
+   * @returns undefined if this replica does not store the block
    * @throws ClusterError `ERR_DATASTORE_CORRUPT` if the stored bytes do not match the CID
    */
   get(cid: CID, options?: AbortOptions): Promise<Uint8Array | undefined>
@@ -55,7 +55,7 @@ export async function getIfIntact(
   }
 }
 
-/** The stored bytes of a block do not match its CID. */
+/** Thrown if the stored bytes of a block do not match its CID. */
 export class BlockDamagedError extends ClusterError {
   constructor(cid: CID) {
     super('ERR_DATASTORE_CORRUPT', `block ${cid.toString()} in the datastore does not match its CID`)

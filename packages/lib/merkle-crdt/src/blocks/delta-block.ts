@@ -15,25 +15,24 @@ export interface HashedBlock {
   readonly bytes: Uint8Array
 }
 
-/** A delta in the DAG: a dag-pb block that links the heads it was made upon. */
+/** A delta in the DAG: a dag-pb block that links the heads at the time of its creation. */
 export interface DeltaBlock extends HashedBlock {
   readonly delta: Delta
-  /** The heads when it was made. */
+  /** The heads at the time when the block was created. */
   readonly links: readonly BlockId[]
 }
 
 /** Position of a delta block in the DAG. */
 export interface DagPosition {
-  /** Blocks below it. */
+  /** The blocks that this block links. */
   readonly links: readonly BlockId[]
-  /** Greater than the height of every block below it. */
+  /** The height of the block, which is greater than the height of every block below it. */
   readonly height: number
 }
 
 /**
- * Builds a block (docs/dev/spec/wire.md#43-delta-blocks): the links sorted by their bytes, each with an empty name and
- * size
- * 0, since all of that is hashed.
+ * Builds a block (docs/dev/spec/wire.md#43-delta-blocks). The links are sorted by their bytes, each with an empty name
+ * and size 0, since all of that is hashed.
  */
 export function makeBlock(delta: Delta, heads: readonly CID[]): DeltaBlock {
   const sorted = [...heads].sort((a, b) => Buffer.compare(a.bytes, b.bytes))

@@ -5,7 +5,7 @@ import type { BlockId } from './block-id.ts'
 
 /** A key that is added to the set, with its value. */
 export interface Element {
-  /** Without the leading slash that it has on the wire. */
+  /** The key, without the leading slash that it carries on the wire. */
   readonly key: string
   readonly value: Uint8Array
 }
@@ -107,9 +107,9 @@ const EMPTY = new Uint8Array(0)
 /** Path segments that the datastore keys of the Go release never contain. */
 const UNCLEAN = /\/\/|\/\.|\/$/
 
-/** Normalizes a key as the datastore of the Go release does, so that one with `..` cannot leave the set. */
+/** Normalizes a key as the datastore of the Go release does, so that a key with `..` cannot leave the set. */
 function cleanKey(text: string): string {
-  // Fast path for nearly every key: a single segment.
+  // This fast path covers nearly every key: a single segment.
   if (text.length > 1 && text.lastIndexOf('/') === 0 && text[1] !== '.') return text.slice(1)
   const rooted = text.startsWith('/') ? text : `/${text}`
   return (UNCLEAN.test(rooted) ? posix.normalize(rooted).replace(/\/$/, '') : rooted).slice(1)

@@ -59,7 +59,7 @@ export async function* requestBase(
   options: AbortOptions
 ): AsyncGenerator<BaseChunk> {
   for await (const { manifest, rows = [], end } of send(stream, { kind: 'base', ...request }, options)) {
-    // Copied, because the values are views of the message, and a datastore may keep them.
+    // The values are copied, because they are views of the message, and a datastore may keep them.
     if (end === undefined) yield { manifest, rows: rows.map(({ key, value }) => ({ key, value: Buffer.from(value) })) }
   }
 }
@@ -92,7 +92,7 @@ async function* send(
     yield* readResponses(stream, request.kind === 'subscribe' ? undefined : STALL_TIMEOUT)
   } finally {
     signal?.removeEventListener('abort', onAbort)
-    // Cancels an incomplete response.
+    // The abort cancels an incomplete response.
     stream.abort(new Error('the request has ended'))
   }
 }

@@ -166,7 +166,7 @@ export class PeerDeltaExchange implements DeltaExchange {
     const end = new AbortController()
     const signal = AbortSignal.any([this.#abort.signal, end.signal])
     this.#subscriptions.set(peer, end)
-    // The subscription first, so that the heads cover all blocks before it.
+    // The subscription starts first, so that the heads cover all blocks before it.
     void this.#receivePushed(peer, signal)
     void this.#requestHeads(peer, signal)
   }
@@ -195,7 +195,7 @@ export class PeerDeltaExchange implements DeltaExchange {
           for (const listener of this.#listeners) listener.onBlocks(blocks, peer)
         }
       } catch (err) {
-        // A peer with too many subscribers: its new heads come by broadcast.
+        // The peer may have too many subscribers. Its new heads then arrive by broadcast.
         this.#log.debug(`could not subscribe to the blocks of ${peer}: ${messageOf(err)}`)
       }
       await delay(RESUBSCRIBE_DELAY, undefined, { signal, ref: false }).catch(() => {})
@@ -203,7 +203,7 @@ export class PeerDeltaExchange implements DeltaExchange {
   }
 }
 
-/** Copied, so that a buffered block does not keep the whole message in memory. */
+/** Copies and decodes a block, so that a buffered block does not keep the whole message in memory. */
 function readView(view: Uint8Array): DeltaBlock {
   return readBlock(new Uint8Array(view))
 }

@@ -14,7 +14,7 @@ export interface LocalHistory {
 /** The delta DAG of this peer, as served to other peers. */
 export interface LocalDag {
   readonly blocks: BlockReader
-  /** Absent: requests for a base are refused. */
+  /** If absent, requests for a base are refused. */
   readonly history?: LocalHistory
   /** Blocks that no other block links. */
   readonly heads: readonly CID[]
@@ -22,7 +22,7 @@ export interface LocalDag {
   isTrusted(peer: PeerId): boolean
 }
 
-/** Fetches delta blocks from connected peers, and serves them those of this peer. */
+/** Fetches delta blocks from connected peers, and serves this peer's blocks to them. */
 export interface DeltaExchange extends Required<DeltaSource>, Startable {}
 
 /** Options of the exchange. */
@@ -46,7 +46,7 @@ export interface DeltaExchangeInit {
 export interface DeltaExchangeComponents {
   /** Must be started before the exchange. */
   network: ProtocolNetwork
-  /** The DAG to serve. A function, because the replica that owns it needs the exchange itself. */
+  /** Returns the DAG to serve. This is a function, because the replica with the DAG needs the exchange itself. */
   dag: () => LocalDag
   logger: ComponentLogger
 }

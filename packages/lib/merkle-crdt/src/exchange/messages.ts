@@ -38,7 +38,7 @@ export interface Response extends Partial<BaseChunk> {
   readonly end?: number
 }
 
-/** A responder ends a message at its target size, and each block has at least one byte. */
+/** A responder ends a message at its target size, and each block takes at least one byte. */
 const MAX_BLOCKS = TARGET_RESPONSE_SIZE
 
 export function encodeRequest(request: Exclude<Request, { kind: 'unknown' }>): Uint8Array {
@@ -105,7 +105,7 @@ function bytesOf({ bytes }: CID): Uint8Array {
   return bytes
 }
 
-/** Copied, so that a remembered CID does not keep the message in memory. */
+/** Copies and decodes a CID, so that a retained CID does not keep the message in memory. */
 function copyCid(bytes: Uint8Array): CID {
   return CID.decode(new Uint8Array(bytes))
 }

@@ -14,7 +14,7 @@ const ROUND_DELAY = 1000
 
 type RangeSource = Required<Pick<DeltaSource, 'rangeProviders' | 'getRange'>>
 
-/** Fetches one block without Bitswap, as the start of a range. Waits until a peer has it, or the signal aborts. */
+/** Fetches one block without Bitswap, as the start of a range. Waits until a peer provides it, or the signal aborts. */
 export async function getBlockByRange(source: RangeSource, id: BlockId, signal: AbortSignal): Promise<ReceivedBlock> {
   const ask = (from: PeerId): Promise<ReceivedBlock> =>
     withDeadline(TIMEOUT, signal, async (end) => {

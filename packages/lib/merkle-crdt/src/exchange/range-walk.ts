@@ -12,18 +12,18 @@ import { MAX_FRONTIER, MAX_KEPT_BYTES, MAX_KNOWN_STEPS } from './defaults.ts'
 interface Found extends DagPosition {
   readonly id: BlockId
   readonly bytes: Uint8Array | undefined
-  /** True if the requester has it: neither it nor the blocks below it are sent. */
+  /** True if the requester stores the block, so that neither it nor the blocks below it are sent. */
   isKnown: boolean
 }
 
 /**
- * Yields the available blocks of a range, each before all blocks below it, so that the receiver can tell that it needs
- * them. Visits blocks by descending height: known blocks are thus reached from above however the DAG branches, and no
- * block comes twice although only the frontier is remembered.
+ * Yields the available blocks of a range, each before all blocks below it, so that the receiver can verify that it
+ * needs them. Visits blocks by descending height: known blocks are thus reached from above however the DAG branches,
+ * and no block comes twice although only the frontier is kept in memory.
  */
 export class RangeWalk {
   readonly #blocks: BlockReader
-  /** Sorted by height, the highest last. */
+  /** The blocks to visit, sorted by height, the highest last. */
   readonly #frontier: Found[] = []
   readonly #found = new Map<BlockId, Found>()
   #unknown = 0
@@ -82,7 +82,7 @@ export class RangeWalk {
     this.#frontier.splice(behind + 1, 0, found)
     this.#found.set(found.id, found)
     this.#keptBytes += found.bytes?.length ?? 0
-    this.#unknown += Number(!found.isKnown)
+    if (!found.isKnown) this.#unknown++
   }
 
   #pop(): Found | undefined {
@@ -90,7 +90,7 @@ export class RangeWalk {
     if (found === undefined) return undefined
     this.#found.delete(found.id)
     this.#keptBytes -= found.bytes?.length ?? 0
-    this.#unknown -= Number(!found.isKnown)
+    if (!found.isKnown) this.#unknown--
     return found
   }
 

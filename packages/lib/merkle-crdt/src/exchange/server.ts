@@ -20,7 +20,7 @@ export interface DeltaServerInit {
   blocks: BlockReader
   /** Current heads of this peer. */
   heads(): readonly CID[]
-  /** Absent: requests for a base are refused. */
+  /** If absent, requests for a base are refused. */
   history?(): LocalHistory | undefined
   /** True if the peer may subscribe to new blocks, and use the slots that are reserved for trusted peers. */
   isTrusted(peer: PeerId): boolean
@@ -72,8 +72,11 @@ export class DeltaServer {
     const timer = new StallTimer(stream, STALL_TIMEOUT)
     const slots = this.#init.isTrusted(peer) ? 1 : 0
     let hasSlot = false
-    // A peer that gets no slot is told so; one that loses its slot may not be reading.
-    using lease = this.#untrusted.lease(peer, (reason) => void (hasSlot && stream.abort(reason)))
+    // A peer that gets no slot receives `BUSY`. A peer that loses its slot may not be reading, so its stream is
+    // aborted.
+    using lease = this.#untrusted.lease(peer, (reason) => {
+      if (hasSlot) stream.abort(reason)
+    })
     this.#requests += slots
     hasSlot = lease.resize(1) && (slots === 0 || this.#requests <= MAX_REQUESTS)
     if (!hasSlot && slots > 0) this.#warnings.warn(`too many requests for changes: rejected a request from ${peer}`)

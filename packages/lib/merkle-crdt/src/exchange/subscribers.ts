@@ -10,8 +10,8 @@ interface Feed {
 }
 
 /**
- * Peers to which new blocks of this peer are pushed as soon as they are made. A slow peer misses some: the broadcast
- * heads tell it what it lacks.
+ * Peers to which new blocks of this peer are pushed as soon as they are made. A slow peer misses some, and fetches them
+ * after the next broadcast of heads.
  */
 export class Subscribers {
   readonly #feeds = new Map<PeerId, Feed>()
@@ -45,7 +45,7 @@ export class Subscribers {
         yield dequeue(feed)
       }
     } finally {
-      // Avoids an unhandled rejection.
+      // The empty handler avoids an unhandled rejection.
       feed.filled.promise.catch(() => {})
       if (this.#feeds.get(peer) === feed) this.#feeds.delete(peer)
     }

@@ -6,7 +6,10 @@ import type { BlockId } from '../blocks/block-id.ts'
 import type { BaseOffer, HistoryReport } from '../sync/interface.ts'
 import type { HistoryPeers } from './history-peers.ts'
 
-/** Milliseconds for which a replica waits for a block that a provider has deleted, because another peer may have it. */
+/**
+ * Milliseconds for which a replica waits for a block that a provider has deleted, because another peer may still store
+ * it.
+ */
 const BLOCK_TIMEOUT = { compacting: 400, archive: 15_000 }
 
 /** Approximate bytes of a base that are joined per millisecond. */
@@ -50,7 +53,7 @@ export class BaseFinder {
     return awaited !== undefined && performance.now() - awaited.seenAt < BLOCK_TIMEOUT.archive ? awaited.blocks : []
   }
 
-  /** Call it repeatedly. It asks other peers with backoff. */
+  /** Returns a base to join, if a join is due. Call it repeatedly; it queries other peers with backoff. */
   async find({ wanted, isFirst }: SlowSync, signal: AbortSignal): Promise<BaseOffer | undefined> {
     const now = performance.now()
     const isOverdue = (id: BlockId): boolean => (wanted.get(id) ?? 0) >= BLOCK_TIMEOUT.compacting
@@ -72,7 +75,7 @@ export class BaseFinder {
     return undefined
   }
 
-  /** Call it when a sync has ended or has joined a base. */
+  /** Resets the search. Call it when a sync has ended or has joined a base. */
   reset(): void {
     this.#rounds = 0
     this.#nextRound = 0

@@ -41,7 +41,7 @@ export class Compactor {
     return this.#heldFor
   }
 
-  /** @param isForced - treat all blocks as old */
+  /** @param isForced - true to treat all blocks as old */
   async pass(signal: AbortSignal, isForced = false): Promise<CompactionResult> {
     const { replica, datastore, history } = this.#init
     const { keys, bases, heads } = replica

@@ -10,7 +10,7 @@ import type { Broadcaster, DeltaSource, HistoryReport } from '../sync/interface.
 const CONCURRENCY = 8
 const TIMEOUT = 5000
 
-/** Dependents that are remembered. One is enough to prevent the deletion of blocks. */
+/** Maximum number of dependents that are tracked. One is enough to prevent the deletion of blocks. */
 const MAX_DEPENDENTS = 256
 
 /** Options of {@link HistoryPeers}. */
@@ -22,7 +22,7 @@ export interface HistoryPeersInit {
   isMember: (peer: PeerId) => boolean
 }
 
-/** Finds out which blocks other replicas have and need. */
+/** Finds out which blocks other replicas store and need. */
 export class HistoryPeers {
   readonly #init: HistoryPeersInit
 
@@ -30,7 +30,7 @@ export class HistoryPeers {
     this.#init = init
   }
 
-  /** Connected replicas that cannot join a base, such as those of the Go release. */
+  /** Connected replicas that cannot join a base, such as Go peers. */
   get legacy(): PeerId[] {
     const { source, broadcaster } = this.#init
     if (source?.isPrivate === true) return []
@@ -43,7 +43,9 @@ export class HistoryPeers {
     return this.#init.source?.rangeProviders?.().filter(this.#init.isTrusted) ?? []
   }
 
-  /** Reports about the first {@link MAX_CIDS} blocks. Peers that fail or do not respond in time are left out. */
+  /**
+   * Requests reports about the first {@link MAX_CIDS} blocks. Peers that fail or do not respond in time are left out.
+   */
   async ask(
     peers: readonly PeerId[],
     ids: readonly BlockId[],

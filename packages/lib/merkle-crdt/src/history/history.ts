@@ -129,7 +129,7 @@ export class History implements LocalHistory, BaseJoiner {
     await this.#inBackground(signal, (end) => this.#init.replica.bases.active.verify({ signal: end }))
   }
 
-  /** Stops waiting for changes that no peer has. */
+  /** Stops waiting for changes that no peer provides. */
   async acceptLoss(): Promise<void> {
     this.#failedJoin = undefined
     if ((await this.status()).salvaged > 0) await this.#exclusively(() => this.#republish())

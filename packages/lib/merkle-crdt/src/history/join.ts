@@ -58,7 +58,7 @@ export async function completeJoin(target: HistoryTarget, options: AbortOptions 
   const result = { added: 0, removed: 0 }
   {
     await using before = datastore.snapshot()
-    // Additions first, so that a key that was removed and added again is never absent.
+    // Additions are applied first, so that a key that was removed and added again is never absent.
     for await (const rows of base.verifiedRows(options)) {
       const additions = rows.filter(({ key }) => key.startsWith(RowKind.ADDITION)).map(decodeAddition)
       result.added += await addUnmerged(target, additions, isPartial)

@@ -9,7 +9,7 @@ import type { RangeRequest } from '../sync/interface.ts'
 import { sweepTombstones } from './join.ts'
 import type { HistoryTarget } from './join.ts'
 
-/** The starts of all block IDs. */
+/** The prefixes with which a block ID can start. */
 const ID_PREFIXES = Array.from('ABCDEFGHIJKLMNOP', (digit) => `CIQ${digit}`)
 
 /** Bytes of blocks on disk below which LevelDB's own compaction is enough. */
@@ -30,7 +30,7 @@ export async function pruneBlocks(target: HistoryTarget, options: AbortOptions =
     if (folded.size === 0) continue
     if (count === 0) {
       await bases.active.verify(options)
-      // Also syncs the folded rows, which must reach the disk before the deletions.
+      // This write also syncs the folded rows, which must reach the disk before the deletions.
       await replica.update(async (tx) => tx.addTransition(bases.setPruned(true)), { sync: true })
     }
     const deleted = [...folded].flatMap((id) => [keys.blocks + id, keys.processedBlock(id)])
@@ -62,7 +62,7 @@ async function reclaim(
 /**
  * Stores the deleted blocks of the base again.
  *
- * @param fetch - gets a range from a replica that has all blocks
+ * @param fetch - gets a range from a replica that stores all blocks
  * @returns false if that replica did not provide all of them
  */
 export async function restoreBlocks(

@@ -71,7 +71,7 @@ export async function republishSalvaged(
       const keys = [...new Set(lost.filter(({ id }, i) => liveIds(histories[i]).includes(id)).map(({ key }) => key))]
       const values = await set.values(keys)
       count += keys.length
-      // The old additions are revoked, because other replicas do not have them and so could never remove the key here.
+      // The old additions are revoked, because other replicas lack them and so could never remove the key here.
       return keys.flatMap((key, i): Change[] =>
         values[i] === undefined
           ? []

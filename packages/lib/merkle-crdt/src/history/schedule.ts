@@ -14,7 +14,8 @@ export function checkpointInterval(history: number): number {
 }
 
 /**
- * Records the heads if a checkpoint is due. Blocks have no time, so checkpoints determine how long a replica has had them.
+ * Records the heads if a checkpoint is due. Blocks carry no timestamp, so checkpoints determine how long a replica has
+ * stored them.
  *
  * @param history - milliseconds; if it has changed, the age of all blocks starts at zero
  * @param now - milliseconds since the Unix epoch
@@ -27,7 +28,9 @@ export function withCheckpoint(schedule: Schedule, history: number, heads: Block
   return { ...schedule, history, checkpoints: isDue ? [...checkpoints, { time: now, heads }] : checkpoints }
 }
 
-/** Splits off the checkpoints that are older than the history. `heads` are those of the newest of them. */
+/**
+ * Splits off the checkpoints that are older than the history. `heads` are the heads of the newest expired checkpoint.
+ */
 export function takeExpired(schedule: Schedule, now: number): { heads: BlockId[] | undefined; rest: Schedule } {
   const last = schedule.checkpoints.findLastIndex(({ time }) => now - time >= foldAge(schedule.history))
   return {
@@ -42,7 +45,7 @@ export async function loadSchedule(datastore: Datastore, key: string): Promise<S
   try {
     if (bytes !== undefined) return Schedule.decode(bytes)
   } catch {
-    // Replaced below.
+    // An empty schedule replaces the malformed one.
   }
   return { history: 0, checkpoints: [], dependents: [] }
 }

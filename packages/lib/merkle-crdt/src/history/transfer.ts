@@ -7,7 +7,7 @@ import { readRoot } from '../set/bases.ts'
 import type { BaseChunk, BaseRequest } from '../sync/interface.ts'
 import type { HistoryTarget } from './join.ts'
 
-/** Characters of the longest key after which a transfer is resumed. The key must fit into a request. */
+/** Maximum length in characters of the key after which a transfer is resumed. The key must fit into a request. */
 const MAX_RESUME_KEY_LENGTH = 4096
 
 /**
@@ -71,7 +71,7 @@ export async function receiveBase(
   return expected?.equals(await base.manifest()) === true ? expected : reject('does not match its checksum')
 }
 
-/** In the order of the datastore, which differs from that of strings. */
+/** Compares keys in the byte order of the datastore, which differs from the order of JavaScript strings. */
 function isBefore(a: string, b: string): boolean {
   return Buffer.compare(Buffer.from(a), Buffer.from(b)) < 0
 }

@@ -39,8 +39,8 @@ export async function applyForeignBlocks(
  * it; the blocks it links are heads no more, and are missing if they are not merged.
  *
  * The Go release makes an announced block a head only once the sync from it has reached known blocks. Here it becomes
- * one at once: with the list of missing blocks, written in the same batch, the store always knows what remains to be
- * fetched. When nothing is missing, the heads are the same.
+ * one at once: with the list of missing blocks, written in the same batch, the store always records which blocks remain
+ * to be fetched. When nothing is missing, the heads are the same.
  */
 async function applyForeignBlock(
   tx: Transaction,

@@ -30,7 +30,7 @@ export class Bases {
     this.salvaged = new Base(datastore, keys.base('salvaged'))
   }
 
-  /** Contains only blocks that are merged. */
+  /** The current base, which contains only merged blocks. */
   get active(): Base {
     return new Base(this.#datastore, this.#keys.base(this.#root.slot))
   }
@@ -91,7 +91,7 @@ export class Bases {
     return this.#to({ slot: 1 - this.#root.slot, isPruned: true, isJoining: false })
   }
 
-  /** The additions of these keys by a block, as far as any base has them. */
+  /** Looks up the additions of these keys by a block in all bases. Keys that no base contains are omitted. */
   async additions(id: BlockId, keys: readonly string[]): Promise<Map<string, Addition>> {
     const found = new Map<string, Addition>()
     for (const base of [this.active, ...(this.isJoining ? [this.staged] : []), this.salvaged]) {
@@ -111,7 +111,9 @@ export class Bases {
         { type: 'put', key: this.#keys.baseRoot, value: Root.encode(root) },
         versionWrite(this.#keys, root.isPruned)
       ],
-      apply: () => void (this.#root = root)
+      apply: () => {
+        this.#root = root
+      }
     }
   }
 }

@@ -107,7 +107,7 @@ async function netChanges(changes: readonly Change[], view: Pick<SetView, 'value
     else if (earlier === undefined) outcome = change.resolve(await view.value(key), true)
     else outcome = change.resolve(earlier.value, false)
     if (outcome === undefined) continue
-    // Deleted first, so that the order is that of the last changes.
+    // The key is deleted first, so that the map is ordered by the last change of each key.
     net.delete(key)
     net.set(key, {
       key,

@@ -6,7 +6,7 @@ import type { BlockId } from '../blocks/block-id.ts'
  * identifies a delta block, both without leading and trailing slashes.
  */
 export class CrdtKeys {
-  /** Prefix of all entries that a Go peer knows. */
+  /** Prefix of all entries that a Go peer reads. */
   readonly namespace: string
   /** Prefix of the current value of each key, `<key>/v`, and of the height it comes from, `<key>/p`. */
   readonly current: string
@@ -25,13 +25,13 @@ export class CrdtKeys {
   /** Version of this layout plus one, as a varint. */
   readonly version: string
 
-  /** Prefix of entries that Go peers do not know. */
+  /** Prefix of the entries that Go peers ignore. */
   readonly own: string
   /** Size of the set, and the heads for which it was counted. */
   readonly summary: string
-  /** Blocks that are linked by merged ones, but not merged. */
+  /** Prefix of the IDs of blocks that are linked by merged blocks, but not merged. */
   readonly missing: string
-  /** Blocks whose loss was accepted. */
+  /** Prefix of the IDs of blocks whose loss was accepted. */
   readonly skipped: string
   /** Present while all entries are being deleted. */
   readonly cleaning: string
@@ -39,13 +39,13 @@ export class CrdtKeys {
   readonly staged: string
   /** Present once {@link staged} is complete and replaces the set. */
   readonly replacing: string
-  /** Which base is active, and whether its blocks are deleted. */
+  /** Key of the record that names the active base, and whether its blocks are deleted. */
   readonly baseRoot: string
   /** The manifest of the base that is being received. */
   readonly transfer: string
   /** State of periodic compaction. */
   readonly schedule: string
-  /** Never present. Deleting it is a write without effect. */
+  /** A key that is never present. Deleting it is a write without effect. */
   readonly probe: string
 
   constructor(namespace: string) {

@@ -9,11 +9,11 @@ export interface RecordedState {
   readonly size: number
   /** Newest change that was synced to disk: only damage can remove it. */
   readonly id?: BlockId
-  /** Newest change, including those of other replicas, which are merged without a sync. */
+  /** Newest change, including changes of other replicas, which are merged without a sync. */
   readonly head?: BlockId
 }
 
-/** Damage that no other replica has made up for yet. */
+/** Lost changes that no other replica has supplied yet. */
 interface Loss {
   /** The newest change before the damage. Older ones are known by the links to them. */
   readonly cutOff?: BlockId | undefined
@@ -89,7 +89,7 @@ export class LossDetector {
     )
   }
 
-  /** True until another replica has supplied the lost changes, or until {@link accept}. That lasts across restarts. */
+  /** True until another replica has supplied the lost changes, or until {@link accept}, even across restarts. */
   async hasLoss(): Promise<boolean> {
     const { replica } = this.#init
     if (this.#loss === undefined) return false

@@ -5,14 +5,14 @@ import type { History } from './merge.ts'
 
 const EMPTY = new Uint8Array(0)
 
-/** Pairs of markers of one key that one transaction deletes; the next removal of the key deletes more. */
+/** Maximum number of marker pairs of one key that one transaction deletes; the next removal of the key deletes more. */
 const MAX_CLEARED = 1000
 
 /** Additions and revocations of a key in one transaction. */
 export interface MarkerChanges {
   /** Blocks of the transaction that add the key. */
   readonly elements: Set<BlockId>
-  /** Those of them whose addition was revoked before the block arrived. */
+  /** The blocks in `elements` whose addition was revoked before the block arrived. */
   readonly alreadyRevoked: Set<BlockId>
   /** Blocks whose addition is revoked. */
   readonly tombstones: Set<BlockId>
@@ -59,8 +59,8 @@ export function* markerWrites(
 }
 
 /**
- * Deletes both, even if we would not have written both: a Go peer that was stopped may have written an element without
- * its marker.
+ * Deletes the element marker and the tombstone, even if this program would not have written both: a Go peer that was
+ * stopped may have written an element without its marker.
  */
 function deletePair(key: string, id: BlockId, keys: CrdtKeys): Write[] {
   return [

@@ -42,7 +42,7 @@ export interface KeyChange {
 export interface Merge {
   /** Keys to which the block adds a value. */
   readonly elements: readonly string[]
-  /** Those of them whose addition was revoked before the block arrived. */
+  /** The keys in `elements` whose addition was revoked before the block arrived. */
   readonly alreadyRevoked: readonly string[]
   readonly tombstones: readonly Tombstone[]
   readonly changes: readonly KeyChange[]
@@ -51,7 +51,7 @@ export interface Merge {
 /** Options of {@link mergeDelta}. */
 export interface MergeOptions {
   /**
-   * Set for a block made just now, of which nothing can be revoked yet: saves a read per element.
+   * True for a block that was just created, whose additions cannot be revoked yet. This saves a read per element.
    *
    * @default false
    */
@@ -71,8 +71,8 @@ interface KeyState {
  * result does not depend on the order or number of merges: of the additions that are not revoked, the one with the
  * greatest height wins, then the bytewise greatest value.
  *
- * If a delta has several elements of one key, the last counts. The Go release also takes the last when it merges, but
- * the greatest when it looks for a successor after a tombstone; taking the last in both cases keeps the result
+ * If a delta contains several elements of one key, the last counts. The Go release also takes the last when it merges,
+ * but the greatest when it looks for a successor after a tombstone; taking the last in both cases keeps the result
  * independent of the order.
  */
 export async function mergeDelta(delta: Delta, id: BlockId, view: SetView, options: MergeOptions = {}): Promise<Merge> {

@@ -35,7 +35,7 @@ function decodeIfIntact(bytes: Uint8Array): DeltaBlock[] {
 async function recordMissing(blocks: readonly DeltaBlock[], replica: Replica): Promise<void> {
   if ((await gapsBelow(blocks, replica)).size === 0) return
   await replica.update(async (tx) => {
-    // Checked again, because a merge or a join can have closed the gaps.
+    // The gaps are checked again, because a merge or a join can have closed them.
     for (const [{ id, cid, delta }, missing] of await gapsBelow(blocks, replica)) {
       // A Go peer that was killed during a sync leaves blocks that no head leads to. Making this one a head keeps it
       // reachable; the next change of this peer joins the heads.

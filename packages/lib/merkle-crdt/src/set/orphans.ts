@@ -18,7 +18,8 @@ const MAX_BLOCKS = 100_000
  * Recent blocks that are neither heads nor linked by another block.
  *
  * A Go peer leaves such blocks when it is stopped during a change. It stores the block, its effect and the
- * head separately; without the head no other replica ever learns of the change, which may be part of its own set.
+ * head separately; without the head no other replica ever receives the change, which may be part of the Go peer's own
+ * set.
  */
 export async function findOrphans(store: DatastoreReader, keys: CrdtKeys, heads: Heads): Promise<DeltaBlock[]> {
   const recent = new Set<BlockId>()

@@ -53,7 +53,7 @@ export interface ReplicaInit {
    * @param before - the set without the delta
    */
   onMerge?(delta: Delta, merge: Merge, before: SetView): Promise<readonly Write[]>
-  /** Absent: the entries are only counted. */
+  /** If absent, the entries are only counted. */
   index?: SetIndex
   log: Logger
 }
@@ -87,7 +87,7 @@ export class Replica implements MergeState {
   readonly #log: Logger
   #heads = new Heads()
   #size = 0
-  /** Few: at most as many as the DAG is wide where a sync has got to. */
+  /** The missing blocks. They are few: at most the width of the DAG at the height that a sync has reached. */
   #missing = new Set<BlockId>()
   #skipped = new Set<BlockId>()
   #isDirty = false
@@ -134,7 +134,7 @@ export class Replica implements MergeState {
     return this.#skipped
   }
 
-  /** True if unknown blocks may be missing: a Go peer failed to fetch them, and left its mark. */
+  /** True if unknown blocks may be missing: a Go peer failed to fetch them, and set the dirty flag. */
   get mustRepair(): boolean {
     return this.#mustRepair
   }
@@ -174,7 +174,7 @@ export class Replica implements MergeState {
     })
   }
 
-  /** Height of the current value of a key; undefined if it has none. */
+  /** Height of the current value of a key; undefined if the key is absent. */
   async heightOf(key: string): Promise<number | undefined> {
     return (await this.#set.priorities([key]))[0]
   }
@@ -240,7 +240,9 @@ export class Replica implements MergeState {
     return this.#isDirty
   }
 
-  /** Sets or clears the mark that Go peers use as well. A peer that starts with it checks its whole store. */
+  /**
+   * Sets or clears the dirty flag, which Go peers use as well. A peer that starts with the flag checks its whole store.
+   */
   async setDirty(isDirty: boolean): Promise<void> {
     const { dirty: key, skipped } = this.keys
     if (isDirty) {
@@ -266,7 +268,7 @@ export class Replica implements MergeState {
   /** Called when all missing blocks are recorded. */
   async endRepair(): Promise<void> {
     this.#mustRepair = false
-    // Replaces Go's mark, which would request another repair at the next load.
+    // Our dirty flag replaces Go's, which would request another repair at the next load.
     await this.update(async (tx) => tx.addWrites(this.#isDirty ? [dirtyFlag(this.keys, true)] : []))
   }
 
@@ -286,7 +288,7 @@ export class Replica implements MergeState {
    * @param groups - each fits into one delta
    */
   async replaceAll(groups: AsyncIterable<readonly Element[]>, options: ReplaceOptions = {}): Promise<void> {
-    // Completes an interrupted replacement, which has deleted the set and has its only copy staged.
+    // Opening completes an interrupted replacement, which has deleted the set and left the only copy staged.
     await this.open()
     if (await this.#isEmpty()) await this.#replaceEmpty(asGroups(groups), options)
     else await this.#stageAndReplace(groups, options)
@@ -348,7 +350,7 @@ export class Replica implements MergeState {
     await this.#load()
   }
 
-  /** True if the store holds only the entries that every replica has from its first start on. */
+  /** True if the store holds only the entries that every replica writes at its first start. */
   async #isEmpty(): Promise<boolean> {
     const initialKeys = new Set([this.keys.version, this.keys.summary])
     for (const prefix of [`${this.keys.namespace}/`, `${this.keys.own}/`]) {
@@ -449,7 +451,10 @@ export class Replica implements MergeState {
     await this.#report(effects, options.sync === true)
   }
 
-  /** Later changes wait until all are reported, so that the changes of a key are reported in order. */
+  /**
+   * Reports effects in slices. Later changes wait until all are reported, so that the changes of a key are reported in
+   * order.
+   */
   async #report(effects: readonly Effect[], isSynced: boolean): Promise<void> {
     this.#onCommit(effects.slice(0, MAX_CHANGES_PER_TURN), isSynced)
     for (let i = MAX_CHANGES_PER_TURN; i < effects.length; i += MAX_CHANGES_PER_TURN) {
@@ -491,10 +496,18 @@ async function turnAfter({ length }: readonly Effect[]): Promise<void> {
 
 /** Change of the number of keys in the set. */
 function growthOf(effects: readonly Effect[]): number {
-  return effects.reduce((sum, { value, existed }) => sum + Number(value !== undefined) - Number(existed), 0)
+  let growth = 0
+  for (const { value, existed } of effects) {
+    if (value !== undefined) growth++
+    if (existed) growth--
+  }
+  return growth
 }
 
-/** Go's mark is empty. Ours is not: missing blocks are recorded, so no search is needed. */
+/**
+ * Sets or clears the dirty flag. Go's flag has an empty value. Ours does not, which shows that the missing blocks are
+ * recorded and need no search.
+ */
 function dirtyFlag(keys: CrdtKeys, isDirty: boolean): Write {
   return isDirty ? { type: 'put', key: keys.dirty, value: OWN_DIRTY_FLAG } : { type: 'del', key: keys.dirty }
 }

@@ -1,7 +1,7 @@
 import type { Write } from '@ipfs-cluster/datastore'
 import type { Element } from '../blocks/delta.ts'
 
-/** A key whose value changed; undefined where it was, or is, not in the set. */
+/** A key whose value changed. `before` or `after` is undefined if the key is absent at that time. */
 export interface ValueChange {
   readonly key: string
   readonly before: Uint8Array | undefined
@@ -13,7 +13,7 @@ export interface ValueChange {
  * the set, so that both always agree.
  */
 export interface SetIndex {
-  /** Another version of the stored index is rebuilt. */
+  /** The version of the index. A stored index of another version is rebuilt. */
   readonly version: number
   /** True if entries with this key are indexed, and count towards the size of the set. */
   includes(key: string): boolean

@@ -8,7 +8,7 @@ import type { CrdtKeys } from './keys.ts'
 /** Position and size of a change in the DAG of all changes. */
 export interface StoredChange {
   readonly cid: CID
-  /** 1 for the first change. */
+  /** The height of the change; 1 for the first change. */
   readonly height: number
   /** Heads when the change was made. */
   readonly links: readonly CID[]

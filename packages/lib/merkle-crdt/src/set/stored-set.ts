@@ -14,7 +14,10 @@ import { decodeVarint } from './varint.ts'
 /** Keys whose history is read concurrently: enough to keep the threads of the store busy. */
 const HISTORY_CONCURRENCY = 32
 
-/** Keys from which on it pays to look first whether there are tombstones at all: that takes as long as some 20 keys. */
+/**
+ * Number of keys from which it pays to check first whether any tombstone exists. That check takes as long as reading
+ * some 20 keys.
+ */
 const MIN_KEYS_TO_PROBE = 100
 
 /** The set as stored. */
@@ -52,7 +55,7 @@ export class StoredSet implements SetView {
   }
 
   async histories(keys: readonly string[]): Promise<History[]> {
-    // Most commits remove nothing. A listing is two more sleeps of the process, which a lone change would pay for.
+    // Most commits remove nothing. A listing waits for I/O twice more, which would delay a single change.
     if (keys.length === 0) return []
     const histories: History[] = []
     const hasTombstones = keys.length === 1 || (await this.#hasTombstones())
@@ -76,7 +79,10 @@ export class StoredSet implements SetView {
     return folded.size === keys.length ? folded : additionsIn(readDelta(await this.#fetchBlock(id)), keys)
   }
 
-  /** Without Go peers there are tombstones of missing blocks only: this read often saves one for each key. */
+  /**
+   * True if any tombstone is stored. Without Go peers, only missing blocks have tombstones, so this one read often
+   * saves a read for each key.
+   */
   async #hasTombstones(): Promise<boolean> {
     for await (const keys of this.#datastore.keys({ prefix: this.#keys.tombstones, limit: 1 })) return keys.length > 0
     return false

@@ -21,7 +21,7 @@ interface KeyChanges extends MarkerChanges {
   current?: { value: Winner | undefined }
 }
 
-/** A key whose value changed in a transaction; undefined if it was removed. */
+/** A key whose value changed in a transaction. `value` is undefined if the key was removed. */
 export interface Effect {
   readonly key: string
   readonly value: Uint8Array | undefined
@@ -160,9 +160,9 @@ export class Transaction implements SetView {
   }
 
   /**
-   * All writes except those of heads, counts and missing blocks, which depend on the previous state.
+   * All writes except the writes of heads, counts and missing blocks, which depend on the previous state.
    *
-   * @param merged - those of {@link blocksToLookUp} that are part of the set
+   * @param merged - the blocks from {@link blocksToLookUp} that are part of the set
    */
   writes(merged: MergedBlocks): Write[] {
     const writes: Write[] = [...this.#otherWrites]

@@ -9,7 +9,7 @@ export function decodeVarint(bytes: Uint8Array): number {
     const value = decode(bytes)
     if (Number.isSafeInteger(value)) return value
   } catch {
-    // Reported below.
+    // The error is thrown below.
   }
   throw new ClusterError('ERR_DATASTORE_CORRUPT', `${Buffer.from(bytes).toString('hex')} is not a height`)
 }

@@ -46,7 +46,7 @@ export class Writer {
     this.#init = init
   }
 
-  /** The replica must be open. */
+  /** Starts accepting changes. The replica must be open. */
   start(): void {
     this.#isOpen = true
   }

@@ -7,7 +7,9 @@ import type { BlockReader } from '../blocks/blockstore.ts'
 import { readPosition } from '../blocks/delta-block.ts'
 import type { Head } from '../set/heads.ts'
 
-/** Maximum number of replicas that are remembered. If all are trusted, anybody who has the secret may announce heads. */
+/**
+ * Maximum number of replicas that are tracked. If all peers are trusted, any peer with the secret may announce heads.
+ */
 const MAX_REPLICAS = 1000
 
 /** Heads of one message whose heights are looked up. There are more only if as many replicas write concurrently. */
@@ -15,7 +17,7 @@ const MAX_HEADS = 16
 
 interface Announcement {
   readonly heads: readonly CID[]
-  /** Undefined until it is looked up. */
+  /** The height of the highest head; undefined until it is looked up. */
   height?: number | undefined
 }
 
@@ -29,7 +31,7 @@ export class AnnouncedHeads {
   }
 
   /**
-   * Height of the highest head of each replica, without those whose heads are not stored here.
+   * Height of the highest head of each replica, omitting replicas whose heads are not stored here.
    *
    * @param own - heads of this replica, whose blocks compaction can have deleted
    */

@@ -20,13 +20,13 @@ export interface Arrival {
 
 /** Buffer of received blocks, until they are merged. */
 export class Arrivals {
-  /** Oldest first. */
+  /** The buffered blocks, oldest first. */
   readonly #arrivals = new Map<BlockId, Arrival>()
   /** Bytes of all blocks. */
   #size = 0
   #removed = Promise.withResolvers<void>()
 
-  /** True if no more blocks should be requested. Those that arrive nevertheless are still added. */
+  /** True if no more blocks should be requested. Blocks that arrive nevertheless are still added. */
   get isFull(): boolean {
     return this.#size >= MAX_BUFFERED_SIZE || this.#arrivals.size >= MAX_BUFFERED_BLOCKS
   }

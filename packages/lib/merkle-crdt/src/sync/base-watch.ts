@@ -38,7 +38,7 @@ export class BaseWatch {
     })
   }
 
-  /** Cheap enough to call for each sync. */
+  /** Starts watching. This is cheap enough to call for each sync. */
   start(): void {
     this.#timer ??= setTimeout(() => this.#task.start(), SAMPLE_INTERVAL).unref()
   }

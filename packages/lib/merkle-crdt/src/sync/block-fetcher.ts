@@ -27,7 +27,7 @@ import type { WantedBlock, WantKind } from './wanted-blocks.ts'
 /** Options of a {@link BlockFetcher}. */
 export interface BlockFetcherInit {
   replica: Pick<Replica, 'blocks' | 'heads' | 'isComplete' | 'isMissing' | 'filterMerged'>
-  /** Absent: only stored blocks are available. */
+  /** If absent, only stored blocks are available. */
   source?: DeltaSource
   /** Called when blocks have arrived, or a fetch has ended. */
   onChange(): void
@@ -53,19 +53,19 @@ interface RangeFetch {
   readonly abort: AbortController
   /** False until its first blocks are chosen. */
   isRequested: boolean
-  /** True while the peer sends nothing, or too little that is missing. */
+  /** True while the peer sends nothing, or too few bytes of missing blocks. */
   isStalled: boolean
   /** True if some of its blocks are also fetched one by one, since the peer has stalled. */
   isShared: boolean
 }
 
-/** In order of priority. */
+/** The kinds of fetches, in order of priority. */
 const KINDS: readonly WantKind[] = ['head', 'link', 'retry']
 
 /**
- * Gets the blocks that a replica lacks, and buffers them until they are merged, whichever way they come: pushed by their
- * maker, in a range from a peer that supports it, or one by one from any peer. Links are followed as soon as a block
- * arrives, so that fetching and merging overlap.
+ * Gets the blocks that a replica lacks, and buffers them until they are merged, whichever way they come: pushed by
+ * their author, in a range from a peer that supports it, or one by one from any peer. Links are followed as soon as a
+ * block arrives, so that fetching and merging overlap.
  */
 export class BlockFetcher {
   readonly #init: BlockFetcherInit
@@ -74,9 +74,9 @@ export class BlockFetcher {
   readonly #providers = new ProviderSelector()
   readonly #arrivals = new Arrivals()
   #range: RangeFetch | undefined
-  /** Heads when everything below them was merged. */
+  /** The heads at the last time when everything below them was merged. */
   #complete: readonly BlockId[] = []
-  /** The peer that sent the last single block, and so probably has those below it. */
+  /** The peer that sent the last single block, and so probably stores the blocks below it. */
   #lastSender: PeerId | undefined
   #isPaused = false
   #isStopped = false
@@ -154,7 +154,7 @@ export class BlockFetcher {
     return this.#arrivals.next()
   }
 
-  /** Removes merged blocks from the buffer, and fetches those that are missing now. */
+  /** Removes merged blocks from the buffer, and fetches the linked blocks that are missing now. */
   settle(arrivals: readonly Arrival[]): void {
     const { replica } = this.#init
     this.#arrivals.remove(arrivals)
@@ -216,18 +216,18 @@ export class BlockFetcher {
     this.#wanted.delete(arrival.block.id)
   }
 
-  /** Ends the request for the block, if there is one. */
+  /** Buffers a block that arrived unrequested, and aborts its pending fetch, if there is one. */
   #receiveUnrequested(arrival: Arrival): void {
     this.#receive(arrival)
     this.#fetches.get(arrival.block.id)?.abort.abort(new Error('the block was received from another source'))
   }
 
   /**
-   * Each kind has its own slots, and each peer a share of them, since a peer may announce any number of blocks that
-   * nobody has.
+   * Starts fetches of one kind. Each kind uses separate slots, and each peer gets a share of them, since a peer may
+   * announce any number of blocks that no peer stores.
    */
   #startFetches(kind: WantKind): void {
-    // The links will be part of the range, and those below wait for capacity.
+    // Links wait if they are about to be requested as a range, or if the buffer is full.
     if (kind === 'link' && (this.#range?.isRequested === false || this.#arrivals.isFull)) return
     const now = performance.now()
     const active = [...this.#fetches.values()].filter((fetch) => fetch.kind === kind)
@@ -259,14 +259,14 @@ export class BlockFetcher {
       // Most announced heads are merged already.
       if (kind === 'head' && (await replica.filterMerged([id])).has(id)) return
       const block = await this.#getBlock({ id, from }, abort.signal)
-      // Read before the merge starts, which keeps the event loop busy.
+      // The read starts before the merge, which keeps the event loop busy.
       const merged = replica.filterMerged(block.links)
       this.#receive({ block, from })
       this.#init.onChange()
       const missing = new Set(block.links).difference(await merged)
       if (!abort.signal.aborted) this.addMissing(missing, from)
     } catch (err) {
-      // A head that no block links is dropped: peers that have it announce it again.
+      // A head that no block links is dropped: peers that store it announce it again.
       if (replica.isMissing(id) && !this.#arrivals.has(id)) this.#wanted.addUnavailable(id)
       if (!this.#isStopped) log.debug(`could not fetch delta block ${id}: ${messageOf(err)}`)
     } finally {
@@ -345,7 +345,7 @@ export class BlockFetcher {
           range.isStalled = false
           watch.reset()
         }
-        // The peer would go on with blocks that this replica has.
+        // The rest of the range would contain only blocks that this replica already stores.
         if (!this.#wanted.isRangeExpected && !(range.isShared && this.#isFetchingLinks)) break
         await this.#arrivals.waitForCapacity(abort)
       }
@@ -357,7 +357,7 @@ export class BlockFetcher {
     else this.#providers.onRange(peer, received, performance.now())
   }
 
-  /** The connection to the peer may be lost: fetches its blocks one by one as well. */
+  /** Fetches the blocks of a stalled range one by one as well, because the connection to the peer may be lost. */
   #onStall(range: RangeFetch): void {
     range.isStalled = true
     range.isShared = true

@@ -13,7 +13,7 @@ import type { DeltaSource } from './interface.ts'
 export interface BlockRepairInit {
   datastore: Datastore
   keys: CrdtKeys
-  /** Absent: there are no other peers, so nothing can be repaired. */
+  /** If absent, there are no other peers, so nothing can be repaired. */
   source?: DeltaSource
   texts: Pick<LogTexts, 'restore'>
   log: Logger
@@ -100,7 +100,7 @@ export class BlockRepair {
   }
 
   async #repairQueued(): Promise<void> {
-    // Log blocks that are found together in one line.
+    // Wait for a turn, so that blocks that are found together are logged in one line.
     await new Promise(setImmediate)
     const { log, texts } = this.#init
     let restored = 0
@@ -123,7 +123,7 @@ export class BlockRepair {
     log.error(`${messageOf(failure)}. Retrying later. If no peer has the block, ${texts.restore}`)
   }
 
-  /** Yields each block once, including those that are queued meanwhile. */
+  /** Yields each block once, including blocks that are queued meanwhile. */
   *#dequeueAll(): Generator<BlockId> {
     for (const id of this.#damaged) {
       this.#damaged.delete(id)

@@ -35,7 +35,8 @@ function readHeads(message: Uint8Array): Uint8Array[] {
   const heads: Uint8Array[] = []
   try {
     for (const { value } of Broadcast.stream(message, { limits: { heads: MAX_WAITING_HEADS } })) {
-      if (heads.push(value) === MAX_WAITING_HEADS) break
+      heads.push(value)
+      if (heads.length === MAX_WAITING_HEADS) break
     }
   } catch (cause) {
     throw new ClusterError('ERR_BAD_ENCODING', 'a broadcast with invalid protobuf', { cause })

@@ -19,7 +19,7 @@ import type { ProgressMeter } from './progress.ts'
 /** Options of a {@link DagSyncer}. */
 export interface DagSyncerInit {
   replica: Replica
-  /** Absent: only stored blocks can be merged. */
+  /** If absent, only stored blocks can be merged. */
   source?: DeltaSource
   joiner: BaseJoiner
   meter: ProgressMeter
@@ -30,8 +30,8 @@ export interface DagSyncerInit {
 /**
  * Syncs the DAG of other replicas: starts at the heads they announce, and follows the links down to merged blocks.
  * Blocks are merged in the order of arrival, which does not matter. The replica records missing blocks, so a sync
- * continues after a restart. Blocks that no peer has are retried with backoff. A sync that reaches compacted history
- * joins a base, and merges no blocks meanwhile.
+ * continues after a restart. Blocks that no peer provides are retried with backoff. A sync that reaches compacted
+ * history joins a base, and merges no blocks meanwhile.
  */
 export class DagSyncer {
   readonly #init: DagSyncerInit
@@ -76,12 +76,15 @@ export class DagSyncer {
     this.#baseWatch = new BaseWatch({ name, replica, fetcher: this.#fetcher, joiner, onOffer, log: this.#log })
   }
 
-  /** Number of missing blocks that no peer has delivered. None during a join, because the base may have them. */
+  /** Number of missing blocks that no peer has delivered. 0 during a join, because the base may contain them. */
   get unavailable(): number {
     return this.#init.replica.isJoining ? 0 : this.#fetcher.unavailable.size
   }
 
-  /** True if the last merge failed, for example on a full disk. Changes are missing then that no record names. */
+  /**
+   * True if the last merge failed, for example on a full disk. Changes are then missing without being recorded as
+   * missing.
+   */
   get hasFailed(): boolean {
     return this.#hasFailed || this.#init.joiner.hasFailed
   }
@@ -107,14 +110,16 @@ export class DagSyncer {
     this.#wake()
   }
 
-  /** Requests the skipped blocks once. A peer that has them and the same heads would never announce them. */
+  /**
+   * Requests the skipped blocks once. A peer that stores them, but whose heads equal ours, would never announce them.
+   */
   async retrySkipped(): Promise<void> {
     const { replica } = this.#init
     this.#fetcher.retry(replica.skipped.difference(await replica.filterMerged([...replica.skipped])))
     this.#wake()
   }
 
-  /** Shortens the pause before the next retry: a new peer may have the missing blocks. */
+  /** Shortens the pause before the next retry: a new peer may store the missing blocks. */
   retrySoon(): void {
     if (this.#retries <= 1 || this.#isStopped) return
     this.#retries = 0
@@ -123,7 +128,7 @@ export class DagSyncer {
     this.#scheduleRetry()
   }
 
-  /** Stops retrying unavailable blocks. One that a peer announces later is still merged. */
+  /** Stops retrying unavailable blocks. A block that a peer announces later is still merged. */
   async giveUpUnavailable(): Promise<void> {
     if (this.#init.replica.isJoining) return
     const ids = [...this.#fetcher.unavailable]
@@ -160,7 +165,7 @@ export class DagSyncer {
     const { replica, meter } = this.#init
     meter.begin()
     try {
-      // Merges heads that are announced together in one write.
+      // This pause lets heads that are announced together be merged in one write.
       await Promise.resolve()
       for (;;) {
         if (this.#offer !== undefined || replica.bases.isJoining) await this.#join()
@@ -211,7 +216,7 @@ export class DagSyncer {
     clearTimeout(timer)
   }
 
-  /** Not synced to disk: blocks that a power cut loses are fetched again. */
+  /** Merges blocks without syncing them to disk: blocks that a power failure loses are fetched again. */
   async #merge(arrivals: readonly Arrival[]): Promise<void> {
     const { replica, source, joiner, meter } = this.#init
     const blocks = arrivals.map(({ block }) => block)

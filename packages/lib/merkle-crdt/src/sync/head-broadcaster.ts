@@ -14,7 +14,7 @@ import { encodeBroadcast } from './broadcast.ts'
 import type { Broadcaster } from './interface.ts'
 import { SubscriberRebroadcaster } from './subscriber-rebroadcaster.ts'
 
-/** Options of an {@link HeadBroadcaster}. */
+/** Options of a {@link HeadBroadcaster}. */
 export interface HeadBroadcasterInit {
   /** Name in the list of workers. */
   name: string
@@ -27,7 +27,7 @@ export interface HeadBroadcasterInit {
 }
 
 /**
- * Announces our heads to other replicas: a new head at once, and periodically those that no replica has announced
+ * Announces our heads to other replicas: a new head at once, and periodically the heads that no replica has announced
  * lately, so that replicas that missed a message or joined later catch up.
  */
 export class HeadBroadcaster {
@@ -76,7 +76,7 @@ export class HeadBroadcaster {
    * Announces a new head that links all earlier ones of ours. Does not wait; a newer head replaces one that has not
    * been sent yet.
    *
-   * @param delay - milliseconds to wait for newer heads if there is no hurry; longer if there are many
+   * @param delay - milliseconds to wait for newer heads, or 0 to announce at once. Under load, the wait is longer
    */
   announce(head: CID, delay = 0): void {
     this.#latest = head

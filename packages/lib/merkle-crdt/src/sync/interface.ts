@@ -14,7 +14,7 @@ export interface ReceivedBlock {
 /** A range of the DAG: everything from `wanted` down, without `known` and the blocks below it. */
 export interface RangeRequest {
   readonly wanted: readonly CID[]
-  /** Blocks that the requester has, with everything below them. */
+  /** Blocks that the requester stores, with everything below them. */
   readonly known: readonly CID[]
 }
 
@@ -22,15 +22,15 @@ export interface RangeRequest {
 export interface HistoryReport {
   /** True if the replica keeps all blocks, and has deleted none. */
   readonly isArchive: boolean
-  /** True if it lacks blocks of its base. */
+  /** True if the replica lacks blocks of its base. */
   readonly isPruned: boolean
-  /** True if it is an archive that has the requested blocks, with everything below them. */
+  /** True if the replica is an archive that stores the requested blocks, with everything below them. */
   readonly hasBlocks: boolean
-  /** The requested blocks that are in its base. */
+  /** The requested blocks that are in the replica's base. */
   readonly folded: readonly CID[]
-  /** Number of blocks in its base. */
+  /** Number of blocks in the replica's base. */
   readonly blocks: number
-  /** Approximate bytes of its base. */
+  /** Approximate size of the replica's base in bytes. */
   readonly size: number
 }
 
@@ -40,7 +40,7 @@ export interface BaseRequest {
   readonly after: string
 }
 
-/** A message of the transfer of a base. The first has the manifest, and each later one has rows. */
+/** A message of the transfer of a base. The first message contains the manifest, and each later one contains rows. */
 export interface BaseChunk {
   readonly manifest?: Uint8Array | undefined
   readonly rows: readonly Row[]
@@ -64,7 +64,7 @@ export interface BaseJoiner {
   onMerge(): Promise<void>
 }
 
-/** Receives what other replicas send without a request. */
+/** Receives the heads and blocks that other replicas send without a request. */
 export interface DeltaListener {
   /** Heads of a connected peer that was trusted when they were requested. */
   onHeads(heads: readonly CID[], from: PeerId): void
@@ -77,14 +77,14 @@ export interface DeltaSource {
   /** True if only trusted replicas of this implementation can read the set. */
   readonly isPrivate?: boolean
   /**
-   * Fetches a block from any peer that has it; waits until one does or the signal aborts.
+   * Fetches a block from any peer that stores it. Waits until the block arrives or the signal aborts.
    *
    * @throws ClusterError `ERR_BAD_ENCODING` if the block is not a delta block
    */
   getBlock(id: BlockId, options: { signal: AbortSignal }): Promise<ReceivedBlock>
-  /** True for peers that are asked for ranges before they have provided a block. Absent: all peers are. */
+  /** True for peers that are asked for ranges before they have provided a block. If absent, all peers are trusted. */
   isTrusted?(peer: PeerId): boolean
-  /** Connected peers that support {@link getRange}. Absent: blocks are fetched one by one. */
+  /** Connected peers that support {@link getRange}. If absent, blocks are fetched one by one. */
   rangeProviders?(): readonly PeerId[]
   /**
    * Fetches a range from a peer, in batches. Each block comes before all blocks below it. Back-pressure applies while no
@@ -108,8 +108,8 @@ export interface DeltaSource {
   /** Called when blocks of other replicas are stored: peers may have requested them before. */
   onStored?(ids: readonly BlockId[]): void
   /**
-   * Subscribes to heads of peers, now and whenever one connects, and to their new blocks. Absent: heads come by
-   * broadcast only.
+   * Subscribes to heads of peers, now and whenever one connects, and to their new blocks. If the method is absent,
+   * heads come by broadcast only.
    *
    * @returns a function that unsubscribes
    */
@@ -134,11 +134,11 @@ export interface Broadcaster {
    */
   subscribe(handler: (message: BroadcastMessage) => void, accept: (from: PeerId) => boolean): () => void
   /**
-   * Reports each new subscriber, which has missed earlier messages. Absent: subscribers are not known.
+   * Reports each new subscriber, which has missed earlier messages. Absent if subscribers are unknown.
    *
    * @returns a function that unsubscribes
    */
   onSubscriber?(listener: (peer: PeerId) => void): () => void
-  /** Connected peers that are subscribed. Absent: not known. */
+  /** Lists the connected peers that are subscribed. Absent if subscribers are unknown. */
   subscribers?(): readonly PeerId[]
 }

@@ -14,15 +14,15 @@ export interface SyncProgress {
   readonly state: 'complete' | 'syncing' | 'incomplete' | 'repairing'
   /** All changes up to this height are merged; 0 if that is not known. The first change has height 1. */
   readonly height: number
-  /** Height that the current sync has got down to, on its way from the highest change to {@link height}. */
+  /** Height that the current sync has descended to, on its way from the highest change to {@link height}. */
   readonly reached: number
   /** Height of the highest change known. */
   readonly highestHeight: number
   /** Changes merged by the current sync. */
   readonly merged: number
-  /** Changes known to be missing; each may have more below it. */
+  /** Changes known to be missing; more may be missing below each. */
   readonly missing: number
-  /** Missing changes that no connected peer has. They are retried with backoff. */
+  /** Missing changes that no connected peer provides. They are retried with backoff. */
   readonly unavailable: number
   /** Changes merged per second by the current sync. */
   readonly rate: number
@@ -33,9 +33,17 @@ export interface ProgressMeterInit {
   replica: Pick<Replica, 'heads' | 'missing' | 'size' | 'mustRepair' | 'isJoining'>
   /** Number of missing blocks that no peer has delivered. */
   unavailable(): number
-  /** True while received changes cannot be stored. Absent: never. */
+  /**
+   * True while received changes cannot be stored.
+   *
+   * @default false
+   */
   hasFailed?(): boolean
-  /** True while the replica waits for changes that it has not recorded as missing. Absent: never. */
+  /**
+   * True while the replica waits for changes that it has not recorded as missing.
+   *
+   * @default false
+   */
   isBehind?(): boolean
   texts: Pick<LogTexts, 'entries'>
   log: Logger
@@ -82,7 +90,8 @@ export class ProgressMeter {
     const isComplete = missing.size === 0 && !mustRepair && !isBehind && !hasFailed
     const unavailable = this.#init.unavailable()
     const canAdvance = !hasFailed && (unavailable < missing.size || mustRepair || isBehind)
-    const state = isComplete ? 'complete' : canAdvance ? 'syncing' : 'incomplete'
+    const pendingState = canAdvance ? 'syncing' : 'incomplete'
+    const state = isComplete ? 'complete' : pendingState
     return {
       state: this.#isRepairing ? 'repairing' : state,
       height: isComplete ? highest : (walk?.base ?? 0),
@@ -148,7 +157,7 @@ export class ProgressMeter {
     )
   }
 
-  /** The sync has ended, with everything or with all that is available. */
+  /** Ends the measurement of a sync, which has merged all changes or all available ones. */
   end(): void {
     this.#noteCaughtUp()
     const walk = this.#sync

@@ -1,19 +1,19 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import { MAX_SINGLE_BLOCKS, PROVIDER_COOLDOWN } from '../defaults.ts'
 
-/** A peer that is not asked for now. */
+/** The period in which no range is requested from a peer. */
 interface Cooldown {
   readonly until: number
-  /** Single blocks that it has to provide before it is asked again. */
+  /** Number of single blocks that the peer must still provide before it is asked for a range again. */
   left: number
   /** Initial value of {@link left}. */
   readonly blocks: number
 }
 
 /**
- * Chooses the peer to request a range from. A peer that failed is avoided for a while. One that had nothing new may be
- * syncing the same blocks: it is asked again once it has provided single blocks, more of them each time it had nothing.
- * Pure: times are parameters in milliseconds.
+ * Chooses the peer to request a range from. A peer that failed is avoided for a while. A peer that sent nothing new may
+ * be syncing the same blocks: it is asked again once it has provided single blocks, more of them each time it sends
+ * nothing new. Pure: times are parameters in milliseconds.
  */
 export class ProviderSelector {
   readonly #cooldowns = new Map<PeerId, Cooldown>()
@@ -25,12 +25,12 @@ export class ProviderSelector {
     return available.find((peer) => peer === preferred) ?? available[0]
   }
 
-  /** The peer broke the stream or sent invalid blocks. */
+  /** Records that the peer broke the stream or sent invalid blocks. */
   onFailure(peer: PeerId, now: number): void {
     this.#cooldowns.set(peer, { until: now + PROVIDER_COOLDOWN, left: Infinity, blocks: MAX_SINGLE_BLOCKS })
   }
 
-  /** The peer ended a range that had this number of missing blocks. */
+  /** Records that the peer ended a range, which contained `received` missing blocks. */
   onRange(peer: PeerId, received: number, now: number): void {
     const before = this.#cooldowns.get(peer)?.blocks
     if (received === 0) {
@@ -39,7 +39,7 @@ export class ProviderSelector {
     } else if (received > (before ?? 0)) this.#cooldowns.delete(peer)
   }
 
-  /** The peer provided a single block that was requested from all peers. */
+  /** Records that the peer provided a single block that was requested from all peers. */
   onBlock(peer: PeerId): void {
     const rest = this.#cooldowns.get(peer)
     if (rest !== undefined) rest.left = Math.max(0, rest.left - 1)

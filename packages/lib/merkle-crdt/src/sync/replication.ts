@@ -18,7 +18,7 @@ import type { ProgressMeter } from './progress.ts'
 export interface ReplicationInit {
   replica: Replica
   datastore: Datastore
-  /** Absent: heads are neither announced nor received by broadcast. */
+  /** If absent, heads are neither announced nor received by broadcast. */
   broadcaster?: Broadcaster
   source?: DeltaSource
   blockRepair: BlockRepair
@@ -41,7 +41,7 @@ export interface ReplicationInit {
 export class Replication {
   readonly #init: ReplicationInit
   readonly #dagSyncer: DagSyncer
-  /** Rate-limited, for messages of other peers, which may send any number of them. */
+  /** A rate-limited log for messages of other peers, which may send any number of them. */
   readonly #limitedLog: Logger
   readonly #headBroadcaster: HeadBroadcaster | undefined
   readonly #repair: RepeatingTask
@@ -118,7 +118,7 @@ export class Replication {
   announce(head: CID, blocks: readonly Uint8Array[]): void {
     const pushedTo = new Set(this.#init.source?.push?.(blocks))
     const subscribers = this.#init.broadcaster?.subscribers?.()
-    // Saves signing a message that nobody receives; later subscribers get a rebroadcast.
+    // Without subscribers, no message needs to be signed. Later subscribers get a rebroadcast.
     if (subscribers?.length === 0 && this.#init.broadcaster?.onSubscriber !== undefined) return
     const isPushedToAll = subscribers?.every((peer) => pushedTo.has(peer)) ?? false
     this.#headBroadcaster?.announce(head, isPushedToAll ? DEFERRED_ANNOUNCEMENT_DELAY : 0)

@@ -5,8 +5,8 @@ export class StallWatch {
   #waited = 0
 
   /**
-   * @param timeout - milliseconds
-   * @param onStall - called when they have passed, and again at each later wait until {@link reset}
+   * @param timeout - milliseconds of waiting without progress
+   * @param onStall - called when the timeout has passed, and again at each later wait until {@link reset}
    */
   constructor(timeout: number, onStall: () => void) {
     this.#timeout = timeout
@@ -29,7 +29,7 @@ export class StallWatch {
         const timer = left > 0 ? setTimeout(this.#onStall, left).unref() : undefined
         const next = await iterator.next().finally(() => clearTimeout(timer))
         if (next.done === true) return
-        // At least a millisecond, so that a source that is endless and quick stalls as well.
+        // Each item counts as at least a millisecond, so that a fast, endless source without progress stalls as well.
         this.#waited += Math.max(1, performance.now() - since)
         yield next.value
       }

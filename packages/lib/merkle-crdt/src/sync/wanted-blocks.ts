@@ -14,17 +14,17 @@ export interface WantedBlock {
 }
 
 /**
- * Queue of blocks to fetch. Blocks that no peer has, lost or invented, must not delay the others: a link whose fetch
+ * Queue of blocks to fetch. Blocks that no peer stores, lost or invented, must not delay the others: a link whose fetch
  * failed, or that waited for {@link CONTENDED_FETCH_TIMEOUT}, is unavailable and moves to a separate queue. Times are
  * parameters, in milliseconds.
  */
 export class WantedBlocks {
   readonly #heads = new LRUCache<BlockId, WantedBlock>({ max: MAX_WAITING_HEADS })
-  /** Oldest first. */
+  /** The links that wait to be fetched, oldest first. */
   readonly #links = new Map<BlockId, WantedBlock & { readonly foundAt: number }>()
   /** Links that are part of the range being received. */
   readonly #expected = new Map<BlockId, WantedBlock>()
-  /** Least recently fetched first. */
+  /** The unavailable blocks, least recently fetched first. */
   readonly #unavailable = new Set<BlockId>()
   /** Unavailable or skipped blocks that may be fetched again. */
   #due = new Set<BlockId>()
@@ -39,7 +39,7 @@ export class WantedBlocks {
     return [...this.#heads.keys(), ...this.#links.keys(), ...this.#expected.keys(), ...this.#unavailable]
   }
 
-  /** True if the range being received has more wanted blocks. */
+  /** True if more wanted blocks are expected from the range being received. */
   get isRangeExpected(): boolean {
     return this.#expected.size > 0
   }
@@ -91,7 +91,7 @@ export class WantedBlocks {
     this.#expected.set(link.id, link)
   }
 
-  /** The rest of the range has to be fetched otherwise. */
+  /** Ends the range, and queues its remaining blocks as links again. */
   endRange(now: number): void {
     for (const { id, from } of this.#expected.values()) {
       this.#expected.delete(id)
@@ -117,9 +117,9 @@ export class WantedBlocks {
     return { head: this.#heads, link: this.#links, retry: this.#due }[kind].size > 0
   }
 
-  /** Blocks in the order in which to fetch them. The caller dequeues those that it fetches with {@link dequeue}. */
+  /** Blocks in the order in which to fetch them. The caller removes the blocks that it fetches with {@link dequeue}. */
   waiting(kind: WantKind, now: number): Iterable<WantedBlock> {
-    // The older a head, the likelier that no peer has it.
+    // The newest heads come first: the older a head, the likelier that no peer stores it.
     if (kind === 'head') return [...this.#heads.values()]
     if (kind === 'retry') return fromNobody(this.#due)
     this.#moveToUnavailable(now - CONTENDED_FETCH_TIMEOUT)

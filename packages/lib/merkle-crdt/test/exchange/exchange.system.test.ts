@@ -164,11 +164,11 @@ describe('deltaExchange', () => {
   it('forwards a block to peers that requested it earlier', async () => {
     const source = await peer()
     const middle = await peer()
-    const asker = await peer()
+    const requester = await peer()
     await put(source, 1)
     const [head] = source.set.heads
-    await connect(asker, middle)
-    const waiting = asker.exchange.getBlock(blockIdOf(head!), { signal: AbortSignal.timeout(8000) })
+    await connect(requester, middle)
+    const waiting = requester.exchange.getBlock(blockIdOf(head!), { signal: AbortSignal.timeout(8000) })
     await new Promise((resolve) => setTimeout(resolve, 100))
     await connect(middle, source)
     // Well before the requester would retry by itself.
@@ -291,14 +291,14 @@ describe('deltaExchange', () => {
 
   it('merges a pushed block that it has requested and no other peer has', async () => {
     const maker = await peer()
-    const asker = await peer()
+    const requester = await peer()
     const [block] = chainOf(1)
-    await connect(asker, maker)
-    tell(asker, [block!.cid])
+    await connect(requester, maker)
+    tell(requester, [block!.cid])
     await until(() => maker.exchange.push([block!.bytes]).length > 0)
-    await until(async () => (await asker.set.filterMerged([block!.id])).size > 0)
+    await until(async () => (await requester.set.filterMerged([block!.id])).size > 0)
     // The request has ended.
-    await asker.set.settled()
+    await requester.set.settled()
   })
 
   it('pushes nothing to an untrusted peer', async () => {
@@ -369,7 +369,10 @@ describe('deltaExchange', () => {
     const connection = await attacker.dial(full.libp2p.getMultiaddrs())
     const before = process.memoryUsage().rss
     let state = 1
-    const random = (): number => (state = (state * 48271) % 0x7fffffff) / 0x7fffffff
+    const random = (): number => {
+      state = (state * 48271) % 0x7fffffff
+      return state / 0x7fffffff
+    }
     const valid = [
       frame(encodeRequest({ kind: 'range', wanted: full.set.heads, known: [] })),
       frame(encodeMessage(everything(full.set.heads), { presences: true, prefixes: true }))

@@ -70,7 +70,12 @@ it('reports no loss after a restart during a join', async () => {
   const { replica } = peer
   await replica.update((tx) => expectHeads(tx, new Map([[top.id, 2]]), replica))
   let text = ''
-  const mark = { read: () => text, write: (written: string) => void (text = written) }
+  const mark = {
+    read: () => text,
+    write: (written: string) => {
+      text = written
+    }
+  }
   const detector = new LossDetector({ replica, mark, texts: DEFAULT_TEXTS, log: nullLogger.forComponent('crdt') })
   detector.record()
   await detector.detect(detector.read()!)

@@ -12,7 +12,12 @@ it('does not count a block as overdue while a range is about to deliver it', asy
     name: 'test',
     replica: { missing: wanted, filterMerged: async () => new Set() },
     fetcher: { wanted, isInRange: (id) => id === 'in the range', giveUp: () => {} },
-    joiner: { find: async (found) => void (waits = found) },
+    joiner: {
+      find: async (found) => {
+        waits = found
+        return undefined
+      }
+    },
     onOffer: () => {},
     log: nullLogger.forComponent('crdt')
   })

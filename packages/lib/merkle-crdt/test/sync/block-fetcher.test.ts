@@ -353,7 +353,11 @@ describe('ranges of untrusted peers', () => {
       providers: () => followers,
       getRange: (_peer, request, { signal }) => respond(request, signal),
       // One follower provides the head, and the other blocks come from a peer without ranges.
-      senderOf: () => (hasSent ? 'trusted' : ((hasSent = true), 'follower 7')),
+      senderOf: () => {
+        if (hasSent) return 'trusted'
+        hasSent = true
+        return 'follower 7'
+      },
       isTrusted,
       stallTimeout: 100
     })

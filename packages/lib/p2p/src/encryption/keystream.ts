@@ -5,7 +5,9 @@ import { streamXOR } from '@stablelib/salsa20'
 const SIGMA = Uint32Array.of(0x61707865, 0x3320646e, 0x79622d32, 0x6b206574)
 const BLOCK = 64
 
-/** Bytes per nonce that `@noble/ciphers` can encrypt: it counts blocks in 32 bits, and refuses the last value. */
+/**
+ * Bytes per nonce that `@noble/ciphers` can encrypt: it counts blocks in 32 bits, and refuses the last counter value.
+ */
 const NOBLE_LIMIT = (2 ** 32 - 1) * BLOCK
 /** Size of the block counter of Salsa20, in bytes. */
 const COUNTER_SIZE = 8
@@ -40,7 +42,7 @@ export class Keystream {
     padded.set(bytes, skip)
     const counter = (this.#position - skip) / BLOCK
     this.#position += bytes.length
-    // `@stablelib/salsa20` has the full counter, but takes twice the CPU time.
+    // `@stablelib/salsa20` supports the full 64-bit counter, but takes twice the CPU time.
     if (this.#position <= NOBLE_LIMIT) salsa20(this.#key, this.#nonce, padded, padded, counter)
     else streamXOR(this.#key, withCounter(this.#nonce, counter), padded, padded, COUNTER_SIZE)
     return padded.subarray(skip)

@@ -1,10 +1,12 @@
 import { MemoryDatastore } from 'datastore-core/memory'
 import type { AbortOptions } from '@libp2p/interface'
 
-/** Records of each kind that libp2p keeps: peers, and their DHT entries. More than a large cluster has. */
+/**
+ * Maximum number of records of each kind that libp2p keeps: peers, and their DHT entries. A large cluster needs fewer.
+ */
 export const MAX_RECORDS = 10_000
 
-/** Bytes of the records of each kind. Their size is chosen by other peers. */
+/** Maximum total bytes of the records of each kind. Other peers choose their size. */
 const MAX_RECORD_BYTES = 16 * 1024 * 1024
 
 type Key = Parameters<MemoryDatastore['put']>[0]
@@ -20,7 +22,7 @@ interface Kind {
  * each kind are kept.
  */
 export class BoundedDatastore extends MemoryDatastore {
-  /** By the first segment of the keys. */
+  /** The kinds, by the first segment of their keys. */
   readonly #kinds = new Map<string, Kind>()
 
   override put(key: Key, value: Uint8Array, options?: AbortOptions): Key {

@@ -14,14 +14,14 @@ export interface OwnAddressesComponents {
 
 /** Addresses of a host. */
 export interface OwnAddresses {
-  /** Addresses on which it listens, whatever is announced. */
+  /** The addresses on which the host listens, regardless of which are announced. */
   listening(): Multiaddr[]
 }
 
 /**
- * Confirms addresses of this peer without probing: those it listens on, and those at which another peer has reached it.
- * libp2p confirms public addresses only after unrelated peers have dialled them, which do not exist in a private
- * network. Go peers trust one observation too (docs/dev/spec/wire.md#13-transports-security-muxer).
+ * Confirms addresses of this peer without probing: its listen addresses, and the addresses at which another peer has
+ * reached it. libp2p confirms public addresses only after unrelated peers have dialled them, which do not exist in a
+ * private network. Go peers trust one observation too (docs/dev/spec/wire.md#13-transports-security-muxer).
  */
 export function ownAddresses(): (components: OwnAddressesComponents) => OwnAddresses {
   return ({ addressManager, transportManager, events }) => {

@@ -21,7 +21,7 @@ export class RelayReservation {
     this.#transports = transports
   }
 
-  /** False again when the connection to the relay has closed. */
+  /** True while the reservation exists, which ends when the connection to the relay closes. */
   get isActive(): boolean {
     return this.#activeListeners().length > 0
   }

@@ -29,10 +29,10 @@ const PROBE_PROTOCOL = '/ipfscluster-ts/probe/1.0.0'
 const STEPS = 5
 
 /**
- * Probes the older connections to a peer whenever another one opens, and aborts those that stay silent. A peer that
- * vanishes without closing its connections (power cut, new address) and returns at once leaves a dead connection
- * behind, which libp2p prefers to the new one. Connections that respond stay open, also those to another process with
- * the same identity.
+ * Probes the older connections to a peer whenever another one opens, and aborts the ones that do not respond. A peer
+ * that vanishes without closing its connections (power cut, new address) and returns at once leaves a dead connection
+ * behind, which libp2p prefers to the new one. Connections that respond stay open, including connections to another
+ * process with the same identity.
  */
 export function staleConnections({ timeout = 5000 }: StaleConnectionsInit = {}): (
   components: StaleConnectionsComponents
@@ -43,7 +43,7 @@ export function staleConnections({ timeout = 5000 }: StaleConnectionsInit = {}):
     const check = async (connection: Connection): Promise<void> => {
       do {
         probed.set(connection, false)
-        // At most one probe per timeout, however many connections the peer opens.
+        // The delay allows at most one probe per timeout, however many connections the peer opens.
         await Promise.all([abortIfSilent(connection, timeout), delay(timeout, undefined, { ref: false })])
       } while (probed.get(connection) === true)
       probed.delete(connection)
@@ -67,8 +67,10 @@ async function abortIfSilent(connection: Connection, timeout: number): Promise<v
     connection.abort(new Error('the peer has reconnected, and does not respond on this connection'))
     ended.abort()
   }, timeout / STEPS).unref()
-  // On a slow link the response may queue behind megabytes.
-  const onTraffic = (): void => void (silentSteps = 0)
+  // Any traffic resets the count, because on a slow link the response may queue behind megabytes.
+  const onTraffic = (): void => {
+    silentSteps = 0
+  }
   const transport = transportOf(connection)
   transport?.addEventListener('message', onTraffic)
   transport?.addEventListener('drain', onTraffic)
@@ -76,7 +78,7 @@ async function abortIfSilent(connection: Connection, timeout: number): Promise<v
     const stream = await connection.newStream(PROBE_PROTOCOL, { signal: ended.signal, runOnLimitedConnection: true })
     stream.abort(new Error('the probe has ended'))
   } catch {
-    // Refused as expected, or the connection has closed.
+    // The peer has refused the protocol as expected, or the connection has closed.
   } finally {
     clearInterval(timer)
     transport?.removeEventListener('message', onTraffic)

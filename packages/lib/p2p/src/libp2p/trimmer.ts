@@ -24,7 +24,9 @@ export class Trimmer {
     libp2p.addEventListener('connection:open', () => this.trim(libp2p))
   }
 
-  /** Call it periodically as well: connections become eligible when their grace period ends. */
+  /**
+   * Closes surplus connections. Call it periodically as well: connections become eligible when their grace period ends.
+   */
   trim(libp2p: Libp2p): void {
     const { marks, log } = this.#init
     const open = libp2p.getConnections().map((connection) => ({

@@ -12,7 +12,7 @@ export interface Watermarks {
 export interface OpenConnection {
   /** Peer ID. */
   peer: string
-  /** Milliseconds, on the same clock as `now`. */
+  /** Time at which the connection opened, in milliseconds on the same clock as `now`. */
   openedAt: number
   /** Number of open streams: connections in use are closed last. */
   streams: number

@@ -12,7 +12,8 @@ interface ConnectError {
 
 /**
  * Makes failed dials of `@libp2p/websockets` throw an error with the cause, such as an untrusted certificate. The
- * library throws the `ErrorEvent` of the WebSocket, which has none; Node publishes it on a diagnostics channel.
+ * library throws the `ErrorEvent` of the WebSocket, which lacks the cause; Node publishes the cause on a diagnostics
+ * channel.
  */
 export function withWebSocketErrors<Components>(
   create: (components: Components) => Transport

@@ -8,7 +8,7 @@ export { limitMultiaddrValues }
 export { bindOptions, httpAddress, tcpAddress } from './tcp-address.ts'
 export type { TcpAddress } from './tcp-address.ts'
 
-/** Addresses of peers and their IPFS nodes, and origins shared by many pins. */
+/** Cache entries, enough for the addresses of peers and their IPFS nodes, and for origins that many pins share. */
 const CACHE_SIZE = 2048
 
 /** Protocols whose value is a host name. */

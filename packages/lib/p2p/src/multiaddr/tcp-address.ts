@@ -18,7 +18,7 @@ export interface TcpAddress {
 /**
  * Parses a multiaddress that begins with a host and a TCP port.
  *
- * @returns undefined for any other
+ * @returns undefined for any other address
  * @throws ClusterError `ERR_BAD_MULTIADDR`
  */
 export function tcpAddress(address: Multiaddr): TcpAddress | undefined {

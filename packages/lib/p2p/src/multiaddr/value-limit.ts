@@ -1,6 +1,6 @@
 import { CODE_CERTHASH, CODE_P2P, registry } from '@multiformats/multiaddr'
 
-/** Bytes or characters of a peer ID or a certificate hash; several times the longest real one. */
+/** Maximum bytes or characters of a peer ID or a certificate hash; several times the longest real one. */
 const MAX_VALUE = 256
 
 let isLimited = false

@@ -12,7 +12,7 @@ const FLUSH_SIZE = 16 * 1024
 const HEADER_SIZE = 12
 const WINDOW_UPDATE = 1
 
-/** Bytes by which a window is enlarged at least: half of the smallest one, so that no stream waits for them. */
+/** Minimum window update in bytes: half of the smallest window, so that no stream stalls on a held update. */
 const MIN_WINDOW_UPDATE = 128 * 1024
 
 /**
@@ -37,7 +37,7 @@ export class CoalescingConnection extends AbstractMessageStream {
     followLowerStream(this, connection)
   }
 
-  /** Sends a frame. Those for a closed connection are dropped: its streams have been closed too. */
+  /** Sends a frame. Frames for a closed connection are dropped, since its streams are closed too. */
   override send(frame: Bytes): boolean {
     if (this.writeStatus !== 'writable') return false
     const due = isWindowUpdate(frame) ? this.#coalesceUpdate(frame) : frame
@@ -100,7 +100,7 @@ export class CoalescingConnection extends AbstractMessageStream {
   }
 }
 
-/** True for a frame that does nothing else: with flags, it also opens, accepts or closes the stream. */
+/** True for a frame that only updates a window. A frame with flags also opens, accepts or closes the stream. */
 function isWindowUpdate(frame: Bytes): frame is Uint8Array {
   if (frame.byteLength !== HEADER_SIZE || !(frame instanceof Uint8Array)) return false
   return frame[1] === WINDOW_UPDATE && frame[2] === 0 && frame[3] === 0

@@ -48,7 +48,7 @@ export interface MuxerControl {
   observeStreams(observer: (stream: MuxedStream) => void): void
 }
 
-/** By their streams: libp2p hides the muxer of a connection, but shares that array between the two. */
+/** Muxers by their array of streams: libp2p hides the muxer of a connection, but shares that array between the two. */
 const muxers = new WeakMap<readonly Stream[], MuxerControl>()
 
 /** @returns undefined unless the connection uses {@link coalescingYamux} */
@@ -89,7 +89,7 @@ class CoalescingMuxer extends TypedEventEmitter<StreamMuxerEvents> implements St
     super.addEventListener(...args)
     if (this.#isAccepting) return
     this.#isAccepting = true
-    // Not before: yamux keeps the streams that arrive while nobody listens.
+    // The listener is added only now, because yamux buffers the streams that arrive while it has no listener.
     this.#muxer.addEventListener('stream', ({ detail }) => {
       const stream = this.#track(new MuxedStream(detail))
       if (stream.status !== 'aborted') this.safeDispatchEvent('stream', { detail: stream })

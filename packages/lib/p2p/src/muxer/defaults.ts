@@ -1,4 +1,4 @@
-/** DHT of private networks, the only one that cluster peers have (docs/dev/spec/wire.md#14-dht). */
+/** Protocol of the DHT for private networks, the only DHT that cluster peers run (docs/dev/spec/wire.md#14-dht). */
 export const DHT_PROTOCOL = '/ipfs/lan/kad/1.0.0'
 
 /** Milliseconds between keep-alive pings on a connection. Two consecutive ones may be missed. */

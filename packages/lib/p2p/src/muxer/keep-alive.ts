@@ -20,7 +20,7 @@ export interface PingingMuxer extends StreamMuxer {
  */
 export function keepAlive(muxer: PingingMuxer, connection: MessageStream, interval: number): void {
   const ping = (): void => {
-    // Without a timeout: yamux aborts the connection when the response to an abandoned ping arrives.
+    // The ping has no timeout, because yamux aborts the connection when the response to an abandoned ping arrives.
     muxer.ping().catch(() => {})
   }
   let checksSinceInput = 1

@@ -26,7 +26,7 @@ export class MuxedStream extends AbstractStream {
     this.#stream = stream
     stream.addEventListener('message', ({ data }) => this.onData(data))
     stream.addEventListener('remoteCloseWrite', () => this.#onRemoteEnd())
-    // It may have ended while yamux kept it for the first listener.
+    // The stream may have ended while yamux buffered it for the first listener.
     if (stream.remoteWriteStatus === 'closed') queueMicrotask(() => this.#onRemoteEnd())
     followLowerStream(this, stream)
     for (const event of ['drain', 'idle'] as const) this.addEventListener(event, () => this.onTraffic?.())

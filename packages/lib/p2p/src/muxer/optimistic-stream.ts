@@ -15,7 +15,7 @@ export function protocolRequest(protocol: string): Uint8Array {
 
 /**
  * A stream with optimistic protocol negotiation: the request is sent together with the first data instead of waiting for
- * the response, as Go peers do. The reader receives only what follows the response.
+ * the response, as Go peers do. The reader receives only the bytes that follow the response.
  */
 export class OptimisticStream extends MuxedStream {
   readonly #onRefused: () => void
@@ -23,7 +23,7 @@ export class OptimisticStream extends MuxedStream {
   #missing: Uint8Array
 
   /**
-   * @param request - of the protocol, as {@link protocolRequest} returns it
+   * @param request - the result of {@link protocolRequest} for the protocol
    * @param onRefused - called if the other side no longer supports the protocol; the stream is aborted then
    */
   constructor(stream: Stream, protocol: string, request: Uint8Array, onRefused: () => void) {

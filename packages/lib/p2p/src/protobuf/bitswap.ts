@@ -14,7 +14,7 @@ export const PresenceType = { HAVE: 0, DONT_HAVE: 1 } as const
 export const WANT_PRIORITY = 1
 
 /**
- * Fields of a message and its wantlists beyond which it is malformed: more CIDs with a usual hash do not fit into its 4 MiB.
+ * Maximum number of fields in a message and its wantlists: more CIDs with a usual hash do not fit into its 4 MiB.
  * The limits of protons are per list, and would not stop a million empty wantlists.
  */
 const MAX_FIELDS = 128 * 1024
@@ -24,7 +24,7 @@ export interface BitswapFields {
   readonly entries: Entry[]
   /** True if the entries replace the wantlist of the sender, instead of adding to it. */
   readonly full: boolean
-  /** Those of version 1.0.0 have no prefix. */
+  /** The blocks. In version 1.0.0 they have no prefix. */
   readonly blocks: Block[]
   readonly presences: BlockPresence[]
 }
@@ -32,8 +32,8 @@ export interface BitswapFields {
 /**
  * Decodes a Bitswap message of any version.
  *
- * @param max - entries, blocks and presences to decode, each. Further ones are ignored: valid wantlists can be longer,
- * and peers repeat wants that get no response.
+ * @param max - maximum number each of entries, blocks and presences to decode. Further ones are ignored: valid
+ * wantlists can be longer, and peers repeat wants that get no response.
  * @throws Error if the message is malformed
  */
 export function decodeBitswap(bytes: Uint8Array, max: number): BitswapFields {
@@ -57,10 +57,13 @@ type FieldOf<Stream> = Stream extends (bytes: Uint8Array) => Generator<infer Fie
 type MessageField = FieldOf<typeof RawMessage.stream>
 type WantlistField = FieldOf<typeof RawWantlist.stream>
 
-/** Start of the declared field names. `stream()` of protons-runtime 7.1.2 passes another one, so the codecs are called. */
+/**
+ * Prefix of the declared field names. `stream()` of protons-runtime 7.1.2 passes a different prefix, so the codecs are
+ * called directly.
+ */
 const ROOT = '$'
 
-/** The fields of a message, each wantlist followed by its own. */
+/** Yields the fields of a message. Each wantlist is followed by its own fields. */
 function* fieldsOf(bytes: Uint8Array): Generator<MessageField | WantlistField> {
   for (const event of RawMessage.codec().stream(reader(bytes), undefined, ROOT) as Generator<MessageField>) {
     yield event

@@ -46,7 +46,7 @@ export class ProtobufWriter {
     return value.length === 0 ? this : this.alwaysBytes(field, value)
   }
 
-  /** For elements of a repeated field, which are written even if empty. */
+  /** Writes a string even if it is empty, as an element of a repeated field requires. */
   alwaysString(field: number, value: string): this {
     this.#tag(field, WireType.BYTES)
     if (this.#out.shortText(value)) return this
@@ -56,7 +56,7 @@ export class ProtobufWriter {
     return this
   }
 
-  /** For elements of a repeated field, which are written even if empty. */
+  /** Writes bytes even if they are empty, as an element of a repeated field requires. */
   alwaysBytes(field: number, value: Uint8Array): this {
     this.bytesHeader(field, value.length)
     this.#out.bytes(value)

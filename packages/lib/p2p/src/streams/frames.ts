@@ -38,7 +38,7 @@ export class FrameReader {
   }
 
   /**
-   * Yields the parts of messages in a chunk, as views. An empty one stands for an empty message.
+   * Yields the parts of messages in a chunk, as views. An empty part stands for an empty message.
    *
    * @throws ClusterError `ERR_BAD_ENCODING` if a length is malformed or too large
    */

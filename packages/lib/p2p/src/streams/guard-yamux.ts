@@ -1,6 +1,9 @@
 import type { MessageStream, StreamMuxerFactory } from '@libp2p/interface'
 
-/** Size of a yamux frame without data: a window update, a ping or a go-away (https://github.com/hashicorp/yamux/blob/master/spec.md). */
+/**
+ * Size of a yamux frame without data: a window update, a ping or a go-away
+ * (https://github.com/hashicorp/yamux/blob/master/spec.md).
+ */
 const CONTROL_FRAME_SIZE = 12
 
 /**

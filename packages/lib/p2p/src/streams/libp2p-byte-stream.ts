@@ -10,7 +10,7 @@ export const PAUSE_ABOVE = 1024 * 1024
 const RESUME_BELOW = PAUSE_ABOVE / 2
 
 /**
- * Options that a muxer must have for {@link libp2pByteStream}. While a stream is paused, the other side can still send a
+ * Options that a muxer needs for {@link libp2pByteStream}. While a stream is paused, the other side can still send a
  * full yamux window, up to 16 MiB; libp2p resets the stream if that does not fit into its read buffer
  * (docs/upstream/paused-streams.md).
  */

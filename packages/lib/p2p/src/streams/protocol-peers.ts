@@ -47,7 +47,7 @@ export interface ProtocolPeersInit {
 
 interface ConnectedPeer {
   readonly id: Libp2pPeerId
-  /** Its newest connection when it was last known to support the protocol. */
+  /** The newest connection to the peer when its support of the protocol was last confirmed. */
   readonly connection: Connection | undefined
 }
 
@@ -129,7 +129,7 @@ class Libp2pProtocolPeers implements ProtocolPeers {
       const { protocols } = await this.#host.libp2p.peerStore.get(peer)
       if (this.#init.protocols.some((protocol) => protocols.includes(protocol))) this.#add(peer)
     } catch (err) {
-      // Its identify has not completed yet.
+      // NotFoundError means that identify has not completed for this peer yet.
       if (toError(err).name !== 'NotFoundError') throw err
     }
   }
@@ -160,7 +160,7 @@ class Libp2pProtocolPeers implements ProtocolPeers {
     this.#init.onConnect(peer)
   }
 
-  /** Relayed connections have limits that do not allow for blocks. */
+  /** Skips relayed connections, whose limits are too low for blocks. */
   #newestConnection(peer: Libp2pPeerId): Connection | undefined {
     const connections = this.#host.libp2p.getConnections(peer)
     return connections.findLast(({ status, limits }) => status === 'open' && limits === undefined)

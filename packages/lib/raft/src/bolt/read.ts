@@ -71,15 +71,16 @@ class BoltReader {
       const at = i * ELEMENT
       if (page.type === PageType.branch) yield* this.#walk(page.bytes.readBigUInt64LE(at + 8), depth + 1)
       else {
-        const [flags, position, keySize, valueSize] = [0, 4, 8, 12].map((offset) =>
-          page.bytes.readUInt32LE(at + offset)
-        )
-        const start = at + (position ?? 0)
-        const end = start + (keySize ?? 0)
-        if (end + (valueSize ?? 0) > page.bytes.length) throw this.#fault('an entry is truncated')
+        const flags = page.bytes.readUInt32LE(at)
+        const position = page.bytes.readUInt32LE(at + 4)
+        const keySize = page.bytes.readUInt32LE(at + 8)
+        const valueSize = page.bytes.readUInt32LE(at + 12)
+        const start = at + position
+        const end = start + keySize
+        if (end + valueSize > page.bytes.length) throw this.#fault('an entry is truncated')
         yield {
           key: page.bytes.subarray(start, end),
-          value: page.bytes.subarray(end, end + (valueSize ?? 0)),
+          value: page.bytes.subarray(end, end + valueSize),
           isBucket: flags === IS_BUCKET
         }
       }

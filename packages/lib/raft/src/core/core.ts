@@ -22,7 +22,7 @@ import type {
   SnapshotPosition
 } from './types.ts'
 
-/** In milliseconds, except for the last two. */
+/** Timeouts in milliseconds, and two limits that count entries. */
 export interface RaftTimeouts {
   /** Time without contact to a leader after which a follower starts an election. Randomized up to twice as long. */
   readonly heartbeat: number
@@ -30,9 +30,13 @@ export interface RaftTimeouts {
   readonly election: number
   /** Time without contact to a majority after which a leader steps down. */
   readonly lease: number
-  /** Time for which a new commit index waits for entries to travel with, before it gets a request of its own. @default 0 */
+  /**
+   * Time for which a new commit index waits to be sent with entries, before it gets a request of its own.
+   *
+   * @default 0
+   */
   readonly commitDelay?: number
-  /** Entries in one request. */
+  /** Maximum number of entries in one request. */
   readonly maxEntries: number
   /** Entries that are kept before the end of a snapshot, for followers that are a little behind. */
   readonly trailing: number
@@ -43,7 +47,7 @@ export interface RaftCoreInit {
   readonly timeouts: RaftTimeouts
   /** A number from 0 to below 1, as from `Math.random`. */
   readonly random: () => number
-  /** Unix nanoseconds for the first entry of a leader. Absent: that entry has no time. */
+  /** Returns Unix nanoseconds for the first entry of a leader. If absent, that entry carries no time. */
   readonly wallClock?: () => bigint
   /** Term and vote as persisted. */
   readonly ballot: Ballot
@@ -65,7 +69,7 @@ const FIRST_RETRY = 20
 const GIVE_UP_AFTER = 10
 
 /**
- * Gap between the terms of a cluster and of one that was forced from it. The old one may continue elsewhere: its
+ * Gap between the terms of a cluster and of one that was forced from it. The old cluster may continue elsewhere: its
  * entries must never be mistaken for entries of the new cluster, and a server that is this far behind belongs to the
  * old one.
  */
@@ -110,11 +114,11 @@ export class RaftCore {
   #effects: Effect[] = []
   #now: number
   #electionAt = 0
-  /** Servers that voted for this one; false for a vote that says nothing about the log, see {@link Ballot.isNew}. */
+  /** Servers that voted for this one; false for a vote that proves nothing about the log, see {@link Ballot.isNew}. */
   #votes = new Map<ServerId, boolean>()
   #followers = new Map<ServerId, Follower>()
   #transfer: Transfer | undefined
-  /** Leaders of other clusters, as their last entries have shown. */
+  /** Leaders whose last entries have shown that they lead another cluster. */
   readonly #foreignLeaders = new Set<ServerId>()
   /** True once a candidate has shown that the cluster exists, so that this server must not found it again. */
   #hasSeenCluster = false
@@ -158,7 +162,7 @@ export class RaftCore {
 
   /** True if this server has committed everything that the leader of this term last reported as committed. */
   get isCaughtUp(): boolean {
-    // A new leader knows the commit index only once an entry of its own term is committed.
+    // The commit index of a new leader is current only once an entry of its own term is committed.
     return this.#isCommitCurrent && this.#log.termAt(this.#commit) === this.term
   }
 
@@ -190,7 +194,7 @@ export class RaftCore {
     return this.#log.configurationsFrom(this.#commit).some((each) => membersOf(each).includes(server))
   }
 
-  /** Replication to another server; undefined unless this one leads and sends it the log. */
+  /** Progress of the replication to another server; undefined unless this server is the leader and sends it the log. */
   progressOf(server: ServerId): Readonly<Pick<Follower, 'match' | 'matchedAt' | 'isReceivingSnapshot'>> | undefined {
     return this.#followers.get(server)
   }
@@ -272,12 +276,17 @@ export class RaftCore {
     return this.#leader !== undefined || this.#mayBeCandidate()
   }
 
-  /** True until the removal of this server is committed: no other server may have that entry. */
+  /**
+   * True until the removal of this server is committed: until then, it may be the only server that stores that entry.
+   */
   #mayBeCandidate(): boolean {
     return this.#log.configurationsFrom(this.#commit).some(({ voters }) => voters.includes(this.id))
   }
 
-  /** A learner forgets the leader as well: it may have become a voter, and others may need its vote. */
+  /**
+   * Handles an election timeout. A learner also clears its leader: it may have become a voter, and other servers may
+   * need its vote.
+   */
   #onLeaderLost(): void {
     if (this.#mayBeCandidate()) this.#startPreVote()
     else this.#become('follower', undefined)
@@ -311,7 +320,7 @@ export class RaftCore {
   }
 
   /**
-   * The first term is random, so that the entries of two clusters differ even for servers that have no cluster ID, or
+   * The first term is random, so that the entries of two clusters differ even for servers without a cluster ID, or
    * whose clusters started from the same import.
    */
   #nextTerm(): number {
@@ -330,7 +339,7 @@ export class RaftCore {
   }
 
   /**
-   * A new server may have lost entries, so its vote counts only if no other server can have entries that are missing
+   * A new server may have lost entries, so its vote counts only if no other server can store entries that are missing
    * here.
    */
   #hasWon(): boolean {
@@ -349,7 +358,7 @@ export class RaftCore {
   #onPreVote(from: ServerId, id: RequestId, request: RequestPreVote & Request): void {
     if (request.cluster !== undefined && this.configuration.voters.includes(from)) this.#hasSeenCluster = true
     const isGranted = request.term >= this.term && this.#mayVoteFor(from, request) && this.#isUpToDate(request.last)
-    // The response has the term of the future election. Neither the term nor the election timeout changes here.
+    // The response carries the term of the future election. Neither the term nor the election timeout changes here.
     this.#replyVote(id, isGranted, isGranted ? request.term : this.term)
   }
 
@@ -386,7 +395,8 @@ export class RaftCore {
   }
 
   #onVoteResponse(from: ServerId, request: RequestVote | RequestPreVote, { term, success, isNew }: Response): void {
-    const [role, expected] = request.type === 'vote' ? ['candidate', this.term] : ['preCandidate', this.term + 1]
+    const role = request.type === 'vote' ? 'candidate' : 'preCandidate'
+    const expected = request.type === 'vote' ? this.term : this.term + 1
     if (term > expected) return this.#follow(term, undefined)
     if (this.#role !== role || request.term !== expected || !success) return
     this.#votes.set(from, isNew !== true)
@@ -494,18 +504,18 @@ export class RaftCore {
 
   #isCommitDue(follower: Follower): boolean {
     if (follower.sentCommit >= this.#commit) return false
-    // A heartbeat, or a probe after a failure.
+    // A heartbeat, or a probe after a failure, is sent at once.
     if (follower.sentCommit <= 0) return true
     follower.commitAt ??= this.#now + (this.#timeouts.commitDelay ?? 0)
     return this.#now >= follower.commitAt
   }
 
   /**
-   * Sends a heartbeat. An idle follower gets the commit index again: it may have restarted and forgotten it, or lost
-   * more, which its response shows.
+   * Sends a heartbeat. An idle follower gets the commit index again: it may have lost the index in a restart, or even
+   * entries, which its response shows.
    */
   #sendHeartbeat(to: ServerId, follower: Follower): void {
-    // Three heartbeats per lease.
+    // The leader sends three heartbeats per lease.
     follower.heartbeatAt = this.#now + this.#timeouts.lease / 3
     if (follower.isIdle) {
       follower.sentCommit = -1
@@ -546,7 +556,7 @@ export class RaftCore {
     this.#handOver()
   }
 
-  /** Asks the target to start an election as soon as it has the whole log. */
+  /** Asks the target to start an election as soon as it has received the whole log. */
   #handOver(): void {
     const transfer = this.#transfer
     if (transfer === undefined || transfer.isAsked || this.#matchOf(transfer.to) < this.#log.last.index) return
@@ -579,7 +589,10 @@ export class RaftCore {
     }
   }
 
-  /** The refusal makes a leader go back in its log, until that shows whether it has diverged from this one. */
+  /**
+   * Refuses the request of a non-member. The refusal makes a leader go back in its log, until a request shows whether
+   * that log has diverged from the local one.
+   */
   #onForeignRequest(from: ServerId, id: RequestId, request: Request): void {
     const positions = request.type === 'append' || request.type === 'snapshot' ? positionsIn(request) : []
     if (positions.some((each) => this.#isDiverged(each))) this.#effect({ type: 'diverged', from, isSuperseded: false })
@@ -599,7 +612,10 @@ export class RaftCore {
     return cluster !== undefined && cluster !== (this.#ballot.cluster ?? cluster)
   }
 
-  /** Does not respond: otherwise the other cluster would count this server, or continue with its term. */
+  /**
+   * Drops a request from another cluster. A response would let that cluster count this server, or continue with its
+   * term.
+   */
   #ignore(
     { from, id, isSuperseded }: { from: ServerId; id: RequestId; isSuperseded: boolean },
     { type }: Request
@@ -641,7 +657,7 @@ export class RaftCore {
     return own === undefined ? term > this.#log.snapshot.last.term : own !== term
   }
 
-  /** Committed entries are the same everywhere, even those that are no longer in the log. */
+  /** True if the log contains this entry. Committed entries are the same everywhere, even after they are compacted. */
   #has({ index, term }: Position): boolean {
     return index <= this.#commit || this.#log.termAt(index) === term
   }
@@ -723,7 +739,7 @@ export class RaftCore {
     else if (request.type === 'snapshot') follower.isReceivingSnapshot = false
     if (request.type !== 'append' || !isHeartbeat(request)) {
       follower.onFailure(this.#now, FIRST_RETRY, this.#timeouts.heartbeat)
-      // A lost request shows nothing about the log there. A snapshot would replace that log without comparing it.
+      // A lost request shows nothing about the follower's log. A snapshot would replace that log without comparing it.
       if (request.type === 'append' && follower.match === 0) follower.next = request.previous.index + 1
     }
   }
@@ -744,7 +760,7 @@ export class RaftCore {
    * Stores the cluster ID once. It derives from the first committed entry of a leader, so all servers find the same
    * one, also under a Go leader.
    *
-   * @param announced - the ID of the leader, for a server that has a snapshot in place of that entry
+   * @param announced - the ID of the leader, for a server that stores a snapshot in place of that entry
    */
   #identifyCluster(announced: string | undefined): void {
     if (this.#ballot.cluster !== undefined) return
@@ -807,7 +823,7 @@ export function isHeartbeat({ previous, entries, commit }: AppendEntries): boole
   return previous.index === 0 && entries.length === 0 && commit === 0
 }
 
-/** Entries that the sender definitely has. */
+/** Positions of entries that are certainly in the log of the sender. */
 function positionsIn(request: AppendEntries | InstallSnapshot): readonly Position[] {
   return request.type === 'append' ? [request.previous, ...request.entries] : [request.snapshot.last]
 }

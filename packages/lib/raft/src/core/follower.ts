@@ -1,11 +1,11 @@
 import type { AppendEntries } from './types.ts'
 
-/** Concurrent requests to one server, once the end of its log is known. */
+/** Maximum number of concurrent requests to one server, once the end of its log is known. */
 const MAX_IN_FLIGHT = 4
 
 /** State that a leader keeps about another server. Times are on the clock of the core. */
 export class Follower {
-  /** Last entry known to be identical there. */
+  /** Index of the last entry that is known to be identical on the follower. */
   match = 0
   /** Next entry to send. */
   next: number
@@ -15,19 +15,19 @@ export class Follower {
   commitAt: number | undefined
   /** Time of the last response. */
   contactAt: number
-  /** Time at which it last confirmed a log position. */
+  /** Time at which the follower last confirmed a log position. */
   matchedAt: number
   heartbeatAt: number
   /** Earliest time of the next request after a failure. */
   retryAt = 0
   isReceivingSnapshot = false
-  /** Set when the server was removed: it gets entries up to this one, to learn of its removal. */
+  /** Set when the server was removed: it receives entries up to this index, which include its removal. */
   leavesAt: number | undefined
-  /** True while it catches up before it becomes a member. */
+  /** True while the server catches up before it becomes a member. */
   isJoining = false
   #inFlight = 0
   #failures = 0
-  /** True while the end of its log is unknown. */
+  /** True while the end of the follower's log is unknown. */
   #isProbing = true
 
   constructor(next: number, now: number) {
@@ -37,7 +37,7 @@ export class Follower {
     this.heartbeatAt = now
   }
 
-  /** True if it has responded to all requests, the last time with success. */
+  /** True if the follower has responded to all requests, the last time with success. */
   get isIdle(): boolean {
     return !this.isReceivingSnapshot && !this.#isProbing && this.#inFlight === 0
   }
@@ -59,19 +59,19 @@ export class Follower {
     this.matches(previous.index + entries.length)
   }
 
-  /** Its log is identical up to this entry. */
+  /** Records that the follower's log is identical up to this entry. */
   matches(index: number): void {
     this.#failures = 0
     this.match = Math.max(this.match, index)
     this.next = Math.max(this.next, this.match + 1)
   }
 
-  /** @param last - index of its last entry */
+  /** @param last - index of the follower's last entry */
   onRejected({ previous }: AppendEntries, last: number): void {
     this.#onResponse()
-    // Either its disk was replaced or the response is late. Probing the end of its log again handles both.
+    // Either the follower's disk was replaced or the response is late. Probing its log again handles both cases.
     if (last < this.match) this.match = 0
-    // The response to a superseded request has no new information.
+    // The response to a superseded request contains no new information.
     if (previous.index <= this.match) return
     this.#isProbing = true
     this.sentCommit = 0

@@ -6,7 +6,7 @@ export function isQuorum(configuration: Configuration, has: (server: ServerId) =
   return voters.length > 0 && voters.filter(has).length > voters.length / 2
 }
 
-/** Highest index that a majority of the voters has. */
+/** Highest index that a majority of the voters has reached. */
 export function quorumIndex(configuration: Configuration, indexOf: (server: ServerId) => number): number {
   const indexes = configuration.voters.map(indexOf).sort((a, b) => b - a)
   return indexes[Math.floor(indexes.length / 2)] ?? 0

@@ -36,14 +36,14 @@ export interface Ballot {
   readonly vote: ServerId | undefined
   /**
    * Set while a server that started with an empty disk has not caught up. It may have acknowledged entries that it has
-   * lost, so its vote says nothing about the log of a candidate.
+   * lost, so its vote proves nothing about the log of a candidate.
    */
   readonly isNew?: true
   /** ID of the cluster that the log belongs to; absent while unknown (docs/dev/decisions/0023-raft-membership.md). */
   readonly cluster?: string
 }
 
-/** A snapshot includes everything up to `last`. */
+/** The position of a snapshot, which includes all entries up to `last`. */
 export interface SnapshotPosition {
   readonly last: Position
   readonly configuration: Configuration
@@ -53,7 +53,7 @@ export interface SnapshotPosition {
 export interface AppendEntries {
   readonly type: 'append'
   readonly term: number
-  /** Position before the first entry; both 0 in a heartbeat, which says nothing about the log. */
+  /** Position before the first entry; both 0 in a heartbeat, which carries no information about the log. */
   readonly previous: Position
   readonly entries: readonly Entry[]
   readonly commit: number
@@ -88,7 +88,7 @@ export interface TimeoutNow {
 }
 
 export type Request = (AppendEntries | RequestVote | RequestPreVote | InstallSnapshot | TimeoutNow) & {
-  /** {@link Ballot.cluster} of the sender; never from Go peers. */
+  /** {@link Ballot.cluster} of the sender; Go peers never send it. */
   readonly cluster?: string | undefined
 }
 
@@ -125,7 +125,7 @@ export type RaftEvent =
   | { readonly type: 'transfer'; readonly to?: ServerId }
   /** A snapshot of the state was saved, so the log can be compacted. */
   | { readonly type: 'snapshotSaved'; readonly snapshot: SnapshotPosition }
-  /** An announced snapshot was received and is on disk; undefined if that failed. */
+  /** An announced snapshot was received and is on disk; `snapshot` is undefined if that failed. */
   | { readonly type: 'snapshotReceived'; readonly id: RequestId; readonly snapshot: SnapshotPosition | undefined }
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader'
@@ -145,7 +145,7 @@ export type Effect =
   | { readonly type: 'append'; readonly entries: readonly Entry[] }
   | { readonly type: 'send' | 'replicate'; readonly to: ServerId; readonly request: Request }
   | { readonly type: 'reply'; readonly id: RequestId; readonly response: Response }
-  /** Do not respond to the request, as if this server were down. `isSuperseded`: as for `diverged`. */
+  /** Do not respond to the request, as if this server were down. For `isSuperseded`, see `diverged`. */
   | { readonly type: 'ignore'; readonly id: RequestId; readonly isSuperseded: boolean }
   /** Receive the announced snapshot, then report `snapshotReceived`. */
   | { readonly type: 'receiveSnapshot'; readonly id: RequestId; readonly snapshot: SnapshotPosition }
@@ -156,13 +156,16 @@ export type Effect =
   /** Remove entries up to this index from the disk, since the snapshot includes them. */
   | { readonly type: 'compact'; readonly to: number; readonly snapshot: SnapshotPosition }
   /**
-   * A request was refused, because its sender has another cluster ID or other committed entries. `isSuperseded`: this
-   * cluster was forced from that of the sender.
+   * A request was refused, because its sender has another cluster ID or other committed entries. `isSuperseded` is true
+   * if this cluster was forced from the sender's cluster.
    */
   | { readonly type: 'diverged'; readonly from: ServerId; readonly isSuperseded: boolean }
   /** Apply committed entries to the state. */
   | { readonly type: 'apply'; readonly entries: readonly Entry[] }
-  /** Proposals were appended here. They are lost if `apply` has an entry of another term at the same index. */
+  /**
+   * Proposals were appended at these positions. They are lost if `apply` contains an entry of another term at the same
+   * index.
+   */
   | { readonly type: 'accepted'; readonly first: Position; readonly count: number }
   | { readonly type: 'refused'; readonly reason: Refusal }
   | { readonly type: 'roleChanged'; readonly role: Role; readonly leader: ServerId | undefined }

@@ -41,7 +41,10 @@ function makeTable(): Uint32Array {
       const isOdd = (low & 1) === 1
       low = (low >>> 1) | (high << 31)
       high >>>= 1
-      if (isOdd) [high, low] = [high ^ HIGH, low ^ LOW]
+      if (isOdd) {
+        high ^= HIGH
+        low ^= LOW
+      }
     }
     made[2 * byte] = high
     made[2 * byte + 1] = low

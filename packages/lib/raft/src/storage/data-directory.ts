@@ -8,7 +8,7 @@ export const DATABASE = 'raft.db'
 export const DAMAGED_DATABASE = `${DATABASE}.damaged`
 export const SNAPSHOTS = 'snapshots'
 
-/** The log is moved first: snapshots are usable without it, but not the reverse. */
+/** The files of the Raft data. The log is moved first: snapshots are usable without it, but not the reverse. */
 const CONTENT = [DATABASE, DAMAGED_DATABASE, SNAPSHOTS]
 
 /**
@@ -29,7 +29,7 @@ export async function moveToBackup(directory: string, kept: number): Promise<str
   return place(0)
 }
 
-/** Deletes the Raft data, and its directory unless that has other files or is a mount point. */
+/** Deletes the Raft data, and its directory unless that contains other files or is a mount point. */
 export async function removeData(directory: string): Promise<void> {
   for (const name of CONTENT) await rm(join(directory, name), { recursive: true, force: true })
   await rmdir(directory).catch(() => {})

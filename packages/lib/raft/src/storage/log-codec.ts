@@ -21,7 +21,7 @@ export const optionalBytes: msgpack.MsgpackCodec<Uint8Array> = {
 
 /**
  * Unix nanoseconds as Go's 15-byte binary time ([spec](../../../../../docs/dev/spec/wire.md)). Other encodings are
- * ignored, since nothing depends on it.
+ * ignored, since nothing depends on the time.
  */
 const binaryTime: msgpack.MsgpackCodec<bigint | undefined> = {
   write(writer, value) {

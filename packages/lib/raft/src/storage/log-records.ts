@@ -1,6 +1,6 @@
 /**
- * The records of `raft.db`: those of Go peers ([spec](../../../../../docs/dev/spec/wire.md)), and additions that they
- * ignore.
+ * The records of `raft.db`: the records that Go peers write ([spec](../../../../../docs/dev/spec/wire.md)), and
+ * additions that they ignore.
  */
 import { crc32 } from 'node:zlib'
 import { ClusterError } from '@ipfs-cluster/api'
@@ -27,7 +27,7 @@ export interface LogHeader {
   readonly base: number
   /** Entries up to this index are committed. Later ones may be, too. */
   readonly commit: number
-  /** Random ID of the last run of a peer with this log. The pinset that it applied has the same. */
+  /** Random ID of the last run of a peer with this log. The pinset that the run applied stores the same ID. */
   readonly runId?: string | undefined
 }
 

@@ -13,7 +13,7 @@ export type DiskEffect = Extract<Effect, { type: 'saveBallot' | 'append' | 'trun
 /** The content of the data directory. */
 export interface StoredLog extends Omit<LogHeader, 'base'> {
   readonly snapshot: SnapshotPosition | undefined
-  /** Without gaps, possibly starting before the end of the snapshot. */
+  /** The entries, without gaps. They may start before the end of the snapshot. */
   readonly entries: readonly Entry[]
 }
 
@@ -133,7 +133,7 @@ function withEffect(content: Content, effect: DiskEffect): Content {
     case 'compact':
       return { ...sliced(offsetOf(effect.to + 1)), snapshot: effect.snapshot }
     case 'restore':
-      // The snapshot is on disk already, and each start restores a state that is older.
+      // The snapshot is on disk already, and each start restores it if the state is older.
       return content
   }
 }

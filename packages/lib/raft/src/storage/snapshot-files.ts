@@ -10,11 +10,11 @@ import { namesIn, SNAPSHOTS } from './data-directory.ts'
 import { configurationOf } from './log-codec.ts'
 import { encodePeers } from '../messages.ts'
 
-/** Snapshots that are kept, as by Go peers. */
+/** Number of snapshots that are kept, as in Go peers. */
 const KEPT = 5
 const UNFINISHED = '.tmp'
 
-/** Format of Go peers. */
+/** The description of a snapshot, in the format of Go peers. */
 interface Meta {
   Version: number
   ID: string
@@ -67,7 +67,7 @@ export class SnapshotFiles {
   /**
    * Writes a snapshot atomically.
    *
-   * @param size - expected number of bytes; absent: any
+   * @param size - expected number of bytes; if absent, any size is accepted
    * @throws ClusterError `ERR_BAD_ENCODING` if the number differs
    */
   async write(position: SnapshotPosition, state: AsyncIterable<Uint8Array>, size?: number): Promise<SnapshotFile> {
@@ -85,7 +85,7 @@ export class SnapshotFiles {
       await writeFully(join(draft, 'meta.json'), `${JSON.stringify(metaOf(name, position, written))}\n`)
       await syncDirectory(draft)
       await rename(draft, join(this.#directory, name))
-      // Synced, because the log before the snapshot is deleted next. All of these directories may be new.
+      // The directories are synced, because the log before the snapshot is deleted next. All of them may be new.
       const parent = dirname(this.#directory)
       for (const directory of [this.#directory, parent, dirname(parent)]) await syncDirectory(directory)
     } catch (err) {
@@ -156,7 +156,7 @@ async function writeState(
     size += piece.length
     if (expected !== undefined && size > expected) break
     crc.update(piece)
-    // Appends. Unlike `write`, it fails if a full disk takes only a part.
+    // `writeFile` appends. Unlike `write`, it fails if a full disk accepts only part of the bytes.
     await file.writeFile(piece)
   }
   if (expected !== undefined && size !== expected) {

@@ -27,7 +27,7 @@ export interface AccountInit {
   idleTime?(): number
 }
 
-/** What one request holds of a {@link Budget}. */
+/** The share of a {@link Budget} that one request holds. */
 export interface Account {
   /**
    * Adds units, or frees them if the number is negative.
@@ -101,10 +101,10 @@ export class Budget {
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     const timer = setTimeout(() => reject(this.#tooMuch()), WAITING.timeout)
     const retry = (): void => {
-      // Above the total, each admission would evict a request, which would admit the next.
+      // While the total is exceeded, each admission would evict a request, which would admit the next.
       if (!fits() || (caller.units > 0 && this.#units + units > this.#init.total)) return
       caller.waiting.delete(retry)
-      // At once, so that the next request in the queue sees the units.
+      // The account is charged synchronously, so that the next request in the queue sees the units.
       resolve(new Promise((done) => done(this.#charge(entry, units))))
     }
     caller.waiting.add(retry)
@@ -168,7 +168,7 @@ export function isOverBudget(err: unknown): err is ClusterError {
   return err instanceof ClusterError && (err.code === 'ERR_RATE_LIMIT' || err.code === 'ERR_OVERLOADED')
 }
 
-/** Among equals, the newest. */
+/** Selects the entry to evict: the one idle for longest, then the largest, then the newest. */
 function victimOf({ entries }: Caller): Entry {
   const candidates = entries.values().map((entry) => ({ entry, idle: entry.idleTime?.() ?? 0 }))
   return candidates.reduce((a, b) => ((b.idle - a.idle || b.entry.units - a.entry.units) >= 0 ? b : a)).entry

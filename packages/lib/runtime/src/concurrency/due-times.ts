@@ -8,7 +8,7 @@ export class DueTimes<K> {
     return this.#times.size
   }
 
-  /** No key is due before this time. */
+  /** A lower bound on the time at which the next key is due. */
   get next(): number {
     return this.#time(0)
   }
@@ -28,7 +28,7 @@ export class DueTimes<K> {
     this.#times.delete(key)
   }
 
-  /** The earliest first. */
+  /** Returns all entries, the earliest first. */
   sorted(): { key: K; time: number }[] {
     return Array.from(this.#times, ([key, time]) => ({ key, time })).sort((a, b) => a.time - b.time)
   }

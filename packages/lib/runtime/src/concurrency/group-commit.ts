@@ -12,15 +12,15 @@ export interface GroupCommitInit<T> {
   /** Maximum number of waiting items; {@link GroupCommit.add} waits for capacity. */
   maxWaiting: number
   /**
-   * Milliseconds that a group waits at most for the callers of the last one, if there were many: they usually have a next
-   * item soon. More makes fewer and larger groups.
+   * Maximum milliseconds that a group waits for the callers of the previous group, if there were many: they usually add
+   * another item soon. A higher value gives fewer and larger groups.
    *
    * @default 0
    */
   maxCoalesceTime?: number
 }
 
-/** Callers for which a group waits. Fewer would gain less than they lose. */
+/** Minimum number of callers for which a group waits. With fewer, the wait costs more than it saves. */
 const MIN_CALLERS = 8
 
 interface Waiting<T> {
@@ -38,7 +38,7 @@ export class GroupCommit<T> {
   readonly #waiting: Waiting<T>[] = []
   #running: Promise<void> | undefined
   #capacity = Promise.withResolvers<void>()
-  /** Callers of the last group, and those that were waiting when it was committed. */
+  /** Number of callers in the last group, plus the callers that were waiting when it was committed. */
   #callers = 0
   #onAdded: (() => void) | undefined
 

@@ -4,7 +4,7 @@ import type { AbortOptions } from '../startable.ts'
 /** Items between checks of the clock. */
 const CHECK_EVERY = 100
 
-/** Milliseconds after which it pauses. */
+/** Milliseconds of work after which the iteration pauses. */
 const MAX_TURN = 10
 
 /** Maximum pause in milliseconds, since the consumer may have waited for something else meanwhile. */

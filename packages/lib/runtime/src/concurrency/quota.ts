@@ -5,13 +5,13 @@ const LOG_INTERVAL = 600_000
 
 /** Options of a {@link Quota}. Limits are in any unit, such as streams or bytes. */
 export interface QuotaInit {
-  /** What is limited, as a plural noun for the log. */
+  /** The limited resource, as a plural noun for the log. */
   name: string
   /** Limit for one untrusted peer. */
   perPeer: number
   /** Limit for all untrusted peers together. */
   total: number
-  /** Trusted peers are exempt. Consulted at each request. */
+  /** True if the peer is trusted, and therefore exempt. Called for each request. */
   isTrusted(peer: string): boolean
   log: Logger
   /**
@@ -33,14 +33,14 @@ interface Entry {
   readonly peer: string
   readonly onEvict: (reason: Error) => void
   units: number
-  /** Time since which it has units. */
+  /** Time since which the lease has held units. */
   since: number
   hasEnded: boolean
 }
 
 interface Holder {
   units: number
-  /** Oldest first. */
+  /** The leases of the peer, oldest first. */
   readonly entries: Set<Entry>
 }
 

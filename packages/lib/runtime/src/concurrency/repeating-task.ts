@@ -37,8 +37,8 @@ export interface RepeatingTaskInit {
   /** The signal aborts when the task is stopped. */
   run(signal: AbortSignal): Promise<void>
   /**
-   * Receives errors of `run`, except after a stop. The task continues. An error that only repeats the last one is left
-   * out, so that a lasting fault is logged once.
+   * Receives errors of `run`, except after a stop. The task continues. An error that repeats the previous one is
+   * skipped, so that a lasting fault is logged once.
    */
   onError(error: unknown): void
 }

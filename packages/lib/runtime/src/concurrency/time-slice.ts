@@ -10,14 +10,20 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import type { AbortOptions } from '../startable.ts'
 import { abortable } from './signals.ts'
 
-/** Milliseconds that the callers with a queue divide. A request takes ten or more turns, so turns must be short while many wait. */
+/**
+ * Milliseconds that the callers with a queue share. A request takes ten or more turns, so turns must be short while
+ * many callers wait.
+ */
 const ROUND = 12
 const MIN_SLICE = 4
 
-/** Milliseconds for a caller without a queue. They are enough to hash a block, even if the process is preempted. */
+/**
+ * Length in milliseconds of the slice for a caller without a queue: enough to hash a block, even if the process is
+ * preempted.
+ */
 const SPARSE_SLICE = 20
 
-/** Callers without a queue that get a slice in one turn. */
+/** Maximum number of callers without a queue that get a slice in one turn. */
 const MAX_SPARSE = 4
 
 /** Milliseconds above which a step is long. */
@@ -43,11 +49,11 @@ type Rotation = Map<string, (() => void)[]>
 const requests = new AsyncLocalStorage<{ caller: string }>()
 /** An empty queue stays until its turn, so that a busy caller is never sparse. */
 const queues: Rotation = new Map()
-/** Apart from the others, or a caller would lose its place for a long step with each short one. */
+/** Long steps are queued separately, or a caller would lose its place for a long step with each short one. */
 const longQueues: Rotation = new Map()
 /** The caller that is served in this turn. */
 let served: { readonly caller: string; readonly endsAt: number } | undefined
-/** When the slices end that callers without a queue got in this turn. */
+/** End times of the slices that callers without a queue got in this turn. */
 const sparse = new Map<string, number>()
 let isResuming = false
 /** Start of the last period for accepting connections, in which steps wait. A turn without a connection ends it early. */
@@ -60,7 +66,7 @@ let longStepsResumeAt = -Infinity
 export interface StepOptions extends AbortOptions {
   /**
    * Milliseconds that the step can take. Steps of more than 10 ms get a fifth of the time while requests arrive, because
-   * each delays all of them. Only they observe the signal.
+   * each delays all of them. Only these long steps observe the signal.
    *
    * @default 0
    */
@@ -70,7 +76,7 @@ export interface StepOptions extends AbortOptions {
 /**
  * Runs the handler of a request.
  *
- * @param caller - whose share of the CPU time its computations use, such as the network of the client
+ * @param caller - the caller that is charged for the CPU time, such as the network of the client
  */
 export function withTimeShare<T>(caller: string, handle: () => T): T {
   lastRequestAt = performance.now()
@@ -98,14 +104,17 @@ export function currentCaller(): string | undefined {
 }
 
 /**
- * Call it for each accepted connection. Node.js accepts only one in each turn of the event loop, so with a slice in each
- * turn, a client would wait for seconds behind a few hundred others. While connections arrive, half of the time goes to
- * turns without steps.
+ * Call this function for each accepted connection. Node.js accepts only one in each turn of the event loop, so with a
+ * slice in each turn, a client would wait for seconds behind a few hundred others. While connections arrive, half of
+ * the time goes to turns without steps.
  */
 export function yieldToConnections(): void {
   const now = performance.now()
   hasAccepted = true
-  if (now >= acceptsResumeAt) [acceptsStartAt, acceptsResumeAt] = [now, now + 2 * ACCEPT_PERIOD]
+  if (now >= acceptsResumeAt) {
+    acceptsStartAt = now
+    acceptsResumeAt = now + 2 * ACCEPT_PERIOD
+  }
 }
 
 function isAcceptPeriod(now: number): boolean {

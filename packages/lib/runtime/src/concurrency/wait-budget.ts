@@ -18,7 +18,7 @@ export class WaitBudget {
   /**
    * Waits until all promises have settled, or the budget is spent.
    *
-   * @returns the keys of those that are still pending
+   * @returns the keys of the promises that are still pending
    */
   async wait<K>(promises: ReadonlyMap<K, Promise<unknown>>): Promise<K[]> {
     if (promises.size === 0) return []

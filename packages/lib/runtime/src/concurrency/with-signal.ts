@@ -5,7 +5,7 @@ export async function* withSignal<T>(
 ): AsyncGenerator<T, void, undefined> {
   const iterator = source[Symbol.asyncIterator]()
   let isDone = false
-  // One listener for all items, since adding and removing one per item would be expensive.
+  // All items share one listener, since adding and removing one per item would be expensive.
   let abort = (_reason: unknown): void => {}
   const onAbort = (): void => abort(signal.reason)
   signal.addEventListener('abort', onAbort, { once: true })

@@ -24,15 +24,22 @@ const MAX_LISTED_FAILURES = 5
 export interface QueueOptions {
   /** Name in `ipfs-cluster-ctl health workers`: lowercase words with hyphens. */
   readonly name: string
-  /** Keys that are processed at once. @default 16 */
+  /** Maximum number of keys that are processed concurrently. @default 16 */
   readonly concurrency?: number
-  /** Keys that are due, and also keys that are due later. A resync finds those that do not fit. @default 10,000 */
+  /**
+   * Maximum number of ready keys, and also of delayed keys. A resync finds the keys that do not fit.
+   *
+   * @default 10,000
+   */
   readonly capacity?: number
   /** Bounds of the delay after an error or `wait`. @default 1 second to 5 minutes */
   readonly backoff?: { readonly initial: number; readonly max: number }
 }
 
-/** Nothing if the key is settled, `wait` to check it again after half of its age, or the time until the next check. */
+/**
+ * Nothing if the key is settled, `wait` to check it again after half of its age, or the milliseconds until the next
+ * check.
+ */
 export type WorkResult = void | 'wait' | { readonly after: number }
 
 /** One run for a key. */
@@ -50,11 +57,11 @@ export interface WorkQueueInit extends QueueOptions {
   label(key: string): string
   /** @returns why no key can be started now */
   whyPaused(): string | undefined
-  /** Asks for all keys to be added again after some milliseconds, because some have not fit. */
+  /** Requests that all keys are added again after `delay` milliseconds, because some did not fit. */
   requestResync(delay: number): void
 }
 
-/** What is known about a key from its first attempt until it is settled. */
+/** The state of a key from its first attempt until it is settled. */
 interface History {
   since: number
   version?: string
@@ -62,8 +69,8 @@ interface History {
 }
 
 /**
- * A bounded queue of keys, like the work queue of Kubernetes controllers. A key is *delayed*, *ready* or *running*. One that
- * is added while it runs is run again, and one that fails is delayed without holding up the others.
+ * A bounded queue of keys, like the work queue of Kubernetes controllers. A key is *delayed*, *ready* or *running*. A
+ * key that is added while it runs is run again, and one that fails is delayed without holding up the others.
  *
  * Nothing is lost at the bounds, because keys can be listed again. A full ready queue requests a resync. Too many delayed
  * keys drop the later half, and request a resync for the time when the first of these is due. Dropped retries wait for
@@ -77,7 +84,7 @@ export class WorkQueue {
   readonly #log: BurstLog
   readonly #delayed = new DueTimes<string>()
   readonly #ready = new FifoSet<string>()
-  /** With the time at which the key is due again. */
+  /** The running keys, each with the time at which it is due again. */
   readonly #running = new Map<string, number>()
   readonly #histories = new Map<string, History>()
   readonly #failures = new Map<string, string>()
@@ -199,7 +206,7 @@ export class WorkQueue {
   #dispatch(): void {
     const now = performance.now()
     while (this.#isStarted && this.#running.size < this.#init.concurrency) {
-      // One for each started key, so that neither retries nor new keys can starve the others.
+      // One delayed key becomes ready for each started key, so that neither retries nor new keys can starve the others.
       const due = this.#ready.size <= this.#init.capacity ? this.#delayed.shift(now) : undefined
       if (due !== undefined) this.#ready.push(due)
       if (this.#ready.size > 0 && this.#init.whyPaused() !== undefined) return this.#wake(now + PAUSE)

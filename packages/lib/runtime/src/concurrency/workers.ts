@@ -18,7 +18,10 @@ export class WorkerRegistry {
     return scope.run(this.#workers, create)
   }
 
-  /** Sorted by name. Workers with the same name form one entry, with their total counts and their latest error. */
+  /**
+   * Lists the workers, sorted by name. Workers with the same name form one entry, with their total counts and their
+   * latest error.
+   */
   list(): WorkerStatus[] {
     const statuses = Array.from(this.#workers, (worker) => worker.status())
     const groups = Map.groupBy(statuses, ({ name }) => name)
@@ -95,9 +98,10 @@ export class WorkerStats {
 
   status(): WorkerStatus {
     const { queued = 0, failing = Number(this.#hasFailed), reason = '' } = this.#queue()
+    const activity = this.#active > 0 ? 'busy' : 'idle'
     return {
       name: this.#name,
-      state: reason === '' ? (this.#active > 0 ? 'busy' : 'idle') : 'paused',
+      state: reason === '' ? activity : 'paused',
       reason,
       queued,
       failing,

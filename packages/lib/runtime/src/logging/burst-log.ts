@@ -3,13 +3,13 @@ import type { Logger } from './logger.ts'
 /** Milliseconds after which a summary is logged. */
 const INTERVAL = 60_000
 
-/** Lines of one kind that are logged in that time; further ones are counted. */
+/** Maximum number of lines of one kind that are logged per interval. Further lines are counted. */
 const LINES_PER_KIND = 10
 
 export interface BurstLogInit {
   log: Logger
   /**
-   * Appended to the summary, for example the remaining work.
+   * Returns text to append to the summary, for example the remaining work.
    *
    * @default nothing
    */
@@ -49,7 +49,7 @@ export class BurstLog {
     this.#write('warn', kind, message)
   }
 
-  /** For events that matter only in large numbers. */
+  /** Logs an event that matters only in large numbers. */
   debug(kind: string, message: string): void {
     this.#write('debug', kind, message)
   }

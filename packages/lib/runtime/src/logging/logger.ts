@@ -17,13 +17,13 @@ export interface ComponentLogger {
   forComponent(component: string): Logger
 }
 
-/** The log of a running peer, for those who look for a fault in it. */
+/** The log of a running peer, for troubleshooting. */
 export interface PeerLog {
   /** Level of each component. */
   levels(): Readonly<Record<string, string>>
 
   /**
-   * Changes levels until the peer stops. Components that are left out keep theirs.
+   * Changes levels until the peer stops. Omitted components keep their levels.
    *
    * @param levels - by component; `all` stands for all of them
    * @throws ClusterError `ERR_BAD_REQUEST` for an unknown component or level; nothing is changed then

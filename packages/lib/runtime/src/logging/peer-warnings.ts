@@ -5,7 +5,7 @@ import type { Logger } from './logger.ts'
 /** Warnings per minute. An attacker can use any number of identities. */
 const PER_MINUTE = 10
 
-/** Peers that are remembered. The oldest is forgotten first, and may then be reported again. */
+/** Maximum number of reported peers to track. The oldest is evicted first, and may then be reported again. */
 const MAX_PEERS = 10_000
 
 /**

@@ -4,7 +4,7 @@ export type SpanAttributes = Readonly<Record<string, string | number>>
 export interface SpanInit {
   /** `client`: a call to another program. `server`: the work for a call of another peer. @default 'internal' */
   readonly kind?: 'internal' | 'client' | 'server'
-  /** {@link Span.traceparent} of the parent, also of one on another peer. @default the active span */
+  /** {@link Span.traceparent} of the parent, which may be on another peer. @default the active span */
   readonly parent?: string
   readonly attributes?: SpanAttributes
 }
@@ -15,7 +15,7 @@ export interface Span {
   readonly traceparent: string
   /** False if the trace was not sampled. The IDs are passed on nevertheless. */
   readonly isRecorded: boolean
-  /** Runs work with this span as the active one, also in all that the work awaits. */
+  /** Runs work with this span as the active one, including everything that the work awaits. */
   run<T>(work: () => T): T
   /** @param error - reason of a failure */
   end(error?: unknown): void
@@ -29,7 +29,7 @@ export interface Tracer {
   /** Innermost span around the current work; undefined outside of traces, and once the span has ended. */
   readonly active: Span | undefined
   /**
-   * Begins the span of a request from outside of the cluster. Only these begin a trace.
+   * Begins the span of a request from outside of the cluster. Only such requests begin a trace.
    *
    * @param traceparent - header of the request
    */

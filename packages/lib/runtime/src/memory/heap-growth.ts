@@ -7,13 +7,13 @@ import { collectYoungGarbage } from './collect-garbage.ts'
  */
 const GROWTH = 50
 
-/** The same while content is received. */
+/** Percent by which the heap may grow while content is received. */
 const GROWTH_WHILE_RECEIVING = 200
 
 /** Bytes of received content between two collections of young objects. */
 const COLLECT_INTERVAL = 8 * 1024 * 1024
 
-/** The same for input from other peers, which decryption and framing copy about four times. */
+/** Bytes of input from other peers between two such collections. Decryption and framing copy it about four times. */
 const INPUT_COLLECT_INTERVAL = COLLECT_INTERVAL / 4
 
 /** Milliseconds between two collections below which blocks count as a stream of content. */
@@ -105,7 +105,10 @@ export class HeapGrowth {
     const isReceiving = this.#streams > 0 || this.#blocksEnd !== undefined
     const growth = isReceiving ? GROWTH_WHILE_RECEIVING : GROWTH
     // V8 hashes all its flags again after each change.
-    if (this.#isLimited && growth !== this.#growth) this.#components.setGrowth((this.#growth = growth))
+    if (this.#isLimited && growth !== this.#growth) {
+      this.#growth = growth
+      this.#components.setGrowth(growth)
+    }
   }
 }
 

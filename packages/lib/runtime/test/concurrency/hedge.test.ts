@@ -14,7 +14,10 @@ describe('hedge', () => {
 
   it('aborts a slow operation when the fallback has a result', async () => {
     let aborted: Promise<unknown> | undefined
-    const slow = (signal: AbortSignal): Promise<string> => (aborted = once(signal, 'abort')).then(fail('aborted'))
+    const slow = (signal: AbortSignal): Promise<string> => {
+      aborted = once(signal, 'abort')
+      return aborted.then(fail('aborted'))
+    }
     expect(await hedge(slow, async () => 'second', { delay: 0 })).toBe('second')
     await aborted
   })

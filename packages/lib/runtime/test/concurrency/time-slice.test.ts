@@ -178,9 +178,10 @@ it('accepts a backlog of connections without a step between every two, and does 
   const endless = (async () => {
     for (; !state.isDone; state.steps++) await timeSliced(() => (now += 10))
   })()
-  for (let connection = 0; connection < 500; connection++, now += 0.1) {
+  for (let connection = 0; connection < 500; connection++) {
     yieldToConnections()
     await nextTurn()
+    now += 0.1
   }
   state.isDone = true
   const { steps } = state

@@ -8,7 +8,7 @@ import { during } from '@ipfs-cluster/daemon'
 import { editConfig, lockConfig } from '../../edit-config.ts'
 import { StateCommand } from '../../state/state-command.ts'
 
-/** Peer IDs in a message. A compromised peer can have added thousands. */
+/** The maximum number of peer IDs in a message. A compromised peer may have added thousands. */
 const MAX_NAMED = 20
 
 const REQUIREMENTS = [
@@ -63,11 +63,13 @@ its copy of the pinset, and syncs it again.
         throw refusal(`--trusted-peers must name all peers that stay. The ID of this peer is ${identity.id}`)
       const earlier = confirmedRevocations(old, [...trusted, ...revoked], flags['earlier-revocations'])
       const facts = startEpoch(old, { epoch, trusted, revoked: [...revoked, ...earlier] })
-      // A follower can have changes of the attacker that no trusted peer has, and so that none can undo.
+      // A follower can store changes from the attacker that no trusted peer has received, and that none can therefore
+      // undo.
       if (config.cluster.followerMode) await this.cleanState(loaded)
       await during('starting the epoch', async () => {
         await using _lock = await lockConfig(directory)
-        // The configuration decides if the facts are ever lost. It is first, so that an interrupted command can be repeated.
+        // If the facts are ever lost, the configuration applies. It is written first, so that an interrupted command
+        // can be repeated.
         await editConfig(directory.service, (text) => withTrustedPeers(text, trusted, directory.service))
         await saveFacts(directory.facts, facts, await stat(directory.service))
       })
@@ -87,7 +89,10 @@ its copy of the pinset, and syncs it again.
   }
 }
 
-/** A compromised peer can have revoked honest ones, so no revocation is kept or dropped without a decision. */
+/**
+ * Returns the earlier revocations to keep. A compromised peer may have revoked honest peers, so no revocation is kept
+ * or dropped without a decision.
+ */
 function confirmedRevocations(old: ClusterFacts, decided: readonly PeerId[], choice: string): PeerId[] {
   const others = old.revoked.filter((peer) => !decided.includes(peer))
   if (choice === 'keep' && isFull(old, 'revoked'))

@@ -27,7 +27,8 @@ environment variable that overrides service.json.
     const loaded = await during('loading configurations', () => loadPeerConfig(this.directory, this.context.env))
     const { stdout } = this.context
     if (!flags.origin) {
-      stdout.write(`${(flags.secrets ? formatServiceConfig : displayServiceConfig)(loaded.config)}\n`)
+      const format = flags.secrets ? formatServiceConfig : displayServiceConfig
+      stdout.write(`${format(loaded.config)}\n`)
       return
     }
     const { config, document } = loaded

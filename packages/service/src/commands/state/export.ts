@@ -33,7 +33,7 @@ Stop the peer before you run this command. To back up a running peer, with its
 users and aliases, use "ipfs-cluster-ctl backup export FILE" instead.
 `
 
-  /** Adds to the error of a running peer how to export its state without stopping it. */
+  /** Like the inherited method, but adds a hint on how to export the state of a running peer. */
   protected override async lock(): Promise<DirectoryLock> {
     try {
       return await super.lock()
@@ -68,7 +68,10 @@ users and aliases, use "ipfs-cluster-ctl backup export FILE" instead.
     this.info('state successfully exported')
   }
 
-  /** service.json has no settings for the other consensus, so it gets the defaults and the environment. */
+  /**
+   * Loads the configuration for a consensus. service.json contains no settings for the other consensus, so those come
+   * from the defaults and the environment.
+   */
   async #loadFor(flag: string): Promise<PeerConfig> {
     const loaded = await this.load()
     if (flag === '' || flag === consensusOf(loaded.config)) return loaded

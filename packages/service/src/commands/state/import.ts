@@ -16,7 +16,9 @@ import type { StoppedPeer } from '../../state/stopped-peer.ts'
 
 const QUESTION = 'The pinset (state) of this peer will be replaced. Continue? [y/n]:'
 
-/** Bytes that make the deltas of this import differ from those of an earlier import of the same pins. */
+/**
+ * The size in bytes of the nonce that makes the deltas of this import differ from an earlier import of the same pins.
+ */
 const NONCE_SIZE = 16
 
 export class StateImport extends StateCommand {
@@ -137,8 +139,8 @@ To restore a running cluster, use "ipfs-cluster-ctl backup restore" instead.
 }
 
 /**
- * True if the allocated peers include this one, or one whose address it knows: then the pinset is that of its own
- * cluster.
+ * True if the allocated peers include this peer, or a peer with a known address. The pinset then comes from this peer's
+ * own cluster.
  */
 async function knowsAnyPeer(loaded: PeerConfig, named: ReadonlySet<PeerId>): Promise<boolean> {
   const addresses = await knownAddresses(loaded)

@@ -71,7 +71,9 @@ async function addCoded(holders: ReadonlyMap<PeerId, Holder>): Promise<Manifest>
     shards: {
       openGroup: (params, options) => openGroup(cluster, params, options),
       relocate: async () => [],
-      putLocal: async ([block]) => void (manifest = decodeManifest(block!.data)),
+      putLocal: async ([block]) => {
+        manifest = decodeManifest(block!.data)
+      },
       pinChild: async (pin) => {
         if (pin.type === 'shard-pin') for (const peer of pin.allocations ?? []) await ipfsOf(peer).pin(pin)
         return true

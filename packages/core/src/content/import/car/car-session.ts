@@ -33,7 +33,8 @@ export class CarSession implements EntrySession {
   /**
    * Yields one output per root once all blocks have been passed on.
    *
-   * @throws ClusterError `ERR_BAD_CAR`; `ERR_BAD_REQUEST` if the entry is no file, or is to be wrapped in a directory
+   * @throws ClusterError `ERR_BAD_CAR`; `ERR_BAD_REQUEST` if the entry is not a file, or is to be wrapped in a
+   *   directory
    */
   async *add(entry: AddEntry): AsyncGenerator<AddedOutput, void, undefined> {
     if (this.#init.wrap) throw new ClusterError('ERR_BAD_REQUEST', 'cannot wrap a CAR file upload')
@@ -78,7 +79,7 @@ interface CarSummary {
   fileSizes: Map<string, number>
 }
 
-/** Cheaper than the text of a CID, since it is created for each block. */
+/** Returns a map key for a CID. A key is created for each block, and this one is cheaper than the CID's text. */
 function keyOf({ bytes }: CID): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
 }

@@ -18,7 +18,7 @@ export interface DeferredTargetInit {
 export class DeferredTarget implements AddTarget {
   readonly #init: DeferredTargetInit
   readonly #failed = new AbortController()
-  /** Blocks by their multihashes, each of them once. */
+  /** The buffered blocks, deduplicated by multihash. */
   #buffered = new Map<string, { readonly block: Block; isRoot: boolean }>()
   #size = 0
   #target: AddTarget | undefined

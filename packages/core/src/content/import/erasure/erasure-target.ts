@@ -12,7 +12,7 @@ import type { AddTarget, BlockSink, PinAddedOptions, ShardComponents } from '../
 interface OpenShard {
   readonly sink: BlockSink
   size: number
-  /** Set by its last block. */
+  /** The CID of the shard. Set when its last block is stored. */
   cid?: CID
 }
 
@@ -38,7 +38,7 @@ export class ErasureTarget implements AddTarget {
   #relocated = 0
   /** Number of peers that may be lost: by the plan, and by the placement of the worst group. */
   readonly #tolerance: { readonly planned: number; placed: number }
-  /** Held back until it is known if it is a root. */
+  /** The latest block, held back until it is known whether it is a root. */
   #last: { readonly block: Block; isRoot: boolean } | undefined
   /** Peers of the latest group. */
   allocations: readonly PeerId[] = []
@@ -94,7 +94,7 @@ export class ErasureTarget implements AddTarget {
     if (this.#last?.block.cid.equals(cid) === true) this.#last.isRoot = true
   }
 
-  /** Users do not see shards, which move when they are repaired. */
+  /** Returns no outputs: shards are hidden from users, because they move when they are repaired. */
   takeOutputs(): AddedOutput[] {
     this.#pins.takeOutputs()
     return []
@@ -171,10 +171,14 @@ export class ErasureTarget implements AddTarget {
     }
   }
 
-  /** Pins the index shard first, by which the others are found, and last the lost shards, which need the others. */
+  /**
+   * Pins the index shard first, because it locates the other shards. Pins lost shards last, because they are rebuilt
+   * from the others.
+   */
   async #pinGroup(group: readonly OpenShard[]): Promise<void> {
     const options = { signal: this.#signal }
-    const first = this.#groups++ * group.length
+    const first = this.#groups * group.length
+    this.#groups++
     const shards = group.map(({ sink, size, cid }, i) => {
       if (cid === undefined) throw new RangeError(`shard ${i} is not complete`)
       return { index: first + i, cid, size, sink }
@@ -196,7 +200,7 @@ export class ErasureTarget implements AddTarget {
       const exclude = [...this.#failedPeers.keys()]
       const peers = await this.#components.relocate(this.#params, { ...options, exclude, held: [...holders] })
       for (const peer of peers) holders.add(peer)
-      // Without another peer, the shard waits for its own one to recover.
+      // If no other peer is available, the shard stays allocated to the failed peer until that peer recovers.
       const allocations = peers.length > 0 ? peers : shard.sink.allocations
       await this.#pins.pinShard({ ...shard, allocations, replicas: 1, reference }, options)
     }

@@ -7,7 +7,7 @@ import type { Block } from '../../../ipfs/interface.ts'
  * (docs/dev/spec/wire.md#33-pin-types-and-sharding). Too many links for one node are spread over nodes of a second
  * level.
  *
- * @returns the root node, then those of the second level
+ * @returns the root node, then the nodes of the second level
  */
 export function linkNodes(links: readonly CID[], maxLinks: number): [Block, ...Block[]] {
   if (links.length <= maxLinks) return [linkNode(links)]

@@ -15,13 +15,13 @@ export class Shard {
   readonly #links = new Map<string, CID>()
   #size = 0
 
-  /** @param limit - maximum bytes of its blocks, exclusive */
+  /** @param limit - maximum total bytes of the shard's blocks, exclusive */
   constructor(sink: BlockSink, limit: number) {
     this.#sink = sink
     this.#limit = limit
   }
 
-  /** Bytes of its blocks. */
+  /** Total bytes of the shard's blocks. */
   get size(): number {
     return this.#size
   }

@@ -11,7 +11,7 @@ import { pinOptionsOf } from '../pin-options.ts'
 /** A shard whose blocks are all stored. */
 export interface StoredShard {
   cid: CID
-  /** Bytes of its blocks. */
+  /** Total bytes of the shard's blocks. */
   size: number
   allocations: readonly PeerId[]
 }
@@ -24,12 +24,12 @@ export interface PlacedShard extends StoredShard {
   /**
    * Number of replicas.
    *
-   * @default that of the other child pins
+   * @default the replication factors of the other child pins
    */
   replicas?: number
 }
 
-/** The pin of a child pin, and whether this add created it. */
+/** A child pin, and whether this add created it. */
 interface AddedChildPin extends ChildPin {
   isNew: boolean
 }
@@ -44,7 +44,7 @@ export class ShardedPins {
   readonly #childOptions: PinOptions
   readonly #isCoded: boolean
   readonly #tolerance: number | undefined
-  /** In the order in which they were added. */
+  /** The CIDs of the shards, in the order in which they were added. */
   readonly shards: CID[] = []
   #childPins: AddedChildPin[] = []
   #outputs: AddedOutput[] = []
@@ -91,7 +91,10 @@ export class ShardedPins {
     await this.#pin({ ...pin, type: 'shard-pin', maxDepth: 1, allocations: [...allocations], reference }, options)
   }
 
-  /** Pins the cluster DAG, then the sharded pins. Several roots share the cluster DAG, which is kept while any is pinned. */
+  /**
+   * Pins the cluster DAG, then the sharded pins. Several roots share the cluster DAG, which is kept while any is
+   * pinned.
+   */
   async complete(clusterDag: Block, roots: readonly CID[], options: PinAddedOptions): Promise<void> {
     const last = roots.at(-1)
     if (last === undefined) return

@@ -24,7 +24,7 @@ import type { Target } from './rules.ts'
 
 const MAX_ERROR_LENGTH = 500
 
-/** Includes the keys of removed aliases, which no quota covers. */
+/** The maximum number of IPNS keys of one user. Includes the keys of removed aliases, which no quota covers. */
 const MAX_KEYS_OF_USER = 1000
 
 export interface PublishingComponents {
@@ -32,7 +32,10 @@ export interface PublishingComponents {
   table: AliasTable
   aliases: Pick<Aliases, 'exclusively'>
   ipfs: Pick<IpfsConnector, 'ipns'>
-  /** The peers whose IPFS nodes can send records to their network now. `none` if no member may, not even one that is down. */
+  /**
+   * The peers whose IPFS nodes can send records to their network now. `none` if no member may publish, not even a
+   * member that is down.
+   */
   publishers: () => PeerId[] | 'none'
 }
 
@@ -44,10 +47,10 @@ export class Publishing {
   readonly publishers: PublishingComponents['publishers']
   readonly #components: PublishingComponents
   readonly #lifetime: number
-  /** By name. */
+  /** Serializes writes by IPNS name. */
   readonly #writes = new KeyedQueue<string>()
 
-  /** @param lifetime - of a record, in milliseconds */
+  /** @param lifetime - the lifetime of a record, in milliseconds */
   constructor(components: PublishingComponents, lifetime: number = DEFAULT_IPNS_LIFETIME) {
     this.publishers = components.publishers
     this.#components = components
@@ -65,7 +68,7 @@ export class Publishing {
     const { generateKey, importKey } = await import('./signing.ts')
     const imported = file === undefined ? undefined : await importKey(file)
     await aliases.exclusively(alias, abort, async () => {
-      // Concurrent requests to several peers can have given out several names, and each must stay alive.
+      // Concurrent requests to several peers may have assigned several names, and each must stay alive.
       const stored = table.ipns.keysOf(fullName(alias))
       if (imported === undefined && stored.length > 0) {
         for (const { name } of stored) await this.#writes.run(name, () => this.#resume(name))
@@ -107,13 +110,13 @@ export class Publishing {
     return signed?.alias === key.alias && isValid(signed) ? Buffer.from(signed.record, 'base64') : undefined
   }
 
-  /** When {@link sign} has work, in Unix milliseconds; undefined if it has none. */
+  /** Returns the time at which {@link sign} is due, in Unix milliseconds, or undefined if nothing needs signing. */
   signingTime(name: string): number | undefined {
     const target = this.#target(name)
     return target && signingTime(target, this.#components.table.ipns.signed(name))
   }
 
-  /** Signs a record for a change, or renews the last one with its number, if either is due. */
+  /** Signs a record for a change, or renews the last one with its sequence number, if either is due. */
   sign(name: string): Promise<void> {
     return this.#writes.run(name, async () => {
       const target = this.#target(name)
@@ -125,7 +128,7 @@ export class Publishing {
     })
   }
 
-  /** The record that {@link announce} has to publish. */
+  /** Returns the record that {@link announce} must publish, if any. */
   unannounced(name: string): SignedName | undefined {
     const target = this.#target(name)
     const signed = this.#components.table.ipns.signed(name)
@@ -134,7 +137,10 @@ export class Publishing {
     return this.#isPublished(signed) ? undefined : signed
   }
 
-  /** Sends a record to the network, unless that has a later one. Stores the outcome, so that every peer can report it. */
+  /**
+   * Sends a record to the network, unless the network stores a later one. Stores the outcome, so that every peer can
+   * report it.
+   */
   async announce(signed: SignedName, { signal }: AbortOptions): Promise<void> {
     const published = { publishedUntil: signed.expires, error: '' }
     if (this.publishers() === 'none') return this.#update(signed, { ...published, isLocal: true })
@@ -144,13 +150,13 @@ export class Publishing {
       if (outcome === 'superseded') await this.#update(signed, { error: SUPERSEDED })
     } catch (err) {
       signal?.throwIfAborted()
-      // It is written once, however long the failure lasts.
+      // The error is written once, however long the failure lasts.
       if (signed.error === '') await this.#update(signed, { error: messageOf(err).slice(0, MAX_ERROR_LENGTH) })
       throw err
     }
   }
 
-  /** @returns `raised` if it has signed a record with a higher number instead, which has to be announced next */
+  /** @returns `raised` if a record with a higher sequence number was signed instead, which must be announced next */
   async #send(signed: SignedName, abort: AbortOptions): Promise<'sent' | 'superseded' | 'raised'> {
     const { ipfs, table } = this.#components
     if (ipfs.ipns === undefined) throw new Error('the IPFS connector cannot publish IPNS records')
@@ -158,7 +164,8 @@ export class Publishing {
     const bytes = await ipfs.ipns.get(signed.name, abort)
     const found = bytes && (await verifyRecord(await this.#key(signed.name), bytes))
     const isSame = found?.sequence === signed.sequence && found.path === pathOf(signed)
-    const sequence = found && !isSame ? sequenceAgainst(signed, found.sequence, Date.now()) : signed.sequence
+    const differs = found !== undefined && !isSame
+    const sequence = differs ? sequenceAgainst(signed, found.sequence, Date.now()) : signed.sequence
     if (sequence === undefined) return 'superseded'
     if (sequence > signed.sequence) {
       await this.#writes.run(signed.name, async () => {
@@ -166,13 +173,17 @@ export class Publishing {
       })
       return 'raised'
     }
-    // DHT servers refuse a record that expires before theirs, which a restored copy of this cluster may have renewed.
+    // DHT servers refuse a record that expires before the one that they store, which a restored copy of this cluster
+    // may have renewed.
     const isRenewed = isSame && found.expires > signed.expires.toMilliseconds()
     await ipfs.ipns.put(signed.name, isRenewed ? found.bytes : Buffer.from(signed.record, 'base64'), abort)
     return 'sent'
   }
 
-  /** Undefined unless the name is published, and its content has had its replicas in this cluster. */
+  /**
+   * Returns the target of a name. Returns undefined unless the name is published, and its content has been replicated
+   * in this cluster.
+   */
   #target(name: string): Target | undefined {
     const { table } = this.#components
     const key = table.ipns.key(name)
@@ -207,14 +218,20 @@ export class Publishing {
     ])
   }
 
-  /** Counts as a later change than the last record, even if a clock was ahead when that was signed. */
+  /**
+   * Returns the change that activates a key. It counts as later than the last record, even if a clock was ahead when
+   * that record was signed.
+   */
   #activation(key: StoredIpnsKey): Change {
     const lastChange = this.#components.table.ipns.signed(key.name)?.changedAt ?? 0
     const since = Time.fromDate(new Date(Math.max(Date.now(), lastChange + 1)))
     return IPNS_KEYS.put(key.name, { ...key, since, isCanceled: false, removedAt: Time.ZERO })
   }
 
-  /** A record that no network has received is sent once a member has a public node. */
+  /**
+   * True if a record needs no announcement. A record that no network has received is sent once a member runs a public
+   * node.
+   */
   #isPublished({ publishedUntil, expires, isLocal }: SignedName): boolean {
     return publishedUntil.toMilliseconds() >= expires.toMilliseconds() && (!isLocal || this.publishers() === 'none')
   }
@@ -223,15 +240,14 @@ export class Publishing {
   async #sign(previous: Omit<SignedName, 'record' | 'signedAt'>): Promise<void> {
     const { records, table } = this.#components
     const { signRecord } = await import('./signing.ts')
-    const expires = Time.fromDate(
-      new Date(Math.max(Date.now() + this.#lifetime, previous.expires.toMilliseconds() + 1))
-    )
+    const expiresAt = Math.max(Date.now() + this.#lifetime, previous.expires.toMilliseconds() + 1)
+    const expires = Time.fromDate(new Date(expiresAt))
     const signed = { ...previous, signedAt: Time.now(), expires }
     const record = await signRecord(await this.#key(signed.name), signed)
     await records.change(table.ipns.put({ ...signed, record }))
   }
 
-  /** Changes the state of a record, unless one with another number has replaced it. */
+  /** Changes the state of a record, unless a record with another sequence number has replaced it. */
   #update({ name, sequence }: SignedName, changes: Partial<SignedName>): Promise<void> {
     const { records, table } = this.#components
     return this.#writes.run(name, async () => {

@@ -1,4 +1,6 @@
-/** When an IPNS name needs a new record, and with which sequence number. Pure. Times are in Unix milliseconds. */
+/**
+ * Decides when an IPNS name needs a new record, and with which sequence number. Pure. Times are in Unix milliseconds.
+ */
 import { Time } from '@ipfs-cluster/api'
 import type { IpnsName, SignedName, StoredIpnsKey } from '@ipfs-cluster/api'
 import { compareRuns } from '../version.ts'
@@ -20,14 +22,14 @@ export const SUPERSEDED = 'the name has a newer record than the current version,
 /** An IPNS key without its secret. */
 export type KeyState = Omit<StoredIpnsKey, 'key'>
 
-/** What a name should point to. */
+/** The content that a name should point to. */
 export type Target = Pick<SignedName, 'name' | 'alias' | 'cid' | 'order' | 'changedAt'>
 
 export function isActive({ isCanceled, removedAt }: KeyState): boolean {
   return !isCanceled && removedAt.isZero
 }
 
-/** A restore changes none of these times. */
+/** Derives the target of a key from the current version. A restore changes none of the times in `changedAt`. */
 export function targetOf({ name, alias, since }: KeyState, { cid, alias: tag }: Version): Target {
   const times = [since, tag.readyAt, tag.succeededAt].map((time) => time.toMilliseconds())
   return { name, alias, cid, order: tag.order, changedAt: Math.max(...times) }
@@ -39,7 +41,10 @@ export function isChange(target: Target, signed: SignedName | undefined): boolea
   return !target.cid.equals(signed.cid) && compareRuns(target.order, signed.order) >= 0
 }
 
-/** When to sign the next record; undefined if the last one is for a later version, which the alias has lost. */
+/**
+ * Returns the time to sign the next record, or undefined if the last one is for a later version, which the alias has
+ * lost.
+ */
 export function signingTime(target: Target, signed: SignedName | undefined): number | undefined {
   if (signed === undefined || isChange(target, signed)) return 0
   if (!target.cid.equals(signed.cid)) return undefined
@@ -47,16 +52,20 @@ export function signingTime(target: Target, signed: SignedName | undefined): num
   return signed.signedAt.toMilliseconds() + Math.min(lifetimeOf(signed), DEFAULT_IPNS_LIFETIME) / RENEWALS
 }
 
-/** The number for a change. It has the time of that change, so a peer that signs it late cannot overtake a later one. */
+/**
+ * Returns the sequence number for a change. It is at least the time of that change, so a peer that signs the change
+ * late cannot overtake a later one.
+ */
 export function nextSequence({ changedAt }: Pick<Target, 'changedAt'>, previous: SignedName | undefined): bigint {
   const next = successor(previous?.sequence ?? 0n)
   return next > changedAt ? next : BigInt(changedAt)
 }
 
 /**
- * The number with which a record can be published while the network has one with other content or another number.
+ * Returns the sequence number with which a record can be published while the network stores a record with other content
+ * or another number.
  *
- * @returns undefined if the record must not replace that one
+ * @returns undefined if the record must not replace the record of the network
  */
 export function sequenceAgainst({ sequence, isFinal }: SignedName, network: bigint, now: number): bigint | undefined {
   if (network < sequence) return sequence

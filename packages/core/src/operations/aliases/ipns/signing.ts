@@ -1,4 +1,7 @@
-/** IPNS keys and records. Import this file when it is needed: most peers never load its libraries. Errors never quote a key. */
+/**
+ * IPNS keys and records. Import this file when it is needed: most peers never load its libraries. Errors never quote a
+ * key.
+ */
 import { createPrivateKey } from 'node:crypto'
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { IpnsKey, SignedName } from '@ipfs-cluster/api'
@@ -17,12 +20,12 @@ import { base36 } from 'multiformats/bases/base36'
 const SEED_LENGTH = 32
 
 /**
- * Nanoseconds for which resolvers may cache a record, and so can miss a deployment. `ipns` 10.1.6 corrupts a record if this or
- * the sequence number is between 2^31 and 2^32. Unix milliseconds are above that range.
+ * Nanoseconds for which resolvers may cache a record, and so can miss a deployment. `ipns` 10.1.6 corrupts a record if
+ * this or the sequence number is between 2^31 and 2^32. Unix milliseconds are above that range.
  */
 const TTL = 60_000_000_000n
 
-/** What a valid record of the network has. `expires` is in Unix milliseconds. */
+/** The fields of a valid record from the network. `expires` is in Unix milliseconds. */
 export interface FoundRecord {
   readonly bytes: Uint8Array
   readonly path: string

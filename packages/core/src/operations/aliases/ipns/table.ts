@@ -8,16 +8,16 @@ import type { Version } from '../version.ts'
 import { describeName, isActive, targetOf } from './rules.ts'
 import type { KeyState } from './rules.ts'
 
-/** The IPNS names of the aliases, kept in memory without their keys. Aliases have their full names. */
+/** The IPNS names of the aliases, kept in memory without their keys. Aliases are identified by their full names. */
 export class IpnsTable {
   /** Emits an IPNS name after its key or its record has changed. */
   readonly changes = new EventBus<{ change: string }>()
   readonly #records: Records
   readonly #keys = new Map<string, KeyState>()
   readonly #namesByAlias = new Map<string, string[]>()
-  /** By IPNS name, the highest sequence number first. */
+  /** The signed records by IPNS name, the highest sequence number first. */
   readonly #signed = new Map<string, SignedName[]>()
-  /** Records that have changed before the end of loading, and are newer than those that it has read. */
+  /** The records that changed during loading. They are newer than the values that {@link start} reads. */
   #early: Set<string> | undefined = new Set()
 
   constructor(records: Records) {
@@ -42,7 +42,10 @@ export class IpnsTable {
     return this.#keys.get(name)
   }
 
-  /** The key that the alias shows comes first. Only concurrent requests to several peers give it more than one. */
+  /**
+   * Returns the keys of an alias, starting with the one that the alias shows. Only concurrent requests to several peers
+   * give an alias more than one key.
+   */
   keysOf(alias: string): KeyState[] {
     const keys = (this.#namesByAlias.get(alias) ?? []).flatMap((name) => this.#keys.get(name) ?? [])
     return keys.sort((a, b) => Number(isActive(b)) - Number(isActive(a)) || compareText(a.name, b.name))
@@ -50,7 +53,8 @@ export class IpnsTable {
 
   /** Number of the keys of a user, including unused ones. */
   countOf(owner: string): number {
-    return this.#keys.values().reduce((count, { alias }) => count + Number(alias.startsWith(`${owner}:`)), 0)
+    const prefix = `${owner}:`
+    return [...this.#keys.values()].filter(({ alias }) => alias.startsWith(prefix)).length
   }
 
   /** The record with the highest sequence number. */
@@ -58,19 +62,19 @@ export class IpnsTable {
     return this.#signed.get(name)?.[0]
   }
 
-  /** Undefined unless the alias is published. */
+  /** Describes the IPNS name of an alias. Returns undefined unless the alias is published. */
   describe(alias: string, current: Version | undefined): IpnsName | undefined {
     const key = this.keysOf(alias).find(isActive)
     return key && describeName(key.name, current && targetOf(key, current), this.signed(key.name), Date.now())
   }
 
-  /** Stores a record in place of those with lower numbers. */
+  /** Returns the changes that store a record in place of the records with lower sequence numbers. */
   put(signed: SignedName): Change[] {
     const lower = (this.#signed.get(signed.name) ?? []).filter(({ sequence }) => sequence < signed.sequence)
     return [SIGNED_NAMES.put(signedNameKey(signed), signed), ...lower.map(deletionOf)]
   }
 
-  /** Deletes a key with its records. */
+  /** Returns the changes that delete a key and its records. */
   delete(name: string): Change[] {
     return [IPNS_KEYS.delete(name), ...(this.#signed.get(name) ?? []).map(deletionOf)]
   }
@@ -121,11 +125,8 @@ export class IpnsTable {
   #storeSigned(name: string, id: string, signed: SignedName | undefined): void {
     const others = (this.#signed.get(name) ?? []).filter((each) => signedNameKey(each) !== id)
     const all = signed === undefined ? others : [notInFuture(signed), ...others]
-    setList(
-      this.#signed,
-      name,
-      all.sort((a, b) => Number(b.sequence - a.sequence))
-    )
+    all.sort((a, b) => Number(b.sequence - a.sequence))
+    setList(this.#signed, name, all)
   }
 }
 

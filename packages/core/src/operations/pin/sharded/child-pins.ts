@@ -43,8 +43,9 @@ export interface ChildPinsComponents {
  * therefore takes a *lease* on the index pins, the child pins that lead to the others (see `isIndexPin`):
  *
  * - An add sets `ControlState.adding`, which replaces any other lease, and clears it once the sharded pin exists.
- * - A removal sets `ControlState.removing`, unless an add has the lease. It then checks which child pins are still needed,
- *   and deletes the others only while it still has the lease. An add that comes in between thus keeps its shards.
+ * - A removal sets `ControlState.removing`, unless an add holds the lease. It then checks which child pins are still
+ *   needed, and deletes the others only while it still holds the lease. An add that comes in between thus keeps its
+ *   shards.
  * - Index pins are deleted last. If a peer fails, their leases lead the `orphaned-shards` controller to the rest.
  */
 export class ChildPins {
@@ -76,7 +77,7 @@ export class ChildPins {
     if (pin?.type === 'meta-pin') yield* childPinsOfMetaPin(this.#sources, pin, options)
   }
 
-  /** The pins of the child pins of a sharded pin. */
+  /** Like {@link of}, but yields the stored pins instead of their CIDs. */
   async *pinsOf(rootPin: Pin, options: AbortOptions): AsyncIterable<Pin> {
     for await (const childPin of this.of(rootPin, options)) {
       const pin = await this.#sources.state.get(childPin, options)
@@ -84,7 +85,9 @@ export class ChildPins {
     }
   }
 
-  /** Leases an index pin whose sharded pin is not pinned yet. Must be followed by {@link complete} or {@link rollBack}. */
+  /**
+   * Leases an index pin whose sharded pin is not pinned yet. Must be followed by {@link complete} or {@link rollBack}.
+   */
   leaseForAdd(indexPin: Pin): Pin {
     this.#adding.add([indexPin.cid])
     return withAddLease(indexPin, this.#components.peerId)
@@ -108,7 +111,8 @@ export class ChildPins {
   }
 
   /**
-   * Clears the leases of an add after its sharded pins were pinned. {@link sweep} finds the ones that cannot be cleared now.
+   * Clears the leases of an add after its sharded pins were pinned. {@link sweep} finds the ones that cannot be cleared
+   * now.
    */
   async complete(rootPins: readonly Pin[], indexPins: readonly CID[]): Promise<void> {
     const { log } = this.#components
@@ -116,15 +120,16 @@ export class ChildPins {
       log.debug(`could not finalize a sharded pin, retrying later: ${messageOf(err)}`)
     await this.#clearLeases(indexPins, () => true).catch(logError)
     this.#adding.delete(indexPins)
-    // If a sharded pin was removed meanwhile, the removal has left its child pins to this add: lease them for the next sweep.
+    // If a sharded pin was removed meanwhile, the removal has left its child pins to this add: lease them for the next
+    // sweep.
     const arePinned = await Promise.all(rootPins.map(({ cid }) => this.#sources.state.has(cid)))
     if (arePinned.includes(false)) await this.#lease(indexPins, this.#newLease(), {}).catch(logError)
   }
 
   /**
-   * Removes the child pins of a failed add, except for those that others need by now.
+   * Removes the child pins of a failed add, except for those that other sharded pins need by now.
    *
-   * @param pins - child pins that were pinned for it
+   * @param pins - child pins that were pinned for the add
    * @param indexPins - see {@link leaseForAdd}
    */
   async rollBack(pins: readonly Pin[], indexPins: readonly CID[]): Promise<void> {
@@ -143,9 +148,9 @@ export class ChildPins {
   }
 
   /**
-   * Removes a sharded pin, and then the child pins that no other sharded pin needs. Index pins that stay are leased until
-   * {@link sweep}, since the sharded pin that needs them may be removed concurrently. Child pins that cannot be found now are
-   * left to that as well.
+   * Removes a sharded pin, and then the child pins that no other sharded pin needs. Index pins that stay are leased
+   * until {@link sweep}, since the sharded pin that needs them may be removed concurrently. Child pins that cannot be
+   * found now are also left to the sweep.
    *
    * @param unpin - removes the sharded pin, and returns false if it stays after all
    * @returns the result of `unpin`
@@ -162,7 +167,8 @@ export class ChildPins {
     }
     const clusterDag = reference === null ? undefined : await this.#sources.state.get(reference, options)
     try {
-      for await (const childPin of reference === null ? [] : childPinsOfClusterDag(this.#sources, reference, options)) {
+      const listed = reference === null ? [] : childPinsOfClusterDag(this.#sources, reference, options)
+      for await (const childPin of listed) {
         childPins.set(cidToText(childPin), childPin)
       }
     } catch (err) {
@@ -179,7 +185,10 @@ export class ChildPins {
     return isRemoved
   }
 
-  /** Records in a cluster DAG that its sharded pins are about to be converted, or to expire. The `unused-shards` controller removes them later. */
+  /**
+   * Records in a cluster DAG that its sharded pins are about to be converted, or to expire. The `unused-shards`
+   * controller removes them later.
+   */
   async recordConverted(clusterDag: CID, rootPins: readonly CID[]): Promise<void> {
     await this.#swap(clusterDag, (pin) => withConvertedPins(pin, [...convertedPinsOf(pin), ...rootPins]), {})
   }
@@ -187,7 +196,7 @@ export class ChildPins {
   /**
    * Pins a sharded pin from the trash or a backup, in the order of an add.
    *
-   * @param childPins - with the cluster DAG first
+   * @param childPins - the child pins, with the cluster DAG first
    * @param edit - see `PinWriter.update`. By default, an existing pin stays
    */
   async restore(
@@ -199,31 +208,25 @@ export class ChildPins {
     const { index = [], other = [] } = Object.groupBy(childPins.map(withoutLease), (pin) =>
       isIndexPin(pin) ? 'index' : 'other'
     )
-    const leased = index.map((pin) =>
-      this.leaseForAdd(
-        withConvertedPins(
-          pin,
-          convertedPinsOf(pin).filter((root) => !root.equals(rootPin.cid))
-        )
-      )
-    )
+    const leased = index.map((pin) => {
+      const stillConverted = convertedPinsOf(pin).filter((root) => !root.equals(rootPin.cid))
+      return this.leaseForAdd(withConvertedPins(pin, stillConverted))
+    })
     try {
       for (const pins of [leased, other])
         await pMap(pins, (pin) => writer.update(pin.cid, 'keep', () => pin), { concurrency: MAX_PARALLEL_CHANGES })
       await writer.update(rootPin.cid, 'keep', edit)
     } finally {
-      await this.complete(
-        [rootPin],
-        leased.map(({ cid }) => cid)
-      )
+      const leasedCids = leased.map(({ cid }) => cid)
+      await this.complete([rootPin], leasedCids)
     }
   }
 
   /** Changes each shard of a sharded pin atomically. */
   async changeShards(rootPin: Pin, change: (shard: Pin) => Pin | Promise<Pin>, options: AbortOptions): Promise<void> {
-    await changeAll(await Array.fromAsync(this.of(rootPin, options)), (cid) =>
-      this.#swap(cid, (pin) => (pin.type === 'shard-pin' ? change(pin) : pin), options)
-    )
+    const childPins = await Array.fromAsync(this.of(rootPin, options))
+    const changeIfShard = (pin: Pin): Pin | Promise<Pin> => (pin.type === 'shard-pin' ? change(pin) : pin)
+    await changeAll(childPins, (cid) => this.#swap(cid, changeIfShard, options))
   }
 
   /** Selects the shards of a sharded pin that no other sharded pin needs. @returns their CIDs as text */
@@ -258,7 +261,7 @@ export class ChildPins {
   }
 
   /**
-   * Removes the child pins that failed peers have left, or those of a converted sharded pin.
+   * Removes the child pins that failed peers have left, or the former child pins of a converted sharded pin.
    *
    * @param indexPins - pins with the lease of such a peer, or cluster DAGs
    */
@@ -292,8 +295,8 @@ export class ChildPins {
   }
 
   /**
-   * Removes child pins that no sharded pin needs. Their index pins are leased before the sharded pins are checked: an add that needs one
-   * of them later replaces the lease, and keeps the child pins.
+   * Removes child pins that no sharded pin needs. Their index pins are leased before the sharded pins are checked: an
+   * add that needs one of them later replaces the lease, and keeps the child pins.
    *
    * @param failedPeers - peers whose adds are abandoned
    * @param select - removes the child pins that are needed from the map
@@ -318,11 +321,8 @@ export class ChildPins {
       await select()
       const kept = await this.#unpinChildren(childPins.values(), (indexPin) => removalOf(indexPin) === lease, options)
       // The sharded pin that a child pin was kept for may have been removed by now, which the next sweep checks.
-      await this.#lease(
-        indexPins.filter((indexPin) => kept.has(cidToText(indexPin))),
-        this.#newLease(),
-        options
-      )
+      const keptIndexPins = indexPins.filter((indexPin) => kept.has(cidToText(indexPin)))
+      await this.#lease(keptIndexPins, this.#newLease(), options)
       return { indexPins, lease, count: childPins.size - kept.size }
     } finally {
       this.#removing.delete(indexPins)
@@ -333,7 +333,7 @@ export class ChildPins {
     return removalLease(this.#components.peerId)
   }
 
-  /** Leases index pins for a removal, except for those that are being added. */
+  /** Leases index pins for a removal, except for the ones that are being added. */
   async #lease(
     indexPins: readonly CID[],
     lease: string,
@@ -343,13 +343,8 @@ export class ChildPins {
       const peer = addingPeer(pin)
       return this.#adding.has(pin.cid) || (peer !== undefined && !failedPeers.includes(peer))
     }
-    await changeAll(indexPins, (indexPin) =>
-      this.#swap(
-        indexPin,
-        (pin) => (isAdded(pin) || removalOf(pin) === lease ? pin : withRemovalLease(pin, lease)),
-        options
-      )
-    )
+    const takeLease = (pin: Pin): Pin => (isAdded(pin) || removalOf(pin) === lease ? pin : withRemovalLease(pin, lease))
+    await changeAll(indexPins, (indexPin) => this.#swap(indexPin, takeLease, options))
     const end = performance.now() + MAX_STATE_LAG
     for (const indexPin of indexPins) {
       for (;;) {

@@ -7,10 +7,13 @@ import type { ChildPin } from '../../../content/import/interface.ts'
 import { pinKey } from '../../../state/codec/index.ts'
 import type { ChildPins } from './child-pins.ts'
 
-/** Milliseconds after which all connected peers know of a new sharded pin: heads are rebroadcast each minute. */
+/** Milliseconds after which all connected peers have received a new sharded pin: heads are rebroadcast each minute. */
 const REPLICATION_TIME = 2 * 60_000
 
-/** Maximum number of child pins in memory, at about 1 KiB each. Beyond, the oldest sharded pins are not checked any more. */
+/**
+ * Maximum number of child pins in memory, at about 1 KiB each. Beyond that, the oldest sharded pins are not checked any
+ * more.
+ */
 const MAX_CHILD_PINS = 20_000
 
 interface RecentAdd {
@@ -29,12 +32,12 @@ export interface RecentShardsComponents {
 }
 
 /**
- * Restores lost child pins of new sharded pins. When a peer unpins a sharded pin, it may remove shards that this peer is adding for
- * another sharded pin at the same time, before each learns of the changes of the other.
+ * Restores lost child pins of new sharded pins. When a peer unpins a sharded pin, it may remove shards that this peer
+ * is adding for another sharded pin at the same time, before either peer receives the changes of the other.
  */
 export class RecentShards {
   readonly #components: RecentShardsComponents
-  /** By the key of the first root, the oldest first. */
+  /** The recent adds by the key of their first root, oldest first. */
   readonly #recent = new Map<string, RecentAdd>()
 
   constructor(components: RecentShardsComponents) {
@@ -57,7 +60,11 @@ export class RecentShards {
     return [...this.#recent.keys()]
   }
 
-  /** Pins child pins again that have been removed although their sharded pin is pinned. @param key - one of {@link keys} */
+  /**
+   * Pins child pins again that have been removed although their sharded pin is pinned.
+   *
+   * @param key - one of {@link keys}
+   */
   async restore(key: string, options: AbortOptions): Promise<void> {
     const recent = this.#recent.get(key)
     if (recent === undefined) return
@@ -86,7 +93,8 @@ export class RecentShards {
     try {
       for (const childPin of childPins) {
         if (!childPin.isIndexPin && !lost.has(childPin)) continue
-        // As during an add, leased index pins keep a concurrent removal of the sharded pin from missing the restored child pins.
+        // As during an add, leased index pins keep a concurrent removal of the sharded pin from missing the restored
+        // child pins.
         if (childPin.isIndexPin) leased.push(childPin.pin.cid)
         const pin = (await state.get(childPin.pin.cid, options)) ?? childPin.pin
         await this.#components.pinChild({ ...childPin, pin }, options)

@@ -8,7 +8,7 @@ import { CLUSTER_DAG_TIMEOUT, linksOf } from '../../../content/meta-pins.ts'
 import type { MetaPinSources } from '../../../content/meta-pins.ts'
 import { hasOwnShards, convertedPinsOf } from '../../../state/child-pin-metadata.ts'
 
-/** Cluster DAGs that are read at the same time. */
+/** The number of cluster DAGs that are read at the same time. */
 const READS_AT_ONCE = 8
 
 /** Maximum number of shards in the cached lists, at some 80 bytes each. */
@@ -22,7 +22,7 @@ interface Search {
   readonly childPins: Map<string, CID>
   /** A sharded pin that is ignored. */
   readonly except: CID | undefined
-  /** CIDs as text. */
+  /** The CIDs of {@link ReleaseOptions.released}, as text. */
   readonly released: ReadonlySet<string>
   readonly hasUnlistedShards: boolean
 }
@@ -35,7 +35,7 @@ interface Use {
 
 export interface ReleaseOptions extends AbortOptions {
   /**
-   * Converted pins whose replicas are confirmed. Any other still needs its former child pins.
+   * Converted pins whose replicas are confirmed. Any other converted pin still needs its former child pins.
    *
    * @default none
    */
@@ -55,11 +55,11 @@ export interface ExcludeOptions extends ReleaseOptions {
 }
 
 /**
- * Finds the child pins that sharded pins share. Shards are named by their content, so sharded pins that begin alike have some
- * in common, and only their cluster DAGs tell which.
+ * Finds the child pins that sharded pins share. Shards are named by their content, so sharded pins that begin alike
+ * have some in common, and only their cluster DAGs show which.
  *
- * Searches that are requested at the same time share one scan of the pinset, and those of a burst read each cluster
- * DAG once.
+ * Searches that are requested at the same time share one scan of the pinset, and the searches of a burst read each
+ * cluster DAG once.
  */
 export class SharedShards {
   readonly #sources: MetaPinSources
@@ -69,7 +69,7 @@ export class SharedShards {
     maxSize: Infinity,
     maxWaiting: Infinity
   })
-  /** Cluster DAGs with their shards. They cannot change. */
+  /** The cached list of shards of each cluster DAG. A list cannot change. */
   readonly #lists = new Map<string, readonly string[]>()
   #cachedShards = 0
   #timer: NodeJS.Timeout | undefined
@@ -81,7 +81,7 @@ export class SharedShards {
   /**
    * Deletes from a map the child pins that any sharded pin needs, at the time of the call or later.
    *
-   * @param childPins - by their CIDs as text
+   * @param childPins - the child pins, by their CIDs as text
    * @throws ClusterError `ERR_IPFS` if the cluster DAG of another sharded pin cannot be read
    */
   async exclude(
@@ -152,7 +152,7 @@ export class SharedShards {
     let isComplete = true
     for (const link of childPins.slice(1)) {
       if (await state.has(link, options)) continue
-      // It lists shards on a second level, or is a shard that is being removed, whose block may be missing.
+      // The link lists shards on a second level, or is a shard that is being removed, whose block may be missing.
       isComplete = false
       childPins.push(...(await linksOf(this.#sources, link, options).catch(() => [])))
     }

@@ -84,7 +84,7 @@ export interface PinPath extends PinOptions {
 
 export const pinPathMsgpack: MsgpackCodec<PinPath> = struct<PinPath>({ ...pinOptionsFields, path: field('path', text) })
 
-/** Extension that the Go release skips. */
+/** An extension that the Go release skips. */
 const pinDetailMsgpack: MsgpackCodec<PinDetail> = struct<PinDetail>({
   reason: optional('r', text),
   queuePlace: optional('q', int),
@@ -147,7 +147,7 @@ export const idMsgpack: MsgpackCodec<Id> = struct<Id>({
   error: optional('e', text),
   ipfs: optional('ip', ipfsIdMsgpack),
   peername: optional('pn', text),
-  // Extensions that Go peers skip.
+  // Go peers skip these extensions.
   distrusts: optional('distrusts', absentable(list(peerId))),
   refusedBy: optional('refused_by', absentable(list(peerId)))
 })
@@ -193,7 +193,7 @@ export const blockMsgpack: MsgpackCodec<BlockMessage> = struct<BlockMessage>({
   pin: optional('tsp', boolean)
 })
 
-/** The maximum is never omitted, because its tag in the Go release is malformed. */
+/** `storageMax` is never omitted, because its tag in the Go release is malformed. */
 export const ipfsRepoStatMsgpack: MsgpackCodec<IpfsRepoStat> = struct<IpfsRepoStat>({
   repoSize: optional('r', uint64),
   storageMax: field('s', uint64)
@@ -213,7 +213,7 @@ export const repoGcMsgpack: MsgpackCodec<RepoGc> = struct<RepoGc>({
   peer: optional('p', peerId),
   peername: optional('pn', text),
   keys: field('k', list(ipfsRepoGcMsgpack)),
-  // Go peers ignore it.
+  // Go peers ignore this field.
   trash: optional('tr', absentable(trashUsageMsgpack)),
   error: optional('e', text)
 })

@@ -56,7 +56,10 @@ it('restores shards of a new pin that another peer has removed with an old one',
 /** Pseudo-random numbers from 0 to 1, the same for the same seed. */
 function randomOf(seed: number): () => number {
   let state = seed
-  return () => (state = (state * 48271 + 11) % 2147483647) / 2147483647
+  return () => {
+    state = (state * 48271 + 11) % 2147483647
+    return state / 2147483647
+  }
 }
 
 it.each([1, 2, 3, 12])('keeps all pins intact while one peer unpins and another adds, seed %i', async (seed) => {

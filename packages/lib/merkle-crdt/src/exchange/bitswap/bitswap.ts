@@ -22,9 +22,11 @@ export interface BitswapComponents {
   /** Blocks to serve. */
   blocks: BlockReader
   logger: ComponentLogger
-  /** True for peers that fetch blocks by another protocol, and so get no reminders. Absent: all peers get them. */
+  /**
+   * True for peers that fetch blocks by another protocol, and so get no reminders. If absent, all peers get reminders.
+   */
   usesOtherProtocol?: (peer: PeerId) => boolean
-  /** True for peers that are asked first, and have no quota. Absent: all peers. */
+  /** True for peers that are asked first, and are exempt from the quota. If absent, all peers are trusted. */
   isTrusted?: (peer: PeerId) => boolean
 }
 
@@ -91,7 +93,7 @@ export class Bitswap implements Startable {
   }
 
   /**
-   * Fetches a block from any connected peer that has it; waits until one does or the signal aborts.
+   * Fetches a block from any connected peer that stores it. Waits until the block arrives or the signal aborts.
    *
    * @throws ClusterError `ERR_BAD_ENCODING` if the block is not a delta block
    */
@@ -182,7 +184,7 @@ export class Bitswap implements Startable {
   }
 
   #receive({ wants, full, presences, blocks }: ReceivedMessage, peer: PeerId): void {
-    // Saves hashing unsolicited blocks.
+    // Without wants, all blocks are unsolicited and need not be hashed.
     for (const bytes of blocks) if (this.#wants.size > 0) this.#receiveBlock(bytes, peer)
     for (const { cid, isThere } of presences) {
       this.#send(this.#wants.onPresence(peer, blockIdOf(cid), isThere, performance.now()))
@@ -199,7 +201,7 @@ export class Bitswap implements Startable {
     this.#pending.delete(id)
     this.#send(this.#wants.remove(id, from))
     try {
-      // Copied, so that a buffered block does not keep the whole message in memory.
+      // The bytes are copied, so that a buffered block does not keep the whole message in memory.
       waiting.arrival.resolve({ block: decodeBlock({ id, cid, bytes: new Uint8Array(view) }), from })
     } catch (err) {
       waiting.arrival.reject(err)
@@ -207,7 +209,7 @@ export class Bitswap implements Startable {
   }
 }
 
-/** Nothing should arrive on a stream that we opened; if it does, it must not accumulate. */
+/** Discards the input of a stream that this peer opened. No input is expected there, and it must not accumulate. */
 async function discard(stream: ByteStream): Promise<void> {
   try {
     for await (const _ of stream);

@@ -1,4 +1,4 @@
-/** Newest first. The Go release supports the same versions, and prefers 1.2.0. */
+/** Protocol IDs, the newest first. The Go release supports the same versions, and prefers 1.2.0. */
 export const BITSWAP_PROTOCOLS = [
   '/ipfs/bitswap/1.2.0',
   '/ipfs/bitswap/1.1.0',
@@ -16,12 +16,12 @@ export const TARGET_MESSAGE_SIZE = 256 * 1024
 export const MAX_WANTS = 1024
 
 /**
- * Unmet wants of a peer that are remembered in case their blocks arrive later. Peers repeat their wants, so a lost one
- * costs only time.
+ * Maximum number of unmet wants of a peer that are kept in case their blocks arrive later. Peers repeat their wants, so
+ * a lost one costs only time.
  */
 export const MAX_UNMET_WANTS = 256
 
-/** Longest accepted CID in bytes. That of a delta block has 36. */
+/** Longest accepted CID in bytes. The CID of a delta block takes 36. */
 export const MAX_CID_SIZE = 128
 
 /** Blocks up to this size answer a `have` request directly, as in the Go release. */
@@ -33,7 +33,7 @@ export const SEND_TIMEOUT = 30_000
 /** Milliseconds for which only the provider of the previous block is asked. */
 export const HEDGE_DELAY = 250
 
-/** Milliseconds to wait for a block from a peer that has it, before another peer is asked. */
+/** Milliseconds to wait for a block from a peer that reported having it, before another peer is asked. */
 export const BLOCK_TIMEOUT = 2000
 
 /** Milliseconds between broadcasts of a want that no peer can meet. */

@@ -16,7 +16,7 @@ export interface WantEntry {
   readonly sendDontHave: boolean
 }
 
-/** Whether a peer has a block. */
+/** Whether a peer stores a block. */
 export interface Presence {
   readonly cid: CID
   readonly isThere: boolean
@@ -31,7 +31,7 @@ export interface Payload {
 /** A message of bitswap (docs/dev/spec/wire.md#48-bitswap). Any part may be empty. */
 export interface BitswapMessage {
   readonly wants: readonly WantEntry[]
-  /** The wants replace earlier ones instead of adding to them. */
+  /** True if the wants replace earlier ones instead of adding to them. */
   readonly full: boolean
   readonly presences: readonly Presence[]
   readonly blocks: readonly Payload[]
@@ -47,7 +47,7 @@ export interface ReceivedMessage extends Omit<BitswapMessage, 'blocks'> {
 export interface Dialect {
   /** `/ipfs/bitswap/1.2.0`: `have` requests and their responses. */
   readonly presences: boolean
-  /** Since `/ipfs/bitswap/1.1.0` blocks have a CID prefix; before, all are CIDv0. */
+  /** True since `/ipfs/bitswap/1.1.0`, in which blocks carry a CID prefix. In older versions, all CIDs are CIDv0. */
   readonly prefixes: boolean
 }
 
@@ -95,7 +95,7 @@ function wantOf({ cid, wantType, cancel = false, sendDontHave = false }: Entry):
   return { cid: copyCid(cid), kind: wantType === WantType.HAVE ? 'have' : 'block', cancel, sendDontHave }
 }
 
-/** Copied, so that a remembered CID does not keep a message of megabytes in memory. */
+/** Copies and decodes a CID, so that a retained CID does not keep a message of megabytes in memory. */
 function copyCid(bytes: Uint8Array | undefined): CID {
   if (bytes === undefined) throw malformed('an entry without a CID')
   if (bytes.length > MAX_CID_SIZE) throw malformed(`a CID of ${bytes.length} bytes`)

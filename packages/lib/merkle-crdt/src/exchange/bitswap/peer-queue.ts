@@ -171,7 +171,7 @@ export class PeerQueue {
         await this.#writeTo(earlier, outgoing)
         return
       } catch (err) {
-        // The other side may have closed an idle stream; a new one shows whether that is all.
+        // The other side may have closed an idle stream; a new stream shows whether that was the only problem.
         this.#init.log.debug(`opening a new stream: ${messageOf(err)}`)
       }
     }

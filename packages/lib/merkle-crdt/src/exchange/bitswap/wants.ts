@@ -24,9 +24,10 @@ interface Want {
 }
 
 /**
- * Chooses the peers to request blocks from. The provider of the previous block probably has the next one, so it is
- * asked alone at first. If it does not have the block or is slow, all others are asked for its presence, and one that
- * has it for the block, a trusted one if possible. Pure: times are parameters in milliseconds, messages to send are return values.
+ * Chooses the peers to request blocks from. The provider of the previous block probably stores the next one, so it is
+ * asked alone at first. If it lacks the block or is slow, all other peers are asked for its presence. The block is then
+ * requested from a peer that reports it, a trusted one if possible. The class is pure: times are parameters in
+ * milliseconds, and messages to send are return values.
  */
 export class Wants {
   readonly #wants = new Map<BlockId, Want>()
@@ -72,7 +73,7 @@ export class Wants {
     return asked.map(([peer]) => ask(peer, want, 'block', true))
   }
 
-  /** Repeats the wants to a peer that reconnects, since it may have forgotten them. */
+  /** Repeats the wants to a peer that reconnects, since it may have dropped them. */
   onConnect(peer: PeerId, now: number): OutgoingWant[] {
     this.#peers.add(peer)
     const asks: OutgoingWant[] = []
@@ -99,7 +100,7 @@ export class Wants {
   onPresence(peer: PeerId, id: BlockId, isThere: boolean, now: number): OutgoingWant[] {
     const want = this.#wants.get(id)
     if (want?.peers.has(peer) !== true) return []
-    // Otherwise a peer could claim the block again and again, and always be next.
+    // Without this check, a peer could claim the block again and again, and always be asked next.
     if (want.peers.get(peer) === 'tried' && (isThere || want.sender?.peer !== peer) && !this.#isTrusted(peer)) return []
     want.peers.set(peer, isThere ? 'has' : 'has not')
     if (!isThere) return want.sender?.peer === peer ? this.#askNext(want, now) : []
@@ -110,7 +111,7 @@ export class Wants {
     return isNext && sender.peer !== peer ? [this.#askBlock(want, peer, now)] : []
   }
 
-  /** Call it periodically while there are wants. */
+  /** Handles timeouts and rebroadcasts. Call it periodically while there are wants. */
   tick(now: number): OutgoingWant[] {
     return [...this.#wants.values()].flatMap((want) => this.#tickWant(want, now))
   }
@@ -129,7 +130,7 @@ export class Wants {
     return this.#askAll(want, now)
   }
 
-  /** The sender failed: asks another peer that has the block or, if none is known, all peers. */
+  /** Replaces a sender that failed: asks another peer that reported the block or, if there is none, all peers. */
   #askNext(want: Want, now: number): OutgoingWant[] {
     want.sender = undefined
     const holders = [...want.peers].filter(([, standing]) => standing === 'has').map(([peer]) => peer)

@@ -98,7 +98,7 @@ export class BulkLoader {
     return id
   }
 
-  /** Sorted by kind, so that LevelDB gets adjacent entries in order. */
+  /** Returns the writes grouped by kind, so that LevelDB gets adjacent entries in order. */
   #writesOf(elements: readonly Element[], id: BlockId): Write[] {
     const { keys, index } = this.#init
     const priority = encodeVarint((this.#head?.height ?? 0) + 1)

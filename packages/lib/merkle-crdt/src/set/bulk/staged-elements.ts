@@ -25,7 +25,7 @@ export class StagedElements {
     this.#prefix = keys.staged
   }
 
-  /** Stores groups, each of which fits into one delta. Deletes those of an earlier attempt. */
+  /** Stores groups, each of which fits into one delta. Deletes the groups of an earlier attempt. */
   async write(groups: AsyncIterable<readonly Element[]>, options: AbortOptions): Promise<void> {
     await this.drop()
     let count = 0

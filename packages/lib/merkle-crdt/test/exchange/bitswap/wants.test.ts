@@ -88,8 +88,10 @@ describe('wants', () => {
         let now = 0
         all.add(two, now)
         for (const each of events) {
-          if (each.type === 'wait') all.tick((now += each.time))
-          else if (each.type === 'heard') all.onPresence(each.peer, blockIdOf(two), each.isThere, now)
+          if (each.type === 'wait') {
+            now += each.time
+            all.tick(now)
+          } else if (each.type === 'heard') all.onPresence(each.peer, blockIdOf(two), each.isThere, now)
           else if (each.type === 'given') {
             all.add(one, now)
             all.remove(id, each.peer)
@@ -103,7 +105,8 @@ describe('wants', () => {
           const asked = asks.filter((ask) => ask.peer === 'holder' && ask.entry.cid.equals(two))
           if (asked.some(({ entry }) => entry.kind === 'block')) return
           if (asked.length > 0) asks.push(...all.onPresence('holder', blockIdOf(two), true, now))
-          asks.push(...all.tick((now += 100)))
+          now += 100
+          asks.push(...all.tick(now))
         }
         throw new Error('the peer was never asked for the block')
       })

@@ -1,10 +1,10 @@
 import { parseCid } from '@ipfs-cluster/api'
-import { testOwnership } from '@ipfs-cluster/testing/core/controllers'
+import { testCoordination } from '@ipfs-cluster/testing/core/controllers'
 import { declaredPing, FOLLOWER, testPeerTable, WRITER } from '@ipfs-cluster/testing/core/members'
 import { OTHER_PEER, PEER, testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { readVector } from '@ipfs-cluster/testing/core/vectors'
 import { describe, expect, it } from '@jest/globals'
-import type { OwnershipComponents } from '../../src/members/ownership.ts'
+import type { CoordinationComponents } from '../../src/members/coordination.ts'
 
 interface Vector {
   name: string
@@ -15,15 +15,15 @@ const vectors = await readVector<Vector[]>('closest_peer.json')
 
 const CIDS = Array.from({ length: 20 }, (_, n) => testCid(n))
 
-describe('Ownership', () => {
+describe('Coordination', () => {
   it.each(vectors)('selects the same peer as the Go release: $name', ({ json_value: { cid, closest, distances } }) => {
     const peers = Object.keys(distances)
-    const chosen = peers.filter((peer) => testOwnership(peer, () => peers).isOwner(parseCid(cid)))
+    const chosen = peers.filter((peer) => testCoordination(peer, () => peers).isCoordinator(parseCid(cid)))
     expect(chosen).toEqual([closest])
   })
 
   it('selects this peer if there are no others', () => {
-    expect(testOwnership().isOwner(testCid(1))).toBe(true)
+    expect(testCoordination().isCoordinator(testCid(1))).toBe(true)
   })
 
   it('selects the leader for all CIDs', () => {
@@ -31,7 +31,7 @@ describe('Ownership', () => {
     const chosenBy = (leader?: string): Set<boolean> =>
       new Set(
         Array.from({ length: 20 }, (_, n) =>
-          testOwnership(PEER, () => others, { consensus: { leader } }).isOwner(testCid(n))
+          testCoordination(PEER, () => others, { consensus: { leader } }).isCoordinator(testCid(n))
         )
       )
     expect(chosenBy()).toEqual(new Set([true, false]))
@@ -40,13 +40,13 @@ describe('Ownership', () => {
   })
 
   it('ranks preferred peers before the leader', () => {
-    const ownership = testOwnership(PEER, () => [OTHER_PEER], {
+    const coordination = testCoordination(PEER, () => [OTHER_PEER], {
       consensus: { leader: OTHER_PEER }
     })
-    for (const cid of CIDS) expect([ownership.rank(cid), ownership.rank(cid, [PEER])]).toEqual([1, 0])
+    for (const cid of CIDS) expect([coordination.rank(cid), coordination.rank(cid, [PEER])]).toEqual([1, 0])
   })
 
-  it.each<[string, Partial<OwnershipComponents>]>([
+  it.each<[string, Partial<CoordinationComponents>]>([
     ['is down', { peerTable: testPeerTable(() => []) }],
     [
       'is untrusted',
@@ -61,7 +61,7 @@ describe('Ownership', () => {
     ['cannot merge', { holdings: { mergeFailedAt: (peer) => (peer === PEER ? undefined : 1), nodeDownFor: () => 0 } }],
     ['has no IPFS node, like this one', { holdings: { mergeFailedAt: () => undefined, nodeDownFor: () => 20 } }]
   ])('leaves nothing to a peer that %s', (_, components) => {
-    const ownership = testOwnership(PEER, () => [PEER, OTHER_PEER], components)
-    expect(CIDS.filter((cid) => !ownership.isOwner(cid))).toEqual([])
+    const coordination = testCoordination(PEER, () => [PEER, OTHER_PEER], components)
+    expect(CIDS.filter((cid) => !coordination.isCoordinator(cid))).toEqual([])
   })
 })

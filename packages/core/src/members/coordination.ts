@@ -6,13 +6,13 @@ import type { Consensus } from '../consensus/index.ts'
 import type { ClusterHoldings } from '../content/replicas/index.ts'
 import type { PeerTable } from './peer-table.ts'
 
-/** Every ranking needs the hashes of all candidates. */
+/** Caches the hashes of peer IDs, because every ranking needs the hashes of all candidates. */
 const peerHashes = new BoundedCache<PeerId, Uint8Array>(4096)
 
-/** Later peers share this rank, so that none keeps work in memory for long. */
+/** The highest rank number. Later peers share this rank, so that no peer keeps work in memory for long. */
 const LAST_RANK = 5
 
-export interface OwnershipComponents {
+export interface CoordinationComponents {
   peerId: PeerId
   consensus: Pick<Consensus, 'leader'>
   peerTable: Pick<PeerTable, 'writers'>
@@ -21,16 +21,16 @@ export interface OwnershipComponents {
 
 /**
  * The one rule for which peer does the work for a CID, without communication. The candidates are ranked by
- * {@link byDistance}, after the Raft leader. The first is the owner. Peers can disagree about who is up, so the rule
- * avoids duplicate work, but is no lock.
+ * {@link byDistance}, after the Raft leader. The first candidate is the *coordinator*. Peers can disagree about who is
+ * up, so the rule avoids duplicate work, but is not a lock.
  */
-export class Ownership {
-  readonly #components: OwnershipComponents
+export class Coordination {
+  readonly #components: CoordinationComponents
   readonly #nodeTimeout: number
   #candidates: readonly PeerId[] | undefined
 
   /** @param nodeTimeout - milliseconds for which an IPFS node is down before other peers take over from its peer */
-  constructor(components: OwnershipComponents, nodeTimeout: number) {
+  constructor(components: CoordinationComponents, nodeTimeout: number) {
     this.#components = components
     this.#nodeTimeout = nodeTimeout
   }
@@ -47,17 +47,18 @@ export class Ownership {
     const able = this.writers().filter(
       (peer) => holdings.mergeFailedAt(peer) === undefined && holdings.nodeDownFor(peer) < this.#nodeTimeout
     )
-    // A scan ranks a whole batch of pins at once.
+    // The result is cached until the next microtask, because a scan ranks a whole batch of pins at once.
     queueMicrotask(() => (this.#candidates = undefined))
-    return (this.#candidates = able.length > 0 ? able : [peerId])
+    this.#candidates = able.length > 0 ? able : [peerId]
+    return this.#candidates
   }
 
-  isOwner(cid: CID): boolean {
+  isCoordinator(cid: CID): boolean {
     return this.rank(cid) === 0
   }
 
   /**
-   * The position of this peer among the candidates, from 0 for the owner to 5.
+   * The position of this peer among the candidates, from 0 for the coordinator to 5.
    *
    * @param preferred - peers that come first, because the work is cheaper for them
    */
@@ -66,17 +67,18 @@ export class Ownership {
     return position < 0 ? LAST_RANK : Math.min(position, LAST_RANK)
   }
 
-  /** The candidates for any key, the owner first. See {@link rank}. */
+  /** The candidates for any key, the coordinator first. See {@link rank}. */
   ranking(key: Uint8Array, preferred: readonly PeerId[] | null = null): PeerId[] {
     const { consensus } = this.#components
     const priority = (peer: PeerId): number =>
-      2 * Number(preferred?.includes(peer) === true) + Number(peer === consensus.leader)
+      (preferred?.includes(peer) === true ? 2 : 0) + (peer === consensus.leader ? 1 : 0)
     return byDistance(key, this.candidates()).sort((a, b) => priority(b) - priority(a))
   }
 }
 
 /**
- * Sorts peers by the distance of their hashes to that of a key, as Go peers do (docs/dev/spec/wire.md#95-repinning).
+ * Sorts peers by the distance of their hashes to the hash of a key, as Go peers do
+ * (docs/dev/spec/wire.md#95-repinning).
  */
 export function byDistance(key: Uint8Array, peers: readonly PeerId[]): PeerId[] {
   if (peers.length < 2) return [...peers]
