@@ -16,7 +16,7 @@ const MAX = 2n ** 63n - 1n
  * Reads a duration in the text form of Go, such as `1h30m`, `1.5s` or `-5m`.
  *
  * @returns milliseconds, with fractions down to a nanosecond
- * @throws Error with Go's text (`time: unknown unit "d" in duration "1d"`)
+ * @throws Error if the text is not a duration, with Go's text (`time: unknown unit "d" in duration "1d"`)
  */
 export function parseGoDuration(text: string): number {
   return parse(text, UNITS)
@@ -27,7 +27,7 @@ export function parseGoDuration(text: string): number {
  * `1d12h`. Do not use this parser for files that Go peers also read.
  *
  * @returns milliseconds, with fractions down to a nanosecond
- * @throws Error with Go's text
+ * @throws Error if the text is not a duration, with Go's text
  */
 export function parseDuration(text: string): number {
   return parse(text, { ...UNITS, ...LONG_UNITS })

@@ -100,7 +100,7 @@ const FRACTION = 20
 /**
  * Reads RFC 3339 as strictly as Go does.
  *
- * @throws SyntaxError with the message of Go's `time.Parse`
+ * @throws SyntaxError if the text is not a valid time, with the message of Go's `time.Parse`
  */
 export function parseRfc3339(text: string): { seconds: number; nanoseconds: number; offsetMinutes: number } {
   if (!WELL_FORMED.test(text)) throwMalformed(text)

@@ -68,7 +68,7 @@ export class Time {
   /**
    * Reads RFC 3339, with or without a fraction; digits below a nanosecond are dropped.
    *
-   * @throws SyntaxError with the message of Go's `time.Parse`
+   * @throws SyntaxError if the text is not a valid time, with the message of Go's `time.Parse`
    */
   static parse(text: string): Time {
     // Nearly every pin has the zero time as its expiry.

@@ -23,7 +23,7 @@ export interface BrowserClientInit extends ClusterClientInit {
   readonly fetch?: typeof fetch
 }
 
-/** @throws ClusterError `ERR_BAD_MULTIADDR` */
+/** @throws ClusterError `ERR_BAD_MULTIADDR` if `host` is not a valid address */
 export function browserClient(init: BrowserClientInit): ClusterClient {
   const { host, fetch, ...rest } = init
   return clusterClient(rest)({ transport: fetchTransport({ ...placeOf(host), ...(fetch && { fetch }) }) })

@@ -17,7 +17,7 @@ const CAPITALS = new Set(['id', 'http', 'https', 'ssl', 'cors', 'ttl', 'mdns', '
  * Applies environment variables to a section. As in the Go release, a variable replaces the value in the file and is
  * parsed by the same rules; an empty variable counts as a value.
  *
- * @throws ConfigError
+ * @throws ConfigError if a variable has an invalid value
  */
 export function overrideFromEnv<O extends Options>(
   section: Section<O>,

@@ -52,7 +52,7 @@ export function parseIdentity(text: string): Identity {
 /**
  * Reads an identity from `id` and `private_key` of a JSON object.
  *
- * @throws ConfigError
+ * @throws ConfigError if the ID or the key is invalid, or they do not match
  */
 export function identityFromJson(json: JsonObject): Identity {
   const id = readId(textOf(json, 'id'))
@@ -70,7 +70,7 @@ export function identityFromJson(json: JsonObject): Identity {
 /**
  * Overrides an identity with `CLUSTER_ID` and `CLUSTER_PRIVATEKEY`, if they are set.
  *
- * @throws ConfigError
+ * @throws ConfigError if the resulting ID or key is invalid, or they do not match
  */
 export function overrideIdentity(identity: Identity, env: Environment): Identity {
   const { CLUSTER_ID: id, CLUSTER_PRIVATEKEY: key } = env
@@ -83,7 +83,7 @@ export function overrideIdentity(identity: Identity, env: Environment): Identity
  * Reads identity.json.
  *
  * @returns undefined if the file does not exist
- * @throws ConfigError
+ * @throws ConfigError if the file is unreadable or invalid
  */
 export async function loadIdentity(path: string): Promise<Identity | undefined> {
   try {

@@ -31,7 +31,8 @@ export interface PeerConfig {
 /**
  * Reads service.json and identity.json of a directory and applies the environment, by the rules of the Go release.
  *
- * @throws ConfigError; ClusterError `ERR_NEWER_FORMAT`
+ * @throws ConfigError if the configuration or the identity is unreadable or invalid; ClusterError `ERR_NEWER_FORMAT` if
+ *   the directory has the format of a newer version
  */
 export async function loadPeerConfig(
   directory: PeerDirectory,

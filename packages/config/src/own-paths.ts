@@ -24,7 +24,7 @@ interface Place {
  * publisher must not choose which files are read and written on this machine. Makes Raft's `data_folder` absolute,
  * because it would be relative to the working directory.
  *
- * @throws ConfigError with the location of the option
+ * @throws ConfigError if an option names such a path, with the location of the option
  */
 export function requireOwnPaths(config: ServiceConfig, directory: PeerDirectory): void {
   for (const { path, option, holder, name } of placesOf(config)) {

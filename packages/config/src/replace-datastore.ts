@@ -8,7 +8,7 @@ import { writeSection } from './schema/write.ts'
  * Replaces the datastore section of a service.json with LevelDB. Returns the new text.
  *
  * @param directory - directory of the datastore, relative to the peer directory
- * @throws ConfigError
+ * @throws ConfigError if the text is not a JSON object
  */
 export function withLeveldb(text: string, directory: string): string {
   const document = parseDocument(text)

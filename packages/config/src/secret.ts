@@ -6,7 +6,7 @@ const SECRET_BYTES = 32
  * Parses the cluster secret.
  *
  * @returns undefined for an empty string, which means an open network
- * @throws Error with the message of the Go release
+ * @throws Error if the text is not hexadecimal or has the wrong length, with the message of the Go release
  */
 export function decodeSecret(text: string): Uint8Array | undefined {
   if (text === '') return undefined

@@ -45,7 +45,7 @@ export function defaultServiceConfig({ consensus, datastore, ipfsNode }: Service
  * error.
  *
  * @param file - name of the document for error messages
- * @throws ConfigError
+ * @throws ConfigError if the document is malformed or an option is invalid
  */
 export function parseServiceConfig(text: string, file: string): ServiceConfig {
   try {
@@ -63,7 +63,7 @@ export function parseServiceConfig(text: string, file: string): ServiceConfig {
  * Go release lacks that section. Absent components of the Go release stay disabled, because existing deployments can
  * set variables for them.
  *
- * @throws ConfigError
+ * @throws ConfigError if a variable has an invalid value
  */
 export function applyEnvironment(config: ServiceConfig, env: Environment): ServiceConfig {
   const draft = new Draft()

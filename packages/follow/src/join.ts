@@ -8,7 +8,7 @@ import type { FollowerDirectory } from './directory.ts'
 /**
  * Creates a follower from an invitation. Its service.json is the configuration itself.
  *
- * @throws ExitError
+ * @throws ExitError if the invitation is invalid or cannot be redeemed
  */
 export async function join(
   token: string,

@@ -34,7 +34,7 @@ export function baseConfig(): ServiceConfig {
   return defaultServiceConfig({ consensus: 'crdt', datastore: 'leveldb', ipfsNode: true })
 }
 
-/** @throws ConfigError */
+/** @throws ConfigError if service.json is unreadable or invalid */
 export async function readSettings({ service }: PeerDirectory): Promise<FollowerSettings> {
   const {
     source,

@@ -22,7 +22,7 @@ export abstract class ServiceCommand extends GoCommand<Globals> {
   /**
    * Locks the directory against other commands and peers.
    *
-   * @throws ExitError
+   * @throws ExitError if the lock cannot be obtained
    */
   protected async lock(): Promise<DirectoryLock> {
     return during('obtaining execution lock', () => lockDirectory(this.directory, PROGRAM))

@@ -11,7 +11,7 @@ export interface PeerAddress {
 /**
  * Parses the address of a peer.
  *
- * @throws ClusterError `ERR_BAD_MULTIADDR`
+ * @throws ClusterError `ERR_BAD_MULTIADDR` if the address is malformed
  */
 export function readPeerAddress(address: Multiaddr): PeerAddress {
   const last = parseMultiaddr(address).at(-1)

@@ -20,7 +20,8 @@ export function cidBytesToText(bytes: Uint8Array): string {
 /**
  * Decodes the text of a CID of either version, in any usual base, without checking that the bytes are a CID.
  *
- * @throws ClusterError `ERR_BAD_CID`, with the message of the Go release where clients see it
+ * @throws ClusterError `ERR_BAD_CID` if the text cannot be decoded, with the message of the Go release where clients
+ *   see it
  */
 export function cidTextToBytes(text: string): Uint8Array {
   if (text.length < 2) throw badCid('cid too short')

@@ -16,7 +16,7 @@ export function isDefined(cid: CID): boolean {
 /**
  * Decodes a CID from bytes. Copies the bytes, so that the CID does not retain their buffer, which is often large.
  *
- * @throws ClusterError `ERR_BAD_CID`
+ * @throws ClusterError `ERR_BAD_CID` if the bytes are not a CID
  */
 export function cidFromBytes(bytes: Uint8Array): CID {
   const copy = new Uint8Array(bytes)
@@ -32,7 +32,7 @@ export function cidFromBytes(bytes: Uint8Array): CID {
 /**
  * Reads a CID of either version in any text encoding that Go accepts.
  *
- * @throws ClusterError `ERR_BAD_CID`, with the message of the Go release where clients see it
+ * @throws ClusterError `ERR_BAD_CID` if the text is not a CID, with the message of the Go release where clients see it
  */
 export function parseCid(text: string): CID {
   return cidOfText(text.startsWith(base256emoji.prefix) ? decodeEmoji(text) : cidTextToBytes(text))

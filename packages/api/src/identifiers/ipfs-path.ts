@@ -36,7 +36,7 @@ export function splitIpfsPath(path: string): string[] {
  * Parses `/ipfs/<cid>/...`, `/ipns/<name>/...`, `/ipld/<cid>/...` and their URIs, such as `ipfs://<cid>/...`. Any other
  * text is a path below `/ipfs/`.
  *
- * @throws ClusterError `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_BAD_REQUEST` if the path has no root, or an invalid CID as its root
  */
 export function parseIpfsPath(path: string): IpfsPath {
   const segments = splitIpfsPath(path)
@@ -52,7 +52,7 @@ export function parseIpfsPath(path: string): IpfsPath {
 /**
  * Parses a CID, or a path that needs no resolving, such as `/ipfs/<cid>` or `ipfs://<cid>`.
  *
- * @throws ClusterError `ERR_BAD_CID`
+ * @throws ClusterError `ERR_BAD_CID` if the text is neither a CID nor such a path
  */
 export function parseCidOrRootPath(text: string): CID {
   const [namespace, root = text, ...rest] = splitIpfsPath(text)

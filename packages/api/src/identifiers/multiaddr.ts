@@ -64,7 +64,7 @@ export interface MultiaddrPart {
  * Parses a multiaddress by the rules of Go. `@multiformats/multiaddr` rejects Go's form of a socket path,
  * `/unix/run/api.sock`, and accepts any text as a peer ID or a host name.
  *
- * @throws ClusterError `ERR_BAD_MULTIADDR`, with the message of the Go release
+ * @throws ClusterError `ERR_BAD_MULTIADDR` if the address is malformed, with the message of the Go release
  */
 export function parseMultiaddr(text: Multiaddr): MultiaddrPart[] {
   if (!text.startsWith('/')) throw refused(text, 'must begin with /')
@@ -88,7 +88,7 @@ export function isLoopback(host: string): boolean {
 /**
  * True if only this machine can connect to a listen address: a loopback address or a Unix socket.
  *
- * @throws ClusterError `ERR_BAD_MULTIADDR`
+ * @throws ClusterError `ERR_BAD_MULTIADDR` if the address is malformed
  */
 export function isLocalAddress(address: Multiaddr): boolean {
   const [first] = parseMultiaddr(address)

@@ -24,7 +24,7 @@ const textByBytes = new BoundedCache<string, PeerId>(CACHE_SIZE)
  * Returns the multihash of a peer ID in any of its text forms: `12D3KooW...`, `Qm...`, or a CIDv1 such as `bafz...`.
  * The result is cached, so do not modify it.
  *
- * @throws ClusterError `ERR_BAD_PEER_ID`
+ * @throws ClusterError `ERR_BAD_PEER_ID` if the text is not a peer ID
  */
 export function peerIdToBytes(peer: PeerId): Uint8Array {
   const known = bytesByText.get(peer)
@@ -54,7 +54,7 @@ export function peerIdFromBytes(bytes: Uint8Array): PeerId {
 /**
  * Converts a peer ID from any of its text forms to base58btc.
  *
- * @throws ClusterError `ERR_BAD_PEER_ID`
+ * @throws ClusterError `ERR_BAD_PEER_ID` if the text is not a peer ID
  */
 export function parsePeerId(text: string): PeerId {
   const bytes = peerIdToBytes(text)

@@ -19,7 +19,8 @@ const MIN_AGE = 1000
  * Reads a policy that a user has written. Unlike `Policy.fromJSON`, it rejects unknown keys, because a misspelled
  * constraint must not be ignored.
  *
- * @throws ClusterError `ERR_BAD_POLICY`, `ERR_BAD_JSON`
+ * @throws ClusterError `ERR_BAD_POLICY` if a key is unknown or a setting is invalid, `ERR_BAD_JSON` if a value has the
+ *   wrong type
  */
 export function parsePolicy(json: unknown): Policy {
   checkKeys(json, Policy, '')
@@ -32,7 +33,7 @@ export function parsePolicy(json: unknown): Policy {
   return policy
 }
 
-/** @throws ClusterError `ERR_BAD_POLICY` with the reason of {@link findPolicyError} */
+/** @throws ClusterError `ERR_BAD_POLICY` if {@link findPolicyError} finds an error */
 export function checkPolicy(policy: Policy): void {
   const error = findPolicyError(policy)
   if (error !== undefined) throw badPolicy(error)

@@ -22,7 +22,8 @@ import { parsePeerId } from '../identifiers/peer-id.ts'
  * recursively. CIDv1 implies raw leaves, unless `raw-leaves` is given or metadata is stored. `profile` sets the
  * defaults of the other parameters.
  *
- * @throws ClusterError `ERR_BAD_REQUEST` or `ERR_NOT_UTF8` with the message of the Go release
+ * @throws ClusterError `ERR_BAD_REQUEST` if a parameter is invalid, `ERR_NOT_UTF8` if a stored text is not UTF-8, with
+ *   the message of the Go release
  */
 export function addParamsFromQuery(query: QueryParams): AddParams {
   const profile = IMPORT_PROFILES[readWord(query, 'profile', IMPORT_PROFILE_NAMES, 'unixfs-v0-2015')]

@@ -40,7 +40,7 @@ export function carSelectionToQuery({
   return Object.entries(params).filter(([, value]) => value !== '')
 }
 
-/** @throws ClusterError `ERR_BAD_REQUEST` */
+/** @throws ClusterError `ERR_BAD_REQUEST` if a parameter is invalid, or the query has too many entries */
 export function carSelectionFromQuery(query: QueryParams): CarSelection {
   const scope = CAR_SCOPES.find((each) => each === (getText(query, 'scope') || 'all'))
   const entries = getNames(query, 'entries')

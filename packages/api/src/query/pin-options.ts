@@ -17,7 +17,8 @@ const MAX_UINT64 = 2n ** 64n - 1n
 /**
  * Reads pin options from a URL query. Absent options get their default; metadata is never null.
  *
- * @throws ClusterError `ERR_BAD_REQUEST` or `ERR_NOT_UTF8` with the message of the Go release
+ * @throws ClusterError `ERR_BAD_REQUEST` if a parameter is invalid, `ERR_NOT_UTF8` if a stored text is not UTF-8, with
+ *   the message of the Go release
  */
 export function pinOptionsFromQuery(query: QueryParams): PinOptions {
   const options = defaultPinOptions()
@@ -45,7 +46,7 @@ export function pinOptionsFromQuery(query: QueryParams): PinOptions {
 /**
  * Like {@link pinOptionsFromQuery}, but returns only the options that the query sets.
  *
- * @throws ClusterError `ERR_BAD_REQUEST` with the message of the Go release
+ * @throws ClusterError `ERR_BAD_REQUEST` if a parameter is invalid, with the message of the Go release
  */
 export function givenPinOptionsFromQuery(query: QueryParams): Partial<PinOptions> {
   const { metadata, ...options } = pinOptionsFromQuery(query)

@@ -49,7 +49,7 @@ export function getText(query: QueryParams, name: string): string {
 /**
  * Value of a parameter that will be stored, which has to be UTF-8.
  *
- * @throws ClusterError `ERR_NOT_UTF8` with the message of the Go release
+ * @throws ClusterError `ERR_NOT_UTF8` if the value is not UTF-8, with the message of the Go release
  */
 export function getStoredText(query: QueryParams, name: string): string {
   if (query.undecodable?.has(name) !== true) return getText(query, name)

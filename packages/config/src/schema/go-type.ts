@@ -12,7 +12,7 @@ export interface GoType {
   /**
    * Parses an environment variable like the envconfig library.
    *
-   * @throws Error with Go's message
+   * @throws Error if the text is not a value of this type, with Go's message
    */
   fromEnv(text: string): JsonValue
 }

@@ -18,7 +18,7 @@ export function defaultsOf<O extends Options>(section: Section<O>): Values<O> {
  * Parses a section by the rules of the Go release, and validates it. Ignores unknown keys.
  *
  * @param json - the section in the file
- * @throws ConfigError
+ * @throws ConfigError if an option has the wrong type or an invalid value
  */
 export function readSection<O extends Options>(section: Section<O>, json: JsonValue): Values<O> {
   const place: Place = { section, path: [] }
@@ -31,7 +31,7 @@ export function readSection<O extends Options>(section: Section<O>, json: JsonVa
 /**
  * Validates a section.
  *
- * @throws ConfigError
+ * @throws ConfigError if an option is invalid, or a check of the section fails
  */
 export function checkSection<O extends Options>(section: Section<O>, config: Values<O>): void {
   checkOptions({ section, path: [] }, section.options, config)

@@ -81,7 +81,8 @@ export class Creations {
    * can also belong to an administrator in service.json.
    *
    * @returns the trusted peers that name the user as a creator
-   * @throws ClusterError `ERR_UNKNOWN_USER`, `ERR_RECORDS_INCOMPLETE`
+   * @throws ClusterError `ERR_UNKNOWN_USER` if the user does not exist, `ERR_RECORDS_INCOMPLETE` if this peer may lack
+   *   records
    */
   async revokeTokens(user: string): Promise<Creation[]> {
     await this.#tokens.checkRecords()

@@ -118,7 +118,10 @@ export class Tokens {
     return (await this.list(user)).filter((token) => !token.revoked && !hasExpired(token))
   }
 
-  /** @throws ClusterError `ERR_UNKNOWN_USER`, `ERR_BAD_REQUEST`, `ERR_FORBIDDEN`, `ERR_QUOTA` */
+  /**
+   * @throws ClusterError `ERR_UNKNOWN_USER` if the user does not exist, `ERR_BAD_REQUEST` if the settings are invalid,
+   *   `ERR_FORBIDDEN` if the token would outlive `notAfter`, `ERR_QUOTA` if the user has too many tokens
+   */
   async create(
     user: string,
     settings: TokenSettings,
@@ -202,7 +205,7 @@ export class Tokens {
 
   /**
    * @param user - the user that the token must belong to; undefined for any
-   * @throws ClusterError `ERR_UNKNOWN_TOKEN`
+   * @throws ClusterError `ERR_UNKNOWN_TOKEN` if no token has this ID, or the token belongs to another user
    */
   async revoke(id: string, user: string | undefined): Promise<TokenInfo> {
     const stored = await this.#records.get(TOKENS, id)
@@ -218,7 +221,8 @@ export class Tokens {
   /**
    * Revokes the families of all tokens of a user. That includes tokens that they create concurrently on other peers.
    *
-   * @throws ClusterError `ERR_UNKNOWN_USER`, `ERR_RECORDS_INCOMPLETE`
+   * @throws ClusterError `ERR_UNKNOWN_USER` if the user does not exist, `ERR_RECORDS_INCOMPLETE` if this peer may lack
+   *   records
    */
   async revokeAll(user: string): Promise<void> {
     await this.checkRecords()

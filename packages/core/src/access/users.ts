@@ -66,7 +66,7 @@ export class Users {
     return { user: { ...user, role }, unknown }
   }
 
-  /** @throws ClusterError `ERR_UNKNOWN_USER` */
+  /** @throws ClusterError `ERR_UNKNOWN_USER` if the user does not exist */
   async get(name: string): Promise<UserInfo> {
     const user = await this.find(name)
     if (user === undefined) throw unknownUser(name)
@@ -95,7 +95,7 @@ export class Users {
     })
   }
 
-  /** @throws ClusterError `ERR_UNKNOWN_USER` */
+  /** @throws ClusterError `ERR_UNKNOWN_USER` if the user does not exist */
   change(name: string, settings: UserSettings, creator: Creator = {}): Promise<UserInfo> {
     return this.#changes.run(name, async () => {
       const { role } = settings

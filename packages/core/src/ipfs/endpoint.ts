@@ -22,7 +22,7 @@ const FAMILY: Readonly<Record<string, 4 | 6 | undefined>> = { ip4: 4, dns4: 4, i
 /**
  * Parses `node_multiaddress`: an IP address or host name with a TCP port, or a Unix socket.
  *
- * @throws ClusterError `ERR_BAD_MULTIADDR`
+ * @throws ClusterError `ERR_BAD_MULTIADDR` if the address has any other form
  *
  * @example
  * parseEndpoint('/dns4/ipfs/tcp/5001').origin // 'http://ipfs:5001'

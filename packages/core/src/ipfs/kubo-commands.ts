@@ -68,7 +68,7 @@ export async function connectedPeers(
   return wanted.map(({ peer }) => peer.toString())
 }
 
-/** @throws ClusterError `ERR_BAD_MULTIADDR` */
+/** @throws ClusterError `ERR_BAD_MULTIADDR` if the address is malformed */
 export async function connectTo(rpc: KuboRpc, address: Multiaddr, options: CallOptions): Promise<void> {
   const parsed = multiaddr(multiaddrToBytes(address))
   await run<unknown>(rpc, options, {

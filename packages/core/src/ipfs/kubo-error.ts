@@ -72,7 +72,7 @@ export function invalidResponse(path: string, reason: string): ClusterError {
 /**
  * Parses a CID in a response.
  *
- * @throws ClusterError `ERR_IPFS`
+ * @throws ClusterError `ERR_IPFS` if the text is missing or is not a CID
  */
 export function parseResponseCid(path: string, text: string | undefined): CID {
   const cid = tryParseCid(text ?? '')

@@ -52,7 +52,7 @@ export class ChannelCalls {
 
   /**
    * @returns undefined if the channel has failed
-   * @throws ClusterError `ERR_IPFS_TIMEOUT`
+   * @throws ClusterError `ERR_IPFS_TIMEOUT` if the node does not reply in time
    */
   async isPinned(query: PinQuery, options: AbortOptions): Promise<boolean | undefined> {
     const lookup: Lookup = { ...query }

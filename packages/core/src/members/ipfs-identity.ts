@@ -25,7 +25,7 @@ export class IpfsIdentity {
   /**
    * Queries the node.
    *
-   * @throws ClusterError `ERR_IPFS_UNAVAILABLE`
+   * @throws ClusterError `ERR_IPFS_UNAVAILABLE` if the node is unreachable
    */
   async refresh(options?: AbortOptions): Promise<void> {
     try {

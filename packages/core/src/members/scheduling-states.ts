@@ -45,7 +45,7 @@ export class SchedulingStates {
   /**
    * Resolves when the state is on disk, and the peers that can be reached have received it.
    *
-   * @throws ClusterError `ERR_SCHEDULING_LIMIT`
+   * @throws ClusterError `ERR_SCHEDULING_LIMIT` if too many peers have a scheduling state
    */
   async set({ peer, ...state }: Omit<SchedulingState, 'at'>): Promise<SchedulingState> {
     const fact = replacementOf(this.#facts.current.scheduling[peer], state)

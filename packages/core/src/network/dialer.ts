@@ -34,7 +34,8 @@ export class Dialer {
    * Returns an existing connection to a peer, or dials an address that is known or found through the DHT. If that
    * fails, connects through the configured relay.
    *
-   * @throws ClusterError `ERR_PEER_UNREACHABLE`, `ERR_WRONG_SECRET`
+   * @throws ClusterError `ERR_PEER_UNREACHABLE` if the peer is unreachable, `ERR_WRONG_SECRET` if the cluster secrets
+   *   differ
    */
   async connection(peer: PeerId, options: AbortOptions = {}): Promise<Connection> {
     const open = this.openConnection(peer)

@@ -45,7 +45,8 @@ export interface Network extends Startable, ProtocolNetwork, EventSource<Network
    * Dials an address and stores it as long as this peer runs.
    *
    * @returns the peer at that address
-   * @throws ClusterError `ERR_WRONG_SECRET`, `ERR_BAD_MULTIADDR`, or `ERR_PEER_UNREACHABLE` with the cause
+   * @throws ClusterError `ERR_WRONG_SECRET` if the cluster secrets differ, `ERR_BAD_MULTIADDR` if the address is
+   *   malformed, `ERR_PEER_UNREACHABLE` if the peer is unreachable, with the cause
    */
   connect(address: Multiaddr, options?: AbortOptions): Promise<PeerId>
 
@@ -56,7 +57,8 @@ export interface Network extends Startable, ProtocolNetwork, EventSource<Network
    * Opens a stream to a peer over an existing or a new connection. Looks its addresses up in the DHT if none is known
    * or works.
    *
-   * @throws ClusterError `ERR_PEER_UNREACHABLE`, or `ERR_WRONG_SECRET`
+   * @throws ClusterError `ERR_PEER_UNREACHABLE` if the peer is unreachable, `ERR_WRONG_SECRET` if the cluster secrets
+   *   differ
    */
   open(peer: PeerId, protocol: string, options?: AbortOptions): Promise<ByteStream>
 
@@ -79,7 +81,7 @@ export interface HostNetwork extends Network {
  * cluster peers.
  */
 export interface ProtocolHost extends Startable, Pick<Network, 'peerId' | 'addresses' | 'handle'> {
-  /** @throws ClusterError `ERR_LISTEN` */
+  /** @throws ClusterError `ERR_LISTEN` if an address cannot be bound */
   start(): Promise<void>
   stop(): Promise<void>
 }

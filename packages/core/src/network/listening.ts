@@ -13,7 +13,7 @@ export interface ListeningComponents {
 
 /** Listens on addresses one by one: given several, libp2p does not report which of them failed. */
 export interface Listening {
-  /** @throws ClusterError `ERR_LISTEN` */
+  /** @throws ClusterError `ERR_LISTEN` if the address cannot be bound */
   listen(address: AddressText): Promise<void>
 }
 

@@ -8,7 +8,7 @@ import type { Listening } from './listening.ts'
  * Starts a libp2p host and listens on its addresses. The host is stopped again if that fails.
  *
  * @returns the listener, which has to be stopped before the host
- * @throws ClusterError `ERR_LISTEN`
+ * @throws ClusterError `ERR_LISTEN` if an address cannot be bound
  */
 export async function startHost(
   libp2p: Libp2p<{ listening: Listening }>,

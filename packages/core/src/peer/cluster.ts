@@ -242,7 +242,8 @@ function factsView({ facts, records }: UseCases): Cluster['facts'] {
       return facts.unsupported
     },
     events: facts.events,
-    // Without users, an API that is open for a moment longer cannot hand out their tokens.
+    // The wait for the facts keeps an open API from handing out the tokens of users, so it is skipped if there are no
+    // users.
     untilCurrent: async (options) => (records.hasUsers ? facts.untilCurrent(options) : undefined)
   }
 }

@@ -162,7 +162,10 @@ export interface Cluster {
   mayHaveOwners(): boolean
   /** Pins that the cluster will remove once their successors are replicated. See {@link PinCidOptions.supersedes}. */
   replacements(): ReplacementInfo[]
-  /** @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_UNREADABLE` */
+  /**
+   * @throws ClusterError `ERR_NOT_PINNED` if the CID is not in the pinset, `ERR_PIN_UNREADABLE` if the stored pin
+   *   cannot be decoded
+   */
   pinGet(cid: CID, options?: AbortOptions): Promise<Pin>
   /** The CID that an IPFS path currently resolves to. */
   resolve(path: string, options?: ResolveOptions): Promise<CID>
@@ -196,7 +199,7 @@ export interface Cluster {
    * and the state `running` every 10 seconds while it waits for one.
    *
    * @param cid - undefined for all pins
-   * @throws ClusterError `ERR_NOT_PINNED`
+   * @throws ClusterError `ERR_NOT_PINNED` if the CID is not in the pinset
    */
   verify(cid: CID | undefined, options?: AbortOptions): AsyncIterable<ReplicaCheckInfo>
   /**
@@ -229,7 +232,8 @@ export interface Cluster {
    * or replicas are kept until the new ones are complete.
    *
    * @yields the progress, and finally the pin, whose `redundancy` describes the result
-   * @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_CONFLICT`, `ERR_NOT_ENOUGH_PEERS`
+   * @throws ClusterError `ERR_NOT_PINNED` if the CID is not in the pinset, `ERR_PIN_CONFLICT` if the pin cannot be
+   *   converted, `ERR_NOT_ENOUGH_PEERS` if too few peers are available
    */
   convert(root: CID, redundancy: Redundancy, options?: AbortOptions): AsyncIterable<AddedOutput>
 
@@ -280,7 +284,8 @@ export interface ClusterTrash {
    * Pins a CID again, with its options, shards and owners, but without an expiry that has passed. A version returns to
    * its alias, and a removed alias returns with its whole history.
    *
-   * @throws ClusterError `ERR_NOT_IN_TRASH`, `ERR_DENIED`, `ERR_QUOTA`
+   * @throws ClusterError `ERR_NOT_IN_TRASH` if the CID is not in the trash, `ERR_DENIED` if the content is denied,
+   *   `ERR_QUOTA` if a quota would be exceeded
    */
   restore(cid: CID, options?: AbortOptions): Promise<PinResult>
   /** Unpins trash from the IPFS nodes now. @param cid - undefined for all entries */
@@ -302,23 +307,28 @@ export interface ClusterPolicies {
   /**
    * A caller with the role `user` can read only the policies that they can select.
    *
-   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_FORBIDDEN`
+   * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist, `ERR_FORBIDDEN` if the caller may not read
+   *   it
    */
   get(name: string): Promise<VersionedPolicy>
   /**
    * Creates or replaces a policy. It applies to new allocations at once. Rebalancing moves existing pins.
    *
-   * @throws ClusterError `ERR_BAD_POLICY`, `ERR_POLICY_CHANGED`, `ERR_FOLLOWER_MODE`
+   * @throws ClusterError `ERR_BAD_POLICY` if the policy is invalid, `ERR_POLICY_CHANGED` if the policy is not at the
+   *   expected version, `ERR_FOLLOWER_MODE` if this peer is a follower
    */
   set(policy: Policy, options?: ChangePolicyOptions): Promise<PolicyInfo>
   /** Reports the result of {@link set} with a plan for the existing pins, and changes nothing. Scans the pinset. */
   dryRun(policy: Policy, options?: ChangePolicyOptions): Promise<Omit<PolicyInfo, 'plan'> & { plan: RebalancePlan }>
-  /** @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_IN_USE`, `ERR_POLICY_CHANGED` */
+  /**
+   * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist, `ERR_POLICY_IN_USE` if the policy is in
+   *   use, `ERR_POLICY_CHANGED` if the policy is not at the expected version
+   */
   remove(name: string, options?: ChangePolicyOptions): Promise<void>
   /**
    * Selects the policy of pins that specify neither a policy nor replication options. An empty name selects none.
    *
-   * @throws ClusterError `ERR_UNKNOWN_POLICY`
+   * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist
    */
   setDefault(name: string, options?: AbortOptions): Promise<void>
 }

@@ -219,7 +219,12 @@ function createReports(
   return { readiness, local, deadlines, policySurvey, members }
 }
 
-/** Retries the failed operations of this peer for a pin and its child pins. @throws ClusterError `ERR_NOT_PINNED` */
+/**
+ * Retries the failed operations of this peer for a pin and its child pins.
+ *
+ * 
+ * @throws ClusterError `ERR_NOT_PINNED` if the CID is not in the pinset
+ */
 async function recoverLocal(pinning: Pinning, local: Member, cid: CID, options?: AbortOptions): Promise<PinInfo> {
   for await (const childPin of pinning.childPinsOf(cid, options)) await local.recover(childPin, options)
   const info = await local.recover(cid, options)

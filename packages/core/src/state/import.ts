@@ -45,7 +45,7 @@ export interface ImportTarget {
  *
  * @param text - the file, in chunks of any size
  * @returns number of pins in the file
- * @throws ClusterError `ERR_BAD_EXPORT_FILE` with the line number
+ * @throws ClusterError `ERR_BAD_EXPORT_FILE` if the file is malformed or truncated, with the line number
  */
 export async function importState(
   text: AsyncIterable<string>,

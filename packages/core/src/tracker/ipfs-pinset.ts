@@ -100,7 +100,7 @@ export class IpfsPinsetSnapshot implements Disposable {
   /**
    * Loads the pins from the IPFS node.
    *
-   * @throws ClusterError `ERR_IPFS_UNAVAILABLE`
+   * @throws ClusterError `ERR_IPFS_UNAVAILABLE` if the node cannot list its pins
    */
   async load(options: AbortOptions, types: readonly PinType[] = ['recursive', 'direct']): Promise<void> {
     // The user has already waited for a node that hangs, and must not wait twice.

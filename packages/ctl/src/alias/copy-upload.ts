@@ -69,7 +69,7 @@ export class CopyUpload implements Disposable {
   /**
    * Opens the working copy. Several paths stand for their parent directory, as in `add dir/*`.
    *
-   * @throws NewerFormatError
+   * @throws NewerFormatError if a newer version wrote the saved state of the working copy
    */
   static async open(init: CopyUploadInit): Promise<CopyUpload> {
     const { io, local, described, paths, isLocal, isWrapped } = init

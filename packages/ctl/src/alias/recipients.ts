@@ -42,7 +42,7 @@ export interface ResolvedRecipients {
   readonly save: () => Promise<void>
 }
 
-/** Checks the syntax of the flags, before any request. @throws ExitError */
+/** Checks the syntax of the flags, before any request. @throws ExitError if a value is empty or is an invalid key */
 export function parseRecipientFlags({ to, drop }: RecipientFlags): RecipientFlags {
   const parse = (flag: string, argument: string): string => {
     if (argument === '') throw new ExitError(`error : --${flag} is empty. Specify a user name or a public key.`)

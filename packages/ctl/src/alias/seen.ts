@@ -38,7 +38,7 @@ export interface Seen {
   readonly isDownload: boolean
 }
 
-/** @throws NewerFormatError */
+/** @throws NewerFormatError if a newer version wrote the file of seen versions */
 export async function findSeen(io: Io, { local, path }: Copy, alias: Alias | undefined): Promise<Seen | undefined> {
   const file = userFile(io, FILE)
   if (alias === undefined || file === undefined || !existsSync(file)) return undefined

@@ -10,7 +10,7 @@ export async function isExtended(client: ClusterClient): Promise<boolean> {
  * Checks that the peer supports a feature that the Go release lacks and would ignore.
  *
  * @param ability - missing feature for the error message, such as `search the pinset`
- * @throws ExitError with the exit code
+ * @throws ExitError with `exitCode` if the peer runs the Go release
  */
 export async function requireExtended(client: ClusterClient, ability: string, exitCode = 1): Promise<void> {
   if (await isExtended(client)) return

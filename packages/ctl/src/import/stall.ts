@@ -27,7 +27,7 @@ export class StallTimer {
     this.#timer?.refresh()
   }
 
-  /** @throws TransportError `ERR_TIMEOUT` */
+  /** @throws TransportError `ERR_TIMEOUT` if the promise does not settle within the stall timeout */
   async wait<T>(promise: Promise<T>): Promise<T> {
     this.#timer = setTimeout(() => {
       const message = `${this.#server} made no progress for ${formatGoDuration(this.#timeout)} (--stall-timeout)`

@@ -26,7 +26,10 @@ export function drainText(progress: DrainProgressInfo, nameOf: NameOf): string {
   return `${nameOf(peer)}: ${total - left} of ${countOf(total)} moved${rest}`
 }
 
-/** Returns the total number of pins to move. Peers that had not yet received the drain may have allocated more. */
+/**
+ * Returns the number of pins to move. `left` can exceed `total`, because peers allocate pins to the draining peer until
+ * they learn of the drain.
+ */
 function totalOf({ total, left }: DrainProgressInfo): number {
   return Math.max(total, left)
 }

@@ -22,7 +22,8 @@ export class OverwrittenReport {
     const warning = expiryWarning(before, after)
     if (warning !== undefined) this.#stderr.write(`warning: ${warning}\n`)
     printWarning(this.#stderr, after)
-    // Cron would mail these lines, although a script that adds a pin again means to replace its options.
+    // Lost options are reported only on a terminal. A script that adds a pin again means to replace its options, and
+    // cron would mail the report.
     if (this.#isExpiryOnly || this.#stderr.isTTY !== true) return
     const lost = before === undefined || after === undefined ? [] : lostBetween(before, after)
     if (before === undefined || lost.length === 0) return
@@ -36,7 +37,9 @@ export class OverwrittenReport {
   }
 }
 
-/** Prints how a pin differs from its request, if it does. */
+/**
+ * Prints the warning that the peer returned with a pin, if any. It explains why the pin differs from the given options.
+ */
 export function printWarning(stderr: TextSink, pin: PinResult | undefined): void {
   if (pin?.warning !== undefined) stderr.write(`warning: ${cidToText(pin.cid)}: ${escapeControls(pin.warning)}\n`)
 }
@@ -55,7 +58,7 @@ export async function pinAt(
     // No other request returns the pin of a path without changing it.
     return mayExpire ? await client.unpinPath(path, { dryRun: true }) : undefined
   } catch {
-    // The next request reports errors of the peer.
+    // The error is ignored, because the caller pins the path next, and that request reports a failing peer.
     return undefined
   }
 }

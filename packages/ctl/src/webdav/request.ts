@@ -52,7 +52,12 @@ export async function admit(request: IncomingMessage, { hosts, credential }: Acc
   }
 }
 
-/** Splits the path into names. They can be any bytes, so `URL` cannot parse the path. @throws Refusal */
+/**
+ * Splits the path into names. They can be any bytes, so `URL` cannot parse the path.
+ *
+ * 
+ * @throws Refusal if the path is invalid
+ */
 export function stepsOf({ url = '' }: IncomingMessage): string[] {
   const [path = ''] = url.split('?', 1)
   const decode = (step: string): string => {
@@ -65,7 +70,7 @@ export function stepsOf({ url = '' }: IncomingMessage): string[] {
   return steps
 }
 
-/** @throws Refusal */
+/** @throws Refusal if the header `Depth` is neither 0 nor 1 */
 export function depthOf({ headers: { depth = 'infinity' } }: IncomingMessage): 0 | 1 {
   if (depth === '0') return 0
   if (depth === '1') return 1

@@ -104,7 +104,7 @@ export async function findReopened(directory: PeerDirectory, found: FoundDatasto
  * Checks that no other datastore contains changes that the active one lacks. A follower always passes, because it makes
  * no changes of its own, and fetches the changes that it has missed.
  *
- * @throws ClusterError `ERR_DATASTORE_OUTDATED`
+ * @throws ClusterError `ERR_DATASTORE_OUTDATED` if another datastore may contain such changes
  */
 export async function checkCurrent(
   { config, directory }: Pick<PeerConfig, 'config' | 'directory'>,

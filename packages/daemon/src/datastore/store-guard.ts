@@ -112,7 +112,7 @@ export class StoreGuard {
    * Checks the pinset for commands that read it. They must not report a lost or hidden pinset as empty.
    *
    * @param isChosen - true if the operator has named the consensus for this command
-   * @throws ClusterError `ERR_STORE_LOST`
+   * @throws ClusterError `ERR_STORE_LOST` if the store of the pinset is missing or hidden
    */
   async checkPresent(isChosen = false): Promise<void> {
     for (const [name, location] of this.#stores()) {

@@ -10,7 +10,7 @@ const IDLE_TIMEOUT = 60_000
  * toward the timeout.
  *
  * @param timeout - milliseconds to wait for the next pin
- * @throws ApiError, TransportError
+ * @throws ApiError if the peer returns an error, TransportError if the connection fails or times out
  */
 export async function* runningPinset(
   client: Pick<ClusterClient, 'statusAll'>,

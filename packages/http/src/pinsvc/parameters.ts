@@ -35,7 +35,7 @@ export const requestIdParameter: PathParameter<string> = {
   read: (text) => text
 }
 
-/** @throws ClusterError `ERR_BAD_REQUEST` */
+/** @throws ClusterError `ERR_BAD_REQUEST` if the ID is not a CID */
 export function cidOfRequestId(id: string): CID {
   return parseArgument('error decoding requestID', () => parseCid(id))
 }

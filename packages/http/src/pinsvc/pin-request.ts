@@ -17,7 +17,7 @@ export const MAX_NAME = 255
 /**
  * Reads the body of a request to pin. Unknown members are ignored.
  *
- * @throws ClusterError `ERR_BAD_REQUEST`, with the text of the Go release in most cases
+ * @throws ClusterError `ERR_BAD_REQUEST` if the body is invalid, with the text of the Go release in most cases
  */
 export function readPinRequest(body: string): PinRequest {
   try {

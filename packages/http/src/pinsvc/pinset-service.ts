@@ -43,7 +43,7 @@ export class PinsetService implements PinningService {
     return query.cids === undefined ? this.#listAny(query, options) : this.#listNamed(query, query.cids, options)
   }
 
-  /** @throws ClusterError `ERR_NOT_PINNED` */
+  /** @throws ClusterError `ERR_NOT_PINNED` if the CID is not in the pinset */
   async get(id: string, options: AbortOptions = {}): Promise<PinStatus> {
     const pin = await this.#find(cidOfRequestId(id), options)
     if (pin === undefined) throw new ClusterError('ERR_NOT_PINNED', 'pin not found')
@@ -59,14 +59,14 @@ export class PinsetService implements PinningService {
    * Replaces a pin with one for another CID, on the same peers. Options that the request leaves out stay as they are.
    * The old pin is removed once the new pin reaches its minimum number of replicas.
    *
-   * @throws ClusterError `ERR_NOT_PINNED`
+   * @throws ClusterError `ERR_NOT_PINNED` if the old CID is not in the pinset
    */
   replace(id: string, request: PinRequest, options: AbortOptions = {}): Promise<PinStatus> {
     const cid = cidOfRequestId(id)
     return this.#removals.run(pinKey(cid), () => this.#replace(cid, request, options))
   }
 
-  /** @throws ClusterError `ERR_NOT_PINNED` */
+  /** @throws ClusterError `ERR_NOT_PINNED` if the CID is not in the pinset */
   remove(id: string, options: AbortOptions = {}): Promise<void> {
     const cid = cidOfRequestId(id)
     return this.#removals.run(pinKey(cid), async () => {

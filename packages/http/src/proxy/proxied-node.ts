@@ -39,7 +39,7 @@ export class ProxiedNode {
   /**
    * @param authSecret - returns the secret that replaces the credentials of all clients. An empty secret sends no
    *   credentials, and undefined forwards the credentials of the client
-   * @throws ClusterError `ERR_BAD_MULTIADDR`
+   * @throws ClusterError `ERR_BAD_MULTIADDR` if the address is neither a TCP address nor a Unix socket
    */
   constructor(address: Multiaddr, isHttps: boolean, authSecret: () => string | undefined, cors: ProxyCors) {
     this.#cors = cors

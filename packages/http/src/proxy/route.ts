@@ -108,7 +108,7 @@ function readOption<T>(name: string, read: () => T): T {
  * Normalizes an IPFS path.
  *
  * @param prefix - text before the reason in the error message
- * @throws ClusterError `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_BAD_REQUEST` if the text is not an IPFS path
  */
 export function readPath(text: string, prefix: string): string {
   try {

@@ -35,7 +35,8 @@ export interface Upload {
  * Runs an upload, or relays the error response of the node. The upload of a user counts toward their quota while it
  * streams. Pinning starts only after the upload ends, so that a truncated upload pins nothing.
  *
- * @throws ClusterError `ERR_QUOTA`, `ERR_PLAINTEXT`, `ERR_BAD_REQUEST`, `ERR_IPFS`
+ * @throws ClusterError `ERR_QUOTA` if a quota would be exceeded, `ERR_PLAINTEXT` if the user must encrypt uploads,
+ *   `ERR_BAD_REQUEST` if the upload is invalid, `ERR_IPFS` if the IPFS node fails
  */
 export async function storeAndPin(context: ProxyContext, request: CommandRequest, upload: Upload): Promise<Reply> {
   const { cluster, node } = context

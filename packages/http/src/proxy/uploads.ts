@@ -11,7 +11,12 @@ import type { HttpRequest } from '../routing/request.ts'
 import { MAX_ARGUMENT_BYTES, MAX_ARGUMENTS } from './defaults.ts'
 import { hasBody } from './proxied-node.ts'
 
-/** Parts of a multipart request. @throws ClusterError `ERR_BAD_REQUEST` */
+/**
+ * Parts of a multipart request.
+ *
+ * 
+ * @throws ClusterError `ERR_BAD_REQUEST` if the content type or the body is not valid multipart
+ */
 export function partsOf(request: IncomingMessage): AsyncIterable<Part> {
   return parseMultipart(bodyBatches(request), readBoundary(request.headers['content-type']), {
     failure: (message) => new ClusterError('ERR_BAD_REQUEST', message)

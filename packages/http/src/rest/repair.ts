@@ -68,7 +68,7 @@ export function planInfo({
 /**
  * Reads a rebalance plan from a client. The plan can come from this peer, or list any other moves.
  *
- * @throws ClusterError `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_BAD_REQUEST` if the plan is malformed, or a move is incomplete
  */
 export function readPlan(text: string): RebalancePlan {
   const value = parseArgument('error decoding the plan', () => parseJSON(text))

@@ -21,7 +21,7 @@ const CHUNK_SIZE = 100 * 1024
 /**
  * Lists pins as lines of JSON. Damaged pins are omitted, and reported in an error at the end.
  *
- * @throws ItemsLeftOutError
+ * @throws ItemsLeftOutError if a pin was damaged
  */
 export async function* pinLines(batches: AsyncIterable<PinLines>): AsyncGenerator<LineBytes, void, undefined> {
   const damage = new DamageReport()
@@ -35,7 +35,7 @@ export async function* pinLines(batches: AsyncIterable<PinLines>): AsyncGenerato
 /**
  * Encodes stored pins as lines of JSON, many at once. Damaged pins are omitted, and reported in an error at the end.
  *
- * @throws ItemsLeftOutError
+ * @throws ItemsLeftOutError if a pin was damaged
  */
 export function storedPinLines(
   batches: AsyncIterable<readonly StoredPin[]> | Iterable<readonly StoredPin[]>

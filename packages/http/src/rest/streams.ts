@@ -23,7 +23,7 @@ export async function* mapStream<T, U>(
  * Applies an asynchronous function to all items in parallel, and yields the results in the order in which they arrive.
  * Errors are thrown together at the end.
  *
- * @throws AggregateError
+ * @throws AggregateError if the function fails for any item
  */
 export async function* mapUnordered<T, U>(
   items: readonly T[],

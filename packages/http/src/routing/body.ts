@@ -48,7 +48,7 @@ type StrictType<T> = JsonDocument<T> & { readonly fields: JsonFields }
 /**
  * Reads a small JSON body with {@link parseStrict}. An empty body counts as an empty object.
  *
- * @throws ClusterError `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_BAD_REQUEST` if the body is malformed or has an unknown key
  */
 export async function readStrict<T>(request: BodySource, type: StrictType<T>): Promise<T> {
   return parseStrict((await readText(request)) || '{}', type, 'the request body')
@@ -58,7 +58,7 @@ export async function readStrict<T>(request: BodySource, type: StrictType<T>): P
  * Parses a JSON object, and rejects unknown keys. A misspelled restriction must not grant more than was intended.
  *
  * @param source - name of the text in error messages
- * @throws ClusterError `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_BAD_REQUEST` if the text is malformed, or has an unknown key or a value of the wrong type
  */
 export function parseStrict<T>(text: string, type: StrictType<T>, source: string): T {
   return parseArgument(`error decoding ${source}`, () => {

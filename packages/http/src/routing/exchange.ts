@@ -17,7 +17,13 @@ export interface RoutedExchange<C> extends Exchange {
   readonly target: string
   /** Redirect to the normalized path, or the refusal of a malformed one. */
   readonly redirect: Reply | undefined
-  /** Waits until the caller has memory for the request. @throws ClusterError `ERR_RATE_LIMIT`, `ERR_OVERLOADED` */
+  /**
+   * Waits until the caller has memory for the request.
+   *
+   * 
+   * @throws ClusterError `ERR_RATE_LIMIT` if the requests of the caller take too much memory, `ERR_OVERLOADED` if all
+   *   requests together take too much memory
+   */
   admit(caller: Caller, operation: Pick<RouteDoc, 'isBulk'>): Promise<void> | undefined
   /** undefined if no route has this path and method. */
   readonly route: Route<C> | undefined

@@ -30,7 +30,8 @@ export const processBudgets: MemoryBudgets = {
 /**
  * Sets `request.memory`, and waits until the caller has memory for the request.
  *
- * @throws ClusterError `ERR_RATE_LIMIT`, `ERR_OVERLOADED`
+ * @throws ClusterError `ERR_RATE_LIMIT` if the requests of the caller take too much memory, `ERR_OVERLOADED` if all
+ *   requests together take too much memory
  */
 export function admitRequest(
   budgets: MemoryBudgets,

@@ -90,7 +90,10 @@ export interface HttpApi extends Startable {
   readonly addresses: Multiaddr[]
   /** libp2p addresses of the API, each ending in `/p2p/<id>`. Empty until started, and without a libp2p host. */
   readonly libp2pAddresses: Multiaddr[]
-  /** @throws ClusterError `ERR_LISTEN`, `ERR_TLS_FILES`, `ERR_BAD_MULTIADDR` or `ERR_CONFIG` */
+  /**
+   * @throws ClusterError `ERR_LISTEN` if an address cannot be bound, `ERR_TLS_FILES` if the certificate or its key
+   *   cannot be loaded, `ERR_BAD_MULTIADDR` if an address is invalid, `ERR_CONFIG` if the configuration is invalid
+   */
   start(): Promise<void>
   /** Accepts no more connections, and aborts responses that do not end within the grace period. */
   stop(): Promise<void>

@@ -27,7 +27,7 @@ const NOT_TLS = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to 
 /**
  * Reads and checks a certificate and its private key.
  *
- * @throws ClusterError `ERR_TLS_FILES`
+ * @throws ClusterError `ERR_TLS_FILES` if a file is unreadable or invalid
  */
 export async function readTlsFiles(certFile: string, keyFile: string): Promise<TlsFiles> {
   try {

@@ -73,7 +73,10 @@ export class Content {
     this.#origins = init.origins
   }
 
-  /** @throws GatewayError, DeniedError or NameError */
+  /**
+   * @throws GatewayError if the request is refused, DeniedError if the content is denied, NameError if a name cannot be
+   *   resolved
+   */
   static async admit(context: RequestContext, route: Route): Promise<Content> {
     const { start, origins, ttl } = await resolveNames(context, route)
     const root = { namespace: 'ipfs', cid: start.root } as const

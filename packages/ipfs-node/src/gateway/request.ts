@@ -26,7 +26,7 @@ export interface GatewayRequest extends Negotiated {
   query: URLSearchParams
 }
 
-/** @throws GatewayError with status 400 */
+/** @throws GatewayError with status 400 if the URL or the host is invalid */
 export function parseRequest({ method = '', url: target = '/', headers }: IncomingMessage): GatewayRequest {
   // Clients that use the gateway as an HTTP proxy send an absolute URL, which overrides `Host`.
   const isAbsolute = !target.startsWith('/')

@@ -24,7 +24,12 @@ export function parseSubdomain(host: string, gateways: readonly string[]): Subdo
   return undefined
 }
 
-/** Parses a CID, an IPNS name, or a domain, which may be inlined in one label. @throws KuboError */
+/**
+ * Parses a CID, an IPNS name, or a domain, which may be inlined in one label.
+ *
+ * 
+ * @throws KuboError if the text is not a valid root in the namespace
+ */
 export function parseRoot(namespace: ContentRoot['namespace'], text: string): ContentRoot {
   if (namespace === 'ipfs') return { namespace, cid: parsePath(`/ipfs/${text}`).root }
   const name = isDomain(text) ? text : text.replace(/--?/g, (dashes) => (dashes === '-' ? '.' : '-'))

@@ -19,7 +19,7 @@ export class NameCache {
     this.#read = read
   }
 
-  /** @throws NameError */
+  /** @throws NameError if the name cannot be resolved, or too many lookups are running */
   async get(name: string): Promise<NameValue> {
     const known = this.#settled.get(name) ?? this.#running.get(name)
     if (known !== undefined) return known

@@ -41,7 +41,7 @@ export class Names {
   /**
    * Resolves a path under `/ipns/` to one under `/ipfs/`, without the cache. Other paths are returned unchanged.
    *
-   * @throws KuboError
+   * @throws KuboError if the path is invalid, or a name cannot be resolved
    */
   async resolve(path: string, options: AbortOptions = {}): Promise<string> {
     const value = await withTimeout(options, (limited) =>
@@ -55,7 +55,12 @@ export class Names {
     return follow(path, (name) => this.get(name, options), options)
   }
 
-  /** Reads one name with the cache, and does not follow its value. @throws KuboError */
+  /**
+   * Reads one name with the cache, and does not follow its value.
+   *
+   * 
+   * @throws KuboError if the name is invalid or cannot be resolved
+   */
   async get(name: string, options: AbortOptions = {}): Promise<NameValue> {
     const canonical = canonicalName(name)
     return (await this.#readOwn(canonical)) ?? abortable(this.#cache.get(canonical), options)

@@ -42,7 +42,12 @@ export class AcceptedLosses {
     return !this.isEmpty && this.#keys.has(keyOf(cid.multihash.bytes))
   }
 
-  /** True if the loss of a block is accepted, and the node cannot read it. @throws BucketError */
+  /**
+   * True if the loss of a block is accepted, and the node cannot read it.
+   *
+   * 
+   * @throws BucketError if a request to the bucket fails
+   */
   async isLost(cid: CID): Promise<boolean> {
     if (!this.has(cid)) return false
     return !(await this.#blocks.has(cid)) || this.#blocks.store.isDamaged(cid.multihash.bytes)

@@ -15,7 +15,7 @@ export interface PartInfo extends FileMetadata {
  * Boundary in a `Content-Type` header.
  *
  * @returns undefined for other types than `multipart/form-data`.
- * @throws KuboError
+ * @throws KuboError if the type is `multipart/form-data` without a boundary
  */
 export function boundaryOf(contentType: string | undefined): string | undefined {
   if (!/^multipart\/form-data\s*(;|$)/i.test(contentType ?? '')) return undefined

@@ -154,7 +154,14 @@ export class BlockStore {
     }
   }
 
-  /** Reads a block. @returns undefined if it is not stored, or damaged on disk @throws BucketError */
+  /**
+   * Reads a block.
+   *
+   * 
+   * @returns undefined if it is not stored, or damaged on disk
+   * 
+   * @throws BucketError if the bucket cannot be read, or the block is corrupt or missing there
+   */
   async get(multihash: Uint8Array, options?: StoreReadOptions): Promise<Uint8Array | undefined> {
     const found = await this.#read(multihash, options)
     if (found === undefined || found instanceof Uint8Array) return found

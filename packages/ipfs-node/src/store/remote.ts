@@ -22,7 +22,12 @@ export interface RemoteObject {
   readonly size: number
   /** A local file that was written at the time of the upload. */
   readonly path: string
-  /** Reads unverified bytes; fewer if the object is truncated or missing. @throws BucketError */
+  /**
+   * Reads unverified bytes; fewer if the object is truncated or missing.
+   *
+   * 
+   * @throws BucketError if the request to the bucket fails
+   */
   read(offset: number, length: number, options?: StoreReadOptions): Promise<Buffer>
   blocks(): Promise<Iterable<ListedBlock>>
   /** Drops a range from the cache. */

@@ -136,7 +136,7 @@ export class Segments {
    * Segment to append `bytes` to, a new one if they do not fit.
    *
    * @param isMove - whether the bytes are moved to free disk space, and so may use the reserve
-   * @throws Error with code `ENOSPC`
+   * @throws Error with code `ENOSPC` if the disk has too little space
    */
   async forAppend(bytes: number, isMove: boolean): Promise<Segment> {
     if (!isMove) await this.#checkSpace(bytes)

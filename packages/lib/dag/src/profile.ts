@@ -45,7 +45,8 @@ export interface ImportProfile extends ImportOptions {
 /**
  * Parses the parameters of an add.
  *
- * @throws ClusterError `ERR_ADD_OPTION` with the messages of the Go release
+ * @throws ClusterError `ERR_ADD_OPTION` if a parameter is invalid or conflicts with another, with the messages of the
+ *   Go release
  */
 export function importProfile(params: AddParams): ImportProfile {
   const { cidVersion, hash } = params

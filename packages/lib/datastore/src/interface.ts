@@ -138,7 +138,7 @@ export interface FileDatastore extends Datastore {
    *
    * @param options - with `defersOldTables`, a large store skips the tables that passed the last verification. The caller
    * must then call {@link verify}, and be able to recover from damage while the store is in use.
-   * @throws ClusterError `ERR_DATASTORE_CORRUPT`
+   * @throws ClusterError `ERR_DATASTORE_CORRUPT` if a file is damaged
    */
   open(options?: AbortOptions & { defersOldTables?: boolean }): Promise<void>
   /**

@@ -10,7 +10,7 @@ import type { ErasureCode } from './interface.ts'
 /**
  * Decodes a dag-cbor node that has to be a map.
  *
- * @throws ClusterError `ERR_BAD_ENCODING`
+ * @throws ClusterError `ERR_BAD_ENCODING` if the node is too large, malformed or not a map
  */
 export function decodeMap(data: Uint8Array): Record<string, unknown> {
   if (data.length > MAX_BLOCK_BYTES) throw badNode(`it has ${data.length} bytes`)

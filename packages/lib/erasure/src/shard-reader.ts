@@ -25,7 +25,7 @@ export class ShardReader {
   /**
    * Reads the next bytes, up to the end of a block or to an offset.
    *
-   * @throws ShardError
+   * @throws ShardError if a block cannot be read or is damaged
    */
   async read(end: number, options: AbortOptions): Promise<Uint8Array> {
     const start = this.offset

@@ -43,7 +43,7 @@ export class ValueReader {
   /**
    * Like {@link next} without waiting; undefined if the value is incomplete.
    *
-   * @throws ClusterError `ERR_BAD_ENCODING`
+   * @throws ClusterError `ERR_BAD_ENCODING` if the value is malformed, or the peer exceeds a size limit
    */
   nextBuffered(maxBytes: number): RawValue | undefined {
     const bytes = this.#framer.next(maxBytes)

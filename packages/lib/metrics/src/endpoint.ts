@@ -39,7 +39,9 @@ export class MetricsEndpoint implements Startable {
     return typeof address === 'object' ? address?.port : undefined
   }
 
-  /** @throws ClusterError `ERR_BAD_MULTIADDR`, or `ERR_LISTEN` */
+  /**
+   * @throws ClusterError `ERR_BAD_MULTIADDR` if the address is not a TCP address, `ERR_LISTEN` if it cannot be bound
+   */
   async start(): Promise<void> {
     const tcp = httpAddress(this.#address)
     if (tcp === undefined) {

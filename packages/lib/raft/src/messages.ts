@@ -287,7 +287,7 @@ export function encodeResponse(
 /**
  * Decodes the response that follows an empty error text.
  *
- * @throws ClusterError `ERR_BAD_ENCODING`
+ * @throws ClusterError `ERR_BAD_ENCODING` if the bytes are malformed
  */
 export function decodeResponse(type: Request['type'], bytes: Uint8Array): Response {
   switch (type) {

@@ -34,7 +34,7 @@ export function pluginError({ part, module }: Pick<PluginInit, 'part' | 'module'
  * factory, `part(options) => (components) => part`.
  *
  * @returns the factory; its result is not checked
- * @throws ClusterError `ERR_PLUGIN`
+ * @throws ClusterError `ERR_PLUGIN` if the module cannot be loaded in time, or does not export such a function
  */
 export async function loadPlugin(init: PluginInit): Promise<(components: unknown) => unknown> {
   const { part, path, options } = init

@@ -21,7 +21,7 @@ export interface PoolOptions extends Pick<Pool.Options, 'headersTimeout' | 'body
 /**
  * Creates a pool for a server, which connects directly or through the proxy that the environment names for it.
  *
- * @throws ProxyError
+ * @throws ProxyError if the proxy variable is invalid
  */
 export function openPool(origin: string, options: PoolOptions): { pool: OriginPool; proxy?: HttpProxy } {
   const { connect, ...rest } = options

@@ -28,7 +28,7 @@ export class ProxyError extends Error {
  * The variables can also be in lowercase.
  *
  * @param target - an `http:` or `https:` URL
- * @throws ProxyError
+ * @throws ProxyError if the proxy variable is invalid
  */
 export function proxyFor(target: string | URL, env: Environment = process.env): HttpProxy | undefined {
   const url = new URL(target)
@@ -50,7 +50,7 @@ export function hasProxy(env: Environment): boolean {
 /**
  * Options for an `Agent` of `node:http` or `node:https` that sends requests to one origin.
  *
- * @throws ProxyError
+ * @throws ProxyError if the proxy variable is invalid
  */
 export function agentOptionsFor(target: string | URL, env?: Environment): { proxyEnv?: Record<string, string> } {
   const href = proxyFor(target, env)?.url.href

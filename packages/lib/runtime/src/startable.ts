@@ -38,7 +38,7 @@ export async function startAll(components: readonly Startable[], options: AbortO
 /**
  * Stops components in reverse order. A failure does not prevent the others from being stopped.
  *
- * @throws AggregateError with all failures
+ * @throws AggregateError if a component fails to stop, with all failures
  */
 export async function stopAll(components: readonly Startable[]): Promise<void> {
   const reversed = [...components].reverse()

@@ -28,7 +28,7 @@ export interface JoinInit {
  *
  * @param given - see `findInvitation`
  * @returns the configuration of the new peer, the addresses of the others, and whether the cluster has users
- * @throws ExitError
+ * @throws ExitError if the directory already contains a peer, or the invitation is invalid or cannot be redeemed
  */
 export async function join(
   given: string,

@@ -19,7 +19,7 @@ export class ScenarioError extends Error {
   }
 }
 
-/** @throws ScenarioError */
+/** @throws ScenarioError if the input does not match the schema */
 export function parseWith<Schema extends z.ZodObject>(schema: Schema, input: unknown): z.output<Schema> {
   const { data, error } = schema.safeParse(input)
   if (error === undefined) return data
@@ -40,7 +40,7 @@ export function parseWith<Schema extends z.ZodObject>(schema: Schema, input: unk
  * Checks the limits that depend on several settings.
  *
  * @param memory - bytes that the run may use
- * @throws ScenarioError
+ * @throws ScenarioError if a setting, a step or the resulting configuration is invalid
  */
 export function validate(scenario: Scenario, memory: number): void {
   const problems = [...settingProblems(scenario, memory), ...stepProblems(scenario)]

@@ -117,7 +117,10 @@ export class EncryptedDirectory {
     return { type: 'snapshot', index: this.index, isAuthentic: this.isAuthentic }
   }
 
-  /** True if the root links nothing but the index and its pages. The MAC covers no other entry. */
+  /**
+   * True if the root directory links only the encrypted index and the pages that the index lists. Any other entry would
+   * be unauthenticated, because the MAC of the index does not cover it.
+   */
   async hasOnlyPages(): Promise<boolean> {
     const { entries } = await this.#download.list({ steps: [], cid: this.#download.root })
     const links = new Map(entries.map(({ name, cid }) => [name, cid]))

@@ -65,7 +65,7 @@ export class PeerDialer {
    * Opens a stream for one request.
    *
    * @returns the stream, and the ID of the remote peer
-   * @throws TransportError
+   * @throws TransportError if the connection or the stream cannot be opened
    */
   async open(signal: AbortSignal | undefined): Promise<{ stream: ByteStream; peer: string }> {
     const connection = await this.#connect(signal)

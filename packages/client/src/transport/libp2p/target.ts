@@ -12,7 +12,8 @@ export interface PeerTarget {
  * Parses an address with a peer ID, `/ip4/10.1.2.3/tcp/9096/p2p/12D3KooW...`, or a `/dnsaddr/example.org` that resolves
  * to one.
  *
- * @throws ClusterError `ERR_BAD_MULTIADDR`
+ * @throws ClusterError `ERR_BAD_MULTIADDR` if the address is malformed, has neither a peer ID nor `/dnsaddr`, or is
+ *   only a peer ID
  */
 export function parsePeerTarget(address: string): PeerTarget {
   const parts = parseMultiaddr(address)

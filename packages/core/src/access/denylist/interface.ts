@@ -41,7 +41,7 @@ export interface ClusterDenylist {
    * @throws ClusterError `ERR_BAD_REQUEST`, `ERR_FOLLOWER_MODE`, and the errors of unpinning, which leave the CID denied
    */
   add(cid: CID, options?: DenyOptions): Promise<DenyResult>
-  /** @throws ClusterError `ERR_NOT_DENIED` */
+  /** @throws ClusterError `ERR_NOT_DENIED` if the CID is not on the denylist */
   remove(cid: CID, options?: AbortOptions): Promise<void>
   /** The entries, sorted by multihash. Excludes the rules of `.deny` files. */
   list(options?: AbortOptions): AsyncIterable<Denial>
@@ -55,7 +55,7 @@ export interface ClusterDenylist {
   /**
    * Checks a content path, such as `/ipns/NAME/a`, against the entries and the `.deny` files, without resolving it.
    *
-   * @throws ClusterError `ERR_DENIED`
+   * @throws ClusterError `ERR_DENIED` if the path is denied
    */
   checkPath(path: string): Promise<void>
 }

@@ -12,7 +12,7 @@ export interface AllocationRules {
  * Validates the result of a custom allocator. Like the default one, it may always return the stored allocations
  * unchanged.
  *
- * @throws TypeError, RangeError with the reason
+ * @throws TypeError if the result is not a list of peer IDs, RangeError if the number or the choice of peers is invalid
  */
 export function checkAllocations(result: unknown, request: AllocationRequest, rules: AllocationRules): PeerId[] {
   if (!Array.isArray(result) || !result.every((peer): peer is PeerId => typeof peer === 'string')) {

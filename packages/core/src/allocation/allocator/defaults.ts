@@ -1,6 +1,6 @@
 /**
- * The metrics that a peer must publish to be allocated pins, as in the Go release v1.1.6: pins are spread over groups,
- * then the peers with most free space come first.
+ * The default metrics by which the allocator ranks peers, as in the Go release. It spreads pins over the values of the
+ * tag `group`, then prefers the peers with the most free space. A peer must publish both metrics to be allocated pins.
  */
 export const DEFAULT_ALLOCATE_BY: readonly string[] = ['tag:group', 'freespace']
 

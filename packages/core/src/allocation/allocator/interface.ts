@@ -36,7 +36,7 @@ export interface AllocatorOptions extends AbortOptions {
 export interface Allocator {
   /**
    * @returns the peers that will hold the pin
-   * @throws ClusterError `ERR_NOT_ENOUGH_PEERS`
+   * @throws ClusterError `ERR_NOT_ENOUGH_PEERS` if too few peers are available
    */
   allocate(request: AllocationRequest, options?: AllocatorOptions): Promise<PeerId[]>
 

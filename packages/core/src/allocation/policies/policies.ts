@@ -80,7 +80,12 @@ export class Policies {
     return name === undefined ? undefined : this.#stored.get(name)?.policy
   }
 
-  /** Returns a policy that can be selected. @throws ClusterError `ERR_UNKNOWN_POLICY` */
+  /**
+   * Returns a policy that can be selected.
+   *
+   * 
+   * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist or was removed
+   */
   get(name: string): Policy {
     const stored = this.#stored.get(name)
     this.checkReadable(name)
@@ -116,7 +121,8 @@ export class Policies {
    * default. The default does not apply to a request with its own replication options.
    *
    * @returns the request with the name and the replication factors of the policy, if there is one
-   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_CONFLICT`
+   * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist, `ERR_POLICY_CONFLICT` if an option
+   *   contradicts the policy
    */
   async select<T extends PlacementOptions>(request: T, existing?: Pin, options?: AbortOptions): Promise<T> {
     const implied =
@@ -133,7 +139,8 @@ export class Policies {
   /**
    * Returns the name of the policy for a request of a user: the requested one, or the default of the user.
    *
-   * @throws ClusterError `ERR_FORBIDDEN`, `ERR_UNKNOWN_POLICY`
+   * @throws ClusterError `ERR_FORBIDDEN` if the user may not use the requested policy, `ERR_UNKNOWN_POLICY` if the
+   *   policy does not exist
    */
   selectFor(
     { policy = '', allowedPolicies = [] }: Pick<User, 'policy' | 'allowedPolicies'>,
@@ -180,7 +187,10 @@ export class Policies {
     if (error !== undefined) throw badPolicy(error)
   }
 
-  /** @throws ClusterError `ERR_BAD_POLICY`, `ERR_POLICY_CHANGED` */
+  /**
+   * @throws ClusterError `ERR_BAD_POLICY` if the policy is invalid, `ERR_POLICY_CHANGED` if the policy is not at the
+   *   expected version
+   */
   set(policy: Policy, options?: ChangePolicyOptions): Promise<void> {
     return this.#changes.run(CLUSTER, async () => {
       this.check(policy, options)
@@ -194,7 +204,8 @@ export class Policies {
    * Marks a policy as removed. Its record stays, because a running add or a peer in another partition can still use it.
    *
    * @param findUse - describes a use of the policy by pins or users, with the next step
-   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_IN_USE`, `ERR_POLICY_CHANGED`
+   * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist, `ERR_POLICY_IN_USE` if the policy is in
+   *   use, `ERR_POLICY_CHANGED` if the policy is not at the expected version
    */
   remove(name: string, findUse: () => Promise<string | undefined>, options: ChangePolicyOptions = {}): Promise<void> {
     return this.#changes.run(CLUSTER, async () => {
@@ -209,7 +220,12 @@ export class Policies {
     })
   }
 
-  /** Sets the default policy. An empty name clears it. @throws ClusterError `ERR_UNKNOWN_POLICY` */
+  /**
+   * Sets the default policy. An empty name clears it.
+   *
+   * 
+   * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist
+   */
   setDefault(name: string): Promise<void> {
     return this.#changes.run(CLUSTER, async () => {
       if (name !== '') this.get(name)

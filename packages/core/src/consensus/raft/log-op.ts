@@ -36,7 +36,7 @@ export function encodeLogOp({ type, pin }: LogOp): Uint8Array {
  * Decodes a command, independently of earlier ones.
  *
  * @returns undefined for an unknown type
- * @throws ClusterError `ERR_BAD_ENCODING`
+ * @throws ClusterError `ERR_BAD_ENCODING` if the command is malformed or has no pin
  */
 export function decodeLogOp(bytes: Uint8Array): LogOp | undefined {
   const { pin, type } = decodeMsgpack(codec, bytes)

@@ -463,7 +463,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
   /**
    * Waits for a leader, as long as one can be elected.
    *
-   * @throws ClusterError `ERR_NO_LEADER`
+   * @throws ClusterError `ERR_NO_LEADER` if no leader is elected in time, or none can be elected
    */
   async #waitForLeader(signal: AbortSignal | undefined): Promise<PeerId> {
     if (this.leader !== undefined) return this.leader

@@ -23,7 +23,7 @@ export function encodeStatePins(pins: readonly StoredPin[]): Uint8Array {
  *
  * @param bytes - in chunks of any size
  * @returns the pins in batches, one per chunk
- * @throws ClusterError `ERR_BAD_ENCODING`
+ * @throws ClusterError `ERR_BAD_ENCODING` if the bytes are malformed
  */
 export async function* decodeStatePins(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<readonly StoredPin[]> {
   const framer = new MsgpackFramer()

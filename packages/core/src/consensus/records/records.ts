@@ -377,7 +377,8 @@ export class Records implements Startable {
   /**
    * Makes changes in order. Resolves when they are synced to disk on this peer.
    *
-   * @throws ClusterError `ERR_FOLLOWER_MODE`, `ERR_DATASTORE_FULL`, `ERR_NOT_RUNNING`
+   * @throws ClusterError `ERR_FOLLOWER_MODE` if this peer is a follower, `ERR_DATASTORE_FULL` if the disk is full,
+   *   `ERR_NOT_RUNNING` if the component is not running
    */
   async change(changes: readonly Change[]): Promise<void> {
     this.#components.checkWritable?.()

@@ -52,7 +52,8 @@ export interface ClusterErasure {
   /**
    * Asks the peers of a pin for the status of each shard.
    *
-   * @throws ClusterError `ERR_NOT_CODED`, `ERR_NOT_PINNED`
+   * @throws ClusterError `ERR_NOT_CODED` if the pin is not erasure-coded, `ERR_NOT_PINNED` if the CID is not in the
+   *   pinset
    */
   status(root: CID, options?: AbortOptions): Promise<CodedStatusInfo>
   /**
@@ -61,7 +62,8 @@ export interface ClusterErasure {
    *
    * @param root - undefined for all pins
    * @param options - `isDryRun`: plan the repairs without starting them
-   * @throws ClusterError `ERR_NOT_CODED`, `ERR_NOT_PINNED`
+   * @throws ClusterError `ERR_NOT_CODED` if the pin is not erasure-coded, `ERR_NOT_PINNED` if the CID is not in the
+   *   pinset
    */
   repair(root: CID | undefined, options?: AbortOptions & { isDryRun?: boolean }): AsyncIterable<ShardRepairInfo>
   /** Reads the pins that have changed, and polls the holdings of the peers. */

@@ -134,7 +134,7 @@ export class ShardFinder {
   /**
    * Checks that enough shards of a group can be read.
    *
-   * @throws ClusterError `ERR_SHARDS_LOST` with the names of the peers to start
+   * @throws ClusterError `ERR_SHARDS_LOST` if too few shards can be read, with the names of the peers to start
    */
   checkEnough({ data }: ErasureCode, locations: readonly ShardLocation[], options?: ErrorOptions): void {
     const unreachable = locations.filter(({ holders }) => holders.length === 0)

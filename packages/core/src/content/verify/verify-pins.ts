@@ -42,7 +42,7 @@ type Place = Pick<ReplicaCheckInfo, 'cid' | 'shard'>
  * the checks.
  *
  * @param cid - undefined for all pins
- * @throws ClusterError `ERR_NOT_PINNED`
+ * @throws ClusterError `ERR_NOT_PINNED` if the CID is not in the pinset
  */
 export async function* verifyPins(
   components: VerifyComponents,

@@ -209,13 +209,15 @@ export interface ClusterRepair {
    * Lets a peer be offline without a reallocation of its pins.
    *
    * @param options.until - Unix milliseconds at which the maintenance ends. If absent, it lasts until {@link uncordon}
-   * @throws ClusterError `ERR_SCHEDULING_LIMIT`, `ERR_BAD_PEER_ID`
+   * @throws ClusterError `ERR_SCHEDULING_LIMIT` if too many peers have a scheduling state, `ERR_BAD_PEER_ID` if the
+   *   peer ID is malformed
    */
   setMaintenance(peer: PeerId, options?: AbortOptions & { until?: number }): Promise<SchedulingState>
   /**
    * Excludes a peer from new allocations. The peer keeps its pins.
    *
-   * @throws ClusterError `ERR_SCHEDULING_LIMIT`, `ERR_BAD_PEER_ID`
+   * @throws ClusterError `ERR_SCHEDULING_LIMIT` if too many peers have a scheduling state, `ERR_BAD_PEER_ID` if the
+   *   peer ID is malformed
    */
   cordon(peer: PeerId, options?: AbortOptions): Promise<SchedulingState>
   /**
@@ -223,7 +225,8 @@ export interface ClusterRepair {
    * allocations. A drained peer that was stopped counts as removed after an hour.
    *
    * @param options.toMinimum - if there are too few other peers, reduce pins to their minimum number of replicas
-   * @throws ClusterError `ERR_SCHEDULING_LIMIT`, `ERR_BAD_PEER_ID`
+   * @throws ClusterError `ERR_SCHEDULING_LIMIT` if too many peers have a scheduling state, `ERR_BAD_PEER_ID` if the
+   *   peer ID is malformed
    */
   drain(peer: PeerId, options?: AbortOptions & { toMinimum?: boolean }): Promise<SchedulingState>
   /** Computes the progress of a drain by scanning the pinset. */

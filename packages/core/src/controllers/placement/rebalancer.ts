@@ -73,7 +73,7 @@ export class Rebalancer {
     }
   }
 
-  /** @throws ClusterError `ERR_BUSY` */
+  /** @throws ClusterError `ERR_BUSY` if rebalancing is already in progress */
   start({ moves }: RebalancePlan): void {
     if (this.#state !== 'idle') {
       throw new ClusterError(

@@ -15,19 +15,20 @@ export interface ClusterWebhooks {
   /**
    * Adds a webhook. No other method returns its secret.
    *
-   * @throws ClusterError `ERR_BAD_WEBHOOK`, `ERR_FOLLOWER_MODE`
+   * @throws ClusterError `ERR_BAD_WEBHOOK` if the settings are invalid, the name is in use, or there are too many
+   *   webhooks, `ERR_FOLLOWER_MODE` if this peer is a follower
    */
   add(settings: WebhookSettings, options?: AbortOptions): Promise<Webhook>
   /**
    * Removes a webhook, by ID or name, and discards its pending events.
    *
-   * @throws ClusterError `ERR_UNKNOWN_WEBHOOK`
+   * @throws ClusterError `ERR_UNKNOWN_WEBHOOK` if the webhook does not exist or its name is ambiguous
    */
   remove(webhook: string, options?: AbortOptions): Promise<void>
   /**
    * Sends one `webhook:test` event from this peer, without retries.
    *
-   * @throws ClusterError `ERR_UNKNOWN_WEBHOOK`
+   * @throws ClusterError `ERR_UNKNOWN_WEBHOOK` if the webhook does not exist or its name is ambiguous
    */
   test(webhook: string, options?: AbortOptions): Promise<WebhookAttempt>
 }

@@ -318,7 +318,7 @@ async function readErrorBody(source: AsyncIterable<Uint8Array>): Promise<Buffer>
 /**
  * Parses the objects that are complete with this chunk.
  *
- * @throws ClusterError `ERR_IPFS`
+ * @throws ClusterError `ERR_IPFS` if the response is not valid JSON
  */
 export function* parseObjects<T>(path: string, objects: JsonObjects, chunk: Uint8Array): Generator<T, void, undefined> {
   try {

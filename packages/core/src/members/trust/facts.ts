@@ -503,7 +503,7 @@ export function checkTags(tags: Readonly<Record<string, string>>): void {
     throw badRequest('invalid tags. Use up to 16, such as region=eu, with up to 64 characters on each side')
 }
 
-/** @throws ClusterError `ERR_BAD_JSON` */
+/** @throws ClusterError `ERR_BAD_JSON` if the text is malformed, or a field has the wrong type */
 export function parseFacts(text: string): ClusterFacts {
   return ClusterFacts.fromJSON(parseJSON(text))
 }

@@ -38,8 +38,9 @@ export interface Joined {
  * on disk before the code is sent, so an interrupted call can be repeated with it. A refusal leaves no files behind.
  *
  * @param options - `addresses` lists addresses of the inviting peer, which are tried before the addresses in the token
- * @throws ClusterError `ERR_BAD_INVITATION`, `ERR_BAD_REQUEST`, `ERR_INVITER_UNREACHABLE`, `ERR_FILE_ACCESS`,
- *   `ERR_NEWER_FORMAT`
+ * @throws ClusterError `ERR_BAD_INVITATION` if the invitation is expired, used or unknown, `ERR_BAD_REQUEST` if an
+ *   argument is invalid, `ERR_INVITER_UNREACHABLE` if the inviting peer is unreachable, `ERR_FILE_ACCESS` if the
+ *   directory is not writable, `ERR_NEWER_FORMAT` if a newer version is required
  */
 export async function redeemInvitation(
   token: InvitationToken,

@@ -45,7 +45,7 @@ type AllocationComponents = Pick<AddingComponents, 'pinning' | 'metrics' | 'isTr
  * Selects the erasure code for an add, by the available peers and their failure domains.
  *
  * @returns undefined if no redundancy is requested
- * @throws ClusterError `ERR_NOT_ENOUGH_PEERS`
+ * @throws ClusterError `ERR_NOT_ENOUGH_PEERS` if too few peers are available
  */
 export async function planAdd(
   components: AllocationComponents,
@@ -128,7 +128,7 @@ export async function findSites(
 /**
  * Allocates without untrusted peers, except those that the user names.
  *
- * @throws ClusterError `ERR_NOT_ENOUGH_PEERS`
+ * @throws ClusterError `ERR_NOT_ENOUGH_PEERS` if too few of these peers are available
  */
 async function allocateTrusted(
   { pinning, metrics, isTrustedToStore }: AllocationComponents,

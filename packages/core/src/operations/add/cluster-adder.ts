@@ -237,7 +237,12 @@ export class ClusterAdder {
     return plan
   }
 
-  /** The erasure code that an add with a policy would get now. @throws ClusterError `ERR_NOT_ENOUGH_PEERS` */
+  /**
+   * The erasure code that an add with a policy would get now.
+   *
+   * 
+   * @throws ClusterError `ERR_NOT_ENOUGH_PEERS` if too few peers are available
+   */
   async codeFor({ name, redundancy }: Policy, options: AbortOptions): Promise<ErasureCode | undefined> {
     if (redundancy === undefined) return undefined
     return (await this.#plan(withPolicyName({ ...defaultAddParams(), redundancy }, name), options))?.code

@@ -163,7 +163,7 @@ export async function openReader(
   }
 }
 
-/** @throws ClusterError `ERR_PIN_CONFLICT` */
+/** @throws ClusterError `ERR_PIN_CONFLICT` if the pin is not recursive, or is a part of sharded content */
 function checkConvertible({ type, maxDepth }: Pin): void {
   if (type === 'meta-pin' || (type === 'pin' && maxDepth !== 0)) return
   const reason = type === 'pin' ? 'this pin is not recursive' : 'this pin is a shard of other content'

@@ -67,7 +67,12 @@ export class BlockHolders {
     return { missing: missingOn(holders), holders, allocations: [...allocations] }
   }
 
-  /** Finds the blocks that none of `peers` stores. Omits peers that fail. @throws ClusterError `ERR_DENIED` */
+  /**
+   * Finds the blocks that none of `peers` stores. Omits peers that fail.
+   *
+   * 
+   * @throws ClusterError `ERR_DENIED` if one of the CIDs is denied
+   */
   async query(
     cids: readonly CID[],
     peers: readonly PeerId[],
@@ -93,7 +98,8 @@ export class BlockHolders {
    * cannot be part of the upload: Kubo would search the network for a missing block, without a limit.
    *
    * @returns the size of the DAG in bytes; undefined if the comparison with `base` made the traversal unnecessary
-   * @throws ClusterError `ERR_BLOCKS_MISSING`, `ERR_DENIED`
+   * @throws ClusterError `ERR_BLOCKS_MISSING` if none of the peers can confirm that it stores all blocks, `ERR_DENIED`
+   *   if a block is denied
    */
   async secure(
     { root, base }: Versions,
@@ -141,7 +147,12 @@ export class BlockHolders {
     return Promise.any(results).catch(() => undefined)
   }
 
-  /** Measures a DAG on the first of `peers` that stores all of its blocks. @throws ClusterError `ERR_BLOCKS_MISSING` */
+  /**
+   * Measures a DAG on the first of `peers` that stores all of its blocks.
+   *
+   * 
+   * @throws ClusterError `ERR_BLOCKS_MISSING` if none of the peers can confirm that it stores all blocks
+   */
   async measure(dag: Versions, peers: readonly PeerId[], options: AbortOptions): Promise<DagSizes & { peer: PeerId }> {
     let cause: unknown = 'no trusted peer can list its blocks'
     for (const [peer, stored] of this.#storesOf(peers).take(MAX_HOLDERS)) {

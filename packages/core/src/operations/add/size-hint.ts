@@ -14,7 +14,7 @@ export function shardBytes({ sizeHint, shardSize }: AddParams, { data }: Erasure
  * Checks that at least one replica of an add fits on these peers, or all of its shards. The allocator checks further
  * replicas, but is not called for a pin on all peers.
  *
- * @throws ClusterError `ERR_STORAGE_FULL`
+ * @throws ClusterError `ERR_STORAGE_FULL` if the content does not fit
  */
 export function checkFits(
   space: Pick<SpaceGuard, 'available' | 'advice'>,

@@ -122,7 +122,7 @@ export class Aliases {
   /**
    * Describes an alias, with the sizes of its versions, and why they are kept or pending.
    *
-   * @throws ClusterError `ERR_UNKNOWN_ALIAS`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist
    */
   async get(alias: AliasName, options: AbortOptions = {}): Promise<Alias> {
     const { table } = this.#components
@@ -149,7 +149,12 @@ export class Aliases {
     return described
   }
 
-  /** Returns the order of a run that starts now. @throws ClusterError `ERR_RECORDS_INCOMPLETE` */
+  /**
+   * Returns the order of a run that starts now.
+   *
+   * 
+   * @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer may lack records
+   */
   async start(alias: AliasName, abort: AbortOptions): Promise<RunOrder> {
     return (await this.#latest(alias, abort)).nextOrder(Date.now())
   }
@@ -158,8 +163,11 @@ export class Aliases {
    * Checks a deployment. Call it before an upload, so that an invalid one fails early.
    *
    * @returns the options, with the placement of the previous version unless they specify a placement
-   * @throws ClusterError `ERR_BAD_REQUEST`, `ERR_ALIAS_CONFLICT`, `ERR_UNSEEN_VERSION`, `ERR_OTHER_SOURCE`,
-   *   `ERR_QUOTA`, `ERR_FORBIDDEN`, `ERR_RECORDS_INCOMPLETE`, `ERR_BAD_REPLICATION_FACTOR`
+   * @throws ClusterError `ERR_BAD_REQUEST` if a setting is invalid, `ERR_ALIAS_CONFLICT` if a condition of the
+   *   deployment does not hold, `ERR_UNSEEN_VERSION` if it would displace an unseen version, `ERR_OTHER_SOURCE` if it
+   *   would displace the version of another source, `ERR_QUOTA` if it exceeds a limit, `ERR_FORBIDDEN` if the caller
+   *   may not use a setting, `ERR_RECORDS_INCOMPLETE` if this peer may lack records, `ERR_BAD_REPLICATION_FACTOR` if
+   *   the factors are not a valid pair
    */
   async prepare(alias: AliasName, deployment: Deployment, abort: AbortOptions): Promise<PinOptions> {
     const { table, policies, pinning } = this.#components
@@ -298,7 +306,7 @@ export class Aliases {
    * Changes the rules of an alias at once.
    *
    * @returns the alias before its pruning, so that it shows which versions the new rules remove
-   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_BAD_REQUEST`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist, `ERR_BAD_REQUEST` if a rule is out of range
    */
   async change(
     alias: AliasName,
@@ -327,7 +335,9 @@ export class Aliases {
    * Gives another user access to the alias of a user, or withdraws it.
    *
    * @param access - undefined to withdraw it
-   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_UNKNOWN_USER`, `ERR_BAD_REQUEST`, `ERR_QUOTA`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist, `ERR_UNKNOWN_USER` if the user does not
+   *   exist, `ERR_BAD_REQUEST` if the alias belongs to no user or to `user`, `ERR_QUOTA` if the alias has too many
+   *   shares
    */
   share(alias: AliasName, user: string, access: AliasAccess | undefined, abort: AbortOptions): Promise<void> {
     const { records, table, users } = this.#components
@@ -348,7 +358,12 @@ export class Aliases {
     })
   }
 
-  /** Runs an action while this peer makes no other change of an alias. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  /**
+   * Runs an action while this peer makes no other change of an alias.
+   *
+   * 
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist
+   */
   exclusively<T>(alias: AliasName, abort: AbortOptions, action: () => Promise<T>): Promise<T> {
     return this.#changes.run(alias.owner, () => this.#existing(alias, abort).then(action))
   }
@@ -356,7 +371,8 @@ export class Aliases {
   /**
    * Plans the deployment that rolls back to an earlier version.
    *
-   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_ALIAS_CONFLICT`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist, `ERR_ALIAS_CONFLICT` if the version is
+   *   missing, not replicated or ambiguous
    */
   async planRollback(
     alias: AliasName,
@@ -372,7 +388,12 @@ export class Aliases {
     return { cid: target.cid, options: optionsOf(target), ifNewest: history.newest, isRollback: true }
   }
 
-  /** Moves an alias to the trash, and ends its shares. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  /**
+   * Moves an alias to the trash, and ends its shares.
+   *
+   * 
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist
+   */
   remove(alias: AliasName, abort: AbortOptions = {}): Promise<void> {
     return this.#changes.run(alias.owner, async () => {
       await this.#existing(alias, abort)
@@ -417,7 +438,7 @@ export class Aliases {
   /**
    * Merges saved versions into a history, as `merge.ts` describes. The caller restores their pins.
    *
-   * @throws ClusterError `ERR_QUOTA`
+   * @throws ClusterError `ERR_QUOTA` if a quota would be exceeded
    */
   restore(
     alias: AliasName,

@@ -133,14 +133,14 @@ export function formatRun({ epoch, started }: RunOrder): string {
   return `${epoch}-${started}`
 }
 
-/** @throws ClusterError `ERR_BAD_REQUEST` */
+/** @throws ClusterError `ERR_BAD_REQUEST` if the text is not of the form `EPOCH-STARTED` */
 export function parseRun(text: string): RunOrder {
   const [, epoch, started] = /^(\d{1,15})-([1-9]\d{0,14})$/.exec(text) ?? []
   if (epoch !== undefined) return { epoch: Number(epoch), started: Number(started) }
   throw invalid('the parameter run is invalid. Use the value from POST /aliases/{name}/runs, or omit it')
 }
 
-/** @throws ClusterError `ERR_BAD_REQUEST` */
+/** @throws ClusterError `ERR_BAD_REQUEST` if a count is not an integer in the range of its rule */
 export function checkRetention(changes: RetentionChanges = {}): void {
   for (const rule of RETENTION_RULES) {
     const count = changes[rule]
@@ -155,13 +155,18 @@ export function checkRetention(changes: RetentionChanges = {}): void {
   }
 }
 
-/** @throws ClusterError `ERR_BAD_REQUEST` */
+/** @throws ClusterError `ERR_BAD_REQUEST` if the age is not an integer from 0 to {@link MAX_AGE} */
 export function checkMaxAge(seconds = 0): void {
   if (!(Number.isInteger(seconds) && seconds >= 0 && seconds <= MAX_AGE))
     throw invalid(`cannot set the maximum age to ${seconds}s. Use up to 10 years, or 0 for no limit`)
 }
 
-/** Checks the settings that do not depend on the history. @throws ClusterError `ERR_BAD_REQUEST` */
+/**
+ * Checks the settings that do not depend on the history.
+ *
+ * 
+ * @throws ClusterError `ERR_BAD_REQUEST` if a setting is invalid
+ */
 export function checkSettings(alias: AliasName, { options, retention, follow, source }: Deployment): void {
   const { interval: minInterval } = limitsOf(alias)
   checkRetention(retention)
@@ -179,7 +184,7 @@ export function checkSettings(alias: AliasName, { options, retention, follow, so
     throw invalid(`the name, metadata, origins and path of the version exceed ${MAX_LABELS_SIZE} bytes. Shorten them`)
 }
 
-/** @throws ClusterError `ERR_ALIAS_CONFLICT` */
+/** @throws ClusterError `ERR_ALIAS_CONFLICT` if the alias is not in the state that the deployment expects */
 export function checkConditions(
   alias: AliasName,
   { intended, current, newest }: History,
@@ -198,7 +203,8 @@ export function checkConditions(
  * Checks that an upload displaces no work of another writer or source.
  *
  * @param isShared - true if the alias has several writers
- * @throws ClusterError `ERR_UNSEEN_VERSION`, `ERR_OTHER_SOURCE`
+ * @throws ClusterError `ERR_UNSEEN_VERSION` if the upload would displace a version that its source has not received,
+ *   `ERR_OTHER_SOURCE` if the versions come from another source
  */
 export function checkOtherWork(history: History, deployment: Deployment, isShared: boolean): void {
   const unseen = unseenRefusal(history, deployment, isShared)
@@ -215,7 +221,7 @@ export function takeOverNotice(history: History, deployment: Deployment): string
   return former && `this run replaces the source ${former.alias.source}, whose versions will age out`
 }
 
-/** @throws ClusterError `ERR_FORBIDDEN` */
+/** @throws ClusterError `ERR_FORBIDDEN` if the deployment must keep versions, but lowers a retention rule */
 export function checkKept(history: History, { retention, keepsVersions = false }: Deployment): void {
   const lowered = keepsVersions ? loweredBy(history, retention) : undefined
   const rule = RETENTION_RULES.find((each) => lowered?.[each] !== undefined)
@@ -246,7 +252,11 @@ export function checkCapacity(
     )
 }
 
-/** @param existing - number of aliases of the owner @throws ClusterError `ERR_QUOTA` */
+/**
+ * @param existing - number of aliases of the owner
+ * 
+ * @throws ClusterError `ERR_QUOTA` if the owner already has the maximum number of aliases
+ */
 export function checkAliasCount(alias: AliasName, existing: number): void {
   const { aliases } = limitsOf(alias)
   if (existing >= aliases)

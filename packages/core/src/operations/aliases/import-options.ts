@@ -11,7 +11,7 @@ const MAX_LENGTH = 600
 /**
  * Formats `AliasTag.importOptions`. Returns undefined for a CAR, which ignores these options.
  *
- * @throws ClusterError `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_BAD_REQUEST` if the text would be too long
  */
 export function formatImportOptions(params: AddParams): string | undefined {
   if (params.format === 'car') return undefined

@@ -36,7 +36,7 @@ export interface ClusterAliases {
   resolve(name: string): Promise<CID | undefined>
   /** All aliases, sorted by name. Omits the sizes of the versions, and why they are kept or pending. */
   list(): Promise<Alias[]>
-  /** @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  /** @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist */
   get(name: string, options?: AbortOptions): Promise<Alias>
   /** Starts a run, which `AliasTarget.run` continues. Call it before reading the content. Changes nothing. */
   startRun(name: string, options?: AbortOptions): Promise<AliasRun>
@@ -44,7 +44,7 @@ export interface ClusterAliases {
    * Changes the rules of an alias at once.
    *
    * @returns the alias with the new rules. They remove the versions that have no `keptBy`
-   * @throws ClusterError `ERR_UNKNOWN_ALIAS`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist
    */
   change(name: string, settings: AliasSettings, options?: AliasChangeOptions): Promise<Alias>
   /**
@@ -71,16 +71,23 @@ export interface ClusterAliases {
   /**
    * Adds a version with the content of an earlier one. The alias stops following a name.
    *
-   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_ALIAS_CONFLICT`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist, `ERR_ALIAS_CONFLICT` if the version is
+   *   missing, not replicated or ambiguous
    */
   rollback(name: string, options?: AbortOptions & AliasRollback): Promise<Alias>
   /**
    * Gives another user access to the alias of a user, or changes it.
    *
-   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_UNKNOWN_USER`, `ERR_QUOTA`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist, `ERR_UNKNOWN_USER` if the user does not
+   *   exist, `ERR_QUOTA` if the alias has too many shares
    */
   share(name: string, user: string, options?: AbortOptions & Partial<AliasAccess>): Promise<Alias>
-  /** Withdraws the access of a user to the alias. @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_UNKNOWN_USER` */
+  /**
+   * Withdraws the access of a user to the alias.
+   *
+   * 
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist, `ERR_UNKNOWN_USER` if the user does not exist
+   */
   unshare(name: string, user: string, options?: AbortOptions): Promise<Alias>
   /**
    * Publishes the alias under an IPNS name, which then follows its current version. Replaces a key that is not in use.
@@ -92,7 +99,7 @@ export interface ClusterAliases {
   /**
    * Stops publishing, and keeps the key. The last record stays valid until it expires.
    *
-   * @throws ClusterError `ERR_UNKNOWN_ALIAS`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist
    */
   unpublish(name: string, options?: AbortOptions): Promise<Alias>
   /** @throws ClusterError `ERR_UNKNOWN_ALIAS`, also if the alias has no key */
@@ -104,7 +111,7 @@ export interface ClusterAliases {
   /**
    * Moves the alias to the trash, with all versions. Content without other requests is unpinned after the grace period.
    *
-   * @throws ClusterError `ERR_UNKNOWN_ALIAS`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist
    */
   remove(name: string, options?: AbortOptions): Promise<void>
   /**

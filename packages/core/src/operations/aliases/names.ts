@@ -11,7 +11,7 @@ export interface AliasName {
 /**
  * Parses `NAME` or `USER:NAME`.
  *
- * @throws ClusterError `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_BAD_REQUEST` if the name of the alias or of the user is invalid
  */
 export function parseAliasName(text: string, defaultOwner: string = CLUSTER_OWNER): AliasName {
   const colon = text.indexOf(':')

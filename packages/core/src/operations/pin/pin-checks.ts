@@ -11,7 +11,7 @@ export interface ReplicationDefaults {
 /**
  * Replaces each factor that is 0 by its default.
  *
- * @throws ClusterError `ERR_BAD_REPLICATION_FACTOR`
+ * @throws ClusterError `ERR_BAD_REPLICATION_FACTOR` if the resulting factors are not a valid pair
  */
 export function withReplicationFactors<T extends ReplicationDefaults>(pin: T, defaults: ReplicationDefaults): T {
   const min = pin.replicationFactorMin === 0 ? defaults.replicationFactorMin : pin.replicationFactorMin
@@ -23,7 +23,7 @@ export function withReplicationFactors<T extends ReplicationDefaults>(pin: T, de
 /**
  * Checks the replication factors. The messages and the order of the checks match the Go release.
  *
- * @throws ClusterError `ERR_BAD_REPLICATION_FACTOR`
+ * @throws ClusterError `ERR_BAD_REPLICATION_FACTOR` if the factors are not a valid pair
  */
 export function checkReplicationFactors(min: number, max: number): void {
   const error = findFactorError(min, max)
@@ -49,7 +49,7 @@ export function checkExpiry(pin: PinOptions, now: Time): void {
 /**
  * Checks that the new pin may replace the stored one.
  *
- * @throws ClusterError `ERR_PIN_CONFLICT`
+ * @throws ClusterError `ERR_PIN_CONFLICT` if the type differs, or a recursive pin would lose that mode
  */
 export function checkRepin(pin: Pin, existing: Pin): void {
   if (existing.type === 'bad-type') return
@@ -70,7 +70,7 @@ export function checkRepin(pin: Pin, existing: Pin): void {
 /**
  * Checks that a repin of erasure-coded content requests nothing that the code does not provide.
  *
- * @throws ClusterError `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_BAD_REQUEST` if the pin has replication options or is not recursive
  */
 export function checkCodedRepin({ cid, replicationFactorMin, replicationFactorMax, userAllocations, mode }: Pin): void {
   const hasReplication = replicationFactorMin !== 0 || replicationFactorMax !== 0 || (userAllocations ?? []).length > 0
@@ -97,7 +97,7 @@ function isPreferenceApplied({ allocations }: Pin, { userAllocations }: Preferen
 /**
  * Checks that a changed pin is on its preferred peers.
  *
- * @throws ClusterError `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_BAD_REQUEST` if the preferred peers would be ignored
  */
 export function checkPreferenceApplied(pin: Pin, preference: Preference): void {
   if (isPreferenceApplied(pin, preference)) return
@@ -119,7 +119,7 @@ export function preferenceWarning(pin: Pin, preference: Preference): string | un
 /**
  * Checks that these options can be changed without adding the content again.
  *
- * @throws ClusterError `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_BAD_REQUEST` if the type of the pin does not allow the changes
  */
 export function checkChange({ cid, type }: Pin, changes: PinChanges): void {
   if (type === 'shard-pin' || type === 'clusterdag-pin') {
@@ -140,7 +140,7 @@ export function checkChange({ cid, type }: Pin, changes: PinChanges): void {
 /**
  * Checks the fields of a pin that depend on its type (docs/dev/spec/wire.md#33-pin-types-and-sharding).
  *
- * @throws ClusterError `ERR_BAD_PIN`
+ * @throws ClusterError `ERR_BAD_PIN` if a field does not fit the type
  */
 export function checkPinType(pin: Pin): void {
   const error = findTypeError(pin)

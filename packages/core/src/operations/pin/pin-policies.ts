@@ -58,7 +58,8 @@ export class PinPolicies {
    *
    * @param options - `exclude` lists peers that must not stay even as leaving peers
    * @returns undefined if no policy constrains the replicas of the pin
-   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_UNSATISFIED`
+   * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist, `ERR_POLICY_UNSATISFIED` if too few peers
+   *   satisfy the policy
    */
   async place(
     desired: Pin,
@@ -93,7 +94,9 @@ export class PinPolicies {
    * Checks the changes of a pin against its policy, or selects the policy of a new pin.
    *
    * @param changed - the pin with the changes
-   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_POLICY_CONFLICT`, `ERR_PIN_CONFLICT`, `ERR_POLICY_UNSATISFIED`
+   * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist, `ERR_POLICY_CONFLICT` if an option
+   *   contradicts the policy, `ERR_PIN_CONFLICT` if the policy of the pin was changed during a transition,
+   *   `ERR_POLICY_UNSATISFIED` if too few peers satisfy the policy
    */
   async change(changed: Pin, existing: Pin | undefined, changes: PinChanges, options: TransitionOptions): Promise<Pin> {
     const { policies } = this.#components

@@ -128,7 +128,10 @@ export class Pinning {
     this.#changeLog = new BurstLog({ log: components.log })
   }
 
-  /** @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_UNREADABLE` */
+  /**
+   * @throws ClusterError `ERR_NOT_PINNED` if the CID is not in the pinset, `ERR_PIN_UNREADABLE` if the stored pin
+   *   cannot be decoded
+   */
   async get(cid: CID, options?: AbortOptions): Promise<Pin> {
     const pin = await this.#components.consensus.state.lookup(cid, options)
     if (pin === undefined) throw notPinned()
@@ -482,7 +485,7 @@ export class Pinning {
     return withReplicationFactors(options, this.#init)
   }
 
-  /** @throws ClusterError `ERR_FOLLOWER_MODE` */
+  /** @throws ClusterError `ERR_FOLLOWER_MODE` if this peer is a follower */
   checkWritable(): void {
     if (!this.#init.followerMode) return
     throw new ClusterError(

@@ -50,7 +50,8 @@ export class Placements {
    * Fills in the defaults for a new request. They are stored with it, because they differ between peers and over time.
    *
    * @param factors - 0 stands for the default
-   * @throws ClusterError `ERR_UNKNOWN_POLICY`, `ERR_BAD_REPLICATION_FACTOR`
+   * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist, `ERR_BAD_REPLICATION_FACTOR` if the factors
+   *   are not a valid pair
    */
   async resolve(name: string | undefined, factors: Factors | undefined, options: AbortOptions): Promise<Placement> {
     const { replicationFactorMin = 0, replicationFactorMax = 0 } = factors ?? {}

@@ -82,7 +82,7 @@ export class TrashedVersions {
    * Merges a version into its alias, together with the versions that were removed with it.
    *
    * @returns notices for the caller
-   * @throws ClusterError `ERR_QUOTA`
+   * @throws ClusterError `ERR_QUOTA` if a quota would be exceeded
    */
   restore(version: Version, options: AbortOptions & { checksQuota: boolean }): Promise<string[]> {
     const alias = aliasOf(version)

@@ -41,7 +41,7 @@ export interface Reservation extends AsyncDisposable {
 export interface OwnedRequests {
   /** Name of the user. */
   readonly owner: string
-  /** @throws ClusterError `ERR_NOT_PINNED` */
+  /** @throws ClusterError `ERR_NOT_PINNED` if the user has no pin request with this ID */
   get(id: string): Promise<OwnedPin>
   /** The requests for a CID, oldest first. */
   find(cid: CID): Promise<OwnedPin[]>
@@ -63,6 +63,11 @@ export interface OwnedRequests {
    * @throws ClusterError `ERR_QUOTA`, `ERR_FORBIDDEN`, and the errors of `Cluster.pin`
    */
   add(cid: CID, labels: RequestLabels, options?: AbortOptions & { replaces?: string }): Promise<OwnedPin>
-  /** Also removes the requests that this one has replaced. @throws ClusterError `ERR_NOT_PINNED` */
+  /**
+   * Also removes the requests that this one has replaced.
+   *
+   * 
+   * @throws ClusterError `ERR_NOT_PINNED` if the user has no pin request with this ID
+   */
   remove(id: string, options?: AbortOptions): Promise<void>
 }

@@ -100,7 +100,7 @@ export class PinRequests {
     this.fetches = new Fetches(components)
   }
 
-  /** @throws ClusterError `ERR_NOT_PINNED` */
+  /** @throws ClusterError `ERR_NOT_PINNED` if the owner has no pin request with this ID */
   async get(owner: string, id: string): Promise<PinRequest> {
     const request = await this.#records.get(REQUESTS, requestKey({ owner, id }))
     if (request === undefined) throw notPinned()
@@ -149,7 +149,8 @@ export class PinRequests {
   /**
    * Name of the placement policy for a new pin of a user. Undefined if the default of the cluster applies.
    *
-   * @throws ClusterError `ERR_FORBIDDEN`, `ERR_UNKNOWN_POLICY`, `ERR_UNKNOWN_USER`
+   * @throws ClusterError `ERR_FORBIDDEN` if the user may not use the policy, `ERR_UNKNOWN_POLICY` if the policy does
+   *   not exist, `ERR_UNKNOWN_USER` if the user does not exist
    */
   async policyFor(owner: string, labels: Pick<PinOptions, 'metadata'>): Promise<string | undefined> {
     if (owner === CLUSTER_OWNER) return policyNameOf(labels)
@@ -323,7 +324,7 @@ export class PinRequests {
    *
    * @param options - `bytes` is the size of the content, if the trash has recorded it. An operator is not bound by
    *   quotas
-   * @throws ClusterError `ERR_QUOTA`
+   * @throws ClusterError `ERR_QUOTA` if `checksQuota` is set and a quota would be exceeded
    */
   restore(request: PinRequest, options: { bytes: number | undefined; checksQuota: boolean }): Promise<void> {
     const { owner, id } = request

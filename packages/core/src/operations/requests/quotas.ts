@@ -53,7 +53,7 @@ export function checkRestore(user: UserInfo, { bytes, pins }: Credit): void {
   if (bytes > Math.max(0, bytesLeft(after))) throw bytesError(after, bytes, 'the restore needs')
 }
 
-/** @throws ClusterError `ERR_QUOTA` */
+/** @throws ClusterError `ERR_QUOTA` if the demand exceeds the user's quota of pins, bytes or pins in progress */
 export function checkQuotas(
   user: UserInfo,
   { isNewRequest, isReplacement = false, isNewContent, bytes }: Demand

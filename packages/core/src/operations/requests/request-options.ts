@@ -21,7 +21,8 @@ const USE_POLICY =
 /**
  * Checks the options that a user has given for a pin, and returns its labels.
  *
- * @throws ClusterError `ERR_FORBIDDEN`, `ERR_BAD_REQUEST`, `ERR_EXPIRED`
+ * @throws ClusterError `ERR_FORBIDDEN` if an option is reserved for operators, `ERR_BAD_REQUEST` if the labels are too
+ *   large, `ERR_EXPIRED` if the expiry has passed
  */
 export function labelsOf(options: PinOptions): RequestLabels {
   const labels = normalizeLabels(withoutControl(options))

@@ -168,7 +168,7 @@ function userOf({ caller }: Gate): string | undefined {
  */
 type Need = 'read' | 'write' | 'own'
 
-/** @throws ClusterError `ERR_FORBIDDEN` */
+/** @throws ClusterError `ERR_FORBIDDEN` if the caller is a user who lacks the needed access to the alias */
 export function accessedAlias({ shares }: AliasTable, gate: Gate, text: string, need: Need): AliasName {
   const user = userOf(gate)
   const alias = parseAliasName(text, user)

@@ -69,7 +69,8 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
   /**
    * The changeable requests of the user for a CID, newest first.
    *
-   * @throws ClusterError `ERR_NOT_PINNED`, `ERR_ALIAS_CONFLICT`
+   * @throws ClusterError `ERR_NOT_PINNED` if the user has no pin request for the CID, `ERR_ALIAS_CONFLICT` if all of
+   *   them are versions of aliases
    */
   async function requestsFor(cid: CID): Promise<[PinRequest, ...PinRequest[]]> {
     const all = await requests.find(owner, pinKey(cid))

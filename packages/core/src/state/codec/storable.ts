@@ -51,7 +51,7 @@ function isOrdinaryCid({ code, multihash }: CID): boolean {
   return code > 0 && code <= MAX_ORDINARY && multihash.code === SHA2_256 && multihash.size === 32
 }
 
-/** @throws ClusterError `ERR_BAD_REQUEST` with the result of {@link whyUnstorable} */
+/** @throws ClusterError `ERR_BAD_REQUEST` if {@link whyUnstorable} returns a reason */
 export function checkStorable(pin: Pin): void {
   const reason = whyUnstorable(pin)
   if (reason !== undefined)

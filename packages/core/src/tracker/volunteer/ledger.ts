@@ -209,7 +209,7 @@ function isHeader(value: unknown): value is Header {
   return typeof salt === 'string' && isAmount(threshold) && threshold <= 1 && typeof isImported === 'boolean'
 }
 
-/** @throws ClusterError `ERR_BAD_CID` */
+/** @throws ClusterError `ERR_BAD_CID` if `cid` is a string but not a CID */
 function isEntry(value: unknown): value is LedgerEntry {
   const { cid, kind, bytes = 0, needsSafeRelease, replacesDirect = false } = (value ?? {}) as Record<string, unknown>
   return (

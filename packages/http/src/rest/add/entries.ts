@@ -8,7 +8,8 @@ import { decodeEscapes } from '../../routing/escapes.ts'
 /**
  * Multipart boundary of a content type.
  *
- * @throws ClusterError `ERR_BAD_REQUEST`, with the text of the Go release
+ * @throws ClusterError `ERR_BAD_REQUEST` if the type is not multipart or has no boundary, with the text of the Go
+ *   release
  */
 export function readBoundary(contentType: string | undefined): string {
   const type = parseType(contentType ?? '')

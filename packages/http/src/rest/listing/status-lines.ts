@@ -16,7 +16,7 @@ const ZERO_TIME = Time.ZERO.toString()
  * Formats pins with their status as lines of JSON, many at once. Damaged pins are reported at the end, as for stored
  * pins.
  *
- * @throws ItemsLeftOutError
+ * @throws ItemsLeftOutError if a pin was damaged
  */
 export function statusLines(
   batches: AsyncIterable<readonly StatusEntry[]>

@@ -44,7 +44,7 @@ export class Issuers {
   /**
    * Returns the issuer that must verify a JWT.
    *
-   * @throws ClusterError `ERR_UNAUTHORIZED`
+   * @throws ClusterError `ERR_UNAUTHORIZED` if the JWT is malformed, or its issuer is not trusted
    */
   of(jwt: string): Issuer {
     let claim

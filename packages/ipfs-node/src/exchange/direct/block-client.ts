@@ -94,9 +94,9 @@ export class BlockClient {
    * Requests a block.
    *
    * @returns verified bytes, or undefined if the peer lacks the block
-   * @throws ProtocolError
-   * @throws PeerUnavailableError
-   * @throws PeerBusyError
+   * @throws ProtocolError if the peer sends an invalid response
+   * @throws PeerUnavailableError if the stream cannot be opened or fails
+   * @throws PeerBusyError if the peer replies that it is busy
    */
   async request(cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> {
     signal.throwIfAborted()

@@ -7,7 +7,7 @@ import type { Parsed, ParseOptions } from '../parse.ts'
 /**
  * Parses a command line with oclif, after normalizing Go's flag syntax.
  *
- * @throws UsageError with Go's message
+ * @throws UsageError if the command line is invalid, with Go's message
  * @throws HelpRequest for `--help` and `-h`
  */
 export async function parseGo<F extends FlagMap, A extends ArgMap>(

@@ -8,7 +8,8 @@ import type { Chunker } from './chunker.ts'
 /**
  * Parses a chunker option such as `size-262144`, `rabin-131072`, `rabin-65536-131072-262144` or `buzhash`.
  *
- * @throws ClusterError `ERR_ADD_OPTION` with the messages of the Go release
+ * @throws ClusterError `ERR_ADD_OPTION` if the chunker is unknown or its sizes are invalid, with the messages of the Go
+ *   release
  */
 export function parseChunker(text: string): Chunker {
   if (text === '' || text === 'default') return sizeChunker(DEFAULT_CHUNK_SIZE)

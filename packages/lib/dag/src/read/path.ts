@@ -31,7 +31,7 @@ export interface ResolveOptions extends ReadOptions {
   onLink?(link: Resolved): void
 }
 
-/** Parses a CID of any version and base. @throws KuboError */
+/** Parses a CID of any version and base. @throws KuboError if the text is not a CID */
 export function parseCid(text: string): CID {
   try {
     return parseCidText(text)
@@ -85,7 +85,7 @@ export async function resolveBlock(blocks: BlockReader, path: string, options: R
   return (await resolve(blocks, path, options)).cid
 }
 
-/** Value at a path inside a decoded block. @throws NoLinkError */
+/** Value at a path inside a decoded block. @throws NoLinkError if a segment of the path does not exist */
 export function valueAt(value: unknown, cid: CID, segments: readonly string[]): unknown {
   let current = value
   for (const segment of segments) {

@@ -53,7 +53,7 @@ export class BaseReader {
     this.manifestKey = `${prefix}manifest`
   }
 
-  /** @throws BaseDamagedError */
+  /** @throws BaseDamagedError if the stored manifest cannot be decoded */
   async manifest(): Promise<Manifest> {
     const bytes = await this.#store.get(this.manifestKey)
     const manifest = bytes === undefined ? new Manifest() : Manifest.decode(bytes)
@@ -96,7 +96,7 @@ export class BaseReader {
     if (!found.equals(await this.manifest())) throw new BaseDamagedError()
   }
 
-  /** @throws BaseDamagedError */
+  /** @throws BaseDamagedError if the rows do not match the manifest, or the manifest cannot be decoded */
   async verify(options: AbortOptions = {}): Promise<void> {
     for await (const _ of this.verifiedRows(options)) continue
   }

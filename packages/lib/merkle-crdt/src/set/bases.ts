@@ -49,7 +49,7 @@ export class Bases {
     return this.#root.isJoining
   }
 
-  /** @throws BaseDamagedError */
+  /** @throws BaseDamagedError if the datastore is marked as pruned, but has no pruned base */
   async load(): Promise<void> {
     const root = await readRoot(this.#datastore, this.#keys)
     if (isPrunedVersion(await this.#datastore.get(this.#keys.version))) {

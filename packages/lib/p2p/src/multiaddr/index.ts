@@ -20,7 +20,7 @@ const textByBytes = new BoundedCache<string, Multiaddr>(CACHE_SIZE)
 /**
  * Encodes a multiaddress. The result is shared and must not be changed.
  *
- * @throws ClusterError `ERR_BAD_MULTIADDR`
+ * @throws ClusterError `ERR_BAD_MULTIADDR` if the address is empty or malformed
  */
 export function multiaddrToBytes(text: Multiaddr): Uint8Array {
   const known = bytesByText.get(text)
@@ -34,7 +34,7 @@ export function multiaddrToBytes(text: Multiaddr): Uint8Array {
 /**
  * Decodes a binary multiaddress.
  *
- * @throws ClusterError `ERR_BAD_MULTIADDR`
+ * @throws ClusterError `ERR_BAD_MULTIADDR` if the bytes are empty or malformed
  */
 export function multiaddrFromBytes(bytes: Uint8Array): Multiaddr {
   if (bytes.length === 0) throw new ClusterError('ERR_BAD_MULTIADDR', 'empty multiaddr')

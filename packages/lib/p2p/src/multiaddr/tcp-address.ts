@@ -19,7 +19,7 @@ export interface TcpAddress {
  * Parses a multiaddress that begins with a host and a TCP port.
  *
  * @returns undefined for any other address
- * @throws ClusterError `ERR_BAD_MULTIADDR`
+ * @throws ClusterError `ERR_BAD_MULTIADDR` if the address is malformed
  */
 export function tcpAddress(address: Multiaddr): TcpAddress | undefined {
   const parts = parseMultiaddr(address)

@@ -95,7 +95,7 @@ export function encodeEntry(entry: Entry): Uint8Array {
   return encodeMsgpack(entryCodec, entry)
 }
 
-/** @throws ClusterError `ERR_BAD_ENCODING` */
+/** @throws ClusterError `ERR_BAD_ENCODING` if the bytes are malformed */
 export function decodeEntry(bytes: Uint8Array): Entry {
   return decodeMsgpack(entryCodec, bytes)
 }
@@ -108,7 +108,7 @@ export function encodeConfiguration({ voters, learners }: Configuration): Uint8A
   })
 }
 
-/** @throws ClusterError `ERR_BAD_ENCODING` */
+/** @throws ClusterError `ERR_BAD_ENCODING` if the bytes are malformed */
 export function decodeConfiguration(bytes: Uint8Array): Configuration {
   return configurationOf(decodeMsgpack(serversCodec, bytes).servers)
 }

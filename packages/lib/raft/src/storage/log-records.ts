@@ -35,7 +35,7 @@ export interface LogHeader {
  * Reads a database that a peer of either release has written.
  *
  * @returns the entries after the last gap: a Go peer keeps older ones when it receives a snapshot
- * @throws ClusterError `ERR_DATASTORE_CORRUPT`
+ * @throws ClusterError `ERR_DATASTORE_CORRUPT` if the database is damaged
  */
 export async function readRecords(path: string): Promise<{ header: LogHeader; entries: Entry[] }> {
   const conf = await Array.fromAsync(readBucket(path, 'conf'))

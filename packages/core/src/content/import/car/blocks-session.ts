@@ -26,7 +26,10 @@ export class BlocksSession implements EntrySession {
     return this.#roots.length > 0
   }
 
-  /** @throws ClusterError `ERR_BAD_CAR`, `ERR_BAD_REQUEST` */
+  /**
+   * @throws ClusterError `ERR_BAD_CAR` if the CAR file is malformed, `ERR_BAD_REQUEST` if the entry is not a file, or
+   *   has roots other than its last block
+   */
   async *add({ path, content }: AddEntry): AsyncGenerator<AddedOutput, void, undefined> {
     const { target, signal } = this.#init
     if (content === undefined) throw badUpload('each part must be a CAR file')

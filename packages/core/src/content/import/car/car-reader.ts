@@ -15,7 +15,12 @@ export async function readCar(source: AsyncIterable<Uint8Array | readonly Uint8A
   return { roots, blocks: verified(blocks) }
 }
 
-/** Passes on blocks that match their CIDs and can be pinned. @throws ClusterError `ERR_BAD_CAR` */
+/**
+ * Passes on blocks that match their CIDs and can be pinned.
+ *
+ * 
+ * @throws ClusterError `ERR_BAD_CAR` if a block fails either check
+ */
 export async function* verified(blocks: Car['blocks']): Car['blocks'] {
   for await (const block of blocks) {
     verifyBlock(block)

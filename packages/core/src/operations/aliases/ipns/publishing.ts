@@ -80,7 +80,12 @@ export class Publishing {
     })
   }
 
-  /** Keeps the key, because a name cannot be recovered without it. @throws ClusterError `ERR_UNKNOWN_ALIAS` */
+  /**
+   * Keeps the key, because a name cannot be recovered without it.
+   *
+   * 
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist
+   */
   cancel(alias: AliasName, abort: AbortOptions): Promise<void> {
     const { aliases, table } = this.#components
     return aliases.exclusively(alias, abort, () => table.ipns.cancel(fullName(alias)))

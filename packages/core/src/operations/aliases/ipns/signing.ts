@@ -39,7 +39,7 @@ export async function generateKey(): Promise<IpnsKey> {
 
 /**
  * @param file - either format of `ipfs key export`, in Base64
- * @throws ClusterError `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_BAD_REQUEST` if the file is not a valid Ed25519 key
  */
 export async function importKey(file: string): Promise<IpnsKey> {
   const { type, seed, publicKey } = parseKey(Buffer.from(file, 'base64'))
