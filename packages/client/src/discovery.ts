@@ -146,7 +146,7 @@ export class DiscoveryTransport implements Transport {
     }
     // The source stays even if its list is empty, because it may be the only peer that is left to query.
     const known = new Set([...this.#hosts, ...peers.map(transportOf), source])
-    // Closing lets running requests finish.
+    // Unused transports can be closed at once, because `close` lets running requests finish.
     for (const each of this.#known) if (!known.has(each)) each.close().catch(() => {})
     this.#known = [...known]
     this.#preferred = preferred.map(transportOf)

@@ -60,7 +60,7 @@ export interface RequestOptions {
   readonly body?: {
     readonly type: string
     readonly bytes: AsyncIterable<Uint8Array>
-    /** The same bytes with Blobs among them; see {@link TransportRequest}. */
+    /** The content of `bytes`, with some parts as Blobs; see {@link TransportRequest}. */
     readonly parts?: AsyncIterable<Uint8Array | Blob>
   }
 }

@@ -18,7 +18,7 @@ export async function writeFileAtomic(
   const write = async (file: FileHandle): Promise<void> => {
     await file.writeFile(text)
     if (owner !== undefined && process.getuid?.() === 0) await file.chown(owner.uid, owner.gid)
-    // The umask may have reduced the mode.
+    // The umask may have reduced the mode, so it is set again.
     await file.chmod(mode)
   }
   try {

@@ -55,7 +55,7 @@ export class LocalSocket implements Startable {
     const { directory } = this.#components
     const path = join(directory.path, LOCAL_SOCKET)
     if (Buffer.byteLength(path) > MAX_PATH) throw new Error(`${path} is too long. Use a shorter peer directory`)
-    // These calls are synchronous, because scripts expect the APIs to listen once the peer has logged READY.
+    // The file system calls are synchronous, because scripts expect the APIs to listen once the peer has logged READY.
     mkdirSync(directory.run, { recursive: true, mode: 0o700 })
     chmodSync(directory.run, 0o700)
     // A killed peer may have left a socket. The lock on the directory rules out a running peer.

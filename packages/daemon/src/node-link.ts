@@ -119,7 +119,7 @@ export class NodeLink implements Startable {
   #invalidate(): void {
     if (!this.#isCached) return
     this.#isCached = false
-    // A node that restarts begins with an empty cache.
+    // A node that restarts begins with an empty cache, so a failed call is ignored.
     this.#components.node.call('invalidate', undefined).catch(() => {})
   }
 }

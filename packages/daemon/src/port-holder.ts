@@ -56,7 +56,7 @@ function hasAny(pid: string, sockets: ReadonlySet<string>): boolean {
 
 function commandOf(pid: string): Pick<PortHolder, 'command' | 'directory'> {
   const words = readSystemFile(`/proc/${pid}/cmdline`).split('\0')
-  // With -e, the next argument is code.
+  // With `node -e`, the next argument is code instead of a script, so the command is kept whole.
   const isNode = basename(words[0] ?? '') === 'node' && !words.includes('-e')
   const script = isNode ? words.findIndex((word, i) => i > 0 && word !== '' && !word.startsWith('-')) : 0
   return { command: words.slice(Math.max(0, script)), directory: attempt(() => readlinkSync(`/proc/${pid}/cwd`), '') }

@@ -133,7 +133,7 @@ export class Channel<Local, Remote> {
     } catch (err) {
       reply.error = messageOf(err)
     }
-    // The send fails only if the caller has exited.
+    // The send fails only if the caller has exited, so its error is ignored.
     this.#port.send(reply, () => {})
   }
 }

@@ -267,7 +267,7 @@ async function startSwarm(
   try {
     swarmKey = await readSwarmKey(join(repo.path, 'swarm.key'))
   } catch (err) {
-    // Without the key, the node could expose private content.
+    // Without the swarm key, the node could expose private content, so it makes no connections.
     log(`${messageOf(err)}. The node makes no connections until you fix the file and restart it`)
     return { problems: { swarmKey: messageOf(err) } }
   }

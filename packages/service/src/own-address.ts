@@ -16,7 +16,7 @@ export async function isOwnAddress(address: Multiaddr, listen: readonly Multiadd
   const resolved = await resolveHost(address).catch(() => [])
   return resolved.some((each) => {
     const [, , host = ''] = each.split('/')
-    // Debian resolves the host name to 127.0.1.1.
+    // Debian resolves the host name to 127.0.1.1, so all of 127.0.0.0/8 counts as this machine.
     return hosts.has(host) || host.startsWith('127.')
   })
 }

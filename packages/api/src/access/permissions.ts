@@ -92,7 +92,7 @@ export const ACTIONS = {
   'remove-user': 'admin:write',
   'revoke-user-tokens': 'admin:write',
   'restore-backup': 'admin:write',
-  // Skipping missing records can skip a revocation.
+  // Skipping missing records can skip a revocation, so giving up needs the permission of an administrator.
   'give-up-sync': 'admin:write'
 } as const satisfies Record<string, Permission>
 

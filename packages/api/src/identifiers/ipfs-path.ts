@@ -19,7 +19,7 @@ export interface IpfsPath {
  * are removed lexically, as in Kubo.
  */
 export function splitIpfsPath(path: string): string[] {
-  // Base64 has the slash in its alphabet.
+  // A CID in Base64 can contain slashes, so the path is first tried as a single CID.
   const cid = /^m.*\//i.test(path) ? tryParseCid(path) : undefined
   if (cid !== undefined) return ['ipfs', cidToText(cid)]
   const text = path.replace(/^(ipfs|ipns|ipld)[:/]/i, (_, scheme: string) => `/${scheme.toLowerCase()}/`)

@@ -230,7 +230,8 @@ export const Overview = struct('Overview', {
   /** All peers, sorted by name. */
   peers: field('peers', list(PeerOverview)),
   /**
-   * The other trusted IDs: peers that have never started, were removed, or run as followers. Omitted if there are none.
+   * The trusted IDs that `peers` omits: peers that have never started, were removed, or run as followers. Omitted if
+   * there are none.
    */
   otherTrusted: optional('other_trusted', absentable(list(peerId))),
   /** The peers grouped by the tag in the `by` parameter. Omitted without that parameter. */

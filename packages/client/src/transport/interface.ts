@@ -8,8 +8,8 @@ export interface TransportRequest {
   /** The request body, if any. It is read no faster than the connection sends it. */
   readonly body?: AsyncIterable<Uint8Array>
   /**
-   * The same body, with browser files as Blobs instead of copies. Transports that cannot stream use it in place of
-   * `body`.
+   * The content of `body`, with browser files as Blobs instead of copies. Transports that cannot stream use it in place
+   * of `body`.
    */
   readonly parts?: AsyncIterable<Uint8Array | Blob>
   /** Aborts the request, or the reading of its response. */

@@ -62,7 +62,7 @@ class PeerMonitor {
 
   #startTimer(): ReturnType<typeof setInterval> {
     const timer = setInterval(() => this.#tick(), TICK)
-    // In browsers, a timer is a number.
+    // In browsers, a timer is a number, which has no `unref`.
     return typeof timer === 'object' ? timer.unref() : timer
   }
 

@@ -53,7 +53,7 @@ async function* filesBelow(entry: FileSystemEntry): AsyncGenerator<{ path: strin
   const reader = entry.createReader()
   let isEmpty = true
   for (;;) {
-    // Some browsers return a hundred entries at a time.
+    // Some browsers return a hundred entries at a time, so the loop reads until a batch is empty.
     const batch = await new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject))
     if (batch.length === 0) break
     isEmpty = false

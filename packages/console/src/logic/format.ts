@@ -41,7 +41,7 @@ export function formatBytes(bytes: number | bigint): string {
     unitDisplay: 'short',
     maximumFractionDigits: value < 10 ? 1 : 0
   })
-  // A line must not end between number and unit.
+  // A non-breaking space keeps the number and its unit on one line.
   return format.format(value).replace(' ', '\u00a0')
 }
 

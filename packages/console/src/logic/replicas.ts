@@ -43,7 +43,7 @@ export function replicasOf({ allocations, peerMap }: GlobalPinInfo): readonly Re
     if (state === undefined || (allocated.size > 0 && !allocated.has(peer) && state !== 'there')) return []
     return [{ peer, peername, state }]
   })
-  // Status listings omit the peers that are down.
+  // Status listings omit the peers that are down, so those peers are added as missing replicas.
   const down = [...allocated].filter((peer) => !(peer in peerMap))
   return [...replicas, ...down.map((peer): Replica => ({ peer, peername: '', state: 'missing' }))]
 }

@@ -11,7 +11,7 @@ import { notify } from './notices.ts'
  */
 export function download(path: string, filename: string, isDirectory: boolean): void {
   const names = path.toWellFormed().split('/')
-  // The browser would resolve `..` to another route.
+  // The browser would resolve `..` to another route, so such a path is refused.
   if (names.includes('..')) return notify('Cannot download this path, because it contains "..".', true)
   const query = new URLSearchParams(
     isDirectory ? { format: 'tar', filename: `${filename}.tar` } : { download: 'true', filename }

@@ -80,7 +80,7 @@ async function readFile(
       chunks.push(new Uint8Array(chunk))
     }
   } catch (error) {
-    // A range request for an empty file fails.
+    // A range request for an empty file fails, so that error counts as empty content.
     if (!hasCode(error, 'ERR_BAD_RANGE')) throw error
   }
   return isFile ? new Uint8Array(await new Blob(chunks).arrayBuffer()) : undefined

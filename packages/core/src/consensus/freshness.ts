@@ -35,7 +35,7 @@ export class Freshness implements Startable {
       await replica.caughtUp?.(this.#stopping)
       this.#caughtUp.add(store)
     }
-    // These promises reject only at the stop.
+    // The waits reject only when the peer stops, so their errors are ignored.
     void Promise.allSettled([wait('pinset', consensus), wait('records', records)])
   }
 

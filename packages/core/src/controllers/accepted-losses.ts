@@ -47,7 +47,7 @@ export function acceptedLossController(components: AcceptedLossComponents): Cont
     if (blocks.length === 0 && applied === 0) return
     await ipfs.setAcceptedLosses?.(blocks, options)
     await damaged.applyLosses()
-    // Pins have failed for lack of these blocks.
+    // Pins may have failed for lack of the newly accepted blocks, so the failed pins are retried.
     if (blocks.length > (applied ?? 0)) for await (const _ of tracker.recoverAll(options));
     applied = blocks.length
   }
@@ -77,7 +77,7 @@ export function acceptedLossController(components: AcceptedLossComponents): Cont
     concurrency: 1,
     isLocal: true,
     watch(queue) {
-      // A long list takes longer to search.
+      // A long list takes longer to search, so the delay grows with the number of losses.
       const search = (): void => void (losses.size > 0 && queue.add(RETURNED, DELAY.returned + losses.size))
       const subscriptions = [
         losses.events.on('change', () => queue.add(APPLY, DELAY.apply)),

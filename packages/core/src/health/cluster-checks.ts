@@ -198,7 +198,7 @@ const repair: ClusterCheck = {
   ok: 'no repair is blocked',
   find({ repair: { failed, reasons }, peers, isComplete }) {
     if (failed === 0) return undefined
-    // Each peer counts the pins that it coordinates.
+    // Each peer counts the pins that it coordinates, so the sum is exact only if all peers respond.
     const isExact = isComplete && peers.every(({ state }) => state !== 'unreachable')
     const count = `${isExact ? '' : 'at least '}${counted(failed, 'pin')}`
     const text = `cannot repair ${count}, because no peer is available for a new replica`

@@ -16,8 +16,8 @@ export interface WriteFailure {
 /** State of a cluster that the checks evaluate. */
 export interface ClusterState extends Omit<Overview, 'next'> {
   /**
-   * The other followers, and uninvited peers in a production cluster, that are online and have no allocations.
-   * They come and go, so they are not among the `peers`.
+   * The followers besides this peer, and uninvited peers in a production cluster, that are online and have no
+   * allocations. They come and go, so they are not among the `peers`.
    */
   readonly followers: readonly PeerOverview[]
   readonly facts: ClusterFacts

@@ -60,7 +60,7 @@ export async function queryMember(
   const { peername, version, ipfs, distrusts }: Id = id.value
   const up = { ...emptyReport({ id: peer, peername, state: 'up' }), version, ipfsError: ipfs.error }
   const facts: PeerReport = report.status === 'fulfilled' ? report.value : {}
-  // Go peers do not report problems.
+  // Go peers do not report problems, so this peer runs the checks for them.
   const found = [checks.ipfs, checks.capacity].filter(
     (check) => check.isFailing({ ipfsError: ipfs.error, ...facts.repoStat }) === true
   )

@@ -146,7 +146,7 @@ export async function readState(
   const writers = all.flatMap(({ id, trust }) => (trust === 'trusted' ? id : []))
   const otherTrusted = [...new Set(listed).difference(new Set(writers))]
   const followers = all.filter((peer) => isOptional(peer) && peer.state !== 'down')
-  // Each peer repairs only the pins that it coordinates.
+  // Each peer repairs only the pins that it coordinates, so the progress of all trusted peers is combined.
   const repair = components.repair.progress()
   const others = replies.filter(({ peer }) => peer.id !== peerId && isTrusted(peer.id))
   return {

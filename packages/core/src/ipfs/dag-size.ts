@@ -21,7 +21,7 @@ export function isDagSize(value: unknown): value is number {
 /** See `IpfsConnector.dagSize`. */
 export async function dagSize(rpc: KuboRpc, root: CID, options: AbortOptions): Promise<number> {
   const block = `block/stat?arg=${cidToText(root)}&offline=true` as const
-  // Kubo's `dag/stat` returns no result for an empty block.
+  // Kubo's `dag/stat` returns no result for an empty block, so `block/stat` detects that case first.
   if ((await rpc.json<{ Size?: unknown }>(block, options)).Size === 0) return 0
   return (await dagStat(rpc, [root], options)).total
 }

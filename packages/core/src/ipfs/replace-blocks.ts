@@ -49,7 +49,7 @@ export async function replaceBlocks(
   let reason = 'it ignores the intact copy'
   const evict = (): Promise<void> => evictKeyCache(node, rpc, options)
   const remove = (): Promise<void> => {
-    // Pins protect CIDs, while blocks are stored by multihash.
+    // Pins protect CIDs, while blocks are stored by multihash, so a CID with another codec can remove a pinned block.
     const aliases = left.map(({ cid }) => CID.createV1(PRIVATE_CODEC, cid.multihash))
     return withDeadline(REMOVE_TIMEOUT, options.signal, (signal) => node.removeBlocks(aliases, { signal }))
   }

@@ -88,7 +88,7 @@ function livenessOf({ ping, membership, isRaftMember, grant, hasClockSkew, isSet
   if (membership === 'ended' && isRaftMember !== true) return 'gone'
   if (hasClockSkew && isRaftMember !== false) return 'skewed'
   if (membership === 'none' && isRaftMember !== true) return 'gone'
-  // Raft may not have loaded its members yet.
+  // Raft may not have loaded its members yet, so the state is unknown until then.
   if (!isSettled) return 'unknown'
   return isRaftMember === false ? 'gone' : 'down'
 }

@@ -133,7 +133,8 @@ export class Bootstrapper implements Startable {
     const message = `${messageOf(err)}.${next}`
     if (this.#failures.get(peer) === message || this.#init.joinsThrough?.has(peer) === true) return
     this.#failures.set(peer, message)
-    // Followers and former members stay in the address book.
+    // Followers and former members stay in the address book, so a failed dial of an untrusted peer is only a debug
+    // message while this peer has connections.
     const isOptional = this.#init.isTrusted?.(peer) === false && this.#init.connectionCount() > 0
     this.#init.log[isOptional ? 'debug' : 'warn'](message)
   }

@@ -93,7 +93,7 @@ export async function createHost(
       coalescingYamux({ maxInboundStreams: MAX_STREAMS, maxOutboundStreams: MAX_STREAMS, maxEarlyStreams: MAX_STREAMS })
     ],
     connectionManager: connectionOptions(init),
-    // Our muxer detects dead connections itself.
+    // The connection monitor of libp2p is disabled, because the muxer detects dead connections itself.
     connectionMonitor: { enabled: false },
     services: services(init, components)
   })

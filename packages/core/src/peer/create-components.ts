@@ -286,7 +286,7 @@ export function createMonitoring(
     return { ...stat, repoSize: capacity.withoutTrash(stat.repoSize) }
   }
   const assignedTags = (): Readonly<Record<string, string>> => facts.tagsOf(peerId)
-  // Kubo reports no network.
+  // Kubo does not report its network, so an unknown network counts as public.
   const mayBePublic = (init.ipfsNetwork ?? 'public') === 'public'
   const features = [...FEATURES.filter((feature) => feature !== 'public-ipns' || mayBePublic), ...UPGRADE_FEATURES]
   const declaration: Declaration = followerMode ? { role: 'follower', features: [] } : { role: 'writer', features }

@@ -152,7 +152,8 @@ export interface Cluster {
    * Removes the claim of the caller. The CID stays pinned if it has other owners, which the result lists for an
    * operator.
    *
-   * @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_OWNED` if only others own the pin, `ERR_ALIAS_CONFLICT`
+   * @throws ClusterError `ERR_NOT_PINNED` if the caller has no pin to remove, `ERR_PIN_OWNED` if only others own the
+   *   pin, `ERR_ALIAS_CONFLICT` if the user keeps the CID only through an alias
    */
   unpin(cid: CID, options?: UnpinCidOptions): Promise<RemovedPin>
   unpinPath(path: string, options?: UnpinCidOptions): Promise<RemovedPin>

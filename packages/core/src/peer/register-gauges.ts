@@ -172,7 +172,7 @@ function registerPolicyMetrics(metrics: Metrics, { policySurvey, transitions }: 
       async calculate() {
         const { policies, unknown } = await policySurvey.report()
         const counts = Object.fromEntries(policies.map(({ policy, usage }) => [policy.name, usage?.[key] ?? NaN]))
-        // No policy can have this name.
+        // No policy can be named `_unknown`, so that key cannot collide with a policy.
         return unknown?.violations ? { ...counts, _unknown: unknown[key] } : counts
       }
     })

@@ -80,7 +80,7 @@ export interface UseCases
  * components that it uses, and the second names the directories. Starts nothing.
  */
 export function createUseCases(components: PeerComponents, init: ClusterInit): UseCases {
-  // These three functions are the only calls from a directory to a later one.
+  // `self`, `recordSize` and `reallocateLost` are the only calls from a directory to a later one.
   const self = (): Member => local
   const recordSize = (root: CID, bytes: number): void => controllers.sizes.record(root, bytes)
   const reallocateLost = async (cid: CID, options: ReallocateOptions): Promise<PeerId[]> => {

@@ -44,7 +44,7 @@ export function isVersion(text: string): boolean {
 
 /** Reads `NAME` or `NAME@VERSION`. @throws ExitError if a part is invalid */
 export function readAliasVersion(text = ''): { name: string; version: string | undefined } {
-  // The name of a user can contain @.
+  // The name of a user can contain @, so only the last @ after the colon starts a version.
   const [, alias = text, version] = /^(.+)@([^@:]*)$/.exec(text) ?? []
   const name = readAliasName(alias)
   if (version === undefined || isVersion(version)) return { name, version }

@@ -37,7 +37,7 @@ export async function trustedKeys(io: Io, users: readonly string[]): Promise<Map
  */
 export function parsePublicKey(text: string): string {
   if (isPublicKey(text)) return text.toLowerCase()
-  // Any other text may contain a private key.
+  // Text that does not start with `age1` may contain a private key, so the error does not repeat it.
   const problem = /^age1\w*$/.test(text) ? `${text} is not a valid public key` : 'unsupported type of key'
   throw new ExitError(`error : ${problem}`, 1, {
     hints: ['Use the age public key that "ipfs-cluster-ctl key show" prints, not an SSH key or a private key.']

@@ -352,7 +352,7 @@ of the pin are not encrypted.
       noPin: values['no-pin'],
       recursive: values.recursive,
       local: values.local,
-      // The peer refuses unknown values.
+      // The peer refuses unknown values, so they are not validated here.
       format: values.format as AddParams['format'],
       layout: values.layout as AddParams['layout'],
       hidden: values.hidden,
@@ -470,7 +470,7 @@ async function waitUntilPinned(
   if (root === undefined || root.cid === null) return
   const { cid } = root
   const pin = await client.allocation(cid).catch(() => undefined)
-  // The shards of a sharded pin are pinned already.
+  // The shards of a sharded pin are pinned already, so the command does not wait for them.
   if (pin?.type === 'meta-pin') return
   const limit = replicasToAwait(pin, flags.replication || flags['replication-min'])
   await waitFor(client, cid, { target: 'pinned', pin, limit, timeout: flags['wait-timeout'], line })

@@ -57,7 +57,7 @@ it in ~/.config/ipfs-cluster-ctl/logins.json. Later commands with the same
 
   async #selectIssuer(client: ClusterClient, issuer: string): Promise<string> {
     const providers = await client.access.oidcProviders().catch((error: unknown) => {
-      // Go peers do not have this public route.
+      // Go peers do not have this public route, so their refusal means that there are no providers.
       if (hasCode(error, 'ERR_UNAUTHORIZED', 'ERR_NO_ROUTE')) return []
       throw error
     })

@@ -5,7 +5,7 @@ const HOST = /^(?:(https?):\/\/)?(?:\[([\da-f:.]+)\]|([\w.-]+))(?::(\d+))?\/?$/i
  * `https://cluster.example.org`. Returns other texts unchanged.
  */
 export function hostAddress(text: string): string {
-  // The text is already a multiaddress.
+  // Text that starts with a slash is already a multiaddress.
   if (text.startsWith('/')) return text
   const [, scheme = '', ip6, name = '', port] = HOST.exec(text) ?? []
   // A single word is more likely a mistake than a host name.

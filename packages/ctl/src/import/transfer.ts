@@ -100,7 +100,7 @@ async function retry(run: ImportRun, wanted: Pin, pin: Pin): Promise<void> {
   const { origins } = wanted
   await gateway?.fetch(pin, (car) => destination.supply(counted(run, car), pin))
   const current = await destination.get(pin.cid)
-  // The addresses of the source may have changed.
+  // The addresses of the source may have changed, so the origins of an imported pin are updated.
   if (current !== undefined && isImported(current) && origins?.length) await destination.change(current, { origins })
   else if (current !== undefined && gateway === undefined && lacksOrigins(current, wanted))
     await destination.change(current, { origins: [...(origins ?? []), ...(current.origins ?? [])] })

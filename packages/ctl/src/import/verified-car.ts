@@ -72,7 +72,7 @@ class DagWalk {
     } else {
       this.#earlyBytes += Math.max(data.length, MIN_EARLY_COST)
       if (this.#earlyBytes > MAX_EARLY_BYTES) throw new Error('the CAR has too many unrelated or unordered blocks')
-      // A view would retain the entire network buffer.
+      // A view would retain the entire network buffer, so the data is copied.
       this.#early.set(blockKey(cid), new Uint8Array(data))
     }
   }
@@ -94,7 +94,7 @@ class DagWalk {
     if (!this.#states.add(cid.toV1().bytes, WANTED)) return
     this.missing++
     const key = blockKey(cid)
-    // Gateways omit inline blocks.
+    // Gateways omit inline blocks, so their data is taken from the CID.
     const data = cid.multihash.code === IDENTITY ? cid.multihash.digest : this.#early.get(key)
     if (data === undefined) return
     if (this.#early.delete(key)) this.#earlyBytes -= Math.max(data.length, MIN_EARLY_COST)

@@ -149,7 +149,7 @@ async function changeOne(client: ClusterClient, { path, ...change }: Change, lin
       return { line, pin: await client.unpinPath(target, { force: change.force, dryRun: change.dryRun }) }
     if (change.op === 'set') throw new TypeError('only a batch can change pins')
     const { cid: _cid, op: _op, ...rest } = change
-    // Only `pin set` removes metadata, with null values.
+    // Only `pin set` removes metadata, with null values, so the options of this change contain none.
     const options = rest as Partial<PinOptions>
     const replaced = await pinAt(client, target, options)
     return { line, pin: await client.pinPath(target, options), replaced }

@@ -13,7 +13,7 @@ export async function withOwnerName(client: ClusterClient, info: GlobalPinInfo):
     const pin = await client.allocation(info.cid, { owners: true })
     return { ...info, name: displayName(pin) || ownerLabels(pin.owners) }
   } catch (error) {
-    // The pin may have been removed since.
+    // The pin may have been removed meanwhile, so an API error leaves it unnamed.
     if (error instanceof ApiError) return info
     throw error
   }

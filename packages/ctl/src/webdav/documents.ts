@@ -45,7 +45,7 @@ ${steps.length === 0 ? '' : row(`<a href="${hrefOf(steps.slice(0, -1), 'director
 
 export function contentType(name: string): string {
   const type = (name.includes('.') ? mime.getType(name) : null) ?? 'application/octet-stream'
-  // An HTML page declares its own charset.
+  // An HTML page declares its own charset, so its type names none.
   return type.startsWith('text/') && type !== 'text/html' ? `${type}; charset=utf-8` : type
 }
 

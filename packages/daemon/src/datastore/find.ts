@@ -24,7 +24,7 @@ export interface GoDatastore {
 export interface FoundDatastore {
   /** Directory of the LevelDB database, which may not exist yet. */
   readonly location: string
-  /** The same directory as written in a configuration: relative to the directory of the peer if possible. */
+  /** `location` as written in a configuration: relative to the directory of the peer if possible. */
   readonly directory: string
   /** The datastore that the configuration names or that contains the data, if it is not LevelDB. */
   readonly named?: GoDatastore

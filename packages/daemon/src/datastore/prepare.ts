@@ -103,7 +103,7 @@ async function migrate(
   log: Logger,
   options: AbortOptions
 ): Promise<ClusterError | undefined> {
-  // Pebble locks a file, Badger the directory.
+  // Pebble locks a file, Badger the directory, so both are checked.
   const holder = (await lockHolder(join(from.location, 'LOCK'))) ?? (await lockHolder(from.location))
   if (holder !== undefined) {
     throw new ClusterError('ERR_DATASTORE_LOCKED', `the datastore ${from.location} is in use by ${holder}`)

@@ -89,7 +89,7 @@ export class AuditWriter implements Startable {
       const { text, count } = this.#waiting
       this.#waiting = { text: '', count: 0 }
       try {
-        // A failed write can leave an incomplete line.
+        // A failed write can leave an incomplete line, so the next write starts with a line feed.
         await this.#stats.record(() => this.#append(this.#isFailing ? `\n${text}` : text))
         this.#isFailing = false
       } catch (err) {

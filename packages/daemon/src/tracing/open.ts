@@ -61,7 +61,7 @@ export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonl
   })
   return {
     tracer: new OtelTracer(provider.getTracer('ipfs-cluster', VERSION), { isPublic: init.publicEndpoint }),
-    // A failed export has been logged already.
+    // A failed export has been logged already, so the error of the shutdown is ignored.
     service: {
       stop: () =>
         withDeadline(STOP_TIMEOUT, undefined, (signal) => abortable(provider.shutdown(), { signal })).catch(() => {})

@@ -181,7 +181,8 @@ failing pins, and the last contact with a trusted peer.
 
 function detailsOf({ budget, node, diskUse, progress, isSynced, lastContact }: Info): string[] {
   const owner = node === undefined ? ', including your own content in Kubo' : ''
-  // The pinset can arrive before the first ping.
+  // The pinset can arrive before the first ping, so a synced follower without a ping reports its last contact as
+  // unknown.
   const noContact = isSynced ? 'unknown' : 'never'
   const counts = progress && `${progress.pinned} stored, ${pendingOf(progress)} pending, ${progress.failed} failing`
   return [

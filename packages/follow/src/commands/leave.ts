@@ -100,7 +100,7 @@ refuses until the new pinset is synced. The peer can keep running.
   async #unpin(signal: AbortSignal): Promise<void> {
     const { directory } = this
     const settings = await this.reading(() => readSettings(directory))
-    // The embedded node is deleted with the directory.
+    // The embedded node is deleted with the directory, so its pins need no removal.
     if (embeddedNodeOf(settings, this.context.env) !== undefined) return
     const { location, goDatastore, reopened } = await findStore(directory)
     if (location === undefined && goDatastore !== undefined) throw notCopied(goDatastore)

@@ -34,7 +34,7 @@ function listOf({ former }: FollowerDirectory): string {
 /** Appends to the list all pins that the IPFS node may store on behalf of a datastore. */
 export async function listFormerPins(directory: FollowerDirectory, store: FormerStore): Promise<void> {
   async function* lines(): AsyncGenerator<string> {
-    // A crash may have left an incomplete line.
+    // A crash may have left an incomplete line, so the new lines start with a line feed.
     yield '\n'
     for await (const { cid, replacesDirect } of pinsOf(store)) yield `${JSON.stringify({ cid, replacesDirect })}\n`
   }
@@ -122,7 +122,7 @@ export async function removeIfOwn(
   { peerId, ...options }: RemovalOptions
 ): Promise<keyof Removal | undefined> {
   const cid = parseCid(pin.cid)
-  // A damaged replica takes disk space too.
+  // A damaged replica takes disk space too, so incomplete pins count.
   const has = async (type: 'recursive' | 'direct'): Promise<boolean> =>
     (await ipfs.findPins(type, [pin.cid], { ...options, incomplete: true })).size > 0
   if (!(await has('recursive')) && !(await has('direct'))) return undefined

@@ -50,7 +50,7 @@ export class BrowserGuard {
     const { method = '' } = request
     const isChange = !SAFE_METHODS.has(method)
     if ((!isChange && !isExtension) || !isCrossOrigin(request)) return undefined
-    // Browsers send stored passwords automatically, but never tokens.
+    // Browsers send stored passwords automatically, but never tokens, so a request with a token is not forged.
     if (!auth.isOpen && /^bearer /i.test(request.headers.authorization ?? '')) return undefined
     // The user is following a link, and the page with the link cannot read the response.
     if (!isChange && request.headers['sec-fetch-dest'] === 'document') return undefined

@@ -46,7 +46,7 @@ export class NodeAccess {
   record({ raw, url }: HttpRequest, status: number): void {
     if (raw.headers.authorization === undefined) return
     if (isDenial(status)) this.#throttle.fail(raw)
-    // Kubo serves other paths without checking credentials.
+    // Kubo serves other paths without checking credentials, so only a response of its RPC API counts as a success.
     else if (status === 200 && url.startsWith('/api/v0/')) this.#throttle.succeed(raw)
   }
 

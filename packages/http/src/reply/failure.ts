@@ -112,8 +112,8 @@ export function messageFor({ role }: Pick<ReplyTarget['request'], 'role'>, error
   const message = messageOf(error)
   if (role !== 'user' || statusOf(error, { isExtension: true }) < 500) return message
   const advice = 'Retry later, or contact an administrator'
-  // These errors are detected by their text, because wrapped errors and errors from other peers lose their code. Quoted
-  // text is client input, so it is ignored.
+  // Storage errors are detected by their text, because wrapped errors and errors from other peers lose their code.
+  // Quoted text is client input, so it is ignored.
   if (isDiskFullMessage(message.replaceAll(/"(?:[^"\\]|\\.)*"/g, '')))
     return `no space left on the disk of a peer. ${advice}`
   const isStorage =

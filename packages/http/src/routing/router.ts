@@ -13,7 +13,7 @@ export interface RouteMatch<C> {
 
 /** Finds routes by method and path. */
 export class Router<C> {
-  // node:http already limits the length of a path.
+  // node:http already limits the length of a path, so the router needs no limit.
   readonly #router = findMyWay({ maxParamLength: Infinity, querystringParser: () => ({}) })
   readonly #methods = new Set<HTTPMethod>()
 

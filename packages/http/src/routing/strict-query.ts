@@ -34,7 +34,8 @@ interface Pair {
 
 /**
  * @param url - the target of the request
- * @throws ClusterError `ERR_BAD_REQUEST`
+ * @throws ClusterError `ERR_BAD_REQUEST` if a checked parameter is unknown, repeated or invalid, or lacks a parameter
+ *   that it requires
  */
 export function checkQuery({ method, isExtension = false, queryParameters }: QueriedRoute, url: string): void {
   const start = url.indexOf('?')

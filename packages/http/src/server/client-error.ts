@@ -14,7 +14,7 @@ const REQUEST_LINE = /^[!#$%&'*+.^_`|~\w-]+ \S+ HTTP\/1\.[01]\r?\n/
  */
 export function respondToClientError(error: ParserError, socket: Socket): void {
   if (error.code === 'ECONNRESET' || error.code === 'ERR_HTTP_REQUEST_TIMEOUT') socket.destroySoon()
-  // The parser reports each further piece of input too.
+  // The parser reports each further piece of input too, so only a socket that is still writable gets a response.
   else if (socket.writable) refuseConnection(socket, responseTo(error))
 }
 

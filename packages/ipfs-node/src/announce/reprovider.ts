@@ -168,7 +168,7 @@ export class Reprovider implements Startable {
       },
       onError: (err) => {
         const message = messageOf(err)
-        // Lanes usually fail together.
+        // Lanes usually fail together, so each distinct message is logged only once.
         if (![...errors.values()].includes(message))
           this.#components.log(`cannot announce content, retrying: ${message}`)
         errors.set(task, message)
@@ -239,7 +239,7 @@ export class Reprovider implements Startable {
       this.#announced = new FingerprintSet()
     }
     if (this.#renewal.phase !== 'scanning' || !this.#components.canAnnounce()) return
-    // An abandoned renewal leaves rows, possibly of another strategy.
+    // An abandoned renewal leaves rows, possibly of another strategy, so a new scan clears them first.
     if (this.#renewal.cursor === '') await database.clear(ANNOUNCE_PREFIXES.renewal)
     if (this.#strategy === 'auto' && !this.#announcesAll) {
       this.#components.log(
@@ -314,7 +314,7 @@ export class Reprovider implements Startable {
     await this.#sendLane(lane, ['renewal'], isRetry, signal)
   }
 
-  /** @param queues - the queues to drain, most urgent first */
+  /** @param queues - the queues to send, most urgent first */
   async #sendLane(lane: Region, queues: readonly QueueName[], isRetry: boolean, signal: AbortSignal): Promise<void> {
     const { database, records } = this.#components
     // After a failure, start at a random place, so that one bad region does not block those behind it.

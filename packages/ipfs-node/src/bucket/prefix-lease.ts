@@ -100,7 +100,8 @@ export class PrefixLease {
       }
     }
     await this.#write(owner, options)
-    // If two nodes start together, the last writer wins.
+    // If two nodes start together, the last writer wins, so the node waits and then checks that it still holds the
+    // lease.
     await sleep(interval / 10, undefined, options)
     await this.check(options)
     return owner !== undefined

@@ -87,7 +87,7 @@ export class RangeCache {
       await create(path)
       this.#files.set(key, path, { size })
     } catch {
-      // Reads must work on a full disk.
+      // Reads must work on a full disk, so a range that cannot be cached is discarded.
       discard(path)
     }
   }

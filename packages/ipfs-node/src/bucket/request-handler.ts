@@ -42,7 +42,7 @@ export class ProxyAwareHandler extends NodeHttpHandler {
 
 /** Passes agents instead of their options, which the SDK would drop for a large upload (`Expect: 100-continue`). */
 function handlerFor(origin: string): NodeHttpHandler {
-  // The other options are the defaults of the SDK.
+  // `keepAlive` and `maxSockets` repeat the defaults of the SDK.
   const options = { ...agentOptionsFor(origin), keepAlive: true, maxSockets: 50 }
   return new NodeHttpHandler({ httpAgent: new HttpAgent(options), httpsAgent: new HttpsAgent(options) })
 }

@@ -215,7 +215,7 @@ export class S3Bucket implements Bucket {
 
   #failure(action: string, cause: unknown, codes: string): BucketError {
     const fault = faultOf(cause)
-    // Peers recognize an outage by the URL.
+    // Peers recognize an outage by the URL, so the message must include it.
     const message = `cannot ${action} in ${this.url}: ${fault} (${codes}). ${adviceFor(cause)}`
     return new BucketError(fault, message, isRejection(cause) ? errorCode(cause) : undefined)
   }
@@ -238,7 +238,7 @@ function notTheListing(): Error {
 }
 
 function sendInTime<T>(client: S3Client, { length = 0, signal }: Partial<GetOptions>, send: Send<T>): Promise<T> {
-  // Credential providers ignore the signal.
+  // Credential providers ignore the signal, so `abortable` enforces the deadline.
   return withDeadline(TIMEOUT + length / MIN_RATE, signal, (abortSignal) =>
     abortable(send(client, { abortSignal }), { signal: abortSignal })
   )

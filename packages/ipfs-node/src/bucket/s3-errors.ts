@@ -54,7 +54,7 @@ export function statusOf(err: unknown): number | undefined {
 
 export function faultOf(err: unknown): BucketFault {
   const { name, message } = err as Error
-  // The SDK reports a connection reset as a TimeoutError.
+  // The SDK reports a connection reset as a TimeoutError, so the code of the error is checked first.
   if (['ECONNRESET', 'EPIPE'].includes(codeOf(err) ?? '') || PATH_STYLE_REJECTED.test(name)) return 'unavailable'
   const status = statusOf(err)
   // There is no standard code for a full bucket. Garage responds with AccessDenied.

@@ -66,7 +66,7 @@ export class Versions {
     const mayHaveVersions = this.#isVersioned && this.#honorsIds !== false
     const previous = mayHaveVersions ? await this.#requests.head(name, options) : undefined
     await write()
-    // The write may have reused the null version.
+    // The write may have reused the null version, so that version is not deleted.
     if (previous === undefined || previous === NULL_VERSION) return true
     try {
       await this.#requests.delete(name, previous, options)

@@ -117,7 +117,7 @@ export class Blocks implements DagBlocks {
   async getCached(cid: CID, options: ReadOptions = {}): Promise<Uint8Array> {
     const key = cid.toString()
     const cached = this.#cache.get(key)
-    // The block may have been removed meanwhile.
+    // The block may have been removed meanwhile, so a cached block is returned only if it is still stored.
     if (cached !== undefined && (await this.has(cid))) {
       this.#countRead(cid, true, options)
       return cached
@@ -168,7 +168,7 @@ export class Blocks implements DagBlocks {
         return await this.store.put(multihash, data)
       } catch (err) {
         if (futile === MAX_FUTILE_RETRIES || codeOf(err) !== 'ENOSPC' || this.#makeSpace === undefined) throw err
-        // The store refuses whole batches of blocks.
+        // The store refuses whole batches of blocks, so space is freed for the size in the error.
         if (!(await this.#makeSpace((err as { bytes?: number }).bytes ?? data.length))) futile++
       }
     }

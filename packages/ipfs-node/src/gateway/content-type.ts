@@ -65,7 +65,7 @@ export function typeByName(name: string): string | undefined {
 async function sniff(start: Uint8Array, isComplete: boolean): Promise<string> {
   const charset = charsetOf(start, isComplete)
   const text = new TextDecoder(charset).decode(start)
-  // A malformed container is still a file to download.
+  // A malformed container is still a file to download, so a failed detection means an unknown type.
   const detected = (await fileTypeFromBuffer(start).catch(() => undefined))?.mime ?? UNKNOWN
   if (BINARY.test(text) || TEXTUAL.test(detected)) return SYNONYMS.get(detected) ?? detected
   if (isJson(text, isComplete)) return 'application/json'
@@ -76,7 +76,7 @@ async function sniff(start: Uint8Array, isComplete: boolean): Promise<string> {
 function charsetOf(start: Uint8Array, isComplete: boolean): string {
   if (start[0] === 0xff && start[1] === 0xfe) return 'utf-16le'
   if (start[0] === 0xfe && start[1] === 0xff) return 'utf-16be'
-  // The last character may be incomplete.
+  // The last character may be incomplete, so up to three bytes at the end are ignored.
   const ends = isComplete ? [0] : [0, 1, 2, 3]
   return ends.some((cut) => isUtf8(start.subarray(0, start.length - cut))) ? 'utf-8' : 'iso-8859-1'
 }

@@ -68,7 +68,7 @@ function watch(
   timeout: number
 ): { signal: AbortSignal; onProgress: () => void; abort: (reason: Error) => void } {
   const controller = new AbortController()
-  // Each block that is read ahead adds a listener.
+  // Each block that is read ahead adds a listener, so the limit on listeners is lifted.
   setMaxListeners(0, controller.signal)
   const timer = setTimeout(() => {
     if (response.headersSent) response.destroy()

@@ -59,7 +59,7 @@ const LISTEN_CAUSES: readonly [RegExp, string][] = [
  */
 export async function startHost({ privateKey, log }: HostComponents, options: ProfileOptions): Promise<Libp2p> {
   const listen = options.addresses?.listen ?? []
-  // libp2p skips these addresses silently.
+  // libp2p silently skips a listen address that no transport supports, so this service checks for such addresses.
   const listenCheck = ({ transportManager }: { transportManager: TransportManager }): unknown => ({
     start() {
       const skipped = listen.filter(

@@ -134,7 +134,8 @@ export class Pins {
     const base = (await this.#isComplete(wanted)) ? wanted : undefined
     if (base !== undefined) lease.protectDag(base)
     const hasLoss = await this.#fetch(root, lease, { ...options, base })
-    // The base may have been removed or damaged meanwhile.
+    // The base may have been removed or damaged meanwhile, so the DAG is fetched without it unless it is still
+    // complete.
     if (base === undefined || (await this.#isComplete(base))) return hasLoss
     return this.#fetch(root, lease, { ...options, base: undefined })
   }

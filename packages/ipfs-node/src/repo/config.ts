@@ -19,7 +19,7 @@ export const ANNOUNCE_STRATEGIES: readonly AnnounceStrategy[] = ['auto', 'pinned
 /** Contents of the file `config`. Keys that also exist in Kubo mean the same as there. */
 export interface NodeConfig {
   Identity: { PeerID: string; PrivKey: string }
-  /** See `IpfsNodeInit.owner`. */
+  /** ID of the cluster peer that uses the node. See `IpfsNodeInit.owner`. */
   Owner?: string
   /** The first peer ID, if the key was renewed since. */
   StorageID?: string

@@ -25,7 +25,7 @@ const STAMP_INTERVAL = 60_000
 export interface RepoInit {
   /** Profile of a new repo. */
   profile: Profile
-  /** See `IpfsNodeInit.owner`. */
+  /** ID of the cluster peer that uses the node. See `IpfsNodeInit.owner`. */
   owner?: string | undefined
   log: (message: string) => void
 }
@@ -60,7 +60,12 @@ export class Repo {
     this.#config = config
   }
 
-  /** Opens a repo, which is created if missing. @throws StartError */
+  /**
+   * Opens a repo, which is created if missing.
+   *
+   * 
+   * @throws StartError if the directory, its configuration or its database cannot be used
+   */
   static async open(path: string, { profile, owner, log }: RepoInit): Promise<Repo> {
     await prepareRepo(path, 0o700)
     // The recovery must precede the constructor, as a ClassicLevel starts to open as soon as it is created.
@@ -120,7 +125,7 @@ export class Repo {
     if (previous === owner) return
     const config = { ...this.#config, Owner: owner }
     if (previous === undefined) {
-      // A full disk must not prevent a start.
+      // A full disk must not prevent a start, so a failed write is only logged.
       return this.#saveConfig(config).catch((err: unknown) =>
         log(`cannot record the peer of the node: ${messageOf(err)}`)
       )

@@ -406,7 +406,7 @@ export class BlockStore {
     } catch (err) {
       if (!UNREADABLE.has(codeOf(err) ?? '')) throw err
       segment.needsRescan = true
-      // The repair must not append to a deleted file.
+      // The repair must not append to a deleted file, so the segment is sealed.
       this.segments.seal(segment)
       return undefined
     }

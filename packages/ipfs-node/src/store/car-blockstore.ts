@@ -153,7 +153,7 @@ export class CarBlockstore extends BaseBlockstore {
     signal?.throwIfAborted()
     using _lock = await this.#removal.lock()
     await this.#store.flush()
-    // Several CIDs may share the same multihash.
+    // Several CIDs may share the same multihash, so the multihashes are deduplicated.
     const multihashes = new Map(cids.map(({ multihash: { bytes } }) => [keyOf(bytes), bytes]))
     const entries = [...multihashes.values()].flatMap((multihash) => {
       const location = this.#store.locate(multihash)

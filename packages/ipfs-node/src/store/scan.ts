@@ -74,7 +74,7 @@ class Scan {
     const end = header === undefined ? Infinity : position + header.headerSize + header.blockSize
     if (end === size || (end < size && (await this.headerAt(end)) !== undefined)) return end
     for (let from = position + 1; from < size; from += WINDOW) {
-      // A CID prefix may span two windows.
+      // A CID prefix may span two windows, so the windows overlap.
       const window = await this.#segment.readAround(from, Math.min(WINDOW + CID_PREFIX.length - 1, size - from))
       for (let at = window.indexOf(CID_PREFIX); at >= 0; at = window.indexOf(CID_PREFIX, at + 1)) {
         const found = await this.#sectionWithCidAt(from + at, position + 1)

@@ -129,7 +129,7 @@ export class Scrubber {
         const location = this.#components.store.locate(multihash)
         if (location?.segment === segment.id && location.offset === offset) intact++
       }
-      // An open handle outlives a deleted file.
+      // An open handle outlives a deleted file, so `access` checks that the path still exists.
       await access(segment.path)
     } catch (err) {
       if (codeOf(err) !== 'ENOENT') throw err

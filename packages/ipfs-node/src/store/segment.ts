@@ -111,7 +111,7 @@ export class Segment {
   /** Reads `length` bytes from `offset`; fewer only if the file is truncated. */
   async read(offset: number, length: number, options?: StoreReadOptions): Promise<Buffer> {
     if (this.object !== undefined) return this.object.read(offset, length, options)
-    // An open handle outlives a deleted file.
+    // An open handle outlives a deleted file, so an uncached read checks that the path still exists.
     if (options?.uncached === true) await access(this.path)
     const buffer = length < 4096 ? Buffer.allocUnsafe(length) : Buffer.allocUnsafeSlow(length)
     const { bytesRead } = await this.use((handle) => handle.read(buffer, 0, length, offset))

@@ -81,7 +81,8 @@ export class Segments {
       const segment = new Segment(this.#owner, id, rows.get(id))
       this.#add(segment)
       segment.object = this.remote?.objects.get(id)
-      // Both exist if the last process ended right after the upload.
+      // A segment has both an object and a file if the last process ended right after the upload, so the file is
+      // removed.
       if (segment.object !== undefined && files.has(id)) await segment.remove()
       const size = sizes.get(id) ?? 0
       const isFile = segment.object === undefined

@@ -43,7 +43,7 @@ export interface GoValue<T> {
 
 /** A flag: oclif's declaration, plus a parser with the rules of the Go release. */
 export type GoFlag<T = unknown> = (BooleanFlagProps | OptionFlagProps) & {
-  /** The same parser for oclif. */
+  /** The parser of the flag, in the form that oclif calls. */
   parse(input: unknown): Promise<never>
   /** The default as text, for oclif's manifest. */
   defaultHelp?: () => Promise<string | undefined>

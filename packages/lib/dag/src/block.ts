@@ -9,7 +9,7 @@ import { SHA2_256 } from './multicodec.ts'
 export interface Block {
   cid: CID
   readonly data: Uint8Array
-  /** The same bytes in several buffers. Prefer it to `data`, which may have to be concatenated first. */
+  /** The bytes of `data` in several buffers. Prefer it to `data`, which may have to be concatenated first. */
   readonly parts?: readonly Uint8Array[]
   /** If true, the IPFS node that stores this block pins it recursively once it stores all blocks of the same upload. */
   pin?: boolean

@@ -42,7 +42,7 @@ export class DirectoryTree {
     let directory = this.root
     let pathLength = 0
     for (const name of path) {
-      // The output of each directory contains its whole path.
+      // The output of each directory contains its whole path, so its cost includes the length of that path.
       pathLength += name.length + 1
       const child =
         directory.children.get(name) ?? this.#add(directory, name, new Directory(), COSTS.directory + pathLength)
@@ -68,7 +68,7 @@ export class DirectoryTree {
     const isWidest = children.size === this.#widest
     this.#memory.grow(COSTS.entry + 2 * name.length + bytes + (isWidest ? COSTS.link : 0))
     if (isWidest) this.#widest++
-    // A substring would keep the whole path in memory.
+    // A substring would keep the whole path in memory, so the name is copied.
     children.set(Buffer.from(name, 'utf16le').toString('utf16le'), child)
     return child
   }

@@ -107,7 +107,7 @@ export abstract class LevelDatastore<L extends Level> extends LevelReader implem
         // A memory store ignores `sync`.
         await (prepared ?? this.#batchOf(writes)).write({ sync })
       } catch (err) {
-        // The store was reopened after the batch was prepared.
+        // If the store was reopened after the batch was prepared, the batch is closed and must be built again.
         if (prepared === undefined || !isClosedBatch(err)) throw err
         await this.#batchOf(writes).write({ sync })
       }

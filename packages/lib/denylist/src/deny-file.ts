@@ -41,7 +41,7 @@ export class DenyFile {
       const stats = await stat(this.#path)
       const version = [stats.ino, stats.size, stats.mtimeMs, stats.ctimeMs].join()
       if (version === this.#version) return false
-      // Opening a pipe would wait forever.
+      // Opening a pipe would wait forever, so only regular files are read.
       if (!stats.isFile()) throw new Error('not a regular file')
       await this.#read(signal)
       this.#version = version

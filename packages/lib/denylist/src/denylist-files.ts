@@ -151,7 +151,7 @@ export class DenylistFiles implements Denylist, Startable {
         watcher.on('error', () => this.#watchers.delete(directory))
       )
     } catch {
-      // The periodic check finds the changes.
+      // The periodic check finds the changes, so the error is ignored.
     }
   }
 }

@@ -48,7 +48,7 @@ export function checkVersion(version: unknown): void {
   if (!isCount(version, 1, Number.MAX_SAFE_INTEGER)) throw badNode('its version is invalid')
   if (version <= ERASURE_FORMAT) return
   const problem = describeNewerFormat('the erasure-coded content', version, ERASURE_FORMAT)
-  // Callers that wrap the error keep only its message.
+  // Callers that wrap the error keep only its message, so the message includes the fix.
   throw new ClusterError('ERR_ERASURE_FORMAT', `${problem}: upgrade this peer`)
 }
 

@@ -52,6 +52,6 @@ function parseCode(value: unknown): ErasureCode {
 function shardAt(links: Record<string, unknown>, index: number): CID {
   const cid = links[String(index)]
   if (!isLink(cid, dagCbor.code) || cid.bytes.length > MAX_ID_BYTES) throw badNode(`shard ${index} is missing`)
-  // A view would keep the whole block in memory.
+  // A view would keep the whole block in memory, so the bytes are copied.
   return CID.decode(Uint8Array.from(cid.bytes))
 }

@@ -54,6 +54,6 @@ export function parseShardNode(data: Uint8Array): ShardPosition & { list: ShardL
     if (!isCount(size, 0, MAX_BLOCK_BYTES)) throw badNode('it has a block with an invalid size')
     list.add(cid, size)
   }
-  // A view would keep the whole block in memory.
+  // A view would keep the whole block in memory, so the bytes are copied.
   return { code, group: Uint8Array.from(group), index, list }
 }

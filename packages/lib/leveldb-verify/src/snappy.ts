@@ -33,7 +33,7 @@ export function unsnappy(compressed: Uint8Array): Uint8Array {
     } else {
       const distance = (tag & 3) === NEAR_COPY ? ((tag >>> 5) << 8) | operand : operand
       if (from > compressed.length || distance === 0 || distance > to) break
-      // A copy may overlap its own output.
+      // A copy may overlap its own output, so it proceeds byte by byte.
       for (; to < end; to++) out[to] = out[to - distance] ?? 0
     }
   }

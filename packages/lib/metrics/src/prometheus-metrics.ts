@@ -54,11 +54,11 @@ export class PrometheusMetrics implements Metrics {
   registerHistogram: Metrics['registerHistogram'] = (name: string, options: Options<number> = {}) =>
     single(this.#register('histogram', name, withKey(options)))
 
-  // Summaries of several peers could not be aggregated.
+  // Summaries of several peers could not be aggregated, so histograms replace them.
   registerSummary: Metrics['registerSummary'] = this.registerHistogram
   registerSummaryGroup: Metrics['registerSummaryGroup'] = this.registerHistogramGroup
 
-  // The network of the peer counts its traffic itself.
+  // The network of the peer counts its traffic itself, so the tracking hooks do nothing.
   trackMultiaddrConnection = nothing
   trackProtocolStream = nothing
   traceFunction: Metrics['traceFunction'] = (_name: string, traced: never) => traced

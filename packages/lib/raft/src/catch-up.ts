@@ -41,7 +41,7 @@ async function untilReplicated(peer: PeerId, index: number, { core, isStopped, t
     const { match, isReceivingSnapshot } = progress
     if (match >= index) return
     if (match > best.match) best = { match, at: performance.now() }
-    // The transfer of a snapshot has its own timeout.
+    // The transfer of a snapshot has its own timeout, so this timeout does not apply during it.
     if (!isReceivingSnapshot && performance.now() - best.at > timeout) {
       throw notAdded(peer, 'it is unreachable or has the Raft data of another cluster. Check its log')
     }

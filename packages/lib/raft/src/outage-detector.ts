@@ -77,7 +77,7 @@ export class OutageDetector {
     if (leader === undefined) {
       if (this.#lost !== undefined) return
       this.#lost = { since: Date.now(), at: performance.now() }
-      // Timers may fire a millisecond early.
+      // Timers may fire a millisecond early, so the delay is 2 ms longer.
       this.#timer = setTimeout(() => this.#report(), this.#timeout + 2).unref()
       return
     }

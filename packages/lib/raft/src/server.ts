@@ -283,7 +283,7 @@ export class RaftServer {
     const effects = this.#step(event)
     const refused = effects.find((effect) => effect.type === 'refused')
     if (refused !== undefined) {
-      // The other refusals are temporary, or another peer can make the change.
+      // All refusals except `lastVoter` are temporary, or another peer can make the change.
       const code = refused.reason === 'lastVoter' ? 'ERR_NOT_SUPPORTED' : 'ERR_NO_LEADER'
       throw new ClusterError(code, REFUSALS[refused.reason])
     }

@@ -78,7 +78,7 @@ export class DeadPeerDetection implements Disposable {
     const timeout = suspects.has(peer) ? Math.min(SUSPECT_PING_TIMEOUT, pingTimeout) : pingTimeout
     const isLate = await Promise.race([this.#ping(), sleep(timeout, true, { ref: false })])
     if (isLate) suspects.add(peer)
-    // Data may have arrived during the ping.
+    // Data may have arrived during the ping, so the result is ignored if the timer has changed.
     if (timer !== this.#timer) return
     if (isLate) this.#end.abort(new DOMException('not responding', 'TimeoutError'))
     else this.resume()

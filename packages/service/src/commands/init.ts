@@ -127,7 +127,7 @@ generate a new identity, delete identity.json first.
       identity: await mayExist(this.directory.identity)
     }
     if (given.has('join')) return this.#join(flags, given)
-    // A peer may be running in an existing directory.
+    // A peer may be running in an existing directory, so the command locks it first.
     const lock = existed.config || existed.identity ? await this.lock() : undefined
     try {
       using prompt = new Prompt(this.context)
@@ -155,12 +155,12 @@ generate a new identity, delete identity.json first.
     if (source === '') this.#logNotices(config, log)
     const peers = readPeers(flags.peers)
     if (flags.peers !== '') trustPeers(config, peers)
-    // The configuration of a production peer lists its ID.
+    // The configuration of a production peer lists its ID, so the identity is needed before the configuration is saved.
     const identity = flags.production ? await this.#identity(hasIdentity) : undefined
     if (identity !== undefined) requireInvitations(config, identity.id)
     await during('saving default configuration', () => this.#saveConfig(config, source, log))
     if (!hasIdentity) await this.#saveIdentity(identity ?? (await this.#identity(false)), log)
-    // A remote configuration contains the addresses of its peers.
+    // A remote configuration contains the addresses of its peers, so no peerstore is written.
     if (source !== '') return
     await this.#savePeerstore(peers)
     this.#describe(config, flags, flags.production)

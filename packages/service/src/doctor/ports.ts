@@ -66,7 +66,7 @@ function listenersOf({ cluster, api, ipfsNode }: ServiceConfig): Listener[] {
     ...at('the IPFS proxy', 'api.ipfsproxy.listen_multiaddress', api.ipfsproxy?.listenMultiaddress),
     ...at('the API of the IPFS node', 'ipfs_node.api_multiaddress', node && [node.apiMultiaddress]),
     ...at('the gateway of the IPFS node', 'ipfs_node.gateway_multiaddress', node && [node.gatewayMultiaddress]),
-    // The node also runs on machines without IPv6.
+    // The node also runs on machines without IPv6, so the address `::` is not checked.
     ...at('the IPFS node', 'ipfs_node.swarm_multiaddress', swarm).filter(({ host }) => host !== '::')
   ]
 }

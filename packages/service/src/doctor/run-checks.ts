@@ -45,7 +45,7 @@ export async function* runChecks(directory: PeerDirectory, env: Environment): As
     return
   }
   yield ok('config', `${loaded.document.name} is valid`)
-  // checkSecret reports a missing secret.
+  // checkSecret reports a missing secret, so that notice is skipped here.
   for (const notice of loaded.notices.filter((text) => text !== NO_SECRET)) {
     yield warn('config', notice, 'Correct or remove the setting.')
   }

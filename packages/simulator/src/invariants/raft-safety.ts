@@ -25,7 +25,7 @@ export class RaftSafety {
 
   /** Reads the log of a running member, and compares it with all logs that were read before. */
   async check(machine: Machine): Promise<void> {
-    // A power loss can legitimately revert unsynced data.
+    // A power loss can legitimately revert unsynced data, so only synced files are checked.
     const isSynced = (path: string): boolean => machine.files.find(path)?.isSynced === true
     const records = await machine.call(async () =>
       isSynced(DIRECTORY) && isSynced(PATH) ? readRecords(PATH) : undefined

@@ -181,7 +181,7 @@ export class VirtualNode implements IpfsConnector {
         options?.signal?.throwIfAborted()
         this.#requireUp()
         lease.add(blockKey(cid))
-        // The caller may reuse its buffer.
+        // The caller may reuse its buffer, so the data is copied.
         this.#store({ cid, data: new Uint8Array(data), size: data.length })
         if (pin === true) roots.push(cid)
       }

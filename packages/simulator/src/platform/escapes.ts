@@ -37,8 +37,8 @@ export function watchEscapes(onEscape: (operation: string) => void, isRunning: (
     Reflect.set(module, name, proxy)
   }
 
-  // These functions run on the thread pool, but their asynchronous resources are indistinguishable from synchronous
-  // calls.
+  // These functions of `crypto.subtle` run on the thread pool, but their asynchronous resources are indistinguishable
+  // from synchronous calls.
   for (const name of ['sign', 'verify', 'deriveBits', 'deriveKey']) watch(crypto.subtle, name)
 
   // Synchronous calls create no resource.

@@ -26,7 +26,7 @@ export class OutputError extends Error {
 export function prepareDirectory(directory: string): void {
   try {
     mkdirSync(directory, { recursive: true })
-    // An empty file would fit on a full disk.
+    // An empty file would fit on a full disk, so the test file has content.
     writeFileSync(join(directory, 'results.json'), '{}\n')
     for (const name of readdirSync(directory)) if (REPORT_FILE.test(name)) rmSync(join(directory, name))
   } catch (error) {

@@ -18,6 +18,6 @@ const RESOLUTION = { fine: 50, coarse: 2050 }
  */
 export function isRacy({ mtimeMs, ctimeMs, mtimeNs, ctimeNs }: BigIntStats, readAt: number): boolean {
   const resolutionOf = (time: bigint): number => (time % 1_000_000_000n === 0n ? RESOLUTION.coarse : RESOLUTION.fine)
-  // On FAT, the ctime is the creation time.
+  // On FAT, the ctime is the creation time, so the mtime is checked too.
   return Number(ctimeMs) > readAt - resolutionOf(ctimeNs) || Math.abs(Number(mtimeMs) - readAt) < resolutionOf(mtimeNs)
 }

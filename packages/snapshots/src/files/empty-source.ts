@@ -19,7 +19,7 @@ export function checkNotEmpty(sources: readonly Source[], filters: Filters): voi
     }
     const entries = entriesOf([path], filters, onError)
     const found = entries.find(({ stats }) => stats.isFile() || stats.isSymbolicLink())
-    // An example of such a link is /dev/stdin.
+    // A source that is only a symbolic link, such as /dev/stdin, would upload no content, so it is refused.
     if (paths.length === 1 && found?.below === '' && found.stats.isSymbolicLink())
       throw emptyError(`${path} is only a symbolic link`, 'Add its target')
     const isEmptyFile = paths.length === 1 && found?.below === '' && found.stats.isFile() && found.stats.size === 0n

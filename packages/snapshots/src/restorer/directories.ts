@@ -65,7 +65,7 @@ export class Directories implements Disposable {
     try {
       mkdirSync(systemPath(this.addressOf(parent)))
     } catch (error) {
-      // A concurrent download may have created the directory.
+      // A concurrent download may have created the directory, so `EEXIST` is ignored.
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
     }
   }

@@ -53,7 +53,7 @@ export class BlockBatches implements BlockTarget {
   constructor(init: BlockBatchesInit) {
     this.allocations = init.allocations
     this.#init = init
-    // The reader of the parts gets the error.
+    // The reader of the parts gets the error, so this handler ignores it.
     this.#queue.on('error', () => {})
     const timer = setInterval(() => {
       if (this.#queue.writable && this.#queue.readableLength === 0) this.#flush()

@@ -76,7 +76,7 @@ export class DirectoryWriter {
     let top: LocalEntry | undefined
     for await (const entry of tree) {
       if (top !== undefined) await this.addEntry(entry.name.slice(top.name.length + 1), entry)
-      // The name of a URL can be any text.
+      // The name of a URL can be any text, so an invalid name is replaced with `file`.
       else if (entry.type === 'file') await this.addEntry(isFileName(entry.name) ? entry.name : 'file', entry)
       top ??= entry
     }

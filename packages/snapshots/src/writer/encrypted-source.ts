@@ -212,7 +212,7 @@ async function* produced<T>(
   const { readable, writable } = new TransformStream<T, T>()
   const writer = writable.getWriter()
   const producing = produce((value) => writer.write(value)).finally(() => writer.close())
-  // The reader can stop before it receives the error.
+  // The reader can stop before it receives the error, so an empty handler prevents an unhandled rejection.
   producing.catch(() => {})
   yield* readable
   await producing

@@ -46,7 +46,7 @@ export class PlainDag implements IncrementalSource {
         for await (const entry of await read())
           sample.push(...(await firstBlocks(entry, profile, SAMPLE_SIZE / files.length)))
     } catch {
-      // The upload reports the error.
+      // The upload reports the error, so it is ignored here.
     }
     return sample
   }

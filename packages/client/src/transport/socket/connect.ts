@@ -19,7 +19,7 @@ export interface TlsTrust {
 /** Opens a connection with `node:net`, or `node:tls` for HTTPS. */
 export async function connect(endpoint: Endpoint, trust: TlsTrust, signal: AbortSignal | undefined): Promise<Socket> {
   const target = targetOf(endpoint)
-  // These modules are loaded on demand, because they take much of the start-up time of a short-lived program.
+  // The network modules are loaded on demand, because they take much of the start-up time of a short-lived program.
   if (endpoint.scheme === 'http') {
     const net = await import('node:net')
     signal?.throwIfAborted()

@@ -65,7 +65,7 @@ export class Exchange {
       yield* response as AsyncIterable<Uint8Array>
     } catch (cause) {
       this.#failure ??= { cause }
-      // The iterator of a destroyed stream skips its buffer.
+      // The iterator of a destroyed stream skips its buffer, so the buffered chunks are read directly.
       let rest: unknown = response.read()
       while (rest !== null) {
         yield rest as Uint8Array

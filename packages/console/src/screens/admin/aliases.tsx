@@ -105,7 +105,7 @@ function AliasHistory({ name }: { name: string }): JSX.Element {
   const alias = loaded.value
   const access = alias && accessTo(alias, caller.value)
   const chosen = route.value.query.get('version')
-  // The files are above the link that was clicked.
+  // The files are above the link that was clicked, so the page scrolls to the top.
   useEffect(() => void scrollTo(0, 0), [chosen])
   return (
     <>

@@ -117,7 +117,7 @@ export function NewToken({ user, isMain = false }: { user: string; isMain?: bool
         ...(lifetime !== '' && { expiresIn: Math.ceil(parseDuration(lifetime) / 1000) })
       })
       .catch((error: unknown) => {
-        // A wrong password must not end the session.
+        // A wrong password must not end the session, so the refusal is replaced with a plain error.
         throw password !== '' && isRefusal(error) ? new Error('Incorrect username or password.') : error
       })
     setSecret(token)

@@ -34,7 +34,7 @@ export function LossEffect({ peer, label }: { peer: PeerId; label: string }): JS
 
 /** The pins that a drain has to move, and the known obstacles. */
 export function DrainEffect({ peer }: { peer: PeerId }): JSX.Element {
-  // Counting the pins of the peer reads the pinset.
+  // Counting the pins of the peer reads the pinset, so the count is not refreshed.
   const loaded = useLoaded((signal) => client.value.peerDrainProgress(peer, { signal }), [client.value, peer], {
     isRenewed: false
   })

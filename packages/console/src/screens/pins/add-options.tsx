@@ -28,7 +28,7 @@ export function AddOptionFields({
   onChange: (options: AddOptions) => void
 }): JSX.Element {
   const policies = usePolicyNames().map((name) => [POLICY_PREFIX + name, `Policy ${name}`] as const)
-  // The operator decides the placement of a user's pins.
+  // The operator decides the placement of a user's pins, so only operators get the explicit choices.
   const explicit: Choices = can('cluster:write') ? [['replicas', 'Replicas'], ...Object.entries(REDUNDANCY_LABELS)] : []
   const choices: Choices = [['', 'Default of the cluster'], ...policies, ...explicit]
   return (

@@ -163,7 +163,7 @@ function SearchForm({ filters }: { filters: Filters }): JSX.Element {
     const cid = tryParseCid(search)
     const searchNames = (): void => setFilter(filters, 'search', search)
     if (cid === undefined) searchNames()
-    // A pin can be named after another CID.
+    // A pin can be named after another CID, so a CID that is not pinned is searched as a name.
     else void client.value.allocation(cid).then(() => goTo('pin', search), searchNames)
   }
   return (

@@ -216,7 +216,7 @@ export class DatastoreRecovery {
     for (const name of (await readdir(complete)).filter(isDatabaseFile)) {
       const from = join(complete, name)
       const to = join(location, name)
-      // Some file systems, such as exFAT, have no links.
+      // Some file systems, such as exFAT, have no hard links, so the file is copied if linking fails.
       await link(from, to).catch(async () => writeFile(to, await readFile(from), { flush: true }))
     }
     await rename(complete, this.#next)

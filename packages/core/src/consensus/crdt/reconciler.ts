@@ -112,7 +112,7 @@ export class Reconciler {
       const keys = new Set(marks.map((mark) => contested.keyOf(mark)))
       const removed = contested.removalsOf(marks)
       await set.commit(async (view) => {
-        // A merge may have happened before this commit started.
+        // A merge may have happened before this commit started, so completeness is checked again.
         if (!set.isComplete) return []
         view.addWrites(marks.map((key) => ({ type: 'del', key })))
         const corrections = followerMode ? [] : await correctionsFor([...keys], removed, view)

@@ -69,7 +69,7 @@ function commandOf({ type, data }: Entry): LogOp | undefined {
   try {
     return type === EntryType.command ? decodeLogOp(data) : undefined
   } catch {
-    // `RaftState` logs invalid commands.
+    // `RaftState` logs invalid commands, so they are skipped silently here.
     return undefined
   }
 }

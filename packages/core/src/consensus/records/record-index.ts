@@ -96,7 +96,7 @@ export class RecordIndex {
     const usage = readJson(counters, NO_USAGE)
     return {
       ...usage,
-      // A version can arrive before its size.
+      // A version can arrive before its size, so the sum can be negative and is raised to 0.
       bytes: Math.max(0, usage.bytes),
       ...(bytes > 0 && { removedBytes: bytes }),
       ...(pins > 0 && { removedPins: pins })

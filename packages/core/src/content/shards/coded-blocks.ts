@@ -120,7 +120,7 @@ export class CodedBlocks {
       if (filter === undefined) unknown.push(number)
       else if (filter.mayHave(key)) yield number
     }
-    // Another reader can have read a group meanwhile.
+    // Another reader can have read a group meanwhile, so the filters are checked again.
     for (const number of unknown) if (this.#filterOf(number)?.mayHave(key) !== false) yield number
   }
 

@@ -77,7 +77,7 @@ class CodedContent implements ContentSource {
 
   readAhead(root: CID, signal: AbortSignal): void {
     if (this.#memory?.isScarce === true) return
-    // A further export replaces the one before it.
+    // A new export replaces the previous one, so only the first export is charged.
     if (this.#exported === undefined) this.#memory?.charge(EXPORT_BYTES)
     this.#exported = new ExportedBlocks(this.#export(root, signal))
   }

@@ -82,9 +82,10 @@ export class ExportedBlocks {
   }
 
   /**
-   * Limits how long a request waits for the export. Other requests can drain the buffer for as long as a large file
-   * takes. A prefetched block that follows the file would time out if it waited for its turn.
+   * Limits how long a request waits for the export. Other requests can keep reading from the buffer for as long as a
+   * large file takes. A prefetched block that follows the file would time out if it waited for its turn.
    *
+   * 
    * @returns a function that is true while a request that begins now can wait for the export
    */
   #allowance(): () => boolean {
@@ -107,7 +108,7 @@ export class ExportedBlocks {
     this.#reading = undefined
     this.#isPrompt = undefined
     this.#hasEnded = done === true
-    // Readers take an inline block from its CID.
+    // Readers take an inline block from its CID, so it is not buffered.
     if (done === true || value.cid.multihash.code === identity.code) return
     this.#received.bytes += value.data.length
     this.#received.blocks++

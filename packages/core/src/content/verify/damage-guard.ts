@@ -109,7 +109,7 @@ export class DamageGuard {
         // The node has to follow the links of intact blocks when it pins a root.
         if (bytes >= REPAIR_BATCH_BYTES || (block.pin === true && batch.length > 0)) return
         if (block !== replacedRoot && (await isDamaged(block))) {
-          // The caller may reuse its buffer.
+          // The caller may reuse its buffer, so the data is copied.
           batch.push({ cid: block.cid, data: Uint8Array.from(block.data) })
           bytes += block.data.length
           if (block.pin === true) {
@@ -128,7 +128,7 @@ export class DamageGuard {
         for (const { cid } of batch) await this.#damaged.heal(cid)
       } while (next.done !== true)
     } finally {
-      // The source can be waiting for its client.
+      // The source can be waiting for its client, so its end is not awaited.
       source.return().catch(() => {})
     }
   }
@@ -177,7 +177,7 @@ export class DamageGuard {
     if ((await this.#ipfs.isEmbedded?.({ signal })) !== true) return false
     const found = await this.#ipfs.findPins(typeOf(pin), [cidToText(pin.cid)], { signal, incomplete: true })
     if (found.size === 0) return false
-    // The pin can have been completed just now.
+    // The pin can have been completed just now, so its status is read again.
     const isHidden = !isPinnedAs(await this.#ipfs.pinStatus(pin, { signal }), pin.maxDepth)
     if (isHidden && !this.#damaged.has(pin.cid)) await this.#damaged.add(pin.cid)
     return true

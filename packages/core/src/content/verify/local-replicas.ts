@@ -78,7 +78,7 @@ export class LocalReplicas implements ReplicaHolder {
     const verifiedBlocks = known?.revision === revision ? known : new RunBlocks(revision)
     this.#runs.set(run, verifiedBlocks)
     const reading = await this.#verify(cid, { ...options, verifiedBlocks })
-    // The walk may have outlasted the cache entry.
+    // The walk may have outlasted the cache entry, so the entry is stored again.
     this.#runs.set(run, this.#runs.get(run) ?? verifiedBlocks)
     return reading
   }

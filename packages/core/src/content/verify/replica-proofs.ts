@@ -68,7 +68,7 @@ export class ReplicaProofs implements Startable {
 
   constructor(components: ReplicaProofsComponents) {
     this.#components = components
-    // Other pins can share the damaged block.
+    // Other pins can share the damaged block, so all cached results are discarded.
     components.damage.on('damage', () => {
       this.#results.clear()
       this.#forgetLeaves()
@@ -100,7 +100,7 @@ export class ReplicaProofs implements Startable {
     const result = this.#resultOf(key)
     if (result === undefined) return VERIFYING
     if (result.error === '') return undefined
-    // The next request tries again.
+    // A failure is not cached, so that the next request verifies the replica again.
     this.#results.delete(key)
     return `cannot verify its replica: ${result.error}`
   }

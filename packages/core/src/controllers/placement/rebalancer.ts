@@ -81,7 +81,7 @@ export class Rebalancer {
         `rebalancing is already in progress: ${this.#done} of ${this.#total} moves are done`
       )
     }
-    // Moves are taken from the end.
+    // Moves are taken from the end of the queue, so it is stored in reverse.
     this.#queue = [...moves].reverse()
     this.#total = moves.length
     this.#done = 0

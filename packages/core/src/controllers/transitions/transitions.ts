@@ -168,7 +168,7 @@ export class Transitions implements Controller {
   async #codes(options: AbortOptions): Promise<Map<string, ErasureCode | undefined>> {
     const { policies, adder } = this.#components
     const codes = new Map<string, ErasureCode | undefined>()
-    // The health check reports a policy without enough peers.
+    // The health check reports a policy without enough peers, so the error is ignored here.
     for (const { policy } of policies.all())
       codes.set(policy.name, await adder.codeFor(policy, options).catch(() => undefined))
     return codes

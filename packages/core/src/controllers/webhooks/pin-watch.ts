@@ -190,7 +190,7 @@ export class PinWatch implements Startable {
     if (subject === undefined) return { writes: [removal] }
     const { pin, failure, result } = subject
     if (failure !== '') return { writes: [removal], result: await result(failure) }
-    // A request can arrive before its pin.
+    // A request can arrive before its pin, so a missing pin counts as unconfirmed.
     const unconfirmed =
       pin === undefined ? NO_PIN : await this.#components.confirmations.confirm(pin, { proof: 'none', signal })
     if (unconfirmed === undefined) return { writes: [removal], result: await result('') }
@@ -237,7 +237,7 @@ function pinnedAt({ before, after }: PinChange): number | undefined {
     if (type !== 'pin' && type !== 'meta-pin') return undefined
     return before === undefined || isRepin(decodePin(before), decodePin(after)) ? timestamp.seconds : undefined
   } catch {
-    // The consensus reports damaged pins.
+    // The consensus reports damaged pins, so the error is ignored here.
     return undefined
   }
 }

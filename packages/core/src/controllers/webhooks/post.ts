@@ -29,7 +29,7 @@ export async function post(
     ...signatureHeaders(secret, message)
   }
   try {
-    // undici does not abort a request while it connects.
+    // undici does not abort a request while it connects, so `abortable` enforces the deadline.
     const response = await withDeadline(RECEIVER_TIMEOUT, options.signal, (signal) =>
       abortable(request(url, { method: 'POST', headers, body: message.body, signal }), { signal })
     )

@@ -118,7 +118,7 @@ export class Webhooks implements Omit<ClusterWebhooks, 'add'>, WebhookPeer {
   #get(idOrName: string): Dispatcher {
     const [found, other] = this.#named(idOrName)
     if (found !== undefined && other === undefined) return found
-    // Two peers can add the same name concurrently.
+    // Two peers can add the same name concurrently, so a name can be ambiguous.
     const problem = found === undefined ? 'does not exist' : 'is ambiguous'
     throw new ClusterError(
       'ERR_UNKNOWN_WEBHOOK',

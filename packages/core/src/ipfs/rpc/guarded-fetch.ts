@@ -69,7 +69,7 @@ export async function guardFetch<T>(
     headers: ({ response }) => {
       if (response.statusCode < 200) return
       status = response.statusCode
-      // With these statuses, `fetch` may send another request.
+      // With these statuses, `fetch` may send another request, so the call is aborted.
       if (status !== 200 && (status < 400 || status === 421)) abort(statusError())
       const encoding = util.parseHeaders(response.headers)['content-encoding'] ?? 'identity'
       if (encoding !== 'identity') abort(invalidResponse(path, 'a compressed body'))

@@ -81,7 +81,7 @@ export class KuboRpc {
     this.timeouts = timeouts
     this.#readerTimeout = readerTimeout
     const { pool, proxy } = openPool(endpoint.origin, {
-      // Each call has a CallTimeout instead.
+      // The timeouts of the pool are disabled, because each call has a `CallTimeout`.
       headersTimeout: 0,
       bodyTimeout: 0,
       connect: {
@@ -243,7 +243,7 @@ export class KuboRpc {
     const response = await this.#request(path, options, timeout)
     const { statusCode } = response
     if (statusCode === 200) return response
-    // An incomplete error message is better than none.
+    // If the body of an error cannot be read, the status is reported without it.
     const body = await readErrorBody(response.body).catch(() => Buffer.alloc(0))
     timeout.signal.throwIfAborted()
     throw responseError(path, statusCode, body)

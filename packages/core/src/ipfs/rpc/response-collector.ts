@@ -80,7 +80,7 @@ export class ResponseCollector implements Dispatcher.DispatchHandler {
   }
 
   onResponseError(_controller: unknown, error: Error): void {
-    // An incomplete error message is better than none.
+    // If an error response breaks off, the part that has arrived is reported instead of the connection error.
     if (this.#status > 0 && this.#status !== 200) this.#finish({}, false)
     else this.#settle.reject(error)
   }

@@ -159,7 +159,7 @@ export class NodeWatch implements Startable {
     return {
       reason: isTimeout(error) ? 'it does not respond in time' : plainReason(messageOf(error)),
       isUnreachable: isNodeUnreachable(error),
-      // A timer can fire a moment early.
+      // A timer can fire a moment early, so 99% of the timeout is enough.
       isLasting: performance.now() - since >= 0.99 * this.#times.timeout
     }
   }
@@ -197,7 +197,7 @@ export class NodeWatch implements Startable {
   /** True if changes have failed or stalled since the last probe, and no pin has shown that the node works. */
   #takeSuspicion(): boolean {
     const since = performance.now() - this.#times.interval
-    // The pace of an upload depends on its client.
+    // The pace of an upload depends on its client, so an upload never counts as stalled.
     const hasStalled = this.#changes.values().some(({ kind, progressAt }) => kind !== 'upload' && progressAt < since)
     const isSuspect = this.#hasFailedChange || hasStalled || this.#probeFailure !== undefined
     this.#hasFailedChange = false

@@ -21,7 +21,7 @@ export async function* mergeUnsorted(
   void Promise.all(sources.map(copy))
     .then(() => writer.close())
     .catch((err: unknown) => writer.abort(err))
-    // The abort fails only if the consumer has left.
+    // The abort fails only if the consumer has left, so its error is ignored.
     .catch(() => {})
   const found = new Map<CidKey, GlobalPinInfo>()
   for await (const info of readable) {

@@ -149,7 +149,7 @@ export class TrustWatch implements Startable {
 
   #report(others: readonly PeerId[]): void {
     const { log, peerId, label, consensus, isFollower } = this.#components
-    // No command restores the trust in a revoked peer.
+    // No command restores the trust in a revoked peer, so a revoked peer logs no advice.
     if (consensus.isRevoked?.(peerId) === true) return
     const isWriter = (peer: PeerId): boolean => isFollower?.(peer) !== true
     const distrusted = takeUnreported(this.#reported.distrusted, this.distrusted(others)?.filter(isWriter) ?? [])

@@ -52,7 +52,7 @@ export class NatTraversal implements Startable {
 
   async #onIdentify({ connection, protocols, observedAddr }: IdentifyResult): Promise<void> {
     if (!this.#isStarted || !connection.direct || connection.status !== 'open') return
-    // An identify push includes no observed address.
+    // An identify push includes no observed address, so the previous address of the connection is kept.
     const observedIp = publicIp(observedAddr) ?? this.#connections.get(connection)?.observedIp
     if (observedIp === undefined && publicIp(connection.remoteAddr) === undefined) return
     this.#connections.set(connection, { connection, protocols, observedIp })

@@ -147,7 +147,7 @@ async function allocateTrusted(
         'excluded. Add a trusted peer, or select peers with --allocations.'
       throw new ClusterError(cause.code, `${cause.message} ${reason}`, { cause })
     })
-    // The allocator may have waited for metrics.
+    // The allocator may have waited for metrics, so the result can include untrusted peers that were not excluded yet.
     const late = peers.filter((peer) => isUntrusted(peer) && !untrusted.has(peer))
     if (late.length === 0) return peers
     for (const peer of late) untrusted.add(peer)

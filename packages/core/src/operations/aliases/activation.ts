@@ -50,7 +50,7 @@ export class Activation {
     if (isEncrypted && !version.alias.isEncrypted && table.history(name).newest?.id === version.id)
       await records.change(table.rules.set(name, { encrypt: true }))
     await requests.update(version, (stored) => {
-      // A later run may have requested more replicas.
+      // A later run may have requested more replicas, so the result applies only to the run that was checked.
       if (!isVersion(stored) || !isUnconfirmed(stored) || compareRuns(stored.alias.order, version.alias.order) !== 0)
         return stored
       if (problem !== undefined) return { ...stored, failure: problem }

@@ -53,7 +53,7 @@ export class AliasTable {
       this.#early?.add(requestKey(subject))
       const name = this.#store(subject, request)
       this.#unpublished.add(name)
-      // One commit can change several versions.
+      // One commit can change several versions, so a microtask publishes the alias once for all of them.
       queueMicrotask(() => this.#publish(name))
       this.changes.emit('change', name)
     })

@@ -228,7 +228,7 @@ export class AliasEdits {
         },
         onSize: (_, size) => (bytes = size),
         async pinRoots(_, allocations) {
-          // From here on, the version counts toward the quota.
+          // From here on, the version counts toward the quota, so the reservation is released.
           reservation?.release()
           warning = await aliases.deploy(alias, root, deployment, { ...abort, allocations, bytes })
           await reservation?.keep([root])

@@ -27,7 +27,7 @@ export class History {
   constructor(versions: readonly Version[] = [], stored: Partial<AliasRules> = {}) {
     this.versions = versions.toSorted(newestFirst)
     this.published = this.versions.find(wasReady)
-    // A lost record is no reason to remove versions.
+    // A lost record is no reason to remove versions, so the default of `keep` covers the existing versions.
     const keep = Math.min(MAX_KEEP, Math.max(DEFAULT_KEEP, versions.length))
     this.rules = { ...AliasRules.zero(), keep, ...(versions.length > 0 && stored) }
   }
@@ -133,7 +133,7 @@ export class History {
       ...rules,
       version: current && versionId(current),
       cid: current?.cid,
-      // An alias that only gets edits has no runs.
+      // An alias that only gets edits has no runs, so the time of its current version counts as the last success.
       lastSuccess: successes[0] ?? (current?.alias.isEdit === true ? current.alias.readyAt : Time.ZERO),
       follow: newest?.alias.follow,
       versions: this.versions.map((version) => ({

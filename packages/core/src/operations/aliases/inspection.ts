@@ -74,7 +74,7 @@ async function catchAllProblem(rules: readonly RedirectRule[], find: Find): Prom
   if (rule?.status !== 200) return undefined
   const subject = `the rule for /* in ${REDIRECTS_FILE}`
   if (!/^\/(?!\/)/.test(rule.to)) return `${subject} has a URL and the status 200, but a gateway is not a proxy`
-  // With a placeholder, the target depends on the request.
+  // With a placeholder, the target depends on the request, so it cannot be checked.
   if (rule.to.includes(':')) return undefined
   const { pathname } = new URL(`http://site.invalid${rule.to}`)
   const segments = unescape(pathname).split('/').filter(Boolean)

@@ -83,7 +83,7 @@ export class Backups {
     const omitted = [...(await records.unknownKinds()), ...table.names().filter((name) => table.rules.hasUnknown(name))]
     for (const name of omitted)
       warn(run, `${quote(name)} has data of a newer version than ${VERSION}, which is missing. Use an upgraded peer`)
-    // A backup contains no accepted losses.
+    // A backup contains no accepted losses, so it does not require that feature.
     const { [ACCEPTED_LOSS_FEATURE]: _unused, ...requiredFeatures } = facts.current.requiredFeatures
     const format = { backup: BACKUP_FORMAT, version: VERSION, requiredFeatures }
     const header = BackupHeader.toLine({ ...format, created: Time.now(), peer, heads: [...records.heads] })
@@ -101,7 +101,7 @@ export class Backups {
     const ledger = new Ledger(this.#components.datastore, 'backup')
     const stored = await ledger.get('id')
     const id = stored ?? randomUUID()
-    // A full disk must not prevent a backup.
+    // A full disk must not prevent a backup, so a failure to store the ID is ignored.
     if (stored === undefined) await ledger.put('id', id).catch(() => {})
     return id
   }
@@ -139,7 +139,7 @@ export class Backups {
     for (const name of table.names()) {
       const { versions, rules } = table.history(name)
       const contents = await pMap(versions, (each) => this.#version(each, run), { concurrency: CONCURRENCY })
-      // The alias may have been removed meanwhile.
+      // The alias may have been removed meanwhile, so an alias without versions is skipped.
       if (contents.length > 0) yield [{ versions: contents, rules }]
     }
   }

@@ -400,7 +400,7 @@ function parseHeader(text: string): BackupHeader {
     const start = BackupHeader.fromJSON({ backup: json['backup'], version: json['version'] })
     if (start.backup > 0) return start.backup > BACKUP_FORMAT ? start : BackupHeader.fromJSON(json)
   } catch {
-    // The error is thrown below.
+    // Malformed input gets the same error as any other input that is not a backup.
   }
   throw badBackup('the input is not a backup')
 }

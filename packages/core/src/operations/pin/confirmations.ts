@@ -184,7 +184,7 @@ export class Confirmations {
         nodes.add(node)
         return undefined
       }
-      // An untrusted peer could report progress forever.
+      // An untrusted peer could report progress forever, so only the progress of trusted peers counts.
       if (this.#components.isTrustedToStore(peer)) options.onProgress?.(peer, info.detail?.blocks ?? 0)
       return { ...this.#obstacle(peer, plainReason(info.error) || info.status), hasError: info.status === 'pin_error' }
     } catch (err) {

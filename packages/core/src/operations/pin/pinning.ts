@@ -300,7 +300,7 @@ export class Pinning {
     const { consensus, writer, policies, denials, placements } = this.#components
     if (request !== undefined) await denials.check(cid)
     const edit = async (read: Pin | undefined): Promise<Pin> => {
-      // An unreadable pin may belong to an operator.
+      // An unreadable pin may belong to an operator, so it is not overwritten.
       const existing = read ?? (await consensus.state.lookup(cid, options))
       if (existing === 'damaged') throw unreadablePin(cid)
       if (existing !== undefined) {

@@ -90,8 +90,8 @@ export class Trash {
   async *list({ user, ...options }: TrashOptions = {}): AsyncGenerator<TrashEntry> {
     const { trashPeers, removalGate } = this.#components
     await removalGate.sync(options)
-    // These requests are read before the releases, so that a removal that is recorded meanwhile appears in one of the
-    // two.
+    // The unrecorded removals are read before the releases, so that a removal that is recorded meanwhile appears in one
+    // of the two.
     const unrecorded = await this.#unrecorded(options)
     const records = [inKeyOrder(unrecorded), this.#releases(options), this.#removedVersions(options)]
     for await (const [key, items] of byKey<Listed>([...records, ...trashPeers.listings([], options)])) {

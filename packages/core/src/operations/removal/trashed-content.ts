@@ -78,7 +78,7 @@ export class TrashedContent {
     }
     if (lesser?.reference?.equals(pin.reference) === false) await childPins.recordConverted(lesser.reference, [pin.cid])
     if (pin.type === 'meta-pin') await childPins.restore(pin, parts, edit)
-    // A damaged entry has lost its placement.
+    // A damaged entry has lost its placement, so it is pinned like a new pin.
     else if (pin.replicationFactorMin === 0) await pinning.pin(pin.cid, pin)
     else await writer.update(pin.cid, 'keep', edit)
   }

@@ -156,7 +156,7 @@ export class TrashedVersions {
     const { records, requests, content, pinning, owners } = this.#components
     const key = pinKey(cid)
     return requests.exclusively(key, async () => {
-      // Another peer may have removed the version again.
+      // Another peer may have removed the version again, so the content is pinned only if it still has an owner.
       if (!(await owners.exist(key))) return
       if (typeof found === 'object') await content.putRequested(found)
       await pinning.pinRequested(cid, options)

@@ -218,7 +218,7 @@ export class PinRequests {
         placement,
         alias
       }
-      // Listings show the request as a pin.
+      // Listings show the request as a pin, so it must be valid as a pin.
       checkStorable({ ...emptyPin(cid), ...request })
       checkDuplicates([...existing.filter((each) => each !== previous), request])
       await this.#byOwner.run(owner, async () => {

@@ -28,7 +28,7 @@ export function denylistView(
       for (const each of spellings) if (await consensus.state.has(each)) pins.push(each)
       if (unpins)
         await trash.takeDown(cid, spellings, async (each) => {
-          // A request can arrive before its pin.
+          // A request can arrive before its pin, so a CID with owners is unpinned even if it has no pin.
           if ((await consensus.state.has(each)) || (await owners.exist(pinKey(each))))
             await unpin(each, { force: true })
         })

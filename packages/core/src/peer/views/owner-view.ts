@@ -128,7 +128,7 @@ function ownedContent(
     return owned
   }
   const source = findOwned().then((owned) => shared.content.open(owned, options))
-  // The first read reports the error.
+  // The first read reports the error, so it is ignored here.
   const opened = source.catch(() => undefined)
   let checkedAt = performance.now()
   return {

@@ -56,7 +56,7 @@ export async function* uploadRequested(
     },
     async pinRoots(roots, allocations) {
       if (user !== undefined) await rates.consume('requests', user, roots.length * changesFor(params), { signal })
-      // From here on, the requests count toward the quota.
+      // From here on, the requests count toward the quota, so the reservation is released.
       reservation?.release()
       if (token !== undefined) await tokens.recheck(token.id)
       for (const root of roots)

@@ -66,7 +66,7 @@ export class PinsetListing {
       const looksUp = asksIpfs && count > MIN_LOOKUP_PINSET
       const load = (): Promise<void> => {
         const recursive = held.load(options, ['recursive'])
-        // The promise may reject before it is awaited.
+        // The promise may reject before it is awaited, so an empty handler prevents an unhandled rejection.
         recursive.catch(() => {})
         return recursive
       }

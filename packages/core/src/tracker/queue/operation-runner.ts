@@ -332,7 +332,7 @@ export class OperationRunner {
     try {
       await this.#components.ipfs.unpin(cid, { signal: this.#stopped.signal })
     } finally {
-      // A call that fails can have taken effect.
+      // A call that fails can have taken effect, so the event is emitted after a failure too.
       this.#components.events?.emit('pin:released', { cid })
     }
   }

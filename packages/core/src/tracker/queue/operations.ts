@@ -395,7 +395,7 @@ export class Operations {
     call.isStalled = false
     call.hasProgress = true
     call.progressAt = now.ms
-    // A resumed call counts existing blocks again.
+    // A resumed call counts existing blocks again, so only a higher count is progress.
     if (blocks <= call.operation.blocks) return
     call.operation.blocks = blocks
     call.operation.progressAt = now.time

@@ -30,7 +30,7 @@ export class OutageBreaker {
     this.#outage = { since: now.time, error }
     const earlierOutages = this.#repeated
     this.#repeated++
-    // The first failure may be a single broken connection.
+    // The first failure may be a single broken connection, so it is retried without a delay.
     return earlierOutages === 0 ? 0 : backoff(earlierOutages, OUTAGE_BACKOFF, now.random)
   }
 

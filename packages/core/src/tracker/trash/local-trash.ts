@@ -310,7 +310,7 @@ export class LocalTrash implements Startable {
     for await (const batch of this.entries(options)) {
       const held = batch.filter(({ bytes }) => bytes > 0)
       for (const { key } of await storedWithoutPin(this.#components.ipfs, held, options)) {
-        // A purge unpins before it deletes the entry.
+        // A purge unpins before it deletes the entry, so the entry is read again under its lock.
         if ((await this.#locks.run(key, () => this.get(key))) === undefined) continue
         const cid = cidTextOfKey(key)
         const next = `Pin it with "ipfs-cluster-ctl pin add ${cid}", or run "ipfs-cluster-ctl trash empty --force ${cid}"`

@@ -20,7 +20,7 @@ const PAGE_SIZE = 16
 
 const PIN_NAME_PREFIX = 'ipfs-cluster-follow'
 
-/** Name of the pins of a follower in Kubo. If the owner of the node pins the same CID, Kubo replaces the name. */
+/** Name of the pins of a follower in Kubo. If a user of the node pins the same CID, Kubo replaces the name. */
 export function pinNameOf(follower: PeerId): string {
   return `${PIN_NAME_PREFIX} ${follower}`
 }
@@ -38,7 +38,7 @@ export interface LedgerEntry {
   readonly bytes?: number | undefined
   /** True if the replica has ever been `allocated`, so it may be the last one. */
   readonly needsSafeRelease: boolean
-  /** True if the owner of the node had pinned the CID directly. A recursive pin replaces that pin. */
+  /** True if a user of the node had pinned the CID directly. A recursive pin replaces that pin. */
   readonly replacesDirect?: boolean | undefined
   /** True if the node has stored the name of {@link pinNameOf}. */
   readonly isNamed?: boolean | undefined
@@ -128,7 +128,7 @@ export class ShareLedger {
     const writes: Write[] = []
     if (before !== undefined) writes.push({ type: 'del', key: this.#key(before.kind, before.cid) })
     if (after !== undefined) writes.push(put(this.#key(after.kind, after.cid), after))
-    // A pin whose entry is lost in a power failure would look like a pin of the node's owner.
+    // A pin whose entry is lost in a power failure would look like a pin that a user of the node has made.
     await this.#datastore.batch(writes, { sync: before === undefined })
     this.#count(before, -1)
     this.#count(after, 1)

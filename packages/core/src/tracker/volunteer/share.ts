@@ -137,7 +137,7 @@ export class Share implements PinShare, Startable {
     await this.#enforce({ signal: this.#stopped.signal }).catch(() => {})
   }
 
-  /** Unpins content, unless the pin belongs to the owner of the IPFS node. */
+  /** Unpins content, unless a user of the IPFS node has made the pin. */
   unpin(cid: CID, options: AbortOptions = {}): Promise<void> {
     return this.#exclusive(async () => {
       const entry = await this.#ledger.get(cidToText(cid))
@@ -204,7 +204,8 @@ export class Share implements PinShare, Startable {
   /**
    * Writes the entry of a pin before the IPFS node pins it.
    *
-   * @returns undefined if the owner of the node has pinned the content
+   * 
+   * @returns undefined if a user of the node has pinned the content
    */
   async #register(pin: Pin, options: AbortOptions): Promise<LedgerEntry | undefined> {
     const cid = cidToText(pin.cid)
@@ -217,7 +218,7 @@ export class Share implements PinShare, Startable {
       !(await this.#hasOwnName(pin.cid, options))
     if (await isForeign(-1)) return undefined
     const replacesDirect = before?.replacesDirect ?? (await isForeign(0))
-    // A damaged replica still takes its disk space.
+    // A damaged replica still takes its disk space, so an incomplete pin counts as stored.
     const isHeld = before?.bytes !== undefined && (await this.#isPinned(pin, { ...options, incomplete: true }))
     const bytes = isHeld ? before.bytes : undefined
     const entry = withKind({ cid, needsSafeRelease: false, ...before, bytes, replacesDirect }, kindOf(pin))

@@ -37,7 +37,7 @@ version before it.
     if (args.path?.endsWith('/') === true)
       throw new ExitError('error : the path ends with a slash. Remove it, or append the name that the source gets.')
     const { name, path } = readAliasPath(args.path)
-    // An empty argument would be the current directory.
+    // An empty argument would be the current directory, so it is refused.
     const { source = '' } = args
     if (given.has('cid') ? args.source !== undefined : source === '')
       throw new ExitError('error : specify either a source or --cid')

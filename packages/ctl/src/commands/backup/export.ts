@@ -63,7 +63,7 @@ so after it has written a backup that may be incomplete, and prints warnings.
 function checkReplacement(file: string, before: BackupFooter | undefined, after: BackupFooter): void {
   if (before === undefined) return
   const isSamePeer = before.source.split(' ')[0] === after.source.split(' ')[0]
-  // These are the shares of the previous pins that the new backup must contain.
+  // `share` is the fraction of the previous pins and records that the new backup must contain.
   const shareForNewSource = isSamePeer ? 1 : 0.5
   const share = before.source === after.source ? 0 : shareForNewSource
   const lost = (['pins', 'records'] as const).find(

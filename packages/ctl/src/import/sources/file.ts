@@ -26,9 +26,9 @@ const COLUMNS = [
   /^(?:[|#,;:="']|->?\s)|\s\|\s|\s\s/,
   // This matches a size or a date before the name, as in `ipfs ls`.
   /^\d\S*\s|^\d+$/,
-  // This matches a status, as in `ipfs pin verify`.
+  // The next pattern matches a status, as in `ipfs pin verify`.
   /^(?:queued|pinning|pinned|unpinned|failed|ok|broken)(?!\S)/i,
-  // This matches a mode in another position or spelling.
+  // The next pattern matches a mode in another position or spelling.
   /^(?:recursive|direct|indirect)(?:ly)?(?!\S)|\s(?:recursive|direct|indirect)$/i
 ]
 

@@ -41,7 +41,7 @@ function rankOf(address: string, sourceHost: string): number {
   }
   if (parts.at(-1)?.protocol !== 'p2p') return Infinity
   const host = parts[0]?.value ?? ''
-  // Every IPFS node supports plain TCP.
+  // Every IPFS node supports plain TCP, so those addresses are preferred.
   const transport = parts.length === 3 && parts[1]?.protocol === 'tcp' ? 0 : 2.5
   if (isLoopback(host)) return isLoopback(sourceHost) ? transport + 3 : Infinity
   if (host === sourceHost) return transport

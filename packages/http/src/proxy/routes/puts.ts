@@ -109,7 +109,7 @@ async function checkPinnable(node: ProxyContext['node'], cid: CID, { raw, signal
   try {
     const { status, body } = await node.upload(target, node.credentialsFor(raw), Readable.from([]), { signal })
     const bytes = Buffer.concat(await Array.fromAsync(limitSize(body, 'the block', 'split it')))
-    // The credentials for Kubo may allow only uploads.
+    // The credentials for Kubo may allow only uploads, so the check is skipped if Kubo refuses the read.
     if (status === 403) return
     if (status !== 200) throw new Error(`the IPFS node does not return it (status ${status})`)
     await decoding(cid, bytes, assertPinnable)

@@ -42,7 +42,7 @@ function matches(rule: OidcRuleConfig, claims: Claims): boolean {
 }
 
 function valuesOf(claims: Claims, name: string): string[] {
-  // Many providers let people enter any address.
+  // Many providers let people enter any email address, so only a verified address counts.
   if (name === 'email' && !valuesOf(claims, 'email_verified').includes('true')) return []
   return [claims[name]]
     .flat()

@@ -166,7 +166,7 @@ export const contentRoute: Route<Cluster> = clusterRoute({
     const resolved: ContentPath = { namespace: 'ipfs', root, segments: path.segments }
     const reply = await clusterContent(cluster, resolved, form, request)
     if (!('name' in path)) return reply
-    // A name may point to other content later.
+    // A name may point to other content later, so the response is sent with `no-cache`.
     return {
       ...reply,
       headers: reply.headers?.map((text, i, all) => (all[i - 1] === 'Cache-Control' ? 'no-cache' : text))

@@ -168,7 +168,7 @@ function loginServer(
     } catch (error) {
       if (error instanceof ClusterError)
         return refuse({ status: statusOf(error, LOGIN), code: error.code, message: error.message })
-      // Errors of the datastore contain paths.
+      // Errors of the datastore contain paths, so the client gets a generic message.
       return refuse(
         {
           status: 503,

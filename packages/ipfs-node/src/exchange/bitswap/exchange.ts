@@ -211,7 +211,7 @@ export class BitswapExchange implements BlockBroker {
 
   #remove(id: PeerId): void {
     const peer = this.#peers.get(id.toString())
-    // The event may come after the peer has reconnected.
+    // The event may come after the peer has reconnected, so a peer that has a connection is kept.
     if (peer === undefined || this.#connectionTo(id) !== undefined) return
     this.#peers.delete(id.toString())
     this.#wantManager.onDisconnect(peer)
@@ -301,7 +301,7 @@ class Peer implements WantPeer {
   introduce(): void {
     const message = new ResponseBuilder()
     message.addPresence({ cid: EMPTY_BLOCK, have: true })
-    // The other senders may be busy. This one closes its stream when it is idle.
+    // The existing senders may be busy, so the message gets a new sender, which closes its stream when it is idle.
     this.#newSender(false)
       .send(message.finish())
       .catch(() => {})

@@ -30,7 +30,7 @@ export class WantSender {
         await this.#sender.send(encodeWants(wants))
       }
     } catch {
-      // The want manager asks another peer after a timeout.
+      // The want manager asks another peer after a timeout, so the unsent wants are dropped.
       this.#unsent.clear()
     } finally {
       this.#isSending = false

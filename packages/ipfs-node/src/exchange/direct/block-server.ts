@@ -67,7 +67,7 @@ export class BlockServer {
   async serve(stream: Stream, id: string): Promise<void> {
     const isAdmitted = this.#freeSlot(id)
     const { members, upload, store, trustedStore = store } = this.#components
-    // The rank can change while the stream is open.
+    // The rank can change while the stream is open, so the store is selected on each use.
     const currentStore = (): ServedStore => (members.rankOf(id) === Rank.TRUSTED ? trustedStore : store)
     const slot = { id, stream, session: new Session(stream, currentStore, upload, !isAdmitted) }
     if (isAdmitted) this.#slots.add(slot)

@@ -28,7 +28,7 @@ export class KuboTokenizer extends Tokenizer {
   #tagged: Token | undefined
 
   constructor({ buffer, byteOffset, length }: Uint8Array, options: DecodeOptions = {}) {
-    // The slices of a Buffer would share its memory.
+    // The slices of a Buffer would share its memory, so the input is passed as a plain Uint8Array.
     super(new Uint8Array(buffer, byteOffset, length), { ...OPTIONS, ...options })
   }
 

@@ -114,7 +114,7 @@ function checkCborToken(token: Token): Token {
   const { type, byteValue } = token
   if (type !== Type.string || byteValue === undefined) return token
   if (!isUtf8(byteValue)) throw new KuboError('a string is not valid UTF-8: store the block with "block put"')
-  // The decoder of cborg drops a byte order mark.
+  // The decoder of cborg drops a byte order mark, so the string is decoded here.
   return new Token(type, Buffer.from(byteValue).toString())
 }
 

@@ -71,7 +71,7 @@ export async function walk(blocks: DagBlocks, root: CID, options: WalkOptions = 
    * @returns a function that pairs these links with the links of the block
    */
   const compare = async (base: CID): Promise<(link: BlockLink) => void> => {
-    // Without the base, the walk only takes longer.
+    // Without the base, the walk only takes longer, so a failure to read the base is ignored.
     const { bytes } = await readLinking(blocks, base, { ...options, offline: true }).catch(() => ({ bytes: undefined }))
     if (bytes === undefined) return () => {}
     for (const link of await decoding(base, bytes, linksOf, options)) {

@@ -194,7 +194,7 @@ export function optional<T>(key: string, codec: MsgpackCodec<T>): MsgpackField<T
   return { key, codec, omitEmpty: true }
 }
 
-/** The same members, of which empty ones are encoded as nil instead of being omitted. */
+/** Returns a copy of `fields` that encodes empty members as nil instead of omitting them. */
 export function everyKey<T>(fields: MsgpackFields<T>): MsgpackFields<T> {
   const explicit = Object.entries<MsgpackField<T[keyof T]>>(fields).map(([name, { key, codec, omitEmpty }]) => {
     const write: typeof codec.write = (writer, value) => {

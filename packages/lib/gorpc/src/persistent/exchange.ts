@@ -62,7 +62,7 @@ export class Exchange implements ByteStream {
   }
 
   abort(reason: Error): void {
-    // The stream may carry the next exchange already.
+    // The stream may carry the next exchange already, so a closed exchange must not abort it.
     if (this.#isClosed) return
     this.#input.fail(reason)
     this.#input.clear()

@@ -88,7 +88,7 @@ async function* send(
   try {
     signal?.throwIfAborted()
     await stream.write(frame(encodeRequest(request)))
-    // Hours may pass between two new blocks.
+    // Hours may pass between two new blocks, so a subscription has no stall timeout.
     yield* readResponses(stream, request.kind === 'subscribe' ? undefined : STALL_TIMEOUT)
   } finally {
     signal?.removeEventListener('abort', onAbort)

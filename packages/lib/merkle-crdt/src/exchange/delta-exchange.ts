@@ -181,7 +181,7 @@ export class PeerDeltaExchange implements DeltaExchange {
       const heads = await requestHeads(await this.#open(peer, signal), { signal })
       for (const listener of this.#listeners) listener.onHeads(heads, peer)
     } catch (err) {
-      // The peer will broadcast its heads.
+      // The peer will broadcast its heads, so the failure is only logged.
       this.#log.debug(`could not get the heads of ${peer}: ${messageOf(err)}`)
     }
   }

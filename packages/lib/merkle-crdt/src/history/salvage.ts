@@ -29,7 +29,7 @@ export async function importBase(
   const baseIn = (slot: number | 'salvaged'): BaseReader => new BaseReader(store, keys.base(slot))
   const root = await readRoot(store, keys)
   const version = await store.get(keys.version)
-  // Either entry can be lost or outdated.
+  // The entries `root` and `version` can each be lost or outdated.
   const hasLostState = root === undefined && version === undefined && !target.replica.isComplete
   const hasNoBlocks = target.replica.heads.size === 0
   const isNeeded = root?.isPruned === true || isPrunedVersion(version) || hasLostState || hasNoBlocks

@@ -59,7 +59,7 @@ export async function receiveBase(
   }
   let expected: Manifest | undefined
   for await (const { manifest, rows } of fetch(request)) {
-    // Empty messages could keep the transfer open forever.
+    // Empty messages could keep the transfer open forever, so they are rejected.
     if (expected !== undefined && rows.length === 0) await reject('has an empty chunk')
     expected ??= await begin(manifest)
     if (!rows.every(isWellFormed)) await reject('has a malformed row')

@@ -96,7 +96,7 @@ export class LossDetector {
     const { cutOff } = this.#loss
     if (cutOff !== undefined && (await replica.filterMerged([cutOff])).size === 0) return true
     if (replica.missing.size > 0) return true
-    // A repair can still find missing changes.
+    // A repair can still find missing changes, so the loss is accepted only if no repair is due.
     if (!replica.mustRepair) this.accept()
     return false
   }

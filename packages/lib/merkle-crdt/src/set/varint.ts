@@ -9,7 +9,7 @@ export function decodeVarint(bytes: Uint8Array): number {
     const value = decode(bytes)
     if (Number.isSafeInteger(value)) return value
   } catch {
-    // The error is thrown below.
+    // A malformed value is reported as corruption after this block.
   }
   throw new ClusterError('ERR_DATASTORE_CORRUPT', `${Buffer.from(bytes).toString('hex')} is not a height`)
 }

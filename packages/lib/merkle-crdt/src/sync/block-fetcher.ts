@@ -256,7 +256,7 @@ export class BlockFetcher {
   async #fetch({ kind, id, from, abort }: Fetch): Promise<void> {
     const { replica, log } = this.#init
     try {
-      // Most announced heads are merged already.
+      // Most announced heads are merged already, so that is checked before a fetch.
       if (kind === 'head' && (await replica.filterMerged([id])).has(id)) return
       const block = await this.#getBlock({ id, from }, abort.signal)
       // The read starts before the merge, which keeps the event loop busy.

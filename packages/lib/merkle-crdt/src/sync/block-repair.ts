@@ -91,7 +91,7 @@ export class BlockRepair {
     const blocks = await datastore.getMany(ids.map((id) => keys.blocks + id))
     for (const [i, id] of ids.entries()) {
       const bytes = blocks[i]
-      // Compaction deletes a block together with its marker.
+      // Compaction deletes a block together with its marker, so a missing block is damage only if its marker exists.
       const isDamaged =
         bytes === undefined ? await datastore.has(keys.processedBlock(id)) : !matches(cidOfBlockId(id), bytes)
       if (isDamaged) this.enqueue(id)

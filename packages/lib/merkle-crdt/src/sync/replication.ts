@@ -95,7 +95,7 @@ export class Replication {
       onBlocks: (blocks, from) => {
         if (blocks.length === 0 || !this.#init.isTrusted(from)) return
         this.#dagSyncer.addPushed(blocks, from)
-        // New blocks of one peer form a chain.
+        // New blocks of one peer form a chain, so only the last block is a head.
         this.#init.onHeads(
           blocks.slice(-1).map(({ cid }) => cid),
           from

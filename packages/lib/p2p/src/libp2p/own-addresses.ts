@@ -32,7 +32,7 @@ export function ownAddresses(): (components: OwnAddressesComponents) => OwnAddre
     })
     events.addEventListener('peer:identify', ({ detail }: CustomEvent<IdentifyResult>) => {
       const { observedAddr, connection } = detail
-      // The source port of an outbound connection is temporary.
+      // The source port of an outbound connection is temporary, so only inbound connections count.
       if (observedAddr === undefined || connection.direction !== 'inbound' || !connection.direct) return
       // libp2p throws on an address without a host, which the other side may send.
       if (!isNetworkAddress(observedAddr)) return

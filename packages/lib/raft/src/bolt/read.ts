@@ -53,7 +53,7 @@ class BoltReader {
     const first = await this.#read(0, 4096)
     this.#pageSize = first.readUInt32LE(PAGE_HEADER + 8) || first.length
     const isSize = this.#pageSize >= 1024 && this.#pageSize <= 65_536 && Number.isInteger(Math.log2(this.#pageSize))
-    // The first meta page may be the damaged one.
+    // The first meta page may be the damaged one, so an invalid page size falls back to 4096.
     if (!isSize) this.#pageSize = 4096
     const metas = [first, await this.#read(this.#pageSize, PAGE_HEADER + META)].filter(isIntactMeta)
     const [newest] = metas.sort((a, b) => Number(transactionOf(b) - transactionOf(a)))

@@ -527,7 +527,7 @@ export class RaftCore {
   }
 
   #onPersisted({ index, term }: Position): void {
-    // The entry may have been replaced meanwhile.
+    // The entry may have been replaced meanwhile, so its term is checked first.
     if (this.#log.termAt(index) !== term) return
     this.#persisted = Math.max(this.#persisted, index)
     if (this.#role === 'leader') this.#advanceCommit()

@@ -104,7 +104,7 @@ export class HeapGrowth {
   #update(): void {
     const isReceiving = this.#streams > 0 || this.#blocksEnd !== undefined
     const growth = isReceiving ? GROWTH_WHILE_RECEIVING : GROWTH
-    // V8 hashes all its flags again after each change.
+    // V8 hashes all its flags again after each change, so the growth is set only if it differs.
     if (this.#isLimited && growth !== this.#growth) {
       this.#growth = growth
       this.#components.setGrowth(growth)

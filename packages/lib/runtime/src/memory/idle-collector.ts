@@ -44,7 +44,7 @@ export class IdleCollector implements Startable {
 
   constructor(components: IdleCollectorComponents = ofThisProcess) {
     this.#components = components
-    // A failed collection has no consequence.
+    // A failed collection has no consequence, so its error is ignored.
     this.#task = new RepeatingTask({ name: 'idle-gc', interval: INTERVAL, run: () => this.check(), onError: () => {} })
   }
 

@@ -61,7 +61,8 @@ export class Publishing {
    * Turns publishing on, and signs the first record. Repeating it makes the current version replace any record.
    *
    * @param file - see `IpnsSettings.key`
-   * @throws ClusterError `ERR_UNKNOWN_ALIAS`, `ERR_BAD_REQUEST`, `ERR_ALIAS_CONFLICT`, `ERR_RATE_LIMIT`
+   * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist, `ERR_BAD_REQUEST` if the key file is invalid,
+   *   `ERR_ALIAS_CONFLICT` if the key conflicts with a published key, `ERR_RATE_LIMIT` if the user has too many keys
    */
   async publish(alias: AliasName, file: string | undefined, abort: AbortOptions): Promise<void> {
     const { aliases, table } = this.#components

@@ -90,7 +90,7 @@ export class BulkLoader {
     const { keys, nonce } = this.#init
     const height = (this.#head?.height ?? 0) + 1
     const links: CID[] = this.#head === undefined ? [] : [this.#head.cid]
-    // Blocks above the first one differ by their links.
+    // Blocks above the first one differ by their links, so only the first block needs the nonce.
     const delta: Delta = { elements, tombstones: [], priority: height, ...(nonce && height === 1 && { nonce }) }
     const { id, cid, bytes } = encodeBlock(encodeDelta(delta), links)
     await this.#writer.add([put(keys.blocks + id, bytes), put(keys.processedBlock(id), EMPTY)])
