@@ -133,7 +133,7 @@ export class IpfsHttp implements IpfsConnector {
   #ready: Promise<void> | undefined
   #changes = 0
 
-  /** @throws ClusterError `ERR_BAD_MULTIADDR`, `ERR_IPFS_AUTH` for a malformed secret */
+  /** @throws ClusterError `ERR_BAD_MULTIADDR` for an invalid address, `ERR_IPFS_AUTH` for a malformed secret */
   constructor(components: IpfsHttpComponents, init: IpfsHttpInit = {}) {
     this.#components = components
     this.#settings = { ...IPFS_HTTP_DEFAULTS, ...init }

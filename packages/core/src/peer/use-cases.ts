@@ -222,7 +222,6 @@ function createReports(
 /**
  * Retries the failed operations of this peer for a pin and its child pins.
  *
- * 
  * @throws ClusterError `ERR_NOT_PINNED` if the CID is not in the pinset
  */
 async function recoverLocal(pinning: Pinning, local: Member, cid: CID, options?: AbortOptions): Promise<PinInfo> {

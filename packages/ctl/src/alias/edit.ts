@@ -99,7 +99,7 @@ async function apply(
   { io, name, flags, given }: EditRequest & { io: Context }
 ): Promise<Alias> {
   await requireExtended(client, 'edit an alias')
-  // Only `put` creates an alias, so the other edits first check that it exists.
+  // Only `put` creates an alias, so `move` and `remove` first check that it exists.
   if (edit.action === 'move' || edit.action === 'remove') await client.aliases.get(name)
   const caller = client.hasUserToken ? await client.access.whoami() : undefined
   const isEncrypted = given.has('encrypt')

@@ -55,7 +55,6 @@ export async function admit(request: IncomingMessage, { hosts, credential }: Acc
 /**
  * Splits the path into names. They can be any bytes, so `URL` cannot parse the path.
  *
- * 
  * @throws Refusal if the path is invalid
  */
 export function stepsOf({ url = '' }: IncomingMessage): string[] {

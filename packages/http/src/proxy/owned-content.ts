@@ -8,7 +8,8 @@ import type { ProxiedCluster } from './route.ts'
  * response has started. Other roles can read any CID.
  *
  * @param target - target of the request line
- * @throws ClusterError `ERR_FORBIDDEN`, or `ERR_BAD_REQUEST` for a path that does not start with a CID
+ * @throws ClusterError `ERR_FORBIDDEN` if the caller may not read a path, `ERR_BAD_REQUEST` for a path that does not
+ *   start with a CID
  */
 export async function checkOwnership({ requests }: ProxiedCluster, target: string): Promise<void> {
   for (const path of new URL(target, 'http://localhost').searchParams.getAll('arg')) {

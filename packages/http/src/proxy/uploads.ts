@@ -14,7 +14,6 @@ import { hasBody } from './proxied-node.ts'
 /**
  * Parts of a multipart request.
  *
- * 
  * @throws ClusterError `ERR_BAD_REQUEST` if the content type or the body is not valid multipart
  */
 export function partsOf(request: IncomingMessage): AsyncIterable<Part> {

@@ -20,7 +20,6 @@ export interface RoutedExchange<C> extends Exchange {
   /**
    * Waits until the caller has memory for the request.
    *
-   * 
    * @throws ClusterError `ERR_RATE_LIMIT` if the requests of the caller take too much memory, `ERR_OVERLOADED` if all
    *   requests together take too much memory
    */

@@ -27,7 +27,6 @@ export function parseSubdomain(host: string, gateways: readonly string[]): Subdo
 /**
  * Parses a CID, an IPNS name, or a domain, which may be inlined in one label.
  *
- * 
  * @throws KuboError if the text is not a valid root in the namespace
  */
 export function parseRoot(namespace: ContentRoot['namespace'], text: string): ContentRoot {

@@ -58,7 +58,6 @@ export class Names {
   /**
    * Reads one name with the cache, and does not follow its value.
    *
-   * 
    * @throws KuboError if the name is invalid or cannot be resolved
    */
   async get(name: string, options: AbortOptions = {}): Promise<NameValue> {

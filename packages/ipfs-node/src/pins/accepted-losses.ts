@@ -45,7 +45,6 @@ export class AcceptedLosses {
   /**
    * True if the loss of a block is accepted, and the node cannot read it.
    *
-   * 
    * @throws BucketError if a request to the bucket fails
    */
   async isLost(cid: CID): Promise<boolean> {

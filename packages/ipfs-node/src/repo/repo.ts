@@ -63,7 +63,6 @@ export class Repo {
   /**
    * Opens a repo, which is created if missing.
    *
-   * 
    * @throws StartError if the directory, its configuration or its database cannot be used
    */
   static async open(path: string, { profile, owner, log }: RepoInit): Promise<Repo> {

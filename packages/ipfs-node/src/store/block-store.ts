@@ -157,9 +157,7 @@ export class BlockStore {
   /**
    * Reads a block.
    *
-   * 
    * @returns undefined if it is not stored, or damaged on disk
-   * 
    * @throws BucketError if the bucket cannot be read, or the block is corrupt or missing there
    */
   async get(multihash: Uint8Array, options?: StoreReadOptions): Promise<Uint8Array | undefined> {

@@ -25,7 +25,6 @@ export interface RemoteObject {
   /**
    * Reads unverified bytes; fewer if the object is truncated or missing.
    *
-   * 
    * @throws BucketError if the request to the bucket fails
    */
   read(offset: number, length: number, options?: StoreReadOptions): Promise<Buffer>

@@ -26,7 +26,7 @@ export function encodeManifest({ code: { data, parity }, groups }: Manifest): Bl
  * Decodes a manifest.
  *
  * @returns undefined for the cluster DAG of a pin without an erasure code
- * @throws ClusterError `ERR_BAD_ENCODING`, `ERR_ERASURE_FORMAT` for a newer version
+ * @throws ClusterError `ERR_BAD_ENCODING` for a malformed manifest, `ERR_ERASURE_FORMAT` for a newer version
  */
 export function decodeManifest(bytes: Uint8Array): Manifest | undefined {
   const { erasure, ...links } = decodeMap(bytes)

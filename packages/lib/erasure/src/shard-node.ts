@@ -33,7 +33,7 @@ export function shardNode({ code, group, index }: ShardPosition, list: ShardList
 /**
  * Decodes the node of a shard, which is untrusted input.
  *
- * @throws ClusterError `ERR_BAD_ENCODING`, `ERR_ERASURE_FORMAT` for a newer version
+ * @throws ClusterError `ERR_BAD_ENCODING` for a malformed node, `ERR_ERASURE_FORMAT` for a newer version
  */
 export function parseShardNode(data: Uint8Array): ShardPosition & { list: ShardList } {
   // A peer repairs a shard without the manifest. Only the shards of later formats store a version number.

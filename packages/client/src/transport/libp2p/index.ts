@@ -31,7 +31,7 @@ const { Libp2pTransport } = await import('./transport.ts').catch((cause: unknown
   throw new ClusterError('ERR_MISSING_DEPENDENCY', message, { cause })
 })
 
-/** @throws ClusterError `ERR_BAD_MULTIADDR`, or `ERR_CONFIG` for a malformed secret */
+/** @throws ClusterError `ERR_BAD_MULTIADDR` for an invalid address, `ERR_CONFIG` for a malformed secret */
 export function libp2pTransport(init: Libp2pTransportInit): Transport {
   const transport = withStallTimeout(new Libp2pTransport(init))
   // The peer is a host of its own, so that a redirect to another one drops the credentials.
@@ -45,7 +45,7 @@ export interface Libp2pClientInit extends ClusterClientInit, Omit<Libp2pTranspor
   readonly host: string
 }
 
-/** @throws ClusterError `ERR_BAD_MULTIADDR`, or `ERR_CONFIG` for a malformed secret */
+/** @throws ClusterError `ERR_BAD_MULTIADDR` for an invalid address, `ERR_CONFIG` for a malformed secret */
 export function libp2pClient({ host, secret, dns, ...rest }: Libp2pClientInit): ClusterClient {
   const transport = libp2pTransport({ address: host, ...(secret && { secret }), ...(dns && { dns }) })
   return clusterClient(rest)({ transport })

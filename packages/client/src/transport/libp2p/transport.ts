@@ -27,7 +27,7 @@ export class Libp2pTransport implements Transport {
   readonly #target: PeerTarget
   #dialer: Promise<PeerDialer> | undefined
 
-  /** @throws ClusterError `ERR_BAD_MULTIADDR`, or `ERR_CONFIG` for a malformed secret */
+  /** @throws ClusterError `ERR_BAD_MULTIADDR` for an invalid address, `ERR_CONFIG` for a malformed secret */
   constructor(init: Libp2pTransportInit) {
     this.#init = init
     this.#target = parsePeerTarget(init.address)

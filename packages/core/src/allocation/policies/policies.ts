@@ -83,7 +83,6 @@ export class Policies {
   /**
    * Returns a policy that can be selected.
    *
-   * 
    * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist or was removed
    */
   get(name: string): Policy {
@@ -223,7 +222,6 @@ export class Policies {
   /**
    * Sets the default policy. An empty name clears it.
    *
-   * 
    * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist
    */
   setDefault(name: string): Promise<void> {

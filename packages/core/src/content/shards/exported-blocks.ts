@@ -85,7 +85,6 @@ export class ExportedBlocks {
    * Limits how long a request waits for the export. Other requests can keep reading from the buffer for as long as a
    * large file takes. A prefetched block that follows the file would time out if it waited for its turn.
    *
-   * 
    * @returns a function that is true while a request that begins now can wait for the export
    */
   #allowance(): () => boolean {

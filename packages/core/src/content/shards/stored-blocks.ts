@@ -94,7 +94,7 @@ export function isIntact({ cid, data }: Block): boolean {
     verifyBlock({ cid: rawAlias(cid), data })
     return true
   } catch (err) {
-    // An unknown hash function is no evidence of damage.
+    // An unknown hash function is no evidence of damage, so its error is rethrown.
     if (digestByCode(cid.multihash.code, data, cid.multihash.size) === undefined) throw err
     return false
   }

@@ -301,9 +301,7 @@ export class Facts implements Startable {
   /**
    * Adds facts, with the same guarantee as {@link change}.
    *
-   * 
    * @param urgent - a peer whose entries can use the reserve, even if it was never met
-   * 
    * @throws ClusterError `ERR_FOLLOWER_MODE` on a follower, whose facts no other peer would accept
    */
   async add(added: Partial<ClusterFacts>, urgent?: PeerId): Promise<void> {

@@ -39,8 +39,8 @@ export interface Joined {
  *
  * @param options - `addresses` lists addresses of the inviting peer, which are tried before the addresses in the token
  * @throws ClusterError `ERR_BAD_INVITATION` if the invitation is expired, used or unknown, `ERR_BAD_REQUEST` if an
- *   argument is invalid, `ERR_INVITER_UNREACHABLE` if the inviting peer is unreachable, `ERR_FILE_ACCESS` if the
- *   directory is not writable, `ERR_NEWER_FORMAT` if a newer version is required
+ *   address is not one of the inviting peer, `ERR_INVITER_UNREACHABLE` if that peer is unreachable, `ERR_FILE_ACCESS`
+ *   if the directory is not writable, `ERR_NEWER_FORMAT` if a newer version is required
  */
 export async function redeemInvitation(
   token: InvitationToken,

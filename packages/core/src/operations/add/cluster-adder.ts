@@ -240,7 +240,6 @@ export class ClusterAdder {
   /**
    * The erasure code that an add with a policy would get now.
    *
-   * 
    * @throws ClusterError `ERR_NOT_ENOUGH_PEERS` if too few peers are available
    */
   async codeFor({ name, redundancy }: Policy, options: AbortOptions): Promise<ErasureCode | undefined> {

@@ -35,7 +35,8 @@ export interface ConvertingComponents {
  * the same, and the former shards or replicas are kept until the new ones are complete.
  *
  * @yields the progress, and finally the pin, whose `redundancy` describes the result
- * @throws ClusterError `ERR_NOT_PINNED`, `ERR_PIN_CONFLICT` if the pin is not recursive, `ERR_NOT_ENOUGH_PEERS`
+ * @throws ClusterError `ERR_NOT_PINNED` if the CID is not in the pinset, `ERR_PIN_CONFLICT` if the pin is not
+ *   recursive, `ERR_NOT_ENOUGH_PEERS` if too few peers are available
  */
 export async function* convert(
   components: ConvertingComponents,

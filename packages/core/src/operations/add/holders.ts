@@ -70,7 +70,6 @@ export class BlockHolders {
   /**
    * Finds the blocks that none of `peers` stores. Omits peers that fail.
    *
-   * 
    * @throws ClusterError `ERR_DENIED` if one of the CIDs is denied
    */
   async query(
@@ -150,7 +149,6 @@ export class BlockHolders {
   /**
    * Measures a DAG on the first of `peers` that stores all of its blocks.
    *
-   * 
    * @throws ClusterError `ERR_BLOCKS_MISSING` if none of the peers can confirm that it stores all blocks
    */
   async measure(dag: Versions, peers: readonly PeerId[], options: AbortOptions): Promise<DagSizes & { peer: PeerId }> {

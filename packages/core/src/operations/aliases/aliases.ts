@@ -152,7 +152,6 @@ export class Aliases {
   /**
    * Returns the order of a run that starts now.
    *
-   * 
    * @throws ClusterError `ERR_RECORDS_INCOMPLETE` if this peer may lack records
    */
   async start(alias: AliasName, abort: AbortOptions): Promise<RunOrder> {
@@ -361,7 +360,6 @@ export class Aliases {
   /**
    * Runs an action while this peer makes no other change of an alias.
    *
-   * 
    * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist
    */
   exclusively<T>(alias: AliasName, abort: AbortOptions, action: () => Promise<T>): Promise<T> {
@@ -391,7 +389,6 @@ export class Aliases {
   /**
    * Moves an alias to the trash, and ends its shares.
    *
-   * 
    * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist
    */
   remove(alias: AliasName, abort: AbortOptions = {}): Promise<void> {

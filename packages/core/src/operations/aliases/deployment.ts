@@ -164,7 +164,6 @@ export function checkMaxAge(seconds = 0): void {
 /**
  * Checks the settings that do not depend on the history.
  *
- * 
  * @throws ClusterError `ERR_BAD_REQUEST` if a setting is invalid
  */
 export function checkSettings(alias: AliasName, { options, retention, follow, source }: Deployment): void {
@@ -254,7 +253,6 @@ export function checkCapacity(
 
 /**
  * @param existing - number of aliases of the owner
- * 
  * @throws ClusterError `ERR_QUOTA` if the owner already has the maximum number of aliases
  */
 export function checkAliasCount(alias: AliasName, existing: number): void {

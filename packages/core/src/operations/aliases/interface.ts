@@ -85,7 +85,6 @@ export interface ClusterAliases {
   /**
    * Withdraws the access of a user to the alias.
    *
-   * 
    * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist, `ERR_UNKNOWN_USER` if the user does not exist
    */
   unshare(name: string, user: string, options?: AbortOptions): Promise<Alias>

@@ -430,7 +430,10 @@ export class Pinning {
     if (!rootPins.some(isCodedPin)) this.recentShards.add(rootPins, childPins)
   }
 
-  /** @throws ClusterError `ERR_BAD_PATH`, `ERR_DENIED`, or the error of the IPFS node */
+  /**
+   * @throws ClusterError `ERR_BAD_PATH` if the path is malformed, `ERR_DENIED` if it is denied, or the error of the
+   *   IPFS node
+   */
   async resolve(path: string, { allowDenied = false, ...options }: ResolveOptions = {}): Promise<CID> {
     if (!allowDenied) await this.#components.denials.checkPath(path)
     try {

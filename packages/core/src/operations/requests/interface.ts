@@ -66,7 +66,6 @@ export interface OwnedRequests {
   /**
    * Also removes the requests that this one has replaced.
    *
-   * 
    * @throws ClusterError `ERR_NOT_PINNED` if the user has no pin request with this ID
    */
   remove(id: string, options?: AbortOptions): Promise<void>

@@ -180,7 +180,8 @@ export class PinRequests {
    * Writes a request, and then its pin. If the pin fails, the request is rolled back.
    *
    * @param labelsFor - receives the request to update, if there is one
-   * @throws ClusterError `ERR_QUOTA`, `ERR_UNKNOWN_USER`, and the errors of pinning
+   * @throws ClusterError `ERR_QUOTA` if a quota would be exceeded, `ERR_UNKNOWN_USER` if the user does not exist, and
+   *   the errors of pinning
    */
   put(
     owner: string,

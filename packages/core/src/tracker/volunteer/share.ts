@@ -204,7 +204,6 @@ export class Share implements PinShare, Startable {
   /**
    * Writes the entry of a pin before the IPFS node pins it.
    *
-   * 
    * @returns undefined if a user of the node has pinned the content
    */
   async #register(pin: Pin, options: AbortOptions): Promise<LedgerEntry | undefined> {

@@ -187,7 +187,6 @@ function withoutId(address: string): string {
 
 /**
  * @param base - `b58mh` for the usual form, or the name of a multibase for a CID.
- * 
  * @throws KuboError if the peer ID or the base is invalid
  */
 function encodePeerId(text: string, base = 'b58mh'): string {

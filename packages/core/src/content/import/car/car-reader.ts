@@ -18,7 +18,6 @@ export async function readCar(source: AsyncIterable<Uint8Array | readonly Uint8A
 /**
  * Passes on blocks that match their CIDs and can be pinned.
  *
- * 
  * @throws ClusterError `ERR_BAD_CAR` if a block fails either check
  */
 export async function* verified(blocks: Car['blocks']): Car['blocks'] {

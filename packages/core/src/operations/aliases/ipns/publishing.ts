@@ -84,7 +84,6 @@ export class Publishing {
   /**
    * Keeps the key, because a name cannot be recovered without it.
    *
-   * 
    * @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist
    */
   cancel(alias: AliasName, abort: AbortOptions): Promise<void> {
