@@ -6,8 +6,8 @@ import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { noHoldings } from '../../../src/content/replicas/index.ts'
-import { DamageRecord, DamageReports } from '../../../src/content/verify/index.ts'
-import type { StoredBlocks } from '../../../src/ipfs/index.ts'
+import { DamageGuard, DamageRecord, DamageReports } from '../../../src/content/verify/index.ts'
+import type { IpfsConnector, StoredBlocks } from '../../../src/ipfs/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
 
 const DAY = 24 * 3_600_000
@@ -60,6 +60,26 @@ it.each([
   expect([record.hasBlock(block), record.isPartial]).toEqual([true, false])
   await record.heal(block)
   expect([record.hasBlock(block), record.has(FIRST), record.has(SECOND)]).toEqual([false, needsCheck, needsCheck])
+})
+
+it('replaces an uploaded root once if its loss is accepted', async () => {
+  const record = await open()
+  accepted = [LEAF]
+  await record.add(FIRST, INTERIOR)
+  await record.complete(FIRST, 1)
+  const calls: string[] = []
+  const ipfs: Pick<IpfsConnector, 'putBlocks' | 'replaceBlocks'> = {
+    async putBlocks(blocks) {
+      for await (const { cid } of blocks) calls.push(`put ${cid.toString()}`)
+    },
+    async replaceBlocks(blocks) {
+      if (calls.length > 0) throw new Error('the root is replaced in a loop')
+      for (const { cid } of blocks) calls.push(`replace ${cid.toString()}`)
+    }
+  }
+  const guard = new DamageGuard(ipfs as IpfsConnector, record)
+  await guard.ipfs.putBlocks([{ cid: LEAF, data: Buffer.from('leaf'), pin: true }])
+  expect(calls).toEqual([`replace ${LEAF.toString()}`, `put ${LEAF.toString()}`])
 })
 
 it('stays bounded, and keeps the pin damaged, if it cannot list all blocks', async () => {
