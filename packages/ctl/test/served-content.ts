@@ -29,10 +29,16 @@ export class ServedContent {
         this.traffic.down += body?.length ?? 0
         if (body === undefined) return response.destroy()
         response.writeHead(reply.statusCode!, others).addTrailers(reply.trailers)
-        return response.end(body)
+        if (incoming.complete) return response.end(body)
+        // Like the peer, the relay discards the rest of a refused upload. Otherwise, the client can get EPIPE.
+        response.write(body)
+        return incoming
+          .unpipe(upstream)
+          .resume()
+          .once('end', () => response.end())
       })
     })
-    upstream.on('error', () => response.destroy())
+    upstream.on('error', () => response.headersSent || response.destroy())
     response.on('close', () => response.writableFinished || upstream.destroy())
     incoming.on('data', (chunk: Buffer) => (this.traffic.up += chunk.length)).pipe(upstream)
   })
