@@ -54,7 +54,8 @@ export async function* childPinsOfClusterDag(
       yield link
       continue
     }
-    // The link may also point to a shard that an interrupted unpin has removed, whose block is missing.
+    // A link without a pin is read as a second-level block. It may also be a shard that an interrupted unpin has
+    // removed, whose block is missing, so a failed read is ignored.
     const shards = await linksOf(sources, link, limited).catch(() => [])
     options.signal?.throwIfAborted()
     for (const shard of shards) if (await state.has(shard, options)) yield shard
@@ -65,7 +66,7 @@ export async function* childPinsOfClusterDag(
 /**
  * Yields all shards that a cluster DAG lists, whether or not they are pinned.
  *
- * @throws ClusterError `ERR_IPFS`, `ERR_BAD_PIN` if the list cannot be read completely
+ * @throws ClusterError `ERR_IPFS` if a block of the list cannot be read, `ERR_BAD_PIN` if it cannot be decoded
  */
 export async function* shardsOfClusterDag(
   sources: MetaPinSources,

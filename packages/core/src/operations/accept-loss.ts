@@ -49,8 +49,9 @@ export interface AcceptLossOptions extends AbortOptions {
  * @param cid - a pin that links the blocks
  * @param blocks - the damaged blocks that a verification of the pin could not repair
  * @returns the distinct blocks
- * @throws ClusterError `ERR_NOT_PINNED`, `ERR_BAD_REQUEST`, and `ERR_LOSS_UNPROVEN` if a peer stores or may store a
- *   block
+ * @throws ClusterError `ERR_NOT_PINNED` if the CID is not in the pinset; `ERR_BAD_REQUEST` for no or too many blocks,
+ *   an inline block, or a block that lists shards; `ERR_LOSS_UNPROVEN` if a peer stores or may store a block;
+ *   `ERR_UPGRADE_NEEDED` if the cluster does not require this feature yet
  */
 export async function acceptLoss(
   components: AcceptLossComponents,

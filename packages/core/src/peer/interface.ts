@@ -129,7 +129,8 @@ export interface Cluster {
   /**
    * Pins a CID. Resolves when the cluster has accepted the pin, not when IPFS nodes store the content.
    *
-   * @throws ClusterError `ERR_NOT_ENOUGH_PEERS`, `ERR_PIN_CONFLICT`, `ERR_FOLLOWER_MODE`, like every method that
+   * @throws ClusterError `ERR_NOT_ENOUGH_PEERS` if too few peers are available, `ERR_PIN_CONFLICT` if the existing pin
+   *   of the CID cannot take the new type or mode, and `ERR_FOLLOWER_MODE` on a follower, like every method that
    *   changes pins
    */
   pin(cid: CID, pinOptions: PinOptions, options?: PinCidOptions): Promise<PinResult>
@@ -221,7 +222,8 @@ export interface Cluster {
    * Finds the blocks that an add with the format `blocks` must include. Without `params.holders`, it selects the
    * holders first, and `cids` are a sample of the content.
    *
-   * @throws ClusterError `ERR_DENIED`, `ERR_RATE_LIMIT`, and the errors with which that add would be refused
+   * @throws ClusterError `ERR_DENIED` if one of the CIDs is denied, `ERR_RATE_LIMIT` if a user queries too many blocks
+   *   per second, and the errors with which that add would be refused
    */
   missingBlocks(
     cids: readonly CID[],
@@ -266,13 +268,14 @@ export interface ClusterBackup {
   /**
    * Streams a backup, in chunks of whole lines.
    *
-   * @throws ClusterError `ERR_NOT_SYNCED` if this peer may lack pins or records, `ERR_FOLLOWER_MODE`
+   * @throws ClusterError `ERR_NOT_SYNCED` if this peer may lack pins or records, `ERR_FOLLOWER_MODE` on a follower
    */
   create(options?: AbortOptions): AsyncIterable<string>
   /**
    * Adds the entries of a backup that the cluster lacks, and yields the result of each. Verify the checksum first.
    *
-   * @throws ClusterError `ERR_NOT_SYNCED` without a majority, `ERR_BAD_BACKUP`, `ERR_FOLLOWER_MODE`
+   * @throws ClusterError `ERR_NOT_SYNCED` without a majority, or if this peer may lack pins or records;
+   *   `ERR_BAD_BACKUP` if the input is not a backup; `ERR_FOLLOWER_MODE` on a follower
    */
   restore(lines: AsyncIterable<BackupLine>, options?: RestoreOptions & AbortOptions): AsyncIterable<RestoreResult>
 }

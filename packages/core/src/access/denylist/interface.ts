@@ -38,7 +38,8 @@ export interface ClusterDenylist {
   /**
    * Denies a CID. Resolves when the entry is on the disk of this peer. It is safe to repeat the call.
    *
-   * @throws ClusterError `ERR_BAD_REQUEST`, `ERR_FOLLOWER_MODE`, and the errors of unpinning, which leave the CID denied
+   * @throws ClusterError `ERR_BAD_REQUEST` if the reason or the digest is too long, or the block is empty;
+   *   `ERR_FOLLOWER_MODE` on a follower; and the errors of unpinning, which leave the CID denied
    */
   add(cid: CID, options?: DenyOptions): Promise<DenyResult>
   /** @throws ClusterError `ERR_NOT_DENIED` if the CID is not on the denylist */

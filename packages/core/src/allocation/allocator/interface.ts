@@ -10,8 +10,9 @@ export interface AllocationRequest {
   /** Peers that the pin must not be allocated to. */
   exclude?: readonly PeerId[]
   /**
-   * The peers that keep the pin besides the result, as in a repair. They count toward the spread of its policy. If no
-   * peer completes the spread, the allocation still succeeds, because a replica matters more.
+   * The peers that keep the pin besides the result, as in a repair. They count toward the spread of its policy. An
+   * incomplete spread fails the allocation only if this field is absent: in a repair, another replica matters more than
+   * the spread.
    */
   staying?: readonly PeerId[]
   /**

@@ -64,8 +64,9 @@ export interface Adder {
    * Entries without a common directory are separate roots, each of which is pinned, as are all roots of a CAR. With
    * `params.shard` there are outputs for the shards and, at the end, for the cluster DAG.
    *
-   * @throws ClusterError `ERR_ADD_OPTION`, `ERR_BAD_CAR`, `ERR_BAD_REQUEST` (no entries, or a path that is both file
-   * and directory), and errors of the entries, the sink and the pin
+   * @throws ClusterError `ERR_ADD_OPTION` if an option is invalid or does not suit the content; `ERR_BAD_CAR` if a CAR
+   *   is invalid or unsupported; `ERR_BAD_REQUEST` if there are no entries, or a path is both a file and a directory;
+   *   and errors of the entries, the sink and the pin
    */
   add(entries: AsyncIterable<AddEntry>, params: AddParams, options?: AddOptions): AsyncIterable<AddedOutput>
 }

@@ -58,7 +58,7 @@ export class CodedBlocks {
    * @param root - CID of the pin
    * @param options - the signal aborts all reads
    * @returns undefined if the CID is not pinned in an erasure code
-   * @throws ClusterError `ERR_CONTENT_UNAVAILABLE`, `ERR_BAD_ENCODING` if the manifest cannot be read
+   * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if the manifest cannot be read, `ERR_BAD_ENCODING` if it is invalid
    */
   static async open(
     components: CodedContentComponents,
@@ -96,7 +96,7 @@ export class CodedBlocks {
         if (data !== undefined) return data
       } catch (err) {
         options.signal?.throwIfAborted()
-        // A lost group must not hide the blocks of the others.
+        // A lost group must not hide the blocks of the others, so its error is thrown only if none has the block.
         failure ??= { err }
       }
       onProgress?.()
@@ -125,7 +125,7 @@ export class CodedBlocks {
   }
 
   async #getFrom(number: number, cid: CID): Promise<Uint8Array | undefined> {
-    // The search of a group needs its lists, but not the locations of its shards.
+    // A search needs only the lists of a group, so the group is opened only if they contain the block.
     if (!this.#open.has(number) && this.#filterOf(number) === undefined) {
       const { finder } = this.#components
       const listed = this.#listed(number)

@@ -63,7 +63,7 @@ export class CodedPins {
 
   /**
    * @returns undefined if the pin is not erasure-coded
-   * @throws ClusterError `ERR_CONTENT_UNAVAILABLE`, `ERR_BAD_ENCODING` if the manifest cannot be read
+   * @throws ClusterError `ERR_CONTENT_UNAVAILABLE` if the manifest cannot be read, `ERR_BAD_ENCODING` if it is invalid
    */
   async read(codedPin: Pin, options: AbortOptions): Promise<CodedPin | undefined> {
     const { state, ipfs } = this.#components

@@ -19,8 +19,9 @@ export interface ClusterSizes {
    *
    * @param cid - one pin, which this peer downloads unless it stores the content. Undefined selects the pins that this
    * peer stores, and all sharded pins
-   * @throws ClusterError `ERR_NOT_PINNED`, `ERR_FOLLOWER_MODE`, `ERR_BAD_REQUEST` for a direct or child pin, and
-   * `ERR_CONTENT_UNAVAILABLE` after the last pin if some could not be measured
+   * @throws ClusterError `ERR_NOT_PINNED` if the CID is not in the pinset, `ERR_FOLLOWER_MODE` on a follower,
+   *   `ERR_BAD_REQUEST` for a direct or child pin, and `ERR_CONTENT_UNAVAILABLE` after the last pin if some could not
+   *   be measured
    */
   measure(cid: CID | undefined, options?: AbortOptions): AsyncIterable<SizedPin>
 }

@@ -35,7 +35,8 @@ export interface Joined {
 
 /**
  * Redeems an invitation, and saves the identity and the cluster facts in the directory of the new peer. The identity is
- * on disk before the code is sent, so an interrupted call can be repeated with it. A refusal leaves no files behind.
+ * on disk before the code is sent, so an interrupted call can be repeated with it. If the inviting peer refuses the
+ * code, the files that this call has created are removed. After any other error, a saved identity stays.
  *
  * @param options - `addresses` lists addresses of the inviting peer, which are tried before the addresses in the token
  * @throws ClusterError `ERR_BAD_INVITATION` if the invitation is expired, used or unknown, `ERR_BAD_REQUEST` if an
@@ -64,8 +65,8 @@ export async function redeemInvitation(
     const message = `the inviting peer at ${reached} did not respond: ${messageOf(cause)}`
     throw new ClusterError('ERR_INVITER_UNREACHABLE', message, { cause })
   }
-  // This check precedes the admission, which uses up the invitation. A peer that repeats the call may be admitted
-  // already.
+  // The admission uses up the invitation, so the required features are checked before it. A peer that repeats the call
+  // may be admitted already, and skips this check.
   if (!hadIdentity) {
     const asked = rpc.call(token.peer, EXTENSIONS.Cluster.Facts, 0, { signal: withTimeout(REPLY_TIMEOUT) })
     checkSupported(parseFacts(await asked.catch(unreachable)))
@@ -86,7 +87,7 @@ export async function redeemInvitation(
   // The identity stays, so the invitation can be repeated.
   checkSupported(facts)
   const { crdt } = config.consensus
-  // If the facts are lost, the peer gets them from these peers.
+  // The trusted peers are also written to the configuration, so that the peer can get lost facts back from them.
   if (crdt !== undefined && crdt.trustedPeers !== '*')
     crdt.trustedPeers = [...new Set([...crdt.trustedPeers, ...facts.trusted]).difference(new Set(facts.revoked))]
   await raiseFormat(directory, directoryFormatOf(facts.requiredFeatures))

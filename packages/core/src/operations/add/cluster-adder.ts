@@ -85,7 +85,7 @@ export class ClusterAdder {
             await ipfs.pin(pin, options)
           } catch (err) {
             // Kubo refuses a direct pin beside a recursive one, and a Go peer under Raft pins a cluster DAG
-            // recursively.
+            // recursively. Such a pin protects the block already, so the error is ignored.
             if ((await ipfs.pinStatus({ cid: pin.cid, maxDepth: -1 }, options)) !== 'recursive') throw err
           }
         },
@@ -96,7 +96,10 @@ export class ClusterAdder {
     })
   }
 
-  /** Stores the root again with a pin, which the block writer records as provisional. */
+  /**
+   * Protects a DAG in the IPFS node of this peer from garbage collection until the cluster pins it. To do so, it stores
+   * the root again with a pin, which the block writer records as provisional.
+   */
   async pinProvisionally(cid: CID, options?: AbortOptions): Promise<void> {
     const { pinning, ipfs, blockWriter } = this.#components
     pinning.checkWritable()
@@ -133,7 +136,7 @@ export class ClusterAdder {
         'sharded and erasure-coded content needs all blocks. Omit format=blocks'
       )
     const redundancy = options.redundancy ?? (await this.#planWithHint(params, options))
-    // The code may tolerate fewer losses than requested, if there are too few peers.
+    // The code may tolerate fewer losses than requested if there are too few peers, so the first output reports it.
     if (typeof params.redundancy === 'object') yield { ...NO_OUTPUT, redundancy: redundancy?.text }
     const sizes: [CID, number][] = []
     const collectSize = (root: CID, bytes: number | undefined): void => {
@@ -177,8 +180,9 @@ export class ClusterAdder {
   }
 
   /**
-   * Builds the check that an incremental upload is complete. Only a peer that has received the upload protects the
-   * content. The best holders are queried first.
+   * Builds the check that an incremental upload is complete. The check also pins the content provisionally, so it
+   * queries only the recipients of the upload. Those in `params.holders`, which store blocks of the content already,
+   * come first.
    */
   #storedCheck(
     { local, noPin, holders: best = [] }: AddParams,
@@ -191,7 +195,11 @@ export class ClusterAdder {
     }
   }
 
-  /** @param options - `policy` replaces the policy of the pin */
+  /**
+   * Converts a pin to another redundancy, which must match its policy if it has one.
+   *
+   * @param options - `policy` replaces the policy of the pin
+   */
   async *convert(
     root: CID,
     redundancy: Redundancy,
@@ -256,7 +264,9 @@ export class ClusterAdder {
     const policy = policies.find(policyNameOf(params))
     if (policy === undefined) return params
     const exclusion = params.local ? exclusionOf(policy, policies.peers().get(peerId)) : undefined
-    // Scripts with `local` keep working when a default policy is set, and users cannot tell which peers are eligible.
+    // If the policy excludes this peer, `local` is ignored: scripts must keep working when a default policy is set, and
+    // users cannot tell which peers are eligible. The add fails only if it names the policy and is not for a pin
+    // request.
     if (exclusion !== undefined && policyNameOf(requested) !== undefined && !isRequested) {
       throw new ClusterError(
         'ERR_POLICY_CONFLICT',
@@ -268,7 +278,8 @@ export class ClusterAdder {
     // Only replicas can be pinned for a pin request. They are converted later.
     const { redundancy = 'none' } = isRequested ? {} : policy
     const local = params.local && exclusion === undefined && redundancy === 'none'
-    // This peer is only a preference, so it cannot displace a peer that the spread requires.
+    // `local` makes this peer only a preferred allocation. Otherwise, `allocate` in adding.ts would put it in place of
+    // the last allocated peer, which the spread may require.
     return {
       ...params,
       redundancy,

@@ -51,7 +51,9 @@ export interface ClusterAliases {
    * Adds a version, and pins its content. The alias switches when the content reaches its minimum number of replicas.
    * If the newest version has the same content, that version gets the settings instead.
    *
-   * @throws ClusterError `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, `ERR_PLAINTEXT`, and the errors of `Cluster.pinPath`
+   * @throws ClusterError `ERR_ALIAS_CONFLICT` if a condition is not met, or the alias cannot take another version;
+   *   `ERR_QUOTA` if a quota of the owner is exceeded; `ERR_PLAINTEXT` if the content must be encrypted and is not; and
+   *   the errors of `Cluster.pinPath`
    */
   set(name: string, version: NewAliasVersion, options?: AliasChangeOptions): Promise<Alias>
   /**
@@ -59,13 +61,15 @@ export interface ClusterAliases {
    * name of its root is ignored. Creates the alias and the parents of the path if necessary.
    *
    * @throws ClusterError `ERR_PLAINTEXT` for an encrypted alias; `ERR_BAD_REQUEST` for a path through a file or link,
-   *   and to replace a directory with a file or the reverse; `ERR_ALIAS_CONFLICT`, `ERR_QUOTA`, `ERR_DENIED`
+   *   and to replace a directory with a file or the reverse; `ERR_DENIED` for denied content; `ERR_ALIAS_CONFLICT` and
+   *   `ERR_QUOTA` as for {@link set}
    */
   put(name: string, path: string, entries: AsyncIterable<AddEntry>, options?: PutPathOptions): Promise<Alias>
   /**
    * Adds a version in which one path of a plain alias is linked, moved or removed.
    *
-   * @throws ClusterError `ERR_NO_FILE`, `ERR_CONTENT_UNAVAILABLE`, and the errors of {@link put}
+   * @throws ClusterError `ERR_NO_FILE` if the path to move or remove does not exist, `ERR_CONTENT_UNAVAILABLE` if the
+   *   version to edit cannot be read, and the errors of {@link put}
    */
   edit(name: string, edit: AliasEdit, options?: Omit<PutPathOptions, 'ifCid'>): Promise<Alias>
   /**

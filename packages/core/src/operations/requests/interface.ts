@@ -60,7 +60,8 @@ export interface OwnedRequests {
   reserve(): Promise<Reservation>
   /**
    * @param options - `replaces` is the ID of a request to remove when the new CID has its minimum number of replicas
-   * @throws ClusterError `ERR_QUOTA`, `ERR_FORBIDDEN`, and the errors of `Cluster.pin`
+   * @throws ClusterError `ERR_QUOTA` if a quota of the user is exceeded, `ERR_FORBIDDEN` if the caller may not pin the
+   *   CID, and the errors of `Cluster.pin`
    */
   add(cid: CID, labels: RequestLabels, options?: AbortOptions & { replaces?: string }): Promise<OwnedPin>
   /**

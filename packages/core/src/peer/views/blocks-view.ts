@@ -10,9 +10,10 @@ import { accessedAlias } from './aliases-view.ts'
 import { prepareUpload, reuseFor } from './uploads.ts'
 
 /**
- * The query of an incremental upload for one caller. It reveals no more than pinning and reading the CIDs would, but is
- * cheap enough to guess a small file, so it is audited and rate-limited. For a caller who cannot read content, the
- * blocks that it may not omit are missing.
+ * Builds `missingBlocks` for one caller: the query that finds the blocks which an incremental upload must include. It
+ * reveals no more than pinning and reading the CIDs would, but is cheap enough to guess the content of a small file. It
+ * is therefore audited, and rate-limited for the role `user`. A caller who cannot read content may omit only the blocks
+ * that `reuseFor` allows. All others are reported as missing, even if they are stored.
  *
  * @param place - returns the parameters with which an upload of that caller is allocated
  */

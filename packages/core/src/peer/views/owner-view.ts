@@ -100,7 +100,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     aliases: aliasesView(useCases, gate, resolveTarget),
     policies: only(reads(shared.policies, 'get')),
     confirmed: confirmedRequests(state, shared),
-    // The Pinning Service API reports the addresses of the IPFS nodes.
+    // These two methods are allowed, because the Pinning Service API reports the addresses of the IPFS nodes.
     members: only(reads(shared.members, 'apis', 'rows')),
     denylist: only(reads(shared.denylist, 'checkPath')),
     holdings: only({}),
@@ -112,7 +112,8 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
 
 /**
  * The content below a pin of the user, or a version of an alias that is shared with them. A read can make the IPFS node
- * fetch blocks, so it ends when the request fails.
+ * fetch blocks, so access is checked again while it runs. The read ends if the user loses access, for example because
+ * their pin request has failed.
  */
 function ownedContent(
   { denials, aliasTable }: UseCases,
