@@ -71,7 +71,8 @@ export class Creations {
 
   /** Records who makes a peer trusted. Call it first, so that no trusted peer lacks the record. */
   async recordPeer(peer: PeerId, { createdBy, createdVia }: Creator): Promise<void> {
-    // A thief must not hide a peer by trusting it again with other credentials.
+    // A peer that is trusted already keeps its record. Otherwise, a thief could hide it by trusting it again with other
+    // credentials.
     if (createdBy !== undefined && !this.#trust.isListed(peer))
       await this.#records.change([PEER_CREATORS.put(peer, { at: Time.now(), createdBy, createdVia })])
   }

@@ -227,7 +227,8 @@ export class Tokens {
   async revokeAll(user: string): Promise<void> {
     await this.checkRecords()
     await this.#users.get(user)
-    // Creating a token deletes invalid tokens, which could hide a family from the listing.
+    // No token of the user is created on this peer meanwhile. That would delete invalid tokens, which could hide a
+    // family from the listing.
     await this.#creations.run(user, async () => {
       const families = new Set((await this.list(user)).map(familyOf))
       await this.#records.change([...families].map((family) => REVOKED_FAMILIES.put(family, { at: Time.now() })))

@@ -88,7 +88,7 @@ export class Users {
       const problem = await this.#nameProblem(name)
       if (problem !== undefined)
         throw new ClusterError('ERR_BAD_REQUEST', `cannot add the user ${quote(name)}: ${problem}`)
-      // A truncated backup can leave a role without its user.
+      // A truncated backup can leave a role without its user, so any assigned role of this name is deleted.
       return this.#put({ name, ...DEFAULTS, ...creator, created: Time.now().truncate() }, settings, [
         ASSIGNED_ROLES.delete(name)
       ])
@@ -122,7 +122,7 @@ export class Users {
   async publicKeys(name: string): Promise<string[]> {
     await this.get(name)
     const stored = await this.#records.get(PUBLIC_KEYS, name)
-    // A revocation cannot delete keys that were set concurrently on another peer.
+    // A revocation cannot delete keys that were set concurrently on another peer, so their creators are checked here.
     for (const creator of creatorsOf(stored ?? {})) if (await this.#records.has(REVOKED_CREATORS, creator)) return []
     return stored?.keys ?? []
   }

@@ -96,7 +96,7 @@ export function createContent(
   const finder = new ShardFinder(sources)
   const content = new Content(sources, finder)
   const shards = new LocalShards({ ...sources, recover: (cid, options) => tracker.recover(cid, options) }, finder)
-  // The embedded node hides a pin that has lost blocks, until it is pinned again.
+  // The embedded node hides a pin that has lost blocks until it is pinned again, so a healed pin is recovered.
   damaged.events.on('healed', (key) => {
     tracker.recover(pinKeyToCid(key)).catch((err: unknown) => log.debug(messageOf(err)))
   })

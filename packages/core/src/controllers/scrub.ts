@@ -196,7 +196,7 @@ export class Scrub implements Controller, Startable {
   async #searchLinks(options: AbortOptions): Promise<void> {
     const { state, ipfs, damaged } = this.#components
     const { revision } = damaged
-    // The embedded node finds the pins of a lost leaf by itself.
+    // The embedded node finds the pins of a lost leaf by itself, so leaves are not read from it.
     const readsLeaves = damaged.isPartial && (await ipfs.scrubsItself?.(options)) !== true
     const finder = new DamageFinder(this.#components, { ...options, readsLeaves })
     const search = async ({ cid, maxDepth }: Pin): Promise<void> => {

@@ -71,7 +71,7 @@ const replicas: ClusterCheck = {
       `list the pins with "ipfs-cluster-ctl pin ls --replicas ${state}", then run "ipfs-cluster-ctl status --why CID"`
     if (unavailable > 0) {
       const text = `${counted(unavailable, 'pin')} ${has(unavailable)} no replica`
-      // The peers that are down may never have stored the content.
+      // The peers that are down may never have stored the content, so the advice goes beyond restarting them.
       const first = lost.length === 0 ? '' : `restart ${namesOf(lost)}. If that does not help, `
       return { state: 'critical', text, advice: first + inspect('unavailable'), ...common }
     }

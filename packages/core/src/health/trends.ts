@@ -151,7 +151,7 @@ function pinFigures({ pins, erasure }: Pick<ClusterState, 'pins' | 'erasure'>): 
   if (erasure === undefined) return {}
   const degraded =
     pins.reduced + pins.underReplicated + pins.unavailable + erasure.reduced + erasure.critical + erasure.lost
-  // A busy cluster always has some new pins of unknown health, which must not hide an incident.
+  // Pins of unknown health suppress only a count of 0. A busy cluster always has some, which must not hide an incident.
   const isReported = degraded > 0 || pins.uncertain + erasure.unknown === 0
   return { pins: pins.total + erasure.total, ...(isReported && { degraded }) }
 }

@@ -53,7 +53,7 @@ export class BlockWriter {
     try {
       await (this.#hasImport ? this.#import(blocks, options) : this.#putAll(blocks, options))
     } catch (err) {
-      // The node or its access rules may have changed since the probe.
+      // The node or its access rules may have changed since the probe, so the next call probes again.
       this.#hasImport = undefined
       throw err
     }

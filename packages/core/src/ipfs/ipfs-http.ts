@@ -395,7 +395,7 @@ export class IpfsHttp implements IpfsConnector {
         }
       }
     } catch (err) {
-      // Kubo ends with an error that only repeats that there were errors.
+      // Kubo ends with an error that only repeats that there were errors, so it is ignored if those were yielded.
       if (!hasFailed || !(err instanceof KuboError)) throw err
     } finally {
       this.#countChange()

@@ -110,7 +110,7 @@ export class IpfsSwarm implements Startable {
       .filter(({ dueAt }) => dueAt <= this.#now())
       .sort((a, b) => Number(isTrusted(b.peer)) - Number(isTrusted(a.peer)))
       .slice(0, MAX_PARALLEL_SWARM_DIALS)
-    // The other node may have dialed meanwhile, which ends the problem.
+    // Failing links are checked too: the other node may have dialed meanwhile, which ends the problem.
     const failing = this.#failing()
     if (due.length + failing.length === 0) return
     for (const trusted of [true, false]) {
@@ -148,7 +148,7 @@ export class IpfsSwarm implements Startable {
     const links = new Map<PeerId, Link>()
     for (const { peer, value } of this.#components.metrics.latest('ping')) {
       const { ipfsId, ipfsNetwork } = parsePing(value)
-      // Only the first real ping shows whether a node is public.
+      // Only the first real ping shows whether a node is public, so a node without an ID counts as public.
       const mayPublish = ipfsNetwork === 'public' || ipfsId === ''
       if (peer === this.#components.peerId || (mayPublish && this.#components.isPrivate?.() === true)) continue
       const known = this.#links.get(peer)

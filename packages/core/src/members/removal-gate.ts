@@ -230,7 +230,7 @@ export class RemovalGate implements Startable {
     const replies = new Map(
       await Promise.all(this.#voters().map(async (row) => [row.id, await this.#ask(row, own)] as const))
     )
-    // A peer with a new or restored disk can lack some members.
+    // A peer with a new or restored disk can lack some members, so the writers that other peers report count too.
     const reported = consensus.quorum === undefined ? replies.values().flatMap((reply) => reply?.writers ?? []) : []
     const members = new Set([
       ...this.#voters().map(({ id }) => id),
@@ -328,7 +328,7 @@ export class RemovalGate implements Startable {
 
   async #markJoined(): Promise<void> {
     this.#hasJoined = true
-    // A full disk must not prevent the removals that free it.
+    // A full disk must not prevent the removals that free it, so a failed write is only logged.
     await this.#ledger.put(JOINED, 'true').catch((err: unknown) => this.#components.log.debug(messageOf(err)))
   }
 

@@ -38,7 +38,7 @@ export class SchedulingStates {
   /** True if a peer is revoked, or has been removed since a time in Unix milliseconds. */
   hasLeft(peer: PeerId, since: number): boolean {
     const { kind, at = 0 } = this.#facts.current.scheduling[peer] ?? {}
-    // A removal from the future would outlast the return of the peer.
+    // A removal from the future is ignored, because it would outlast the return of the peer.
     return this.#facts.isRevoked(peer) || (kind === 'left' && at >= since && at <= Date.now() + MAX_CLOCK_LEAD)
   }
 

@@ -25,7 +25,7 @@ export function listening(): (components: ListeningComponents) => Listening {
         if (tcp === undefined) throw new Error('it has no TCP port')
         const options = await bindOptions(tcp)
         await checkAvailable(options)
-        // libp2p would resolve a name without regard to its IP version.
+        // libp2p would resolve a name without regard to its IP version, so it gets the resolved address.
         const ip = `/${options.host.includes(':') ? 'ip6' : 'ip4'}/${options.host}`
         await transportManager.listen([
           multiaddr(address.replace(/^\/dns[46]?\/[^/]+/, ip).replace(/\/p2p\/[^/]+$/, ''))

@@ -112,7 +112,7 @@ export function createOperations(
   const { replicationFactorMin = DEFAULT_REPLICATION_FACTOR, replicationFactorMax = DEFAULT_REPLICATION_FACTOR } = init
   const log = logger.forComponent('cluster')
 
-  // The replica of a follower is never the last trusted one.
+  // The replica of a follower is never the last trusted one, so a follower accepts the confirmation of any peer.
   const confirmations = new Confirmations({
     ...peers,
     state,

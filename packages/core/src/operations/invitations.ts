@@ -138,7 +138,7 @@ export class Invitations {
       audit?.({ operation: 'redeem-invitation', target: `${stored.id}/${caller}`, ...outcome }, { api: 'rpc' })
       if (error !== undefined) return refuse(error)
       const config = this.#init?.sharedConfig() ?? ''
-      // The configuration of this peer need not list its own ID.
+      // The configuration of this peer need not list its own ID, so it adds itself to the trusted peers in the facts.
       await facts.change(this.#components.peers.peerId, { trust: true })
       return {
         refusal: '',

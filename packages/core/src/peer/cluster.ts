@@ -211,7 +211,7 @@ function statusMethods(
         pinning.explain(cid, options),
         Array.fromAsync(local.peers(options))
       ])
-      // A status gets the name of a peer from its ping, and a peer that is down sends no ping.
+      // A status gets the name of a peer from its ping. A peer that is down sends none, so its name is filled in here.
       for (const [peer, entry] of Object.entries(info.peerMap)) entry.peername ||= peers.nameOf(peer)
       explainStatuses(info, ids, consensus)
       const policy = await policySurvey.explain(await consensus.state.get(cid, options), options)

@@ -280,7 +280,7 @@ export function createMonitoring(
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
   const repoStat: IpfsConnector['repoStat'] = async (options) => {
     const stat = await ipfs.repoStat(options)
-    // Go peers skip only a peer that has no metric.
+    // Go peers skip only a peer that has no metric, so the measurement fails while the node cannot change pins.
     const { pinning, reason } = nodeWatch.state
     if (pinning === 'failing') throw new ClusterError('ERR_IPFS', `the IPFS node cannot change pins: ${reason}`)
     return { ...stat, repoSize: capacity.withoutTrash(stat.repoSize) }
@@ -322,7 +322,7 @@ export function createMonitoring(
   const member = (peer: PeerId): Member => later.useCases().peers.member(peer)
   const connectedAddresses = (peer: PeerId): Multiaddr[] => connections?.network.connectedAddresses(peer) ?? []
   const { connectSwarmsDelay: delay = IPFS_HTTP_DEFAULTS.connectSwarmsDelay } = init.ipfsHttp ?? {}
-  // The node of a revoked peer can store the only replica of a pin that is moving away from it.
+  // The node of a revoked peer stays a neighbor, because it can store the only replica of a pin that is moving away.
   const isNeighbor = ({ peer }: Metric): boolean =>
     peerset?.().includes(peer) !== false || facts.isRevoked(peer) || facts.current.trusted.includes(peer)
   const pings = { latest: (name: string) => metrics.latestOfAll(name).filter(isNeighbor) }

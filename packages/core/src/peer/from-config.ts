@@ -173,7 +173,8 @@ function connectionsFromConfig({ cluster, consensus, ipfsNode }: ServiceConfig, 
     peerstorePath: resolve(place.directory, cluster.peerstoreFile || PEERSTORE),
     bootstrap: place.bootstrap ?? [],
     relayPeer: cluster.relayPeer === '' ? undefined : cluster.relayPeer,
-    // UPnP contacts the router, and the other profiles promise not to contact hosts outside the cluster.
+    // UPnP contacts the router, so an embedded node allows it only with the profile `online`. The other profiles
+    // promise not to contact hosts outside the cluster.
     portMapping: ipfsNode?.enabled !== true || ipfsNode.profile === 'online'
   }
 }

@@ -45,7 +45,7 @@ export function createPeer(init: PeerInit): Peer {
 }
 
 function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
-  // Components can log before the peer directory, which resolves names, exists.
+  // Components can log before the `PeerDirectory`, which resolves names, exists. Until then, peers are logged by ID.
   let nameOf: (peer: PeerId) => string = String
   const logger = namedPeersLogger(given.logger ?? nullLogger, (peer) => nameOf(peer))
   const init = { ...given, logger }
@@ -139,7 +139,8 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
   const checks = [rates.check, exclusion.check, removalGate.checkExpiry, ...(overrides.admission ?? [])]
   return {
     cluster: clusterFor(useCases, { checks, audit }, { api: 'library' }),
-    // With CRDT, followers hold the secret as well, and must not use the API.
+    // Only Raft offers the cluster network to the API. With CRDT, followers hold the secret as well, and must not use
+    // it.
     ...(init.raft !== undefined && connections && { apiHost: connections.network }),
     async start(options) {
       try {

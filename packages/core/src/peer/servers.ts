@@ -39,7 +39,8 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
   const forWriters = [SERVICES.Cluster.RepoGCLocal, EXTENSIONS.Cluster.CollectGarbage, EXTENSIONS.Cluster.Sync]
   const closed = init.followerMode === true ? forWriters : []
-  // A Raft leader that lacks a required feature still commits the changes that other peers have admitted.
+  // This writer has no check for writability: a Raft leader that lacks a required feature must still commit the changes
+  // that other peers have admitted.
   const forwarded = new PinWriter(consensus)
   const server = rpcServer({ closed })({
     logger,

@@ -109,7 +109,8 @@ function writeDocument(
 function pinOf(json: JsonValue): ImportedPin {
   const pin = Pin.fromJSON(modernPin(json))
   if (!isDefined(pin.cid)) throw new ClusterError('ERR_BAD_EXPORT_FILE', 'it has no cid')
-  // The file can predate a re-pin that has canceled a replacement, or the release of a requested pin.
+  // The file can predate a re-pin that has canceled a replacement, so the replacement is dropped. It can also predate
+  // the release of a requested pin, so such a pin is marked as imported.
   const isImported = isHeldForRequests(pin)
   const hasControl = isImported || controlOf(pin).replacedBy !== undefined
   const kept = hasControl ? withControl(pin, { replacedBy: undefined, isImported }) : pin

@@ -90,7 +90,7 @@ function selectOperations(
   const { queued, running, error } = operations.counts.pin
   const listsAll = queued + running + error + operations.retained.size <= MAX_LISTED_HOLDINGS
   const listed = [...operations.retained.values().take(listsAll ? Infinity : MAX_LISTED_HOLDINGS / 2)]
-  // A recheck is requested when the IPFS node has lost retained content.
+  // A recheck is requested when the IPFS node has lost retained content, so such a pin is reported as unverified.
   const isRechecked = ({ phase, attempts }: Operation): boolean => phase !== 'error' && attempts <= 1
   const retained = listed.filter((operation) => !isRechecked(operation))
   const unverified = listed.filter(isRechecked)

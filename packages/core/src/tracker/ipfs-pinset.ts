@@ -103,7 +103,7 @@ export class IpfsPinsetSnapshot implements Disposable {
    * @throws ClusterError `ERR_IPFS_UNAVAILABLE` if the node cannot list its pins
    */
   async load(options: AbortOptions, types: readonly PinType[] = ['recursive', 'direct']): Promise<void> {
-    // The user has already waited for a node that hangs, and must not wait twice.
+    // The user has already waited for a node that hangs, so an earlier timeout is thrown again without a new call.
     if (isTimeout(this.#failure)) throw ipfsPinsetError(this.#failure)
     const signal = AbortSignal.any([this.#closed.signal, ...(options.signal ? [options.signal] : [])])
     try {

@@ -53,7 +53,7 @@ export const TRACKING = {
   here: { new: 'pin-or-defer', kept: 'pin-or-defer', shared: 'pin', held: 'pin' },
   elsewhere: { new: 'release-if-room', kept: 'release', shared: 'release', held: 'release' },
   excluded: { new: 'cancel', kept: 'release', shared: 'release', held: 'release' },
-  // The pin may have been stored here as a whole.
+  // The content of a sharded pin may have been stored here as a whole, so `held` releases it.
   shards: { new: 'none', kept: 'none', shared: 'none', held: 'release' }
 } as const satisfies Record<Placement, Record<Tie, string>>
 

@@ -201,10 +201,12 @@ export class StatelessTracker implements PinTracker {
     if (placement !== 'here' || this.#hasReceivedPins) this.#settledCounts.onChange()
     if (tie === 'new' && exclusionOf(pin, share) !== undefined) this.#settledCounts.onExcluded()
     this.#hasReceivedPins = false
-    // Only the retry store reveals whether a pin was allocated to this peer before.
+    // Only the retry store reveals whether a pin was allocated to this peer before, so without it no release is
+    // skipped.
     const isForeign = step === 'release-if-room' && this.#retryStore !== undefined
     if (isForeign && this.#exceedsBacklog('remote', pin)) return
-    // The snapshot of a requeue stays open while a peer joins, and would collect the pins of all other peers.
+    // The snapshot of a requeue stays open while a peer joins. Foreign pins are not reported to it, or it would collect
+    // the pins of all other peers.
     if (placement !== 'here' && !(isForeign && this.#requeue.isPending)) this.#ipfsPinset.onChange(key)
     if (step === 'none' || (step === 'cancel' && this.#runner.operations.get(key) === undefined)) return
     if (step === 'pin-or-defer' && this.#exceedsBacklog('pin', pin)) {
@@ -281,7 +283,7 @@ export class StatelessTracker implements PinTracker {
     const pinsetSize = await this.#components.state.count()
     const listed = await listHoldings(this.#runner.operations, this.#components, options)
     const holdings = { pinsetSize, ...listed, unfetched: await this.#listUnfetched(options) }
-    // Any pin may be missing until the pinset has been compared with the IPFS node.
+    // Any pin may be missing until the pinset has been compared with the IPFS node, so all count as unlisted.
     return wasCatchingUp || this.#isCatchingUp ? { ...holdings, unlisted: pinsetSize } : holdings
   }
 
@@ -341,7 +343,7 @@ export class StatelessTracker implements PinTracker {
   }
 
   async #onMissing(cid: CID, options: AbortOptions): Promise<void> {
-    // A new pin is in the pinset shortly before its operation exists.
+    // A new pin is in the pinset shortly before its operation exists, so its status is read again.
     if ((await this.#statusOfPin(cid, options)).status !== 'unexpectedly_unpinned') return
     this.#log.warn(`the IPFS node has lost the pin of ${cidToText(cid)}; checking all other pins`)
     this.#requeue.schedule()
@@ -370,7 +372,7 @@ export class StatelessTracker implements PinTracker {
       const info = this.#infoWithoutIpfs(pin)
       if (info !== undefined) return info
       const held = await this.#components.ipfs.pinStatus(pin, options)
-      // A new pin is in the pinset shortly before its operation exists.
+      // A new pin is in the pinset shortly before its operation exists, so the operation is looked up again.
       return this.#operationInfo(cid, pin) ?? ipfsInfo(pin, this.#source(), held)
     } catch (err) {
       options.signal?.throwIfAborted()

@@ -33,7 +33,7 @@ export async function findUnprotected(
   options: AbortOptions
 ): Promise<ClusterError | undefined> {
   const isRemote = ({ peers: [own] }: MemberEntry): boolean => (own.info ?? own).status === 'remote'
-  // A volunteer has not stored the pins outside its share, and there may be millions of them.
+  // The pins outside the share of a volunteer are skipped: it has not stored them, and there may be millions.
   const isOutsideShare = (entry: MemberEntry): boolean => isRemote(entry) && entry.pin?.isAllocatedTo(peerId) === true
   for await (const entries of missing) {
     const candidates = entries.filter((entry) => !isOutsideShare(entry))
@@ -64,7 +64,7 @@ export async function storedWithoutPin<T extends { readonly key: string }>(
   entries: readonly T[],
   options: AbortOptions
 ): Promise<T[]> {
-  // Any other failure leaves open whether the node stores the block.
+  // Any failure other than a missing block leaves open whether the node stores it, so it counts as stored.
   const hasRoot = ({ key }: T): Promise<boolean> =>
     ipfs.getBlock(pinKeyToCid(key), { ...options, isLocal: true }).then(Boolean, (err) => !isMissingBlock(err))
   const isStored = await pMap(entries, hasRoot, { ...options, concurrency: PARALLEL_CALLS })

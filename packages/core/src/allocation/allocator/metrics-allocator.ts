@@ -158,7 +158,7 @@ function measuredPeers(metrics: readonly (readonly Metric[])[]): MeasuredPeer[] 
 function lessReserved(peers: readonly MeasuredPeer[], { reserved }: AllocationRequest): readonly MeasuredPeer[] {
   if (reserved === undefined) return peers
   return peers.map(({ peer, metrics }) => {
-    // Many false size hints must not make the weights overflow.
+    // The reserved bytes are capped. Otherwise, many false size hints could make the weights overflow.
     const bytes = BigInt(Math.ceil(Math.min(reserved.get(peer) ?? 0, Number.MAX_SAFE_INTEGER)))
     const lower = (metric: Metric): Metric =>
       metric.name === 'freespace' ? { ...metric, weight: metric.weight - bytes } : metric

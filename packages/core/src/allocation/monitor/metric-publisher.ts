@@ -38,6 +38,6 @@ export function metricPublisher(informer: Informer, { log, ...init }: MetricPubl
  */
 function untilNextMultiple(interval: number, offset: number): number {
   const sinceLast = (Date.now() - offset) % interval
-  // A timer that fired a little early must not fire twice.
+  // A timer that fired a little early must not fire twice, so a multiple that is about to come is skipped.
   return (sinceLast > 0.9 * interval ? 2 : 1) * interval - sinceLast
 }

@@ -164,7 +164,7 @@ export class MetricStore {
     if (!this.#fitsQuota(metric, sender)) this.#compact(metric.peer, now)
     if (!this.#fitsStore(metric, store) && now - this.#sweptAt >= SWEEP_INTERVAL) {
       this.#sweptAt = now
-      // The expired metric of a trusted peer is needed for its alert.
+      // The expired metric of a trusted peer is needed for its alert, so an untrusted sender cannot evict it.
       for (const peer of this.#senders.keys()) if (isTrusted || !this.#isTrusted(peer)) this.#compact(peer, now)
     }
     const fits = (): boolean => this.#fitsQuota(metric, sender) && this.#fitsStore(metric, store)

@@ -300,10 +300,11 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     after: Pin | undefined,
     { cause, ...options }: SwapOptions
   ): Promise<boolean> {
-    // An edit of a version that is about to lose a conflict would be lost with it. If resolving the conflict changes
-    // the pin, the swap fails and the caller reads again.
+    // A conflict is resolved first, because an edit of a version that is about to lose would be lost with it. If that
+    // changes the pin, the swap fails and the caller reads again.
     if (before !== undefined) await this.#reconciler?.reconcileKey(key)
-    // A removal would also revoke a version that has lost a merge, but that the reconciler has not considered yet.
+    // A removal would also revoke a version that has lost a merge, but that the reconciler has not considered yet. It
+    // therefore fails while the key is contested.
     const { generation } = this.#contested
     const isOutdated = (): boolean => after === undefined && this.#contested.generation !== generation
     if (after === undefined && (await this.#reconciler?.isContested(key)) === true) return false
@@ -320,7 +321,8 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     if (!removesReplacedPin) {
       await this.#change(swap, options)
     } else {
-      // A re-pin that has just lost a merge leaves the value as it is, but a removal would revoke it.
+      // A re-pin that has just lost a merge leaves the value as it is, but a removal would revoke it. All versions are
+      // therefore checked for a re-pin.
       await this.set.commit(async (view) => {
         isSwapped = !isRepinned(before, await versionsIn(view, before.cid))
         return isSwapped ? [setChange(swap)] : []

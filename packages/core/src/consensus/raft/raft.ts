@@ -379,7 +379,7 @@ export class RaftConsensus implements Consensus, ImportTarget {
 
   /** @returns false if the condition was not met */
   async #change(change: Change, options: AbortOptions): Promise<boolean> {
-    // A diverged peer can lead a cluster of its own, whose changes are discarded when it rejoins the others.
+    // A diverged peer refuses changes: it can lead a cluster of its own, whose changes are discarded when it rejoins.
     checkFault(this)
     let id: string | undefined
     const since = this.#running.core.commit
@@ -413,7 +413,8 @@ export class RaftConsensus implements Consensus, ImportTarget {
     const entries = this.#running.core.entriesAfter(since).filter(({ index }) => index <= last.index)
     const found = findCommand(entries, op)
     if (found === 'latest') return true
-    // A superseded command can be an identical command of another client, and a snapshot can have replaced the entry.
+    // The outcome is unknown if the command was superseded, since it can be an identical command of another client, or
+    // if a snapshot can have replaced the entry.
     if (found === 'superseded' || entries.length < last.index - since) throw unconfirmed
     return false
   }

@@ -43,7 +43,7 @@ export class CountingTarget {
   markRoot(root: CID): void {
     this.#listeners.onRoot?.()
     this.endDag(root)
-    // An IPFS node must not pin a DAG that may be incomplete.
+    // An IPFS node must not pin a DAG that may be incomplete, so an incremental upload marks only a fully counted root.
     if (this.#listeners.checkStored === undefined || this.count?.bytes !== undefined) this.#target.markRoot(root)
   }
 

@@ -53,7 +53,7 @@ export async function countReplicas(
   const reliable = after.reliable()
   const untrusted = { replicas: 0, only: 0, counted: holders.untrusted?.areCounted ?? false }
   const tally = new Tally(after)
-  // A lost peer with unknown holdings may retain any pin.
+  // A lost peer with unknown holdings may retain any pin, so all pins count as affected.
   const affectsAll = after === holders || without.some((peer) => holders.peers.get(peer)?.node === 'unknown')
   let alreadyUnavailable = 0
   let damaged = 0

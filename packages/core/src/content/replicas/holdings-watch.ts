@@ -263,30 +263,32 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
 
   #onReport(peer: PeerId, watched: Watched, report: Report | undefined): void {
     watched.state = report === undefined ? UNKNOWN : stateOf(report, MAX_KEYS / this.#watched.size)
-    // An untrusted peer could name the node of another one to hide its replicas.
+    // Only a trusted peer gets a node ID. An untrusted peer could name the node of another one to hide its replicas.
     if (watched.state.node === 'up' && this.#components.isTrusted(peer))
       watched.state = { ...watched.state, nodeId: this.#components.nodeOf(peer) || undefined }
-    // An untrusted peer could also report lost content as never stored.
+    // It could also report lost content as never stored, so `accepted` counts only from this peer and trusted ones.
     if (watched.state.node === 'up' && (peer === this.#components.peerId || this.#components.isTrusted(peer)))
       watched.state = { ...watched.state, accepted: report?.holdings.accepted && acceptedIn(report.holdings.accepted) }
     if (report !== undefined) this.#setPinning(peer, report.holdings.pinning)
     const load = report?.holdings.load
     watched.load =
       load && Object.values(load).every((figure) => Number.isSafeInteger(figure) && figure >= 0) ? load : undefined
-    // The size of a pinset does not reveal a missed reallocation, or a missed pin together with a missed unpin.
+    // `isBehind` decides whether a report is current, because the size of a pinset does not reveal a missed
+    // reallocation, or a missed pin together with a missed unpin.
     const isCurrent = report?.holdings.node === 'up' && (!report.holdings.isBehind || peer === this.#components.peerId)
     if (isCurrent) watched.changes = report.stamp.changes
     const mergeFailedAt = report?.holdings.mergeFailedAt ?? 0
-    // A clock that is ahead must not hide the pins that the peer lacks.
+    // The time is capped at its first report. Otherwise, a clock that is ahead would hide the pins that the peer lacks.
     watched.mergeFailedAt = mergeFailedAt > 0 ? Math.min(mergeFailedAt, watched.mergeFailedAt ?? Date.now()) : undefined
     if (watched.state.node === 'up') {
       watched.downSince = undefined
       this.#setFull(peer, watched.state.isFull || watched.mergeFailedAt !== undefined)
       const { retained, unverified, unlistedRetained, damaged = NONE } = watched.state
-      // A damaged replica does not count, but it must be protected like an intact one.
+      // A damaged replica does not count, but it must be protected like an intact one, so it is not recorded as
+      // missing.
       const missing = watched.state.missing.difference(damaged)
       this.#lastMissing.set(peer, missing)
-      // A peer that is behind cannot report yet which of its pins have been reallocated.
+      // A peer that is behind cannot report yet which of its pins have been reallocated, so `retained` stays unknown.
       const isComplete = isCurrent && unlistedRetained === 0
       this.#lastReports.set(peer, { missing, retained: isComplete ? retained.union(unverified) : undefined })
       if (this.#stored.delete(peer)) this.#logFailure(this.#ledger.delete(peer))

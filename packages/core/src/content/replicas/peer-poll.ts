@@ -90,7 +90,8 @@ export class PeerPoll {
     const holdings = await source.holdings({ heads: stamp.heads, signal })
     if (holdings !== undefined) return { holdings, stamp }
     const repoSize = await goRepoSize(source, { signal })
-    // The node may restart with another repository, or have lost much of this one.
+    // The last listing is dropped if the node is down, since it may restart with another repository, or if its
+    // repository has shrunk to less than half.
     if (repoSize === undefined || repoSize * 2n < (this.#listed?.repoSize ?? 0n)) this.#listed = undefined
     if (repoSize === undefined) return { holdings: noHoldings('down'), stamp }
     const isDue = performance.now() >= this.#listsAt
@@ -106,7 +107,8 @@ export class PeerPoll {
     const startedAt = performance.now()
     try {
       const holdings = await listGoHoldings(source, this.#components.state, { signal })
-      // The failed pins of a full peer are reallocated, which leaves no sign that the disk is still full.
+      // The failed pins of a full peer are reallocated, which leaves no sign that the disk is still full. The peer
+      // therefore counts as full for `FULL_TIME`.
       if (holdings.isFull && (await this.#confirmFull(source))) this.#fullAt = startedAt
       this.#listed = { holdings: { ...holdings, isFull: startedAt - this.#fullAt < FULL_TIME }, stamp, repoSize }
     } catch (err) {

@@ -83,7 +83,7 @@ class CodedContent implements ContentSource {
   }
 
   async getBlock(cid: CID, options: GetContentOptions = {}): Promise<Uint8Array> {
-    // A deadline and a hedge cost more than a small block itself.
+    // The export is tried first, without a deadline and a hedge, which cost more than a small block itself.
     const exported = cid.multihash.code === IDENTITY ? undefined : await this.#exported?.takeSoon(cid)
     if (exported !== undefined) return exported
     const fallback = async (signal: AbortSignal): Promise<Uint8Array | undefined> => this.#fallback?.(cid, { signal })
@@ -117,7 +117,7 @@ class CodedContent implements ContentSource {
     const chunks = car[Symbol.asyncIterator]()
     try {
       for (;;) {
-        // The node would wait for a lost block, which the reader can rebuild.
+        // The node would wait for a lost block, which the reader can rebuild, so a stalled export is aborted.
         const next = await withDeadline(BITSWAP_TIMEOUT, signal, (each) => abortable(chunks.next(), { signal: each }))
         if (next.done === true) return
         yield next.value

@@ -62,7 +62,7 @@ export async function* repairCodedPin(
       yield infoOf({ reason: 'damaged', peer, written: size, ...outcome })
     }
     const { state } = shardHealth(pinned, holders, true)
-    // A peer that lacks its own shard has just been asked to rebuild it.
+    // A peer that lacks its own shard has just been asked to rebuild it, so that shard is not reallocated.
     if (state === 'healthy' || (state === 'repairing' && damage.has(cidToText(place.shard)))) continue
     const avoid = isIndex ? [] : (allocated[place.group] ?? [])
     const changes = await reallocateShard(components, { ...pinned, state, holders }, avoid, { isDryRun, ...options })
@@ -102,7 +102,8 @@ async function reallocateShard(
     return [{ peer: '', state: 'failed', error: 'the shard is missing from the pinset. Add the content again' }]
   const up = new Set([...holders.peers].flatMap(([peer, { node }]) => (node === 'down' ? [] : peer)))
   const listed = pin.allocations ?? []
-  // Reallocation puts new peers in front of the ones that they replace.
+  // Reallocation puts new peers behind the ones that stay and in front of the ones that they replace, so the last peer
+  // that is up counts as the newest.
   const newest = listed.findLast((peer) => up.has(peer))
   if (state === 'repairing' && newest !== undefined) return [{ peer: newest, state: 'started', error: '' }]
   const maintained = listed.find((peer) => !up.has(peer) && isMaintained(peer))

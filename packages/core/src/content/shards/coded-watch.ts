@@ -232,7 +232,7 @@ export class CodedWatch implements Startable {
       holdings.addShardHolders(codedPin.groups.flat().flatMap((shard) => shard.pin?.allocations ?? []))
     } catch {
       options.signal?.throwIfAborted()
-      // The cached shards of the pin may predate a conversion.
+      // The cached shards of the pin may predate a conversion, so they are dropped.
       this.#risks.delete(key)
       this.#unreadable.add(key)
     }

@@ -72,7 +72,8 @@ export class Erasure implements ClusterErasure, Startable {
     options: AbortOptions & { isDryRun?: boolean } = {}
   ): AsyncGenerator<ShardRepairInfo, void, undefined> {
     const damage = await collectDamage(this.#components, options)
-    // Querying the status of all pins would take too long. Peers pin missing shards again without a request.
+    // Unpinned shards are looked up only for a single pin, because querying the status of all pins would take too long.
+    // Peers pin missing shards again without a request.
     if (root !== undefined) damage.push(...unpinnedShards(await this.status(root, options)))
     const reports = Map.groupBy(damage, ({ shard }) => cidToText(shard))
     const holders = await this.refresh(options)

@@ -176,7 +176,7 @@ export class GroupBlocks {
     const { cid, shard, position } = this.#layout.blockAt(rank)
     const { fetched, rebuilt } = this.#components.caches
     const { signal } = this.#options
-    // Blocks are rebuilt from others that the reader requests as well.
+    // Blocks are rebuilt from others that the reader requests as well, so both kinds of reads share a cache.
     const readStored = (from: number, each: CID): Promise<Uint8Array> =>
       fetched.get(blockKey(each), () => this.#fetch(stored, from, each))
     try {
@@ -201,7 +201,7 @@ export class GroupBlocks {
         return await withDeadline(BITSWAP_TIMEOUT, signal, (limited) => getVerified(ipfs, cid, { signal: limited }))
       } catch {
         signal?.throwIfAborted()
-        // The IPFS node is not connected to a node that stores the block.
+        // The IPFS node is probably not connected to a node that stores the block, so later reads bypass it.
         this.#ipfs = undefined
       }
     }

@@ -61,7 +61,7 @@ export class ShardFinder {
       return group.shards.some((shard) => shard.equals(cid)) ? group : undefined
     } catch (err) {
       options.signal?.throwIfAborted()
-      // Shards without an erasure code refer to each other instead of an index shard.
+      // Shards without an erasure code refer to each other instead of an index shard, so a failure here is normal.
       this.#log.debug(`found no readable group of shard ${cidToText(cid)}: ${messageOf(err)}`)
       return undefined
     }
@@ -184,7 +184,7 @@ export class ShardFinder {
     if (group === undefined) return undefined
     const others = group.shards.filter((shard) => !shard.equals(pin.cid))
     const pins = await Promise.all(others.map((shard) => this.#components.state.get(shard, options)))
-    // Allocations beyond the maximum replication factor are peers that are being replaced.
+    // Allocations beyond the maximum replication factor are peers that are being replaced, so they are omitted.
     const holders = pins.map((each) => (each?.allocations ?? []).slice(0, each?.replicationFactorMax))
     return { needed: group.code.data, holders }
   }

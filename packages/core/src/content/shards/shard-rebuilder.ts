@@ -48,7 +48,8 @@ export class ShardRebuilder {
     const group = await StoredGroup.open({ finder: this.#finder, log: this.#log }, found, { ...options, lost: pin.cid })
     const { plan } = group
     const rebuild = async (): Promise<void> => {
-      // Maintenance may have started after the shard was allocated to this peer, while other repairs were running.
+      // Maintenance is checked only now, because it may have started after the shard was allocated to this peer, while
+      // other repairs were running.
       this.#checkMaintenance(pin)
       const wanted = await this.#missing(pin.cid, found, await group.lists(options), options)
       if (wanted === undefined) return

@@ -37,7 +37,8 @@ export class DamageFinder {
    */
   async find(root: CID, maxDepth = -1): Promise<CID | undefined> {
     if (maxDepth === 0) return (await this.#read(root)) === 'damaged' ? root : undefined
-    // The walk can end early, and leave blocks below visited ones unvisited.
+    // The walk can end early, and leave blocks below visited ones unvisited, so `#seen` is kept only after a walk that
+    // finds no damage.
     const seen = this.#seen.size < MAX_SEEN ? this.#seen : new FingerprintSet()
     this.#seen = new FingerprintSet()
     let found: CID | undefined

@@ -28,7 +28,8 @@ export class DamageGuard {
     this.#damaged = damaged
     this.ipfs = overrideConnector(ipfs, {
       stored: ipfs.stored && this.#guarded(ipfs.stored),
-      // A transfer bypasses the peer, which could then not replace a damaged block.
+      // A transfer bypasses the peer, which could then not replace a damaged block. Transfers are therefore off while a
+      // node with a bucket has recorded damage.
       get transfers() {
         return damaged.isEmpty || ipfs.bucketStat?.() === undefined ? ipfs.transfers : undefined
       },
@@ -101,12 +102,14 @@ export class DamageGuard {
       yield* blocks
     })()
     let next: IteratorResult<Block> = await source.next()
-    // A block whose loss was accepted stays on record after its replacement, and must not be replaced in a loop.
+    // A block whose loss was accepted stays on record after its replacement, so a replaced root is remembered.
+    // Otherwise, it would be replaced in a loop.
     let replacedRoot: Block | undefined
     async function* untilBatchIsDue(batch: Block[]): AsyncGenerator<Block, void, undefined> {
       for (let bytes = 0; next.done !== true; next = await source.next()) {
         const block = next.value
-        // The node has to follow the links of intact blocks when it pins a root.
+        // The node has to follow the links of intact blocks when it pins a root, so the batch is replaced before a
+        // root.
         if (bytes >= REPAIR_BATCH_BYTES || (block.pin === true && batch.length > 0)) return
         if (block !== replacedRoot && (await isDamaged(block))) {
           // The caller may reuse its buffer, so the data is copied.
@@ -145,7 +148,7 @@ export class DamageGuard {
   async #pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
     const { signal } = options
     let lookup: Promise<unknown> | undefined
-    // Only a pin without progress incurs the lookup. A failure of the lookup is no evidence.
+    // Only a pin without progress incurs the lookup. A failure of the lookup is no evidence of damage, and is ignored.
     const lookUp = (): Promise<unknown> => (lookup ??= this.#recordIfIncomplete(pin, { signal }).catch(() => {}))
     const onStall = (reason: string): void => {
       void lookUp()

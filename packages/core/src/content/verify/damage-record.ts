@@ -216,7 +216,7 @@ export class DamageRecord {
   /** Records that a replica lacks only blocks whose loss is accepted. */
   async accept(pin: CID, lost: LostList): Promise<void> {
     if (lost.count === 0) return this.delete(pin)
-    // An acceptance can have ended since the replica was read.
+    // An acceptance can have ended since the replica was read. The replica is then recorded as damaged instead.
     const unaccepted = lost.blocks.find((block) => !this.isAccepted(block))
     if (unaccepted !== undefined) return this.add(pin, unaccepted)
     const key = pinKey(pin)
@@ -373,11 +373,11 @@ export class DamageRecord {
     if (entry.blocks.has(block)) return
     const pins = this.#linkedBy.get(block)
     const isFull = entry.blocks.size >= MAX_LISTED_BLOCKS || this.#links >= MAX_RECORDED_BLOCKS
-    // Each retry of a repair finds the omitted blocks again.
+    // Each retry of a repair finds the omitted blocks again, so only the first omission raises the revision.
     if (pins === undefined && !(isFull && entry.hasOmitted === true)) this.revision++
     entry.hasOmitted ||= isFull
     if (isFull) return
-    // The CID can be a view of a large buffer of links.
+    // The CID can be a view of a large buffer of links, so it is copied to let that buffer be freed.
     entry.blocks.set(block, CID.decode(cid.bytes.slice()))
     this.#linkedBy.set(block, (pins ?? new Set<string>()).add(key))
     this.#links++

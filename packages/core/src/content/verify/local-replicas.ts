@@ -64,7 +64,7 @@ export class LocalReplicas implements ReplicaHolder {
   }
 
   verify(cid: CID, { run, ...given }: WalkOptions & VerifyOptions = {}): Promise<ReplicaReading> {
-    // A cached block can be intact while the one in the bucket is not.
+    // A cached block can be intact while the one in the bucket is not, so the cache is bypassed.
     const options = { ...given, isUncached: true }
     return abortable(
       this.#limit(() => (run === undefined ? this.#verify(cid, options) : this.#verifyInRun(cid, run, options))),
@@ -123,7 +123,7 @@ export class LocalReplicas implements ReplicaHolder {
   async #verifyDag(pin: Pin, options: WalkOptions): Promise<ReplicaReading> {
     const { damaged } = this.#components
     const onDamage = async (block: CID): Promise<void> => {
-      // Blocks of a pin that was removed meanwhile are garbage, and must not be fetched again.
+      // This throws if the pin was removed meanwhile: its blocks are garbage, and must not be fetched again.
       await this.#keptPin(pin.cid, { signal: options.signal })
       await damaged.add(pin.cid, block)
     }

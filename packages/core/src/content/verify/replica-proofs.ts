@@ -73,7 +73,8 @@ export class ReplicaProofs implements Startable {
       this.#results.clear()
       this.#forgetLeaves()
     })
-    // If the pin returns, or another one shares its leaves, the node may store new, unverified copies of the blocks.
+    // If a released pin returns, or another one shares its leaves, the node may store new, unverified copies of the
+    // blocks. Its result and the verified leaves are therefore discarded.
     components.events.on('pin:released', ({ cid }) => {
       const key = pinKey(cid)
       this.#results.delete(key)

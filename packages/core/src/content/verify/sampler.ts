@@ -112,7 +112,7 @@ export class Sampler {
     if (!(await isPinned())) return 'skipped'
     const block = await this.#findDamage(pin, options)
     if (block === undefined || damaged.isAccepted(block)) return 'passed'
-    // A child cluster reads from only one of its nodes.
+    // A child cluster reads from only one of its nodes, so a block that it lacks is no evidence of damage.
     if ((await ipfs.isCluster?.(options)) === true || !(await isPinned())) return 'skipped'
     log.warn(
       `the IPFS node has pinned ${cidToText(pin.cid)}, but block ${cidToText(block)} is missing or corrupt. Check its disk`

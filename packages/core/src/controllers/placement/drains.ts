@@ -95,7 +95,8 @@ export class Drains implements Controller {
         `the state of ${label(peer)} is ${current}, not ${kind}. ${next}`
       )
     }
-    // A member can have a state that has not reached this peer yet. Other IDs would only fill the table.
+    // The cancellation is written for any member, whose state may not have reached this peer yet. Other IDs would only
+    // fill the table.
     const isMember = async (): Promise<boolean> =>
       this.#components.peerTable.get(peer).liveness !== 'gone' || (await consensus.state.pinsPerPeer(options)).has(peer)
     if (schedulingStates.get(peer) !== undefined || (await isMember()))

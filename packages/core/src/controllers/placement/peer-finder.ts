@@ -25,7 +25,7 @@ export class PeerFinder {
    * @param staying - current peers that keep the pin
    */
   async find(pin: Pin, wanted: number, staying: readonly PeerId[], options: AbortOptions): Promise<PeerId[]> {
-    // Peers that retain the content need not fetch it, and may store its only replicas.
+    // Peers that retain the content are preferred: they need not fetch it, and may store its only replicas.
     const retainers = this.#components.holdings.retainersOf(pinKey(pin.cid))
     if (pin.type !== 'shard-pin') {
       return this.#allocateReplicas(

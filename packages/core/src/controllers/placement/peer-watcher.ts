@@ -71,10 +71,11 @@ export class PeerWatcher {
   async check(options: AbortOptions): Promise<void> {
     const { holdings, schedulingStates } = this.#components
     const allocatable = this.#peersWithNewMetrics()
-    // A peer reports its free space only while its IPFS node is up.
+    // A peer reports its free space only while its IPFS node is up, so holdings that show it as down are outdated.
     if (allocatable.some((peer) => holdings.nodeDownFor(peer) > 0)) await holdings.refresh(options)
     await this.refresh()
-    // The resync at the return of a peer may have come before its metrics. Restored and failed pins wait for any peer.
+    // The resync at the return of a peer may have come before its metrics, so it is repeated when they arrive. Restored
+    // and failed pins wait for any peer.
     const needsAny =
       this.#placement.queues.repair.failing > 0 || schedulingStates.list().some(({ kind }) => kind === 'lost')
     const addsReplicas = (peer: PeerId): boolean =>
@@ -97,7 +98,7 @@ export class PeerWatcher {
       const consequence = this.#placement.rules.isRepinning
         ? 'reallocating its under-replicated pins'
         : `repinning is disabled, so its pins are not reallocated. If it does not return, run "ipfs-cluster-ctl peers drain ${peer}"`
-      // Followers come and go, and a revoked peer was removed on purpose.
+      // Only a trusted peer causes a warning. Followers come and go, and a revoked peer was removed on purpose.
       const level = this.#components.isTrustedToStore(peer) ? 'warn' : 'debug'
       if (!lost.includes(peer)) this.#log[level](`${subject} is down: ${consequence}`)
     }
@@ -108,7 +109,7 @@ export class PeerWatcher {
     this.#downForShards = downForShards
     if (newlyDown.length > 0 || hasLostShards) this.#resync()
     const endangered = hasLostShards ? await this.#placement.survey.endangered(options) : []
-    // The resync also finds the endangered shards, and reports their failures.
+    // Failures are ignored here, because the resync also finds the endangered shards, and reports their failures.
     const repairNow = (cid: CID): Promise<unknown> =>
       this.#placement.reallocator.reconcile(pinKey(cid), { ...options, isUrgent: true }).catch(() => {})
     await pMap(endangered, repairNow, { ...options, concurrency: MAX_PARALLEL_PINS })

@@ -261,7 +261,7 @@ export class Reallocator implements Controller {
     const allocations = pin.allocations ?? []
     const down = allocations.map((peer) => states.downFor(peer, performance.now())).filter((time) => time > 0)
     if (!rules.isRepinning || down.length === 0 || down.some((time) => time >= OVERDUE_AFTER)) return false
-    // A Go peer ignores policies, and IPFS nodes that are down.
+    // A Go peer ignores policies, and IPFS nodes that are down, so such pins are never left to it.
     if (policies.findFor(pin) !== undefined || allocations.some((peer) => holdings.nodeDownFor(peer) > 0)) return false
     const trusted = states.online().filter((peer) => consensus.isTrusted(peer))
     const selected = trusted.find((peer) => peer === consensus.leader) ?? byDistance(pin.cid.bytes, trusted)[0]

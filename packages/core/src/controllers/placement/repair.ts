@@ -193,7 +193,7 @@ export class Repair {
             used: Number(repoSize),
             capacity: Number(storageMax),
             free: Number(storageMax - repoSize),
-            // Replicas must not move from trusted peers to untrusted ones.
+            // Replicas must not move from trusted peers to untrusted ones, so trust is part of the group.
             group: [this.#components.isTrustedToStore(peer), ...domainsOf(peer)].join('\n')
           })
         } catch (err) {

@@ -164,7 +164,7 @@ export class ShardSurvey implements Controller {
     let left = MAX_RELOCATIONS
     for (const [groupKey, { index, shards, policy: name }] of groups) {
       const limit = index.length - 1
-      // The group may be in the middle of an add or a removal.
+      // A group with too few shards may be in the middle of an add or a removal, so it is skipped.
       if (limit < 1 || shards.length < 2) continue
       await setImmediate()
       const policy = policies.find(name)

@@ -72,7 +72,8 @@ export function supplementController(
       const allocations = pin.allocations ?? []
       const counted = allocations.filter((peer) => !isSupplementary(peer, pin))
       const replicas = await Promise.all(counted.map((peer) => components.hasContent(peer, pin.cid, { signal })))
-      // Clients that wait for the minimum cannot distinguish a follower from a trusted peer.
+      // Clients that wait for the minimum cannot distinguish a follower from a trusted peer, so the follower is added
+      // only once the other peers store that minimum.
       if (replicas.filter(Boolean).length < pin.replicationFactorMin) return 'wait'
       if (await writer.swap(pin, reallocated(pin, [...allocations, follower]), 'placement', { signal }))
         space.free.reserve([follower], { firm: size }, key)

@@ -99,7 +99,7 @@ export function releaseController(components: PinRequestComponents): Controller 
     name: 'releases',
     resyncInterval: SWEEP_INTERVAL,
     watch(queue) {
-      // The records that explain a change of a pin can arrive shortly after it.
+      // The records that explain a change of a pin can arrive shortly after it, so the key is queued with a delay.
       const add = (cid: CID): void => void (records.tracksRequests && queue.add(pinKey(cid), INTERVAL / 2))
       const subscriptions = [
         events.on('pin:put', ({ pin }) => void (!isChildPin(pin) && add(pin.cid))),
@@ -179,7 +179,7 @@ async function followOwners(
   const planned = await placements.share(pin)
   if (isPlacedAs(pin, planned)) return
   if (!coordinates(pin.cid)) return 'wait'
-  // This peer may lack the request that has raised the pin.
+  // This peer may lack the request that has raised the pin, so lowering it waits for the removal gate.
   const isLowered = !hasReplicasOf(planned, pin) || policyNameOf(planned) !== policyNameOf(pin)
   if (isLowered && !(await removalGate.allows({ signal }))) return 'wait'
   return requests.exclusively(pinKey(pin.cid), async () => {

@@ -115,7 +115,7 @@ export class ProvisionalPins implements Controller, Startable {
     const pin = this.#pins.get(text)
     if (pin === undefined) return
     const now = performance.now()
-    // The checks begin only when the peer is ready, which can take long.
+    // The checks begin only when the peer is ready, which can take long, so one check counts two intervals at most.
     const elapsed = Math.min(now - pin.checkedAt, 2 * this.resyncInterval)
     pin.checkedAt = now
     if (isPinned) return this.#forget(text)

@@ -65,17 +65,18 @@ export function replacementController(components: ReplacementComponents): Contro
   }
 
   async function advance(pin: Pin, pending: PendingReplacement, { signal, coordinates }: Attempt): Promise<void> {
-    // Only this peer may have seen that the successor was absent for a moment.
+    // Only this peer may have seen that the successor was absent for a moment, so it then acts like the coordinator.
     const isActing = coordinates(pin.cid) || pending.hasLostSuccessor === true
     const cancellation = isActing ? await whyCanceled(pin, pending) : undefined
     if (cancellation !== undefined) return replacements.cancel(pending, cancellation, { signal })
     const obstacle = await findObstacle(pending.to, { signal })
     pending.reason = obstacle ?? ''
-    // The successor can be unpinned while its peers are queried.
+    // The successor can be unpinned while its peers are queried, so the cancellation is checked again.
     if (!isActing || obstacle !== undefined || !isIndexed || (await whyCanceled(pin, pending))) return
     for (const earlier of replacements.predecessorsOf(pin.cid))
       await replacements.redirect(earlier, pending.to, { signal })
-    // The sync before the removal can reveal further predecessors, which would mistake the removal for an unpin.
+    // The sync before the removal can reveal further predecessors, which would mistake the removal for an unpin. The
+    // pin is therefore removed only if there are still none.
     const isStillDue = async (): Promise<boolean> =>
       !(await replacements.mayHavePredecessors(pin.cid)) && !(await whyCanceled(pin, pending))
     const result = await removals.retire(pin, { signal, isStillDue })

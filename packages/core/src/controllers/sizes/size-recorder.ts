@@ -73,7 +73,8 @@ export class SizeRecorder {
     const { events, records } = this.#components
     this.#subscriptions = [
       events.on('pin:delete', ({ cid }) => this.#verify(pinKey(cid))),
-      // Another peer can remove a size before it receives a new pin for the CID.
+      // Another peer can remove a size before it receives a new pin for the CID, so the size is restored if it is
+      // needed.
       records.events.on('change', ({ key, before, after }) => {
         const removed = after === undefined ? SIZES.idOf(key) : undefined
         if (removed !== undefined) this.#verify(removed, SIZES.decode(key, before)?.bytes)

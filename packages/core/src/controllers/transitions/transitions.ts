@@ -199,7 +199,7 @@ export class Transitions implements Controller {
     const changed = isFinal
       ? converted
       : await pinning.change(cid, selection, { ...options, transitionFrom: current.name })
-    // Without its size, content that is too small for the code would be selected by every scan.
+    // The content is measured. Otherwise, content that is too small for the code would be selected by every scan.
     if (target === current && needsConversion(target, changed)) await Array.fromAsync(sizes.measure(cid, options))
     return true
   }

@@ -57,7 +57,7 @@ export class Dispatcher {
       interval: BATCH_INTERVAL,
       run: (signal) =>
         this.#dispatch(signal).catch((err: unknown) => {
-          // With a full disk, each batch repeats the same messages.
+          // Delivery pauses. Otherwise, with a full disk, each batch would repeat the same messages.
           this.#isStuck = true
           this.#pause(MINUTE)
           throw err

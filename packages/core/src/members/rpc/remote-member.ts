@@ -153,7 +153,8 @@ export class RemoteMember implements Member {
   }
 
   async editAlias(edit: ForwardedEdit, options: AbortOptions): Promise<EditReply | undefined> {
-    // After the edit was sent, no error shows whether it was applied.
+    // After the edit was sent, no error shows whether it was applied, so a harmless call first checks that the peer
+    // responds.
     if (!(await this.#callWithTimeout(Cluster.Version, {}, options).catch(() => undefined))) return undefined
     return this.#callWithoutTimeout(EXTENSIONS.Cluster.EditAlias, edit, options)
   }

@@ -411,7 +411,7 @@ export class Facts implements Startable {
     this.#current = facts
     this.#merged.clear()
     this.#revoked = new Set(facts.revoked)
-    // The configuration can name peers that an epoch has discarded.
+    // The configuration can name peers that an epoch has discarded, so it counts only in epoch 0.
     const configured = facts.epoch === 0 ? this.#init.trustedPeers.filter((peer) => peer !== EVERYBODY) : []
     this.#trusted = new Set([...configured, ...facts.trusted]).difference(this.#revoked)
     this.#applyTrust()

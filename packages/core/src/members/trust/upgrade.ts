@@ -34,7 +34,7 @@ export async function upgradeCluster(
 ): Promise<ClusterUpgrade> {
   const added = UPGRADE_FEATURES.filter((name) => !Object.hasOwn(facts.current.requiredFeatures, name))
   if (added.length === 0) {
-    // An earlier attempt may have failed to save the required features.
+    // An earlier attempt may have failed to save the required features, so this empty change saves them again.
     if (!dryRun) await facts.add({})
     return { version: VERSION, added }
   }

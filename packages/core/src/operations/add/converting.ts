@@ -81,7 +81,7 @@ export async function untilPinned(
     for (;;) {
       const peers = Object.values((await status(cid, options)).peerMap)
       const pinned = peers.filter((peer) => peer.status === 'pinned').length
-      // A volunteer reports a pin outside its share as remote.
+      // A volunteer reports a pin outside its share as remote, so such peers do not count as holders.
       const holders = peers.filter((peer) => peer.status !== 'remote').length
       if (pinned >= (replicas > 0 ? replicas : Math.min(2, holders))) break
       if (performance.now() - since > CONVERSION_TIMEOUT) {

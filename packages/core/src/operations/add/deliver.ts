@@ -111,7 +111,8 @@ async function send(
 ): Promise<void> {
   const confirmation = states.next()
   const sending = transfers.send(transfer, blocks, { signal }).catch(async (err: unknown) => {
-    // This side sees only a reset, whereas the holder reports the cause, such as a full disk.
+    // This side sees only a reset, whereas the holder reports the cause, such as a full disk. The delay lets the error
+    // of the holder win the race below.
     await sleep(TRANSFER_ERROR_DELAY, undefined, { signal })
     throw err
   })

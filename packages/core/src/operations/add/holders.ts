@@ -113,13 +113,14 @@ export class BlockHolders {
       : await this.measure({ root }, peers, { signal })
     const timeout = MEMBER_TIMEOUT + PIN_TIME_FACTOR * (performance.now() - start)
     const holder = member(peer)
-    // The check returns undefined if no denylist contains an entry.
+    // The check returns undefined if no denylist contains an entry. The blocks below the root are then not listed.
     const rootCheck = denials.check(root)
     await rootCheck
     const refs = rootCheck && holder.stored?.refs(root, { signal })
     for await (const cid of refs ?? []) await denials.check(cid)
     if (noPin) return bytes
-    // A garbage collection may have removed blocks since the check.
+    // A garbage collection may have removed blocks since the check, so the pin has a deadline, and its failure is
+    // reported as missing blocks.
     await withDeadline(timeout, signal, async (end) => {
       const data = await holder.getBlock(root, { signal: end })
       await holder.putBlocks([{ cid: root, data, pin: true }], { signal: end })
@@ -201,7 +202,10 @@ export class BlockHolders {
     return new Map(results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : [])))
   }
 
-  /** Yields the block stores of those `peers` that are live, trusted and not exposed. Clients can name any peer. */
+  /**
+   * Yields the block stores of those `peers` that are live, trusted and not exposed. The others are skipped, because
+   * clients can name any peer.
+   */
   *#storesOf(peers: readonly PeerId[]): Generator<[PeerId, StoredBlocks], undefined> {
     const { member, livePeers, isTrusted, isExposed } = this.#components
     const live = new Set(livePeers())

@@ -46,7 +46,8 @@ export class Activation {
     const { requests, records, table } = this.#components
     if ((await this.#findObstacle(version, options)) !== undefined) return
     const { isEncrypted, problem } = await this.inspect(name, version.cid, options)
-    // Content that was given by its CID is read here for the first time.
+    // Content that was given by its CID is read here for the first time, so only now can it mark the alias as
+    // encrypted.
     if (isEncrypted && !version.alias.isEncrypted && table.history(name).newest?.id === version.id)
       await records.change(table.rules.set(name, { encrypt: true }))
     await requests.update(version, (stored) => {
@@ -56,7 +57,7 @@ export class Activation {
       if (problem !== undefined) return { ...stored, failure: problem }
       const now = Time.now()
       const readyAt = wasReady(stored) ? stored.alias.readyAt : now
-      // Neither a restore nor an edit may hide that a job has stopped.
+      // Neither a restore nor an edit advances `succeededAt`. Otherwise, they would hide that a job has stopped.
       const isRun = stored.alias.isRepeated || !(wasReady(stored) || stored.alias.isEdit)
       const succeededAt = isRun ? now : stored.alias.succeededAt
       return withTag(stored, { readyAt, succeededAt, isRepeated: false, isRestored: false, isEncrypted })

@@ -554,7 +554,7 @@ export class Aliases {
     const lowered = loweredBy(history, retention)
     const { replicationFactorMin, replicationFactorMax } = options
     const run = { peer, follow, replicationFactorMin, replicationFactorMax, ...(source !== undefined && { source }) }
-    // The rules of a later run must not be lowered by an earlier one.
+    // The rules of a later run must not be lowered by an earlier one, so they are lowered only if this run wins.
     const due = winner === undefined ? lowered : undefined
     const added = { ...(await this.#newTag(alias, content, deployment)), ...run, order, lowered: due }
     if (winner === undefined) added.parents = parentsFor(history.versions, content.cid)

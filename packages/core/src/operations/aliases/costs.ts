@@ -141,7 +141,7 @@ export class VersionCosts {
     }
     const sizes = await holders.measure(dag, peers, { signal }).catch(() => undefined)
     if (sizes === undefined) return undefined
-    // A damaged base cannot be measured, but it can be compared.
+    // Measuring overstates the added bytes if the base is damaged. Comparing still works, so the lower figure counts.
     const added = Math.min(sizes.bytes - sizes.sharedBytes, difference?.addedBytes ?? Infinity)
     return split({ bytes: sizes.bytes }, added)
   }

@@ -282,7 +282,8 @@ function unseenRefusal(
 ): ClusterError | undefined {
   if (ifSeen === undefined) return undefined
   const isForeign = (version: Version): boolean => isShared && version.alias.author !== author
-  // A rollback can bring the content of an edit back, or undo all edits.
+  // A rollback can bring the content of an edit back, so edits are recognized by their CID. It can also undo all edits,
+  // so none counts if the client has seen the newest content.
   const isUndone = hasNewestContent(history, ifSeen)
   const isEdit = ({ cid }: Version): boolean =>
     !isUndone && history.versions.some((each) => each.alias.isEdit && each.cid.equals(cid))

@@ -180,7 +180,8 @@ export class AliasEdits {
     return this.#edits.run(fullName(alias), async () => {
       for (let attempt = 1; ; attempt++) {
         abort.signal?.throwIfAborted()
-        // Another peer may have acknowledged an upload, or an edit as the previous coordinator.
+        // The records are synced first, because another peer may have acknowledged an upload, or an edit as the
+        // previous coordinator.
         await removalGate.sync(abort)
         const before = table.history(edit.alias).intended?.id
         try {
@@ -238,7 +239,7 @@ export class AliasEdits {
     }
     await upload(carOf(root, blocks), builtBytes).catch(async (error: unknown) => {
       if (!(error instanceof ClusterError) || error.code !== 'ERR_BLOCKS_MISSING') throw error
-      // No single peer stores both the base and the new content, as with erasure coding.
+      // No single peer stores both the base and the new content, as with erasure coding, so the whole DAG is uploaded.
       const built = new Map(blocks.map(({ cid, data }) => [cidToText(cid), data]))
       const all: BlockReader = { get: async (cid) => built.get(cidToText(cid)) ?? stored.get(cid) }
       const baseSize = base && (await records.get(SIZES, pinKey(base.cid)))

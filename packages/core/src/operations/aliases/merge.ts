@@ -58,7 +58,7 @@ export function merge(live: History, saved: SavedHistory, now: number): Merge {
     isRestored: false,
     sparedUntil: Time.ZERO
   }
-  // The children of a saved version may have been pruned by now.
+  // The children of a saved version may have been pruned by now, so forks are looked up in the saved history.
   const forks = new Set(findForks(new History(saved.versions).versions))
   const isSuperseded = (version: Version): boolean =>
     version.alias.isSuperseded || (live.intended !== undefined && !forks.has(version))
@@ -75,7 +75,7 @@ export function merge(live: History, saved: SavedHistory, now: number): Merge {
     .filter((version) => isLive(version) && obsolete.has(version.id) && !wasObsolete.has(version))
     .map((version) => withTag(version, { sparedUntil }))
   const unconfirmed = placed.map((version, i) => {
-    // A version whose order has changed can lose against older versions that have not arrived yet.
+    // A version whose order has changed can lose against older versions that have not arrived yet, so it is spared too.
     const isSpared = isLive(version) && (obsolete.has(version.id) || version.alias.order !== missing[i]?.alias.order)
     return withTag(version, { isRestored: isReady(version), ...(isSpared && { sparedUntil }) })
   })

@@ -53,7 +53,7 @@ export class VersionBases {
       const before = this.#fullFetches.get(name)
       const base = await this.#findBase(name, pin.cid, options)
       if (base !== undefined) return fetch({ ...options, base })
-      // A fetch that has ended during the search may have pinned a base.
+      // A fetch that has ended during the search may have pinned a base, so it also leads to another search.
       const running = this.#fullFetches.get(name) ?? before
       if (running === undefined) return this.#fetchInFull(name, options, fetch)
       await this.#waitFor(name, running, options)

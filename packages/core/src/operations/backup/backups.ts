@@ -107,7 +107,8 @@ export class Backups {
   }
 
   async *restore(lines: AsyncIterable<BackupLine>, options: RestoreInit): AsyncGenerator<RestoreResult> {
-    // A record that only this peer lacks would compete with its newer value.
+    // Only an up-to-date peer restores. Otherwise, a record that only this peer lacks would be restored, and compete
+    // with its newer value.
     const reason = (await this.#whyOutdated(options)) ?? this.#components.removalGate.whyNoMajority
     if (reason !== undefined) throw notSynced('restore', reason)
     const { requiredFeatures } = this.#components.facts.current

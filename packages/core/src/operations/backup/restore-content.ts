@@ -179,7 +179,7 @@ export class ContentRestore {
       current !== undefined && pin !== undefined && retentionOf(current).isDirect && !retentionOf(pin).isDirect
     const lacksClaim = claim > -Infinity && (current === undefined || isRequested(current) || isShallower)
     const hasOwners = missing.requests.length > 0 || (await owners.exist(key))
-    // The records of the backup lacked the owners of this pin, which is no evidence that it had none.
+    // A requested pin is restored even if the backup lacks its owners, which is no evidence that it had none.
     const isOrphan =
       pin !== undefined && isRequested(pin) && content.requests.length === 0 && !(await records.has(RELEASES, key))
     const reason = hasExpired && claim < 0 && current === undefined ? EXPIRED : missing.reason
@@ -192,7 +192,7 @@ export class ContentRestore {
     const outcome: Outcome = { outcome: 'restored', reason: shards?.length === 0 ? AS_REPLICAS : reason }
     if (this.#init.dryRun === true) return outcome
 
-    // A release would stop the fetch of a pin whose requests have not arrived yet.
+    // The release record is deleted first. It would stop the fetch of a pin whose requests have not arrived yet.
     if (missing.requests.length > 0) await records.change([RELEASES.delete(key)])
     if (current === undefined && pin !== undefined) {
       const owned = lacksClaim ? withRetention(pin, { claim, end: claim }) : asRequested(pin, policyNameOf(pin))
@@ -208,7 +208,7 @@ export class ContentRestore {
   /** @param shards - the child pins of a sharded pin; empty if it must become a replicated pin */
   async #create(saved: Pin, shards: readonly Pin[] | undefined): Promise<void> {
     const { pinning, childPins, isMember } = this.#components
-    // The backup can be older than the re-pin that has canceled a replacement.
+    // A pending replacement is dropped, because the backup can be older than the re-pin that has canceled it.
     const pin = withControl(saved, { replacedBy: undefined })
     if (shards?.length) return childPins.restore(pin, shards)
     const replicated: Pin = shards ? { ...pin, type: 'pin', mode: 'recursive', maxDepth: -1, reference: null } : pin
@@ -243,7 +243,7 @@ export class ContentRestore {
         return hasMember(pin) && new IpfsContent(ipfs).getBlock(pin.cid, read).then(Boolean, () => false)
       })
     if (clusterDag?.cid.equals(root.reference) !== true || !shards.every(isChildPin)) return []
-    // After a total loss, no read has to time out.
+    // The allocations are checked before any block is read, so that no read has to time out after a total loss.
     if (shards.filter(hasMember).length <= shards.length / 2 || !(await isHeld(clusterDag))) return []
     const found = await Promise.all(shards.map(isHeld))
     const held = new Set(shards.filter((_, i) => found[i]).map(({ cid }) => pinKey(cid)))

@@ -178,7 +178,7 @@ export class Confirmations {
       const { proof = 'sample' } = options
       const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => member.status(cid, { proof, signal }))
       if (info.status === 'pinned' && info.cid.equals(cid)) {
-        // An untrusted peer could name the node of another one.
+        // An untrusted peer could name the node of another one, so it is counted by its own peer ID.
         const node = (this.#components.isTrusted(peer) && info.ipfsPeerId) || peer
         if (nodes.has(node)) return this.#obstacle(peer, 'shares its IPFS node with another peer')
         nodes.add(node)

@@ -84,7 +84,8 @@ export class PinPolicies {
       : await this.#allocate({ ...pin, allocations: [] }, current, { ...options, exclude })
     const holders =
       existing?.type === pin.type && isPinnedEverywhere(existing) ? goPeers() : (existing?.allocations ?? [])
-    // The peers of an add store its blocks. The peers that `pin update` copies from another pin do not.
+    // The peers of an add store its blocks, so they count as former holders. The peers that `pin update` copies from
+    // another pin do not.
     const former = new Set([...holders, ...(pin.pinUpdate === null ? wanted : [])])
     const retained = [...former].filter((peer) => !exclude.includes(peer))
     return movedTo(pin, peers, retained)

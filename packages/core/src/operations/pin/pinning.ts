@@ -325,11 +325,13 @@ export class Pinning {
     // The placement of former owners does not apply to the new one.
     const wanted = isReleased(existing) ? placements.assign(kept, request) : placements.raise(kept, request)
     const own = placements.assign(emptyPin(kept.cid), request)
-    // A pin for every peer satisfies any minimum only if the cluster has that many peers.
+    // A pin for every peer satisfies a minimum only if the cluster has that many peers, so a trial allocation checks
+    // that.
     if (isPinnedEverywhere(wanted)) await this.#allocations(withReplicationFactors(own, this.#init), undefined, options)
     const pin = await this.#replace(kept, wanted, options).catch((cause: unknown) => {
       if (!isShortage(cause)) throw cause
-      // The controller adds the rest when there are enough peers.
+      // The shortage is no error if the pin meets the request. The controller adds the rest when there are enough
+      // peers.
       if (placements.meets(kept, request)) return kept
       // The error of another policy is replaced, because it would reveal the name of that policy.
       throw policyNameOf(wanted) === policyNameOf(own) ? cause : cannotRaise(kept.cid)
@@ -642,7 +644,8 @@ export class Pinning {
     // Content that is only named by its CID cannot be coded, so it gets the replicas that the pin would need.
     if (isCodedPin(existing)) return this.#put(withoutCode, replaced, options)
     if (replaced !== undefined) checkRepin(pin, replaced)
-    // Other owners can need a placement that differs from the placement of the source.
+    // Other owners can need a placement that differs from the placement of the source. The pin then takes the path of a
+    // regular pin, which adds their demands.
     if (replaced !== undefined && (await this.#components.placements.share(pin)) !== pin)
       return this.#put(pin, replaced, options)
     const placed = (await this.#pinPolicies.place(pin, replaced, options)) ?? pin
@@ -733,7 +736,7 @@ function withMoveOf(existing: Pin | undefined, pin: Pin): Pin {
   if (existing === undefined) return pin
   const hasSamePeers = pin.allocations?.toSorted().join() === existing.allocations?.toSorted().join()
   if (hasSamePeers && haveSameFactors(pin, existing)) return withMove(pin, moveOf(existing))
-  // The allocator keeps peers that are down, even beyond the maximum.
+  // The allocator keeps peers that are down, even beyond the maximum, so a new move trims the pin to that maximum.
   const { allocations, replicationFactorMax: max } = pin
   return withMove(pin, max > 0 && (allocations ?? []).length > max ? { replicas: max } : {})
 }

@@ -166,13 +166,14 @@ export class Placements {
   #warningFor(demand: Demand, pin: Pin): string | undefined {
     if (!includesRules(this.#policies.find(policyNameOf(pin)), demand.policy)) return RULES_IGNORED
     if (isEverywhere(demand) && !isEverywhere(pin)) return NOT_EVERYWHERE
-    // A pin lags behind a changed policy until the operator rebalances.
+    // A pin lags behind a changed policy until the operator rebalances, so a demand for that policy gets no warning.
     const hasOwnPolicy = demand.policy !== undefined && demand.policy.name === policyNameOf(pin)
     return hasOwnPolicy || hasMinimumOf(pin, demand) ? undefined : FEWER_REPLICAS
   }
 
   #apply(pin: Pin, demands: readonly [Demand, ...Demand[]], own: Placement | undefined): Pin {
-    // Peers whose tags are unknown for a moment must not end the rules that a pin follows.
+    // The current policy of a pin counts as feasible if the pin has the minimum. Otherwise, peers whose tags are
+    // unknown for a moment would end the rules that the pin follows.
     const isFeasible = (policy: Policy, factors: Factors): boolean =>
       (policy.name === policyNameOf(pin) && hasMinimumOf(pin, factors)) ||
       whyUnsatisfiable(withReplicas(policy, factors), this.#policies.peers()) === undefined

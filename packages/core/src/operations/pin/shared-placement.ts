@@ -28,7 +28,7 @@ export function combine(
   isFeasible: (policy: Policy, factors: Factors) => boolean
 ): Demand {
   const all = [leader, ...others]
-  // A pin for every peer would include the peers that the rules exclude.
+  // A pin for every peer would include the peers that the rules of the leader exclude, so such demands are ignored.
   const counted = hasRules(leader.policy) ? all.filter((each) => !isEverywhere(each)) : all
   if (counted.some(isEverywhere)) return { replicationFactorMin: EVERYWHERE, replicationFactorMax: EVERYWHERE }
   const factors = {
@@ -37,7 +37,7 @@ export function combine(
   }
   let { policy } = leader
   for (const { policy: other } of others) {
-    // Erasure coding would convert the content of the other owners.
+    // A policy with erasure coding is skipped, because it would convert the content of the other owners.
     if (other === undefined || other.redundancy !== undefined) continue
     const isStricter = includesRules(other, policy) && !includesRules(policy, other)
     if (isStricter && isFeasible(other, factors)) policy = other

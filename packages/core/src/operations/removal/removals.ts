@@ -96,7 +96,8 @@ export class Removals {
         // The requests fail first, because a controller would restore the pin of a live owner.
         const ended = owners.length > 0 ? await requests.failAll(key, (failed) => withRequests(undefined, failed)) : []
         await this.#removeNow(pin, options).catch(async (err: unknown) => {
-          // Records need no quorum. Without its owners, the pin would expire although the caller gets an error.
+          // Records need no quorum, so the requests have ended even if the removal fails. They are revived. Otherwise,
+          // the pin would expire although the caller gets an error.
           if (ended.length > 0 && (await state.has(cid))) await requests.revive(key, ended)
           throw err
         })

@@ -130,7 +130,7 @@ export class Trash {
       const times = { removed: timeOf(entry.removedAt), due: timeOf(Date.now() + entry.timeLeft) }
       return { cid, name, owners, ...times, size: entry.bytes, peers: entries.map(({ peer }) => peer) }
     }
-    // The content of a removed version can stay for other owners.
+    // The content of a removed version can stay for other owners. The time of the removal then comes from the version.
     const removal = isEnding && release !== undefined ? release : versions.at(-1)
     const at = removal?.at ?? Time.now()
     const graceEnd = isReleased(pin) ? pin.expireAt : removals.graceEnd()
@@ -169,7 +169,7 @@ export class Trash {
     const release = removed === undefined ? recorded : withRequests(recorded, removed)
     const removedVersions = await Array.fromAsync(this.#versions.removed(cid, options))
     const recent = removedVersions.filter((each) => this.#isRecent(each, user))
-    // The restore of another CID brings back the whole alias.
+    // The restore of another CID brings back the whole alias, so this version may be live again already.
     const hasReturned = (await this.#liveRequests(cid, user)).some(isVersion)
     // This check precedes the search, whose errors would reveal the content of other users.
     if (user !== undefined && !hasOwner(release, user) && recent.length === 0 && !hasReturned) throw notInTrash(cid)
@@ -229,7 +229,7 @@ export class Trash {
     await removalGate.sync(options)
     if (cid === undefined) return trashPeers.empty([], options)
     const [clusterDag, ...shards] = await this.#content.partsOf(cid, options)
-    // The other files of the same upload need these shards.
+    // The shards stay if the upload had several roots, because its other files need them.
     const parts = clusterDag === undefined || (controlOf(clusterDag).roots ?? 1) > 1 ? [] : [clusterDag, ...shards]
     return trashPeers.empty([cid, ...parts.map((pin) => pin.cid)], options)
   }
@@ -285,7 +285,7 @@ export class Trash {
         if (entry.cause !== 'removed' || (only !== undefined && entry.subject !== only)) continue
         const request = await records.index.removedRequest(entry)
         if (request === undefined || !(await this.#isUnowned(await state.get(request.cid, options)))) continue
-        // A request that was edited before its removal has several entries.
+        // A request that was edited before its removal has several entries, so the map keeps one for each request.
         found.set(requestKey(request), request)
       }
       if (found.size >= MAX_UNRECORDED) break
@@ -309,8 +309,8 @@ export class Trash {
   }
 
   /**
-   * Clears an expiry that has passed. The clock of this peer may be behind the other peers, which would remove the
-   * restored pin at once.
+   * Clears an expiry that has passed by the clock of this peer or by that of the cluster. Otherwise, peers whose clocks
+   * are ahead would remove the restored pin at once.
    */
   #withoutPastExpiry<T extends Pick<Pin, 'expireAt'>>(subject: T): T {
     const now = Time.fromDate(new Date(Math.max(Date.now(), this.#components.removalGate.now())))

@@ -196,7 +196,7 @@ export class PinRequests {
       await this.#components.denials.check(cid)
       const pinned = await this.#components.state.get(cid)
       checkNotDirect(pinned)
-      // Earlier requests for the CID were accepted without its size.
+      // Earlier requests for the CID were accepted without its size, so their quotas are checked now.
       if (bytes !== undefined) await this.#judge(key, bytes, true, margin)
       const existing = await this.find(owner, key)
       const isUpdated = (each: PinRequest): boolean =>
@@ -372,7 +372,8 @@ export class PinRequests {
       const changes: Change[] = []
       const before = limited.map(({ name }) => name)
       const after = new Set(before)
-      // Later fetches and leftovers cannot take away the quota under which these bytes were admitted.
+      // Bytes that were admitted are checked only against the stored usage, so that later fetches and leftovers cannot
+      // take away their quota.
       const wasAdmitted = bytes <= fetches.admitted(key)
       for (const settings of limited) {
         const user = { ...settings, usage: await records.index.usage(settings.name) }
@@ -389,7 +390,7 @@ export class PinRequests {
       // The release stops the fetches of all peers.
       if (remaining === 0) changes.push(RELEASES.put(key, { at: Time.now() }))
       else if (isFinal) changes.push(SIZES.put(key, { bytes, margin }))
-      // If another peer has recorded the size meanwhile, the usage may have included it.
+      // Nothing is written if another peer has recorded the size meanwhile, because the usage may have included it.
       if (changes.length > 0 && (await records.get(SIZES, key)) === undefined) await records.change(changes)
     })
   }
@@ -417,7 +418,8 @@ export class PinRequests {
   #newIdentity(): Pick<PinRequest, 'id' | 'created'> {
     const now = Date.now()
     const next = this.#lastCreated + 1
-    // After a clock was set back, its wrong time must not pass on to later requests: it decides their retention.
+    // The last creation time is ignored if it is far ahead, as after a clock was set back. Otherwise, the wrong time
+    // would pass on to later requests, and decide their retention.
     const time = next > now && next - now <= MAX_CREATION_LEAD ? next : now
     this.#lastCreated = time
     return { id: timeDigits(time) + randomBytes(6).toString('hex'), created: Time.fromDate(new Date(time)) }

@@ -158,7 +158,7 @@ export class LocalMember implements Member, LocalPeer {
     const error = proof === 'verification' ? await proofs.whyUnverified(cid, options) : undefined
     // A verification can be some minutes old, so the blocks are sampled too.
     await sampler.check(cid, options)
-    // The pin may also have moved while its blocks were read.
+    // The pin may have moved while its blocks were read, so the status is read again.
     const latest = await this.status(cid, options)
     return error === undefined || latest.status !== 'pinned' ? latest : { ...latest, status: 'pinning', error }
   }
@@ -322,7 +322,7 @@ export class LocalMember implements Member, LocalPeer {
     const stat = repoStat && ipfs.bucketStat?.()
     const bucket = stat && { bucketBacklog: stat.bucketBacklog, bucketFault: stat.bucketFault }
     const historyFaults = findHistoryFaults(histories)
-    // Once there are users, even an API on loopback lets them bypass their roles.
+    // Once there are users, even an API on loopback is reported, because it lets them bypass their roles.
     const openApis = this.#components.openApis
       .filter(({ name }) => name === 'ipfs_node' || !this.#components.facts.requiresCredentials)
       .filter(({ isExposed }) => isExposed || records.hasUsers)

@@ -296,7 +296,7 @@ export class Members implements ClusterMembers, Startable {
     if (peerTable.up().filter((peer) => !without.includes(peer)).length < quorum)
       return [`all changes are refused: the quorum needs ${quorum} peers`]
     const failures = await this.#components.findWriteFailures({ ...options, without })
-    // A local failure does not depend on the lost peers.
+    // A local failure does not depend on the lost peers, so it is omitted.
     return failures.filter(({ isLocal }) => isLocal !== true).map(({ reason }) => reason)
   }
 

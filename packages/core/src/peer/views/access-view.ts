@@ -108,7 +108,7 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
   return view
 }
 
-/** The ID links the creation of a token to its later use. */
+/** Names a token in the audit log. The ID links the creation of a token to its later use. */
 function auditTarget({ user, id }: CreatedToken): string {
   return `${user}/${id}`
 }

@@ -63,7 +63,7 @@ export function aliasEdits(useCases: UseCases, access: EditAccess): Pick<Cluster
       async request(root, { allocations = [] }, roots) {
         if (roots > 1)
           throw new ClusterError('ERR_BAD_REQUEST', `the upload has ${roots} roots. Send one file or one directory`)
-        // The owner may have withdrawn the access during the upload.
+        // The owner may have withdrawn the access during the upload, so it is checked again.
         writable(edit.alias)
         result = await edits.submit({ ...withTarget(edit, cidToText(root)), allocations: [...allocations] }, { signal })
         return undefined

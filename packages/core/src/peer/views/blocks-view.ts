@@ -58,7 +58,7 @@ export function missingBlocks(
     const { role, user = '' } = gate.caller
     if (role === 'user') await rates.consume('blocks', user, cids.length, options)
     const result = await queryAllowed(cids, params, options)
-    // Without CIDs, the request only keeps an upload alive, or selects its peers.
+    // Without CIDs, the request only keeps an upload alive, or selects its peers, so it is not audited.
     if (cids.length > 0)
       gate.audit({
         operation: 'query-blocks',

@@ -56,7 +56,7 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
     (previous: PinRequest | undefined): RequestLabels =>
       canChange || previous === undefined ? labels(previous) : previous
 
-  /** A deploy token cannot make the cluster store other content than its user has given it. */
+  /** Throws if a deploy token pins content that its user has neither uploaded recently nor pinned. */
   async function checkPinnable(cid: CID | undefined): Promise<void> {
     if (canChange) return
     if (cid !== undefined && (recentUploads.has(owner, cid) || (await state.ownedVersion(cid)) !== undefined)) return
@@ -171,7 +171,7 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
     pinPath: async (path, pinOptions, options) => pin(await resolve(path, options), pinOptions, options),
     async pinProvisionally(cid, options = {}) {
       await admit({ kind: 'pin', cid, options: defaultPinOptions(), isAdded: true }, options)
-      // The IPFS node could fetch missing blocks, and no quota would limit that.
+      // The DAG must be complete. Otherwise, the IPFS node could fetch missing blocks, and no quota would limit that.
       if ((await sizes.measureLocal(cid, options)) === undefined)
         throw new ClusterError(
           'ERR_IPFS',
@@ -189,7 +189,7 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
       }
       const changeRequest = async (): Promise<OwnedPin['pin']> => {
         const [request] = await requestsFor(cid)
-        // Admission has counted one change, but the whole request is written again.
+        // Admission has counted one change, but the whole request is written again, so the rest is charged here.
         await rates.consume('requests', owner, changesFor(changed(request)) - 1, { signal })
         const effective = policyNameOf((await requests.join(request)).pin)
         if (![undefined, policyNameOf(request), effective].includes(policyNameOf(changed(request))))

@@ -37,7 +37,7 @@ export async function* uploadRequested(
     signal,
     async beforePin(roots) {
       expected = new Set(roots.map(pinKey)).size
-      // A CAR reports all of its roots at the end.
+      // A CAR reports all of its roots at the end, so they are counted toward the quota here as well.
       reservation?.countRoots(expected)
       await beforePin?.(roots)
     },
@@ -61,7 +61,7 @@ export async function* uploadRequested(
       if (token !== undefined) await tokens.recheck(token.id)
       for (const root of roots)
         warnings.add(await request(root, { allocations, bytes: counted.get(pinKey(root)), signal }, roots.length))
-      // A root without a count has missing or unrelated blocks.
+      // A root without a count has missing or unrelated blocks, so it prevents the call of `keep`.
       pinned.push(...roots.filter((root) => counted.has(pinKey(root))))
       if (pinned.length === expected && !hasUnrelated) await reservation?.keep(pinned)
     }

@@ -55,7 +55,7 @@ export function uploads(useCases: UseCases, gate: Gate, upload: Cluster['add']):
               'ERR_BAD_REQUEST',
               `an alias needs one root, but the upload has ${roots}. Wrap them in a directory`
             )
-          // The owner may have withdrawn the access during the upload.
+          // The owner may have withdrawn the access during the upload, so it is checked again.
           accessedAlias(aliasTable, gate, target.name, 'write')
           const change = { kind: target.isEdit === true ? 'edit-alias' : 'set-alias', alias: fullName(alias) } as const
           return gate.call(change, options, () => commit(alias, root, deployment, put))

@@ -311,7 +311,8 @@ export class OperationRunner {
     if (pin === 'damaged') return 'its pin cannot be decoded'
     const isHeld = async (maxDepth: number): Promise<boolean> =>
       isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, { signal, incomplete: operation.mayBeHeld }), maxDepth)
-    // The content of a sharded pin was pinned recursively. An earlier pin may have had a different depth.
+    // The content of a sharded pin was pinned recursively. An earlier pin may have had a different depth, so both
+    // depths are checked if the content may be held.
     const depth = pin.type === 'meta-pin' || pin.maxDepth !== 0 ? -1 : 0
     const otherDepth = depth === 0 ? -1 : 0
     const hasContent = (await isHeld(depth)) || (operation.mayBeHeld && (await isHeld(otherDepth)))

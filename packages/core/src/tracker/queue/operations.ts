@@ -440,7 +440,8 @@ export class Operations {
     if (operation.kind !== 'pin' || isPreempted) return Infinity
     if (this.#operations.get(operation.key) !== operation) return Infinity
     if (!this.#isCrowded) return Infinity
-    // The earlier calls keep their long turns, which content with slow providers needs.
+    // Only the latest call gets the shortest timeout when a new pin waits. The earlier calls keep their long timeouts,
+    // which content with slow providers needs.
     const yields = call === this.#latestPinCall && this.#hasNewPin
     const turn = PREEMPTION_TIMEOUT * PREEMPTION_BACKOFF ** (yields ? 0 : operation.preemptions)
     return progressAt + (hasProgress ? PROGRESS_TIMEOUT : turn)

@@ -111,10 +111,10 @@ export class RetryStore {
   sync(): Promise<void> {
     if (!this.#hasUnsyncedChanges) return this.#syncing
     this.#hasUnsyncedChanges = false
-    // A change that this peer has accepted was synced before its acknowledgment.
+    // A change that this peer has accepted was synced before its acknowledgment, so the store may need no further sync.
     if (this.#datastore.isSynced === true) return Promise.resolve()
     this.#syncing = this.#datastore.batch([{ type: 'del', key: SYNC_KEY }], { sync: true }).catch((err: unknown) => {
-      // A full disk must not prevent the unpins that free it.
+      // A full disk must not prevent the unpins that free it, so the error is only logged. The next call syncs again.
       this.#hasUnsyncedChanges = true
       this.#log.debug(`could not sync the pinset: ${messageOf(err)}`)
     })

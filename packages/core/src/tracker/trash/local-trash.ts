@@ -117,7 +117,8 @@ export class LocalTrash implements Startable {
     if (this.retention === 0 && !this.#isUsed) return []
     return changes.flatMap(({ key, before, after }): Write[] => {
       if (after !== undefined) {
-        // If the pin returns on other peers, the entry is the only record of the local replica until its release.
+        // If the pin returns only on other peers, the entry stays: it is the only record of the local replica until its
+        // release.
         if (!this.#isUsed || isAllocated(after, this.#peer) === false) return []
         const pin = trashedPin(pinKeyToCid(key), after)
         if (retentionOf(pin).isDirect) return []
@@ -240,7 +241,8 @@ export class LocalTrash implements Startable {
       if (entry === undefined || (ifDue && (await this.#filterDue([{ key, ...entry }])).length === 0)) return undefined
       const pin = await state.get(cid)
       if (pin !== undefined) {
-        // After a crash, nothing else would show that the node stores the content.
+        // An unpin record is written before the entry is deleted. Otherwise, after a crash, nothing would show that the
+        // node stores the content.
         await this.#components.datastore.batch([unpinRecord(key)])
         this.#components.track(pin)
       } else if (!(await state.has(cid)) && !this.#components.isProvisional(cid)) await ipfs.unpin(cid, options)
@@ -265,7 +267,8 @@ export class LocalTrash implements Startable {
   /** See `ClusterTrash.evict`. */
   async evict(bytes: number, options: AbortOptions = {}): Promise<boolean> {
     const freed = await this.#evictOfOneOwner(bytes, options)
-    // The node collects all garbage after each call, which costs more than another scan.
+    // The node collects all garbage after each call, which costs more than another scan, so this call evicts the rest
+    // too.
     if (freed.bytes > 0 && freed.bytes < bytes && freed.pins < MAX_EVICTED)
       await this.evict(bytes - freed.bytes, options)
     return freed.pins > 0
@@ -284,7 +287,7 @@ export class LocalTrash implements Startable {
     }
     let left = bytes
     const last = oldest.findIndex((entry) => {
-      // Content that could not be measured may be large enough alone.
+      // Content that could not be measured may be large enough alone, so the selection ends with it.
       left -= entry.bytes || Infinity
       return left <= 0
     })

@@ -128,7 +128,7 @@ export class ShareLedger {
     const writes: Write[] = []
     if (before !== undefined) writes.push({ type: 'del', key: this.#key(before.kind, before.cid) })
     if (after !== undefined) writes.push(put(this.#key(after.kind, after.cid), after))
-    // A pin whose entry is lost in a power failure would look like a pin that a user of the node has made.
+    // A new entry is synced. If a power failure lost it, its pin would look like one that a user of the node has made.
     await this.#datastore.batch(writes, { sync: before === undefined })
     this.#count(before, -1)
     this.#count(after, 1)

@@ -133,7 +133,7 @@ export class Share implements PinShare, Startable {
       this.#pinning.delete(cid)
       if (isExcluded()) await this.#retrack(pin.cid)
     }
-    // The periodic task retries and logs a failure, which is not a failure of this pin.
+    // A failure here is not a failure of this pin, so it is ignored. The periodic task retries and logs it.
     await this.#enforce({ signal: this.#stopped.signal }).catch(() => {})
   }
 
@@ -152,7 +152,7 @@ export class Share implements PinShare, Startable {
       const { state, peerId, tracker } = this.#components
       const entry = await this.#ledger.get(cidToText(cid))
       const pin = await state.get(cid, options)
-      // The share may have grown since the release was requested.
+      // The share may have grown since the release was requested. If it includes the pin now, the pin is tracked again.
       if (pin !== undefined && operationFor(pin, peerId, this) === 'pin') tracker().track(pin)
       else if (entry === undefined) return this.#init.ownsNode !== true
       else if (entry.needsSafeRelease) return false
@@ -288,7 +288,7 @@ export class Share implements PinShare, Startable {
     for await (const entry of this.#ledger.evictionOrder(options)) {
       const { cid, bytes = 0 } = entry
       if (entry.bytes === undefined && this.#pinning.has(cid)) continue
-      // Below the watermark, the share would grow and fetch this pin again.
+      // Below the watermark, the share would grow and fetch this pin again, so it is skipped and the threshold stays.
       if (this.#used - bytes < LOW_WATERMARK * budget) await this.#skip(cid, bytes)
       else await this.#lowerTo(cid)
       await this.#evict(entry, options)
@@ -348,7 +348,8 @@ export class Share implements PinShare, Startable {
       this.#isGrowing = false
       throw err
     }
-    // A recovery ends without an error if the IPFS node cannot list its pins.
+    // A recovery ends without an error if the IPFS node cannot list its pins, so the growth ends only if the pins were
+    // compared.
     this.#isGrowing = (await tracker.lastCounts()).comparedAt === comparedAt
   }
 

@@ -69,7 +69,7 @@ export class Publishing {
     const { generateKey, importKey } = await import('./signing.ts')
     const imported = file === undefined ? undefined : await importKey(file)
     await aliases.exclusively(alias, abort, async () => {
-      // Concurrent requests to several peers may have assigned several names, and each must stay alive.
+      // Concurrent requests to several peers may have assigned several names. Each must stay alive, so all are resumed.
       const stored = table.ipns.keysOf(fullName(alias))
       if (imported === undefined && stored.length > 0) {
         for (const { name } of stored) await this.#writes.run(name, () => this.#resume(name))
@@ -178,8 +178,8 @@ export class Publishing {
       })
       return 'raised'
     }
-    // DHT servers refuse a record that expires before the one that they store, which a restored copy of this cluster
-    // may have renewed.
+    // DHT servers refuse a record that expires before the one that they store. A restored copy of this cluster may have
+    // renewed that one, which is then sent instead.
     const isRenewed = isSame && found.expires > signed.expires.toMilliseconds()
     await ipfs.ipns.put(signed.name, isRenewed ? found.bytes : Buffer.from(signed.record, 'base64'), abort)
     return 'sent'

@@ -130,7 +130,7 @@ export class IpnsTable {
   }
 }
 
-/** A clock that was ahead must not postpone the next renewal. */
+/** Clamps the signing time to now. Otherwise, a clock that was ahead would postpone the next renewal. */
 function notInFuture(signed: SignedName): SignedName {
   return signed.signedAt.toMilliseconds() > Date.now() ? { ...signed, signedAt: Time.now() } : signed
 }

@@ -134,7 +134,8 @@ export class ChildPins {
    */
   async rollBack(pins: readonly Pin[], indexPins: readonly CID[]): Promise<void> {
     const { log, peerId } = this.#components
-    // The cluster DAG is the last child pin: the sharded pin may have been pinned, even if that reported an error.
+    // The cluster DAG is the last child pin. If it was pinned, the sharded pin may exist despite the error, so the
+    // rollback waits for the pinset to show it, and keeps the child pins that are in use.
     const isComplete = pins.some(({ type }) => type === 'clusterdag-pin')
     if (isComplete) await sleep(MAX_STATE_LAG)
     this.#adding.delete(indexPins)
@@ -285,7 +286,8 @@ export class ChildPins {
       }
     }
     const failedPeers = orphans.flatMap((pin) => leaseHolderOf(pin) ?? [])
-    // The lease of a shard may outlive its add: after a crash, or when a concurrent reallocation restores it.
+    // The lease of a shard may outlive its add: after a crash, or when a concurrent reallocation restores it. Such a
+    // shard may be in use, so the shard lists of all sharded pins are read.
     const hasUnlistedShards = orphans.some(({ type }) => type !== 'clusterdag-pin')
     const select = (): Promise<void> => this.#shared.exclude(childPins, { ...options, released, hasUnlistedShards })
     const { indexPins: leased, lease, count } = await this.#remove(childPins, failedPeers, options, select)
@@ -320,7 +322,8 @@ export class ChildPins {
       await this.#lease(indexPins, lease, { ...options, failedPeers })
       await select()
       const kept = await this.#unpinChildren(childPins.values(), (indexPin) => removalOf(indexPin) === lease, options)
-      // The sharded pin that a child pin was kept for may have been removed by now, which the next sweep checks.
+      // The sharded pin that a child pin was kept for may have been removed by now, so the kept index pins get a new
+      // lease, which the next sweep checks.
       const keptIndexPins = indexPins.filter((indexPin) => kept.has(cidToText(indexPin)))
       await this.#lease(keptIndexPins, this.#newLease(), options)
       return { indexPins, lease, count: childPins.size - kept.size }

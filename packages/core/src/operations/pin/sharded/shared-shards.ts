@@ -145,14 +145,16 @@ export class SharedShards {
     const key = cidToText(clusterDag)
     const cached = this.#lists.get(key)
     if (cached !== undefined) return cached
-    // A sharded pin with its own child pins can share its whole cluster DAG with others, but no single shards.
+    // A sharded pin with its own child pins can share its whole cluster DAG with others, but no single shards. Its list
+    // is therefore skipped unless the cluster DAG is wanted.
     if (!readsAll && !wanted.has(key) && hasOwnShards(await state.get(clusterDag))) return []
     const options = { signal: withTimeout(CLUSTER_DAG_TIMEOUT) }
     const childPins = [clusterDag, ...(await linksOf(this.#sources, clusterDag, options))]
     let isComplete = true
     for (const link of childPins.slice(1)) {
       if (await state.has(link, options)) continue
-      // The link lists shards on a second level, or is a shard that is being removed, whose block may be missing.
+      // The link lists shards on a second level, or is a shard that is being removed, whose block may be missing. A
+      // failed read is therefore ignored, and the list is not cached.
       isComplete = false
       childPins.push(...(await linksOf(this.#sources, link, options).catch(() => [])))
     }
@@ -162,7 +164,7 @@ export class SharedShards {
   }
 
   #cache(clusterDag: string, list: readonly string[]): void {
-    // Sharded pins with the same cluster DAG may be read at the same time.
+    // Sharded pins with the same cluster DAG may be read at the same time, so the list may be cached already.
     if (this.#lists.has(clusterDag)) return
     if (this.#cachedShards + list.length > MAX_CACHED_SHARDS) this.#clearCache()
     this.#lists.set(clusterDag, list)
@@ -184,7 +186,8 @@ function excludeChild(childPin: string, uses: readonly Use[], wanted: Map<string
       except?.equals(rootPin) !== true && !(isReplaced && released.has(cidToText(rootPin)))
     if (uses.some(counts)) childPins.delete(childPin)
   }
-  // Thousands of searches may want a child pin, and each other sharded pin with it would go through them again.
+  // The searches that have dropped the child pin are forgotten. Otherwise, each other sharded pin with it would go
+  // through them again, and there may be thousands.
   const open = searches.filter(({ childPins }) => childPins.has(childPin))
   wanted.set(childPin, open)
 }
