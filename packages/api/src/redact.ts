@@ -10,7 +10,8 @@ const REDACTED = 'REDACTED'
 export function redactUrl(url: string): string {
   const [scheme = ''] = /^[a-z][a-z\d+.-]*:\/\//i.exec(url) ?? []
   const rest = url.slice(scheme.length)
-  // A URL is often malformed because its password contains a `/`, `?` or `#`.
+  // A URL is often malformed because its password contains a `/`, `?` or `#`, so in a malformed URL everything up to
+  // the last `@` is redacted.
   const user = URL.canParse(`http://${rest}`) ? /^[^/?#]*@/ : /^.*@/s
   const [, base = '', query, fragment] =
     /^([^?#]*)(?:\?([^#]*))?(#.*)?$/s.exec(rest.replace(user, `${REDACTED}@`)) ?? []

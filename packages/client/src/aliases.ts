@@ -186,7 +186,8 @@ export class AliasClient {
    * @throws ApiError with status 404 if the version does not exist, or 409 if it is current
    */
   async removeVersion(name: string, version: string, options: AbortOptions = {}): Promise<void> {
-    // URL normalization would drop a dot segment, and the request would remove the whole alias.
+    // Such a version is refused, because URL normalization would drop a dot segment, and the request would remove the
+    // whole alias.
     if (/^\.*$/.test(version)) throw new RangeError('the version must be a number or an ID')
     await this.#requester.document(
       'DELETE',

@@ -375,7 +375,8 @@ export class ClusterClient {
       ...(signal && { signal }),
       ...(!isEntireFile && { headers: { range } }),
       onAnswer(header) {
-        // HTTP allows a proxy to ignore the range. Only files have ranges.
+        // HTTP allows a proxy to ignore the range, so the response is checked. Directories have no ranges, and are
+        // exempt.
         const isDirectory = header('accept-ranges') === undefined
         if (!isEntireFile && !isDirectory && header('content-range')?.startsWith(`bytes ${offset}-`) !== true)
           throw new TransportError('ERR_BAD_RESPONSE', 'the response ignores the requested range', {

@@ -36,7 +36,8 @@ export async function* unframe(body: AsyncIterable<Uint8Array>): AsyncGenerator<
       if (record.length > MAX_RECORD) break
     }
   } catch (error) {
-    // A peer resets the connection after it has rejected an upload, so the bytes after the record can be lost.
+    // A peer resets the connection after it has rejected an upload, so a transport error is ignored once the closing
+    // record has begun.
     if (record === '' || !(error instanceof TransportError)) throw error
   }
   return parseRecord(record)

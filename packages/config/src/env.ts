@@ -54,7 +54,7 @@ function readVariable(name: string, text: string, path: readonly string[], optio
     return go.fromEnv(text)
   } catch (err) {
     const shown = option.hidden === true || SECRET_KEY.test(text) ? '...' : text
-    // The error message of the parser quotes a part of the value.
+    // The error message of the parser quotes a part of the value, so it is removed for a hidden option.
     const details = option.hidden === true ? messageOf(err).replace(/".*"/s, '"..."') : messageOf(err)
     const message =
       `envconfig.Process: assigning ${name} to ${goName(path.at(-1) ?? '')}: ` +

@@ -37,7 +37,7 @@ export async function raiseFormat(directory: PeerDirectory, format: number): Pro
     `${JSON.stringify({ ...stored, format, version: VERSION })}\n`,
     0o600
   )
-  // The first format needs no file, so a full disk must not stop the peer.
+  // The first format needs no file, so a failed write is ignored. Otherwise, a full disk would stop the peer.
   await (format === 1 ? written.catch(() => {}) : written)
 }
 

@@ -112,7 +112,8 @@ export function lockingProcess(locks: string, { dev, ino }: FileId): string | un
   for (const [, pid, ...place] of locks.matchAll(/\s(\d+)\s+([0-9a-f]+):([0-9a-f]+):(\d+)\s/g)) {
     const [lockMajor, lockMinor] = place.map((part) => Number.parseInt(part, 16))
     if (place[2] !== String(ino) || lockMajor !== major) continue
-    // File systems without a device of their own (btrfs, overlay) use several minor numbers.
+    // File systems without a device of their own (btrfs, overlay) use several minor numbers, so for them the minor
+    // number is ignored.
     if (major === 0 || lockMinor === minor) return pid
   }
   return undefined

@@ -65,7 +65,7 @@ export class LocalAlias {
         const merge = (stored: object | undefined): object => ({
           ...stored,
           ...after,
-          // Another run can have started the history since the record was read.
+          // Another run can have started the history since the record was read, so the stored history is kept.
           ...(before.history === undefined && after.counter === 0 && historyOf(stored))
         })
         saved.set(Object.fromEntries(this.#keys.map((key) => [key, merge(saved.get(key))])))

@@ -5,7 +5,8 @@ import { openIo } from './io.ts'
 
 setCommandLine('ipfs-cluster-ctl', process.argv.slice(2))
 
-// Static imports would load oclif too early for a user without a home directory.
+// The imports are dynamic, because oclif fails to load for a user without a home directory unless `importWithHome`
+// loads it.
 const { runProgram, sanitize } = await importWithHome(async () => import('@ipfs-cluster/cli-kit'))
 const { program } = await import('./program.ts')
 

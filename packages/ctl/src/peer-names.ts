@@ -34,7 +34,7 @@ export async function namesFor(client: ClusterClient, output: Output): Promise<N
     if (await client.access.can('cluster:read')) return nameOfPeers(await listPeers(client))
     return output.encoding === 'wide' ? byId : byShortId
   } catch {
-    // A failed lookup must not hide the result of a change that has succeeded.
+    // A failed lookup must not hide the result of a change that has succeeded, so peers are shown by ID.
     return byId
   }
 }

@@ -54,7 +54,7 @@ export async function printPinResult(
 
 function limitOf(pin: Pin, { flags, given, target, asked = 0 }: PinResultOptions): number {
   if (given.has('wait-limit')) return flags['wait-limit']
-  // Another owner of the CID can have raised the minimum of the pin.
+  // Another owner of the CID can have raised the minimum of the pin, so the requested minimum takes precedence.
   const minimum = asked > 0 ? asked : pin.replicationFactorMin
   return target === 'pinned' ? minimum : 0
 }

@@ -46,7 +46,7 @@ const GRACE = 1000
  */
 export function isReached(info: GlobalPinInfo, { target, limit }: WaitOptions): boolean {
   const statuses = Object.values(info.peerMap).map(({ status }) => status)
-  // A pin for every peer has no allocations, and is remote only on volunteers that skip it.
+  // A pin for every peer has no allocations, and is remote only on volunteers that skip it, so those are not awaited.
   const isEverywhere = target === 'pinned' && (info.allocations ?? []).length === 0
   const needed = Math.min(limit, statuses.filter((status) => !isEverywhere || status !== 'remote').length)
   if (needed > 0) return statuses.filter((status) => status === target).length >= needed

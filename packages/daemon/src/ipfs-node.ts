@@ -140,7 +140,8 @@ export class IpfsNodeProcess implements Startable {
       const startedAt = performance.now()
       const reason = await this.#run()
       if (signal.aborted) return
-      // The node's message includes the next step, which the generic advice of a ClusterError would contradict.
+      // This is an ExitError, because the node's message includes the next step, which the generic advice of a
+      // ClusterError would contradict.
       if (!this.#hasBeenReady && this.#lastLine.startsWith(REFUSAL)) {
         this.#ready.reject(ExitError.during('starting the IPFS node', this.#lastLine.slice(REFUSAL.length)))
         return

@@ -53,7 +53,7 @@ function logProxy(scheme: string, env: Io['env'], log: Logger): void {
         `sending ${scheme}:// requests through ${proxy.url.host} (${proxy.variable}), except as listed in NO_PROXY`
       )
   } catch (err) {
-    // Only the requests that need the proxy fail, and many peers send none.
+    // An invalid proxy causes only a warning: only the requests that need the proxy fail, and many peers send none.
     log.warn(messageOf(err))
   }
 }

@@ -145,7 +145,8 @@ export class Blocks {
       const codec = await this.#helia.getCodec(cid.code)
       return await decoding(cid, bytes, () => decodeBlock(codec, bytes).links)
     } catch {
-      // The cluster accepts every upload that Kubo can pin, whichever codecs Helia supports.
+      // The fallback uses our own codecs, because the cluster accepts every upload that Kubo can pin, whichever codecs
+      // Helia supports.
       return decoding(cid, bytes, () => Array.from(linksOf(cid, bytes), (link) => link.cid))
     }
   }

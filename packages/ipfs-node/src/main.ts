@@ -51,7 +51,8 @@ const EXIT_USAGE = 2
 
 async function main(args: string[]): Promise<void> {
   const parent = process.send === undefined ? undefined : new Parent(process as Port)
-  // Paths in the arguments contain the names of the programs, so a search for the peer would find this process too.
+  // The title hides the arguments. Their paths contain the names of the programs, so a search for the peer would
+  // otherwise find this process too.
   if (parent !== undefined) process.title = 'ipfs-node'
   // An unreferenced channel lets the process exit if the node cannot start.
   process.channel?.unref()

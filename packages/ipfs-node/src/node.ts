@@ -166,7 +166,7 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     () => scrubber.stop()
   )
   repair.start()
-  // The peer scrubs a bucket, at the interval that its operator has chosen.
+  // This node scrubs only local storage. The peer scrubs a bucket, at the interval that its operator has chosen.
   const isScrubbing = bucket === undefined
   if (isScrubbing) scrubber.start()
   watermark.start()

@@ -7,7 +7,8 @@ import { useProxyEnvironment } from '@ipfs-cluster/runtime/global-proxy'
 setCommandLine('ipfs-cluster-service', process.argv.slice(2))
 await useProxyEnvironment()
 
-// Static imports would load oclif too early for a user without a home directory.
+// The imports are dynamic, because oclif fails to load for a user without a home directory unless `importWithHome`
+// loads it.
 const { exitProcess, processIo, runProgram, sanitize } = await importWithHome(
   async () => import('@ipfs-cluster/cli-kit')
 )

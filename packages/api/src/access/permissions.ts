@@ -113,7 +113,8 @@ export function missingPermission(role: Role, scope: Scope | 'join', permission:
   }
   if (scope === 'join') return 'an invitation permits no request. Use a token from "ipfs-cluster-ctl token add"'
   if (scope === 'full' || permission === 'identity') return undefined
-  // With any other role, an upload would overwrite the options of an existing pin, including its expiry.
+  // An upload scope requires the role `user`. With any other role, an upload would overwrite the options of an existing
+  // pin, including its expiry.
   const granted = UPLOAD_SCOPES[scope]
   const isInScope = granted ? granted.includes(permission) && role === 'user' : permission.endsWith(':read')
   return isInScope

@@ -36,7 +36,7 @@ export function splitEditPath(path: string): string[] {
   const names = path.split('/')
   const problems: [isFound: boolean, text: string][] = [
     [/^\/*$/.test(path), 'is empty. Name a file or directory in the alias'],
-    // An unset variable in a script would otherwise select the parent.
+    // An empty name is refused. Otherwise, an unset variable in a script would select the parent.
     [names.includes(''), 'has an empty name. Remove the extra slash'],
     [
       names.some((name) => new TextEncoder().encode(name).length > MAX_NAME),

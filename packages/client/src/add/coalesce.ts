@@ -25,7 +25,7 @@ export async function* coalesce(source: AsyncIterable<Uint8Array>): AsyncGenerat
   try {
     for (;;) {
       const next = iterator.next()
-      // A timer fires only when the source waits for I/O.
+      // The timer wins only when the source waits for I/O. The buffered bytes are then sent without waiting for more.
       let result = await (used === 0 ? next : Promise.race([next, turn]))
       if (result === undefined) {
         // The pending read may reject before the consumer requests the next chunk.

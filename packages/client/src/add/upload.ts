@@ -51,7 +51,7 @@ export class Upload {
 
   /** Adds to an error what has been stored so far, and how to continue. */
   withAdvice(error: unknown): unknown {
-    // A frozen peer can still pin the content when it recovers.
+    // A frozen peer can still pin the content when it recovers, so a stall gets no advice about what is stored.
     if (error instanceof StallError) return error
     const options = { cause: error, advice: this.#advice(error) }
     if (error instanceof ApiError && error.status >= 500)

@@ -43,7 +43,7 @@ export function Dialog({
     const reason = await attempt(() => onSubmit(form), done)
     setIsBusy(false)
     if (reason === undefined && done !== undefined) onClose()
-    // The user can close the dialog while the request runs.
+    // If the user has closed the dialog while the request was running, the error becomes a notification.
     else if (reason !== undefined && dialog.current === null) notify(reason, true)
     else setFailure(reason)
   }

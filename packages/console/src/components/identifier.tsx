@@ -29,7 +29,7 @@ async function copy(text: string): Promise<void> {
     event.preventDefault()
   }
   document.addEventListener('copy', onCopy)
-  // The Clipboard API is unavailable on a page that is served over plain HTTP.
+  // `execCommand` is used, because the Clipboard API is unavailable on a page that is served over plain HTTP.
   const isCopied = document.execCommand('copy')
   document.removeEventListener('copy', onCopy)
   if (!isCopied) throw new Error('the copy command failed')

@@ -72,7 +72,7 @@ export function followChanges(): void {
     abort?.abort()
     abort = isActive ? new AbortController() : undefined
     if (abort === undefined) return
-    // After a login, the screen of the previous user must be removed first.
+    // The refresh is deferred, because after a login the screen of the previous user must be removed first.
     setTimeout(refresh)
     void follow(abort.signal)
   }

@@ -76,7 +76,8 @@ export function readImportFlags(flags: Values, given: ReadonlySet<string>): Part
   }
   const { chunker, hash, nocopy: noCopy } = values
   const cidVersion = hash === DEFAULT_HASH ? values['cid-version'] : 1
-  // The Go release ignores --raw-leaves=false with CIDv1. Its command lines must keep their CIDs.
+  // The Go release ignores --raw-leaves=false with CIDv1. Its command lines must keep their CIDs, so the flag overrides
+  // that only together with --profile.
   const isOverridden = given.has('profile') && given.has('raw-leaves')
   const isImplied = (cidVersion > 0 || values.profile === 'unixfs-v1-2025') && !isOverridden && !storesMetadata(options)
   return { ...options, chunker, hash, noCopy, cidVersion, rawLeaves: values['raw-leaves'] || noCopy || isImplied }

@@ -42,7 +42,8 @@ export async function downloadCopy(download: CopyDownload, content: Selection, o
   if (alias === undefined || version === undefined) return restore(content, options)
 
   using manifests = await openManifests(io, copy)
-  // With a stale manifest, retrying an interrupted restore would treat the missing files as local deletions.
+  // The manifests of an empty copy are stale, so they are cleared. Otherwise, retrying an interrupted restore would
+  // treat the missing files as local deletions.
   if (await isEmpty(copy.path)) manifests.clear()
   const seen = await findSeen(io, copy, alias)
   const manifest = seen && manifests.find(seen.version)
@@ -92,7 +93,8 @@ function supersedes(version: AliasVersion, baseId: string, { versions }: Alias):
   const base = versions[position]
   if (base === undefined) return true
   const later = versions.slice(0, position)
-  // The later versions lack the changes of a base that has failed, or has lost against a concurrent version.
+  // The later versions lack the changes of a base that has failed, or has lost against a concurrent version, so they do
+  // not supersede it.
   const hasLost = base.isFork === true || later.some((each) => versionNumber(each.version) <= baseNumber)
   return later.includes(version) && !hasLost && base.state !== 'failed'
 }

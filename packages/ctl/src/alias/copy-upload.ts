@@ -87,7 +87,8 @@ export class CopyUpload implements Disposable {
     const ifSeen = flags.force || hasCondition ? undefined : (this.#seen?.version ?? 'none')
     const source = this.#source
     if (source === undefined) return { ifSeen }
-    // A container gets a different host name in each run, and `get` has no --source.
+    // A container gets a different host name in each run, and `get` has no --source, so after a download any explicit
+    // --source counts as this machine.
     const isFromHere = this.#seen?.source === source || (this.#seen?.isDownload === true && flags.source !== '')
     const received = isFromHere ? this.#seen?.version : undefined
     return { ifSeen, source, takeOver: flags.force ? 'always' : received }

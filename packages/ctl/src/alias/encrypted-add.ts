@@ -85,7 +85,8 @@ function checkContinuity(
   if (record.counter === 0 || force) return
   if (liveRoots(alias?.described).length === 0)
     return warn(`the alias ${name} has vanished with its versions. Look for them with "ipfs-cluster-ctl trash ls"`)
-  // A writer without a private key cannot read the format of a version. However, only format 1 recorded no history.
+  // A writer without a private key cannot read the format of a version. Only format 1 recorded no history, so a record
+  // without one is taken for that format.
   if (record.history === undefined && index === undefined) throw olderFormat(1)
   // A version that has failed is still listed.
   const hasFailed = alias?.described?.versions[0]?.state === 'failed'

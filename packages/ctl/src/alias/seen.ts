@@ -43,7 +43,7 @@ export async function findSeen(io: Io, { local, path }: Copy, alias: Alias | und
   const file = userFile(io, FILE)
   if (alias === undefined || file === undefined || !existsSync(file)) return undefined
   const keys = keysOf(local, alias)
-  // The random part of an ID shows that another address leads to the same cluster.
+  // Version IDs have a random part, so a version that was seen under another address counts if this alias lists it.
   const isListed = (seen: Seen): boolean => alias.versions.some(({ version }) => version === seen.version)
   const saved = await openDefaults<Copies>(file).catch(ignoreDamage)
   const found = [...saved]

@@ -58,7 +58,7 @@ export function readPath(text: string, hints: readonly string[] = []): string {
   try {
     return parseIpfsPath(text).text + slash
   } catch {
-    // The Go release reports the error of a second attempt, for which it adds the namespace.
+    // This error is dropped, because the Go release reports the error of a second attempt, with `/ipfs/` in front.
   }
   return attempt(
     '',

@@ -197,7 +197,7 @@ of the pin are not encrypted.
         line.clear()
         this.context.stderr.write(`warning: ${escapeControls(escapeBytes(text))}\n`)
       }
-      // A record that cannot be updated afterwards must fail the command before the upload.
+      // The local record is read first, so that a record that cannot be updated fails the command before the upload.
       const record = (await local?.read()) ?? NO_RECORD
       const prepared = await this.#prepare(client, argv, { flags, given, local, warn })
       using copy = local && (await this.#openCopy(argv, prepared, { flags, local }))
@@ -258,7 +258,8 @@ of the pin are not encrypted.
       needsContent: local !== undefined && !flags.force
     }
     if (walk.needsContent) checkNotEmpty(sources, walk)
-    // The encrypted pages store the wrapping directory, the modes and the times.
+    // The encrypted pages store the wrapping directory, the modes and the times, so these import options are turned
+    // off.
     if (flags.encrypt) Object.assign(params, { wrap: false, preserveMode: false, preserveMtime: false })
     const extensions = importOptionsToParams(params).map(([name]) => name)
     if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
@@ -313,7 +314,7 @@ of the pin are not encrypted.
     let hasWarning = false
     try {
       for await (const { warning, ...added } of outputs) {
-        // The age files of a directory mean nothing to the user.
+        // The age files of a directory mean nothing to the user, so they are not printed.
         if (flags.encrypt && added.name.includes('/')) continue
         if (!flags.quieter) line.clear()
         if (warning !== undefined) warn(warning)
@@ -333,7 +334,8 @@ of the pin are not encrypted.
       throw refusalOf(error) ?? error
     } finally {
       line.clear()
-      // A script must not mistake the last file for the snapshot or the version.
+      // After a failure, --quieter prints no CID. Otherwise, a script would mistake the last file for the snapshot or
+      // the version.
       if (isComplete || !flags.quieter || (live === undefined && !params.alias)) report.finish()
       output.end()
     }
@@ -384,7 +386,7 @@ async function startRun(
 ): Promise<{ target: AliasTarget; described: Alias | undefined }> {
   await requireExtended(client, 'deploy to an alias')
   const [run, described] = await Promise.all([client.aliases.startRun(target.name), findAlias(client, target.name)])
-  // The peer would refuse the plaintext, but only after it has received some.
+  // The peer would refuse the plaintext, but only after it has received some, so the command fails first.
   if (described?.encrypt === true && !flags.encrypt && !given.has('encrypt'))
     throw new ExitError(`error : the alias ${target.name} is encrypted. Add --encrypt.`)
   return { target: { ...target, run }, described }

@@ -23,7 +23,7 @@ try again.
         const { token } = await access.whoami()
         if (token !== undefined) await access.revokeToken(token.id)
       } catch (error) {
-        // The token is already invalid, or a Go peer has taken over the address.
+        // These codes are ignored: the token is already invalid, or a Go peer has taken over the address.
         if (!hasCode(error, 'ERR_UNAUTHORIZED', 'ERR_UNKNOWN_TOKEN', 'ERR_NO_ROUTE')) throw error
       }
       await saved.remove(login.token)

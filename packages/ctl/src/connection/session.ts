@@ -58,13 +58,14 @@ const IMPLIED_HTTPS = 'SSL automatically enabled with basic auth credentials. Se
  */
 export async function readSettings(context: CommandContext<Globals>): Promise<Settings> {
   const { globals, given } = context
-  // The token of a context must not reach a host of another cluster.
+  // An explicit --host disables an implicit context, whose token must not reach a host of another cluster.
   if (globals.context !== '' && (given.has('context') || !given.has('host')))
     return settingsFor(await new SavedContexts(context).get(globals.context), context)
   const settings = parseSettings(globals)
   const { auth, hosts } = settings
   const isDefault = !given.has('host') && globals.host === DEFAULT_HOST && !globals.https
-  // The socket verifies the tokens of users, but would ignore other credentials, even wrong ones.
+  // The local socket verifies the tokens of users, but would ignore other credentials, even wrong ones, so it is not
+  // used with those.
   if (!isDefault || (auth !== undefined && (!('token' in auth) || JWT.test(auth.token)))) return settings
   const socket = await findLocalSocket(context)
   if (socket === undefined || (auth === undefined && (await new SavedLogin(context, hosts).read()))) return settings
@@ -99,7 +100,7 @@ export function parseSettings(globals: CommandContext<Globals>['globals']): Sett
   const secret = parseSecret(globals.secret)
   const basic = parseCredentials(globals['basic-auth'])
   const auth = parseToken(globals.token) ?? basic
-  // The error for a malformed address would quote the password.
+  // This check precedes the parsing, whose error for a malformed address would quote the password.
   if (/(^|,)[^/,]*(:\/\/.*)?@/.test(globals.host)) {
     throw new ExitError('error : --host does not accept credentials; use --basic-auth')
   }

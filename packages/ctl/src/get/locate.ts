@@ -65,7 +65,7 @@ export async function locate(
     throw new ExitError('error : --encrypt cannot verify an IPNS name. Read the content by its alias or its CID.')
   const root = tryParseCid(name) ?? (await client.contentStat(name, { signal })).cid
   if (root === undefined) throw new ExitError(`error : the peer has not resolved ${name}`, EXIT.refused)
-  // A denylist can block the path below the IPNS name.
+  // A denylist can block the path below the IPNS name, so the peer is asked for the whole path too.
   if (name.startsWith('ipns/') && steps.length > 0) await client.contentStat(path, { signal }).catch(onlyDenial)
   const onWarning = options.onWarning ?? ((text) => void io.stderr.write(`warning: ${escapeControls(text)}\n`))
   const tree = await openTree(client, root, { keys: isRaw ? undefined : keysOf(io), onWarning, signal })

@@ -105,7 +105,7 @@ async function findRoot(
   if (output === STDOUT) return { path: STDOUT, isStream: true }
   const named = output === '' ? undefined : await stat(output).catch(() => undefined)
   if (type === 'symlink' && output !== '' && named?.isDirectory() !== true)
-    // The next `get` with the same --output would write through the link.
+    // This is refused, because the next `get` with the same --output would write through the link.
     throw new ExitError(`error : ${name} is a symbolic link. Omit --output, or set it to an existing directory.`)
   if (type === 'file' && named !== undefined && !named.isFile() && !named.isDirectory()) {
     // A device is opened by its path, which must therefore stay the same.
@@ -115,7 +115,8 @@ async function findRoot(
   const isLink = named !== undefined && (await lstat(resolve(output))).isSymbolicLink()
   const typed = resolve(output || name)
   const chosen = isLink ? resolveLinks(typed) : join(resolveLinks(dirname(typed)), basename(typed))
-  // The runtime replaces invalid UTF-8 in the arguments and in the working directory with U+FFFD.
+  // The runtime replaces invalid UTF-8 in the arguments and in the working directory with U+FFFD, so such a path is
+  // refused.
   if ((output === '' ? dirname(chosen) : chosen).includes('\ufffd'))
     throw new ExitError(`error : the path ${chosen} is not valid UTF-8. Choose another one with --output.`)
   return { path: type !== 'directory' && named?.isDirectory() === true ? join(chosen, name) : chosen }

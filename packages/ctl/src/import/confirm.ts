@@ -32,7 +32,8 @@ export async function confirm(run: ImportRun): Promise<void> {
     report.progress('Replicating', counts.complete, counts.listed)
     if (counts.complete + run.failed.size === counts.listed) return
     if ((counts.pending === 0 && before - start > GRACE) || now >= deadline) break
-    // A check lists the entire pinset, so it must leave the peers time to pin.
+    // A check lists the entire pinset, so the pause is at least three times as long, which leaves the peers time to
+    // pin.
     await sleep(Math.min(Math.max(delay, 3 * (now - before)), deadline - now))
   }
   await census.take(true)
@@ -64,7 +65,8 @@ class Census {
     this.#check ??= await this.#readPins()
     for await (const [cid, verdict] of this.#check.run(destination)) {
       if (verdict.state === 'missing' && elapsed > GRACE) this.#hasFailed.add(cid.bytes)
-      // Without a wait, the retry of this run would hide a permanent failure from every run.
+      // Without a wait, a pin that had failed before this run still counts as failed. Otherwise, each run would retry
+      // it, see it as pending, and never report a permanent failure.
       const hasFailed = wait === undefined ? inventory.shortfall(cid) === 'missing' : this.#hasFailed.has(cid.bytes)
       const state = verdict.state === 'pending' && hasFailed ? 'missing' : verdict.state
       counts[state]++

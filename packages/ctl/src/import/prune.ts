@@ -19,7 +19,7 @@ export async function prune(run: ImportRun, { after, isForced }: NonNullable<Imp
   report.progress('Pruning', 0)
   await using removed = new Spool()
   for await (const pin of destination.pins()) {
-    // A pin that is not in the inventory comes from an overlapping run with a newer listing.
+    // A pin that is not in the inventory comes from an overlapping run with a newer listing, so it is kept.
     if (!listed.has(pin.cid.bytes) && inventory.has(pin.cid) && isListedBy(pin, source.label)) await removed.add(pin)
   }
   if (removed.size === 0) return
@@ -42,7 +42,7 @@ async function pruneOne(
   { cid }: Pin,
   after: number
 ): Promise<void> {
-  // An operator or another source may have taken the pin over since the scan.
+  // An operator or another source may have taken the pin over since the scan, so it is read again.
   const pin = await destination.get(cid)
   const changes = pin && changesIfRemoved(pin, source.label, new Time(Math.ceil((Date.now() + after) / 1000)))
   if (pin === undefined || changes === undefined) return

@@ -21,7 +21,7 @@ export function verdictOf({ peerMap, allocations }: GlobalPinInfo, minimum: numb
   const pinned = peers.filter(({ status }) => status === 'pinned').length
   if (pinned >= needed) return { state: 'complete' }
   const failed = peers.filter(({ status }) => status !== 'pinned' && !IN_PROGRESS.has(status))
-  // A listing omits an allocated peer until the pin has reached that peer.
+  // A listing omits an allocated peer until the pin has reached that peer, so omitted peers count as pending.
   if ((allocations?.length || peers.length) - failed.length >= needed) return { state: 'pending' }
   const peer = failed[0] ?? all[0]
   const cause = peer === undefined ? '' : `. ${peer.peername}: ${plainReason(peer.error) || peer.status}`
@@ -55,7 +55,7 @@ export class ReplicaCheck {
       const [minimum] = this.#byMinimum.entries().find(([, pins]) => pins.has(cid.bytes)) ?? []
       if (minimum === undefined) continue
       let verdict = verdictOf(info, minimum)
-      // Go peers confirm a direct pin only in the status of that single CID.
+      // Go peers confirm a direct pin only in the status of that single CID, so that status is requested too.
       if (verdict.state === 'missing' && this.#direct.has(cid.bytes))
         verdict = verdictOf(await destination.status(cid), minimum)
       if (Object.values(info.peerMap).some(({ status }) => status === 'sharded')) sharded.push(cid)

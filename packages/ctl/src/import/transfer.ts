@@ -43,7 +43,8 @@ async function createInBatch(run: ImportRun, batch: readonly Pin[]): Promise<Pin
 }
 
 async function transferOne(run: ImportRun, wanted: Pin): Promise<void> {
-  // The inventory can be hours old. If this request fails, the peer is unavailable and the import ends.
+  // The inventory can be hours old, so the pin is read again. If that fails, the peer is unavailable and the import
+  // ends.
   const existing = run.isDryRun && !run.inventory.has(wanted.cid) ? undefined : await run.destination.get(wanted.cid)
   try {
     if (existing !== undefined) return await update(run, wanted, existing)
@@ -63,7 +64,7 @@ async function upload(run: ImportRun, gateway: Gateway, pin: Pin): Promise<void>
   if (noPin && !destination.isOperator) throw new Error('the role "user" cannot create direct pins. Ask an operator')
   async function* unlessPinned(car: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     yield* counted(run, car)
-    // The end of the upload would overwrite a pin that was created during the download.
+    // The end of the upload would overwrite a pin that was created during the download, so the upload fails first.
     if ((await destination.get(pin.cid)) !== undefined)
       throw new Error('another client pinned this CID during the download. Run the command again')
   }

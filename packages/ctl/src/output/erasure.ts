@@ -122,7 +122,7 @@ function problemsOf(holder: ShardHolderInfo): string[] {
 
 function nextStep({ cid, state, shards }: CodedStatusInfo): string {
   const holders = shards.flatMap((shard) => shard.holders)
-  // A revoked peer cannot return, and its replacement may reuse its name.
+  // A revoked peer cannot return, and its replacement may reuse its name, so the advice omits it.
   const canReturn = holders.filter(({ status, detail }) => status === 'down' && detail !== 'revoked')
   const down = [...new Set(canReturn.map(nameOf))].join(', ')
   if (state === 'lost')

@@ -96,7 +96,7 @@ function statusRow(info: GlobalPinInfo, nameOf: NameOf, scope: StatusScope): Cel
   const isUniform =
     summary !== 'error' && holders.every(({ status }) => status === holders[0]?.status && status !== absence)
   const pinned = holders.length - others.length
-  // A filter may have hidden the peers that store the content.
+  // A filter may have hidden the peers that store the content, so a count of 0 is shown as `?`.
   const count = `${scope === 'filtered' && missing.length > 0 && pinned === 0 ? '?' : pinned}/${holders.length}`
   return [
     cidToText(info.cid),
@@ -115,7 +115,8 @@ function statusRow(info: GlobalPinInfo, nameOf: NameOf, scope: StatusScope): Cel
 
 function reportedStatuses({ peerMap, allocations }: GlobalPinInfo, nameOf: NameOf): PeerStatus[] {
   const all = Object.entries(peerMap)
-  // A peer that is down reports an error for every pin, even for pins that are allocated elsewhere.
+  // A peer that is down reports an error for every pin, even for pins that are allocated elsewhere, so such errors are
+  // hidden.
   const allocated = all.filter(
     ([peer, { status }]) => status !== 'cluster_error' || allocations?.includes(peer) === true || !allocations?.length
   )

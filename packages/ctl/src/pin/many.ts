@@ -52,7 +52,7 @@ export async function changeMany(
   /** Lines without a result yet: about a thousand, which the peer handles in parallel. */
   const sent: Line[] = []
   const total = Array.isArray(lines) ? ` of ${lines.length}` : ''
-  // On a terminal, the list of pins shows the progress.
+  // On a terminal, the list of pins shows the progress, so only redirected output gets a progress line.
   const progress = stdout.isTTY === true ? undefined : new LiveLine(stderr)
   const fail = ({ number, text }: Line, message: string, as: number): void => {
     progress?.clear()

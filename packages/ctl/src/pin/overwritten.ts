@@ -55,7 +55,7 @@ export async function pinAt(
   try {
     if (cid !== undefined)
       return await client.allocation(cid, mayExpire ? {} : { signal: AbortSignal.timeout(REQUEST_TIMEOUT) })
-    // No other request returns the pin of a path without changing it.
+    // The dry run of an unpin is the only request that returns the pin of a path without changing it.
     return mayExpire ? await client.unpinPath(path, { dryRun: true }) : undefined
   } catch {
     // The error is ignored, because the caller pins the path next, and that request reports a failing peer.

@@ -23,7 +23,7 @@ const SECURITY_HEADERS = {
     "sandbox allow-same-origin allow-downloads; default-src 'none'; img-src 'self' data:; media-src 'self'; " +
     "style-src 'self' 'unsafe-inline'; frame-ancestors 'none'",
   'x-content-type-options': 'nosniff',
-  // A browser also sends the password when another site embeds a file.
+  // A browser also sends the password when another site embeds a file, so embedding is forbidden.
   'cross-origin-resource-policy': 'same-origin',
   'referrer-policy': 'no-referrer',
   // Disabling the cache keeps plaintext off the disk.

@@ -86,7 +86,8 @@ export class AllVersions implements Served {
   static async open(source: AliasSource): Promise<AllVersions> {
     const all = new AllVersions(source)
     await all.#refresh()
-    // Only the current version reveals a replay. If it is damaged, the others are needed most.
+    // The current version is opened, because only it reveals a replay. If it is damaged, the others are needed most, so
+    // that causes only a warning.
     await openVersion(source).catch((error: unknown) => {
       const shown = presented(error)
       if (isFatal(error) || (shown instanceof ExitError && shown.exitCode !== EXIT.refused)) throw error

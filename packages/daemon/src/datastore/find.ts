@@ -61,7 +61,7 @@ export async function findDatastore({
   const theirs = config.datastore[engine]?.folder ?? engine
   const named = { engine, location: at(theirs) }
   const hasData = await hasFiles(named.location)
-  // A Go peer may have used LevelDB before the engine that is named now.
+  // A Go peer may have used LevelDB before the engine that is named now, so that database is not reused.
   const isTaken = hasData && (await hasDatabase(at(OWN_DIRECTORY))) && !(await isOwnDatabase(at(OWN_DIRECTORY)))
   const [inside, sibling] = copiesOf(theirs)
   // A custom or mounted directory may be the only one that persists, so the data stays inside it.

@@ -141,7 +141,8 @@ async function retireFormerEngine(found: FoundDatastore, context: DatastoreConte
   if (former === undefined) return
   // The operator may have deleted a datastore that the configuration no longer names.
   if (named === undefined && (await goFilesIn(former.location)).length === 0) return
-  // A Go follower catches up from any datastore, and its operator cannot change the published configuration.
+  // The datastore of a follower is not marked as outdated. A Go follower catches up from any datastore, and its
+  // operator cannot change the published configuration.
   if (!config.cluster.followerMode) await mark(former, found, log)
   const wasUpdated = recorded?.isConfigUpdated ?? false
   const isUpdated = named !== undefined && (await selectLeveldb(named, found, wasUpdated, context, log))

@@ -100,7 +100,7 @@ export class StoreGuard {
     const lost = new Set<StoreName>()
     for (const [name, location] of this.#stores()) {
       const fault = await this.#faultOf(name, location)
-      // The records report their own loss, and the peer has to run for their restore.
+      // Lost records never stop the start: they report their own loss, and the peer has to run for their restore.
       const isReplaceable = hasOthers || name === 'cache' || name === 'records'
       if (fault === 'foreign' || (fault !== undefined && !isReplaceable)) throw this.#refusal(name, location, fault)
       if (fault !== undefined) lost.add(name)

@@ -51,7 +51,7 @@ export class AuditWriter implements Startable {
 
   constructor(init: AuditWriterInit) {
     this.#init = init
-    // Prometheus cannot see an increase in the first sample of a series.
+    // Prometheus cannot see an increase in the first sample of a series, so each series starts at 0.
     init.dropped?.increment({ rate_limit: 0, overflow: 0, write_error: 0 })
   }
 

@@ -129,7 +129,8 @@ failing pins, and the last contact with a trusted peer.
       return { template: template.config, isAvailable: template.stale === undefined }
     } catch (err) {
       if (!isUnreachable(err)) throw err
-      // Unlike an offline machine, a certificate problem is not obvious and does not go away.
+      // A certificate problem gets a warning, because unlike an offline machine, it is not obvious and does not go
+      // away.
       const reason = messageOf(toError(err).cause)
       if (/certificate|SSL/.test(reason))
         this.context.stderr.write(`warning: ${redactUrl(source)}: ${plainLine(reason)}\n`)

@@ -92,7 +92,7 @@ refuses until the new pinset is synced. The peer can keep running.
         `  ipfs pin ls --quiet --name=${name} | xargs -r ipfs pin rm`
       )
     } catch {
-      // A follower with damaged files must be able to leave too.
+      // A follower with damaged files must be able to leave too, so only the notice is omitted.
       return undefined
     }
   }

@@ -131,7 +131,7 @@ your own.
     this.print(`Starting the IPFS Cluster follower peer for "${this.cluster}".\nCTRL-C to stop it.`)
     if (choice.kind === 'kubo') {
       await this.#waitFor(choice.address, stop)
-      // The configuration may be available only now, for example through Kubo's gateway.
+      // The configuration may be available only now, for example through Kubo's gateway, so the node is chosen again.
       choice = await this.#chooseNode(settings, false, stop)
     }
     await using _lock = await doing('creating datastore', () => lockDirectory(this.directory, PROGRAM))
@@ -159,7 +159,7 @@ your own.
     // An error is ignored here. The start reports it later, in the same order as the Go release.
     const template = await loadTemplate(directory, urlOf(settings), { signal }).catch(() => undefined)
     if (template === undefined || !isPrivate(template.config)) return choice
-    // A private node cannot fetch a configuration that only Kubo has found.
+    // A private node cannot fetch a configuration that only Kubo has found, so a copy is saved first.
     await doing(`saving the configuration in ${directory.path}`, () => saveCopy(directory, template))
     this.#fetched = template
     return chooseNode(settings, this.context.env, { mustBeEmbedded: true })

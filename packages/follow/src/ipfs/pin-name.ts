@@ -30,7 +30,8 @@ export function withPinName(ipfs: IpfsConnector, name: string, hasLedger: boolea
         }
       }
       await ipfs.putBlocks(withRootsNoted(), options)
-      // Kubo cannot name the pins of an upload. If the renaming loses such a pin, the upload fails too.
+      // Kubo cannot name the pins of an upload, so they are renamed afterward. If the renaming loses such a pin, the
+      // upload fails too.
       for (const root of roots) await ipfs.pin(emptyPin(root), { signal: options?.signal, name, renames: true })
     }
   })

@@ -56,9 +56,10 @@ export function followerConfig(template: ServiceConfig, local: LocalSettings): S
   const cluster = { ...template.cluster, listenMultiaddress: [...listenMultiaddress] }
   const api = { ...(own && { restapi: own }) }
   const { crdt } = template.consensus
-  // `all` makes the publisher an archive for Go peers, which do not depend on followers.
+  // The history `all` makes the publisher an archive for Go peers. They do not depend on followers, so a follower uses
+  // the default history.
   const consensus = crdt?.history === Infinity ? { crdt: { ...crdt, history: DEFAULT_HISTORY } } : template.consensus
-  // The limits and access settings of the publisher describe another machine.
+  // The limits and access settings of the publisher describe another machine, so they are not applied.
   const config = applyEnvironment(
     { ...template, cluster, consensus, api, limits, access: undefined, ipfsNode: undefined },
     env
@@ -66,7 +67,8 @@ export function followerConfig(template: ServiceConfig, local: LocalSettings): S
   config.cluster.followerMode = true
   config.observations.metrics.enableStats = false
   config.observations.tracing.enableTracing = false
-  // Variables can create these sections, but followers have no users, and choose their node in another way.
+  // Environment variables can create these sections, so they are removed again: followers have no users, and choose
+  // their node in another way.
   config.ipfsNode = undefined
   config.access = undefined
   // Do not run code that the publisher chose.

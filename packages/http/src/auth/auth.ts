@@ -98,7 +98,8 @@ export class Auth {
     const unsupported = this.#unsupported()
     if (unsupported !== undefined) return unsupported
     if (this.isOpen && userTokenOf(request.raw) === undefined) {
-      // A peer that has just joined can receive the users before it receives the fact that requires credentials.
+      // A peer that has just joined can receive the users before it receives the fact that requires credentials, so the
+      // check is repeated once the facts are current.
       await this.#init.cluster.facts.untilCurrent()
       if (this.isOpen) return anonymous
     }

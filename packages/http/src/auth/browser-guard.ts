@@ -40,7 +40,7 @@ export class BrowserGuard {
    */
   check(request: IncomingMessage, route: Pick<RouteDoc, 'isExtension' | 'name'> | undefined): string | undefined {
     const { section, auth, allowedHosts } = this.#init
-    // Uptime monitors often send a Mozilla user agent, and the liveness probe reveals nothing.
+    // The liveness probe is exempt, because uptime monitors often send a Mozilla user agent, and it reveals nothing.
     const host = auth.isOpen && route?.name !== 'health' ? checkBrowserHost(request, section, allowedHosts) : undefined
     return host ?? (route && this.#checkOrigin(request, route.isExtension === true))
   }
@@ -52,7 +52,7 @@ export class BrowserGuard {
     if ((!isChange && !isExtension) || !isCrossOrigin(request)) return undefined
     // Browsers send stored passwords automatically, but never tokens, so a request with a token is not forged.
     if (!auth.isOpen && /^bearer /i.test(request.headers.authorization ?? '')) return undefined
-    // The user is following a link, and the page with the link cannot read the response.
+    // Following a link is allowed, because the page with the link cannot read the response.
     if (!isChange && request.headers['sec-fetch-dest'] === 'document') return undefined
     const { origin = '' } = request.headers
     if ((!isChange || cors.allowsChange(method, origin)) && (!isExtension || cors.lists(origin))) return undefined

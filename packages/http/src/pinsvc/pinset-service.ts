@@ -91,7 +91,7 @@ export class PinsetService implements PinningService {
       { ...pinOf(old), pinUpdate: cid },
       { ...options, supersedes: cid }
     )
-    // A pin update copies all options of the old pin but the name.
+    // A pin update copies all options of the old pin but the name, so new origins or metadata need a second call.
     const isChanged = request.origins !== undefined || request.metadata !== undefined
     return this.#queued(isChanged ? await this.#cluster.pin(request.cid, pinOf(updated), options) : updated)
   }

@@ -35,7 +35,7 @@ export class NodeAccess {
   async throttle({ raw, signal }: HttpRequest): Promise<Reply | undefined> {
     if (!this.#throttle.mustWait(raw)) return undefined
     if (!(await this.#throttle.turn(raw, signal))) return THROTTLED
-    // If the node is down, the request itself reports that.
+    // A failed probe is ignored: if the node is down, the relayed request reports that.
     const response = await this.#node.probe(ANY_USER, this.#node.credentialsFor(raw)).catch(() => undefined)
     if (response === undefined || !isDenial(response.status)) return undefined
     this.#throttle.fail(raw)

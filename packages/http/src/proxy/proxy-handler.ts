@@ -167,7 +167,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
       return this.#write(exchange, failure(proxyErrorBody, { ...describeFor({}, err), status: statusOf(err) }))
     }
     const size = await this.#serve(exchange, auth, operation)
-    // Without a response, the status is only the default of node:http.
+    // Without a response, the status is only the default of node:http, so it is not recorded.
     if (response.headersSent) nodeLogin?.record(request, response.statusCode)
     return size
   }
@@ -261,7 +261,7 @@ export class ProxyHandler implements RequestHandler<ProxyContext> {
     try {
       return await incompleteContent(cluster, target, { signal })
     } catch (err) {
-      // The node may store the content, or respond with its own error.
+      // The request is relayed anyway, because the node may store the content, or respond with its own error.
       this.#logger.debug(`relaying ${redactTarget(target)} to the IPFS node: ${messageOf(err)}`)
       return undefined
     }

@@ -77,7 +77,7 @@ export class Relay implements Dispatcher.DispatchHandler {
     if (this.#isChunked) {
       const pairs: [string, string][] = []
       for (let i = 0; i + 1 < trailers.length; i += 2) pairs.push([trailers[i] ?? '', trailers[i + 1] ?? ''])
-      // A second call would replace the trailers of the first.
+      // All trailers are added in one call, because a second call would replace the trailers of the first.
       if (pairs.length > 0) response.addTrailers(pairs)
     }
     response.end()

@@ -36,7 +36,8 @@ export async function* untilConfirmed(
       total += blocks - before
       fetched.set(peer, blocks)
     }
-    // With CRDT batching, the pinset changes some time after the pin was accepted.
+    // With CRDT batching, the pinset changes some time after the pin was accepted, so a missing pin counts as removed
+    // only after it has been seen.
     let isCommitted = false
     for (let attempt = 1; ; attempt++) {
       const pin = await state.get(cid, { signal })

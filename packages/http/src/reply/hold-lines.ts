@@ -24,7 +24,7 @@ export function holdBehindProxy<T>(
   { max = MAX_HELD, memory }: HoldOptions = {}
 ): AsyncIterable<T> {
   const { complete, headers, httpVersionMinor } = request
-  // With its default settings, nginx adds no header, but uses HTTP/1.0.
+  // HTTP/1.0 counts as proxied, because nginx with its default settings uses it, and adds no header.
   const isProxied = httpVersionMinor === 0 || 'x-forwarded-for' in headers || 'forwarded' in headers
   return isProxied && !complete ? hold(request, lines, max, memory) : lines
 }
@@ -40,7 +40,7 @@ async function* hold<T>(
   let length = 0
   for await (const line of lines) {
     held.push(line)
-    // Only listings send bytes, in pooled buffers that must not be held.
+    // Bytes are passed on at once: only listings send them, in pooled buffers that must not be held.
     if (request.complete || typeof line !== 'string') yield* held.splice(0)
     else {
       length += line.length

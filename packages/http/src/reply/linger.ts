@@ -27,7 +27,7 @@ export async function linger(request: IncomingMessage, limit: number = MAX_LINGE
   for (let left = limit; left > 0 && !request.readableEnded && !request.destroyed; left -= LINGER_TIMEOUT) {
     hasReceived = false
     await finished(request, { signal: AbortSignal.timeout(LINGER_TIMEOUT), cleanup: true }).catch(() => {})
-    // After a stall of this process, timers fire before the sockets are read.
+    // After a stall of this process, timers fire before the sockets are read, so the check waits for that read.
     await setImmediate()
     if (!hasReceived) break
   }

@@ -144,7 +144,7 @@ async function writeStream(defaults: ReplyDefaults, exchange: ReplyTarget, reply
 }
 
 function endingOf(request: IncomingMessage, reply: StreamReply): Ending {
-  // Clients notice if they get less than the announced length.
+  // Clients notice if they get less than the announced length, so such a stream needs no closing record.
   if (reply.kind === 'bytes' && reply.length !== undefined) return 'none'
   if (request.headers.accept?.includes(FRAMED_STREAM_TYPE) === true) return 'record'
   return reply.kind === 'lines' ? 'trailer' : 'none'
@@ -190,11 +190,11 @@ async function writeFailure(
   const isExtension = route?.isExtension === true
   const described = describeFor(request, errorsOf(err)[0] ?? err)
   const error = failure(defaults.errorBody, { ...described, status: streamStatusOf(err, route) })
-  // The headers of a byte stream describe the content, and would let caches keep the error.
+  // The headers of a byte stream are dropped, because they describe the content, and would let caches keep the error.
   const source =
     reply.kind === 'lines' && !isExtension ? { ...reply, contentType: JSON_TYPE, errorCode: error.errorCode } : error
-  // With a `Content-Length`, the response is complete while the client is still uploading. A final chunk could be lost
-  // in the reset.
+  // A framed upload gets its error as a document. With a `Content-Length`, the response is complete while the client is
+  // still uploading, whereas a final chunk could be lost when the connection is reset.
   const isFramedUpload = mustLinger(request.raw, response) && endingOf(request.raw, reply) === 'record'
   if (isFramedUpload || error.status === 401 || error.status === 403 || (!isExtension && error.status < 500)) {
     return writeDocument(defaults, exchange, { ...error, headers: source.headers })

@@ -104,7 +104,7 @@ class Selector {
     const resolving = (async () => {
       for (const path of paths) found.push(await this.#find(path))
     })()
-    // The entries before the one that cannot be resolved are sent.
+    // If a path cannot be resolved, the error is thrown only after the entries before it are sent.
     await resolving.catch(() => {})
     if (scope === 'all') yield* this.#all(found, offset)
     else for (const entry of found) yield* this.#listing(entry)

@@ -113,7 +113,7 @@ async function carReply(
 ): Promise<Reply> {
   const { signal, memory } = request
   const bytes = await withFirstChunk(contentCar(source, path, blocks, { signal, memory }), request)
-  // A cache could keep a response that has ended at a missing block.
+  // Caching is forbidden, because a cache could keep a response that has ended at a missing block.
   return bytesReply({ headers: ['Cache-Control', 'no-store'], bytes, contentType: CAR_TYPE })
 }
 

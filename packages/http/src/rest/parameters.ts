@@ -205,7 +205,7 @@ export const addParams: QueryGroup<AddParams> = {
       name: 'stream-channels',
       type: 'boolean',
       default: true,
-      // Generated clients parse neither a stream nor the trailer with its error.
+      // Generated clients parse neither a stream nor the trailer with its error, so the preset is false.
       preset: false,
       doc: 'Stream results as files are added, instead of returning one array at the end'
     },

@@ -38,7 +38,7 @@ export async function readText(request: BodySource, max: number = MAX_TEXT): Pro
     if (size > max) break
   }
   if (size <= max) return Buffer.concat(chunks).toString()
-  // The rest would block the next request on the connection.
+  // The rest of the body is discarded, or it would block the next request on the connection.
   request.raw.resume()
   throw new ClusterError('ERR_BAD_REQUEST', `the request body has more than ${max} bytes`)
 }

@@ -146,7 +146,8 @@ export function route<C>(): <
     const paramEntries = Object.entries(params)
     const queryEntries = Object.entries(query)
     const hasLines = definition.responses.some(({ form }) => form === 'lines')
-    // The Go release labels lines as JSON, which validators and generated clients cannot parse.
+    // The Go release labels lines as JSON, which validators and generated clients cannot parse, so added routes and
+    // clients that accept NDJSON get that type.
     const usesNdjson = ({ raw }: HttpRequest): boolean =>
       definition.isExtension === true || (hasLines && raw.headers.accept?.includes(NDJSON) === true)
     return {

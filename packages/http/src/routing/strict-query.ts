@@ -40,8 +40,8 @@ interface Pair {
 export function checkQuery({ method, isExtension = false, queryParameters }: QueriedRoute, url: string): void {
   const start = url.indexOf('?')
   const isChange = method !== 'GET'
-  // A read on a route that the Go release lacks changes nothing, and proxies and browsers add their own parameters to
-  // it.
+  // Reads on routes that the Go release lacks are not checked: they change nothing, and proxies and browsers add their
+  // own parameters to them.
   if (start < 0 || (isExtension && !isChange)) return
   const seen = new Set<string>()
   const pairs = [...pairsOf(url.slice(start + 1))]

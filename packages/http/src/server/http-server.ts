@@ -207,7 +207,8 @@ export class HttpServer<C> implements HttpApi {
       const exchange = this.#route(raw, response, abort)
       const size = await traceRequest(this.#tracer, exchange, () => this.#handler.handle(exchange))
       this.#metrics?.count(exchange.route?.name, response.statusCode, startedAt)
-      // Health probes come every few seconds and change nothing. Logins are public too, but use POST.
+      // Public routes are not logged, because health probes come every few seconds and change nothing. Logins, which
+      // use POST, are the exception.
       if (exchange.route?.access !== 'public' || raw.method === 'POST')
         this.#accessLog?.write(exchange.request, target, response, size)
     } catch (err) {
@@ -229,7 +230,7 @@ export class HttpServer<C> implements HttpApi {
       closing: this.#closing.signal,
       abort: (reason: Error) => abort.abort(reason)
     }
-    // A page needs the slash at the end of its path for its relative links.
+    // A page needs the slash at the end of its path for its relative links, so it is not redirected.
     const isPage = match?.route.path.endsWith('/') === true
     return {
       request,

@@ -64,7 +64,7 @@ export class StreamSocket extends Duplex {
 
   override _destroy(err: Error | null, done: (err: Error | null) => void): void {
     this.setTimeout(0)
-    // Data that the stream has accepted still has to arrive; an abort could overtake it.
+    // A clean end closes the stream, because an abort could overtake data that the stream has already accepted.
     if (err === null && this.writableLength === 0) void this.#stream.close()
     else this.#stream.abort(err ?? new Error('the connection was closed'))
     done(err)

@@ -52,7 +52,8 @@ export class ProviderRecords {
     })
     if (servers.length === 0) throw new Error('no DHT server responded')
     const positions = servers.map((id) => positionOf(id.toMultihash().bytes))
-    // In a small network every server stores every record. In a large one, few servers mean that the lookup was poor.
+    // If the lookup finds few servers, they cover all keys in a small network, where every server stores every record.
+    // In a large one, the lookup was poor, so they cover only this key.
     const ifFew = dht.routingTable.size < dht.k ? 0 : Infinity
     const bits = servers.length < dht.k ? ifFew : sharedBits(positionOf(multihash), positions)
     return { bits, send: (multihashes, each) => this.#send(servers, multihashes, each) }

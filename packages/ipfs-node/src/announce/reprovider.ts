@@ -341,7 +341,7 @@ export class Reprovider implements Startable {
     const pinned = batch
       .filter((record) => this.#isNeeded(record) && !this.#isDenied(record))
       .map(({ multihash }) => multihash)
-    // The rows of a block that several pins share are adjacent.
+    // The rows of a block that several pins share are adjacent, so comparing neighbors removes duplicates.
     const wanted = pinned.filter((multihash, n) => Buffer.compare(multihash, pinned[n - 1] ?? Buffer.of()) !== 0)
     if (wanted.length > 0) await servers.send(wanted, signal)
     if (this.#announced.size < MAX_TRACKED_BLOCKS) for (const multihash of wanted) this.#announced.add(multihash)
@@ -360,7 +360,8 @@ export class Reprovider implements Startable {
 
   #isNeeded({ queue, root, multihash }: QueuedRecord): boolean {
     const { database, blocks } = this.#components
-    // A renewal queues a shared block only for the first of its pins, and the others may remain.
+    // A renewal queues a shared block only for the first of its pins, and the others may remain, so it is announced as
+    // long as it is stored.
     const mayBeShared = queue === 'renewal' && Buffer.compare(multihash, root.multihash.bytes) !== 0
     if (mayBeShared && blocks.store.locate(multihash) !== undefined) return true
     return (database.get(pinKey(root, 'recursive')) ?? database.get(pinKey(root, 'direct'))) !== undefined

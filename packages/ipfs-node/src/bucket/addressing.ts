@@ -9,10 +9,12 @@ export function bucketUrls(endpoint: string, bucket: string): string[] {
   const path = pathname.replace(/\/+$/, '')
   const base = `${protocol}//${host}${path}`
   const urls = [`${base}/${bucket}`]
-  // The consoles of providers show the URL of the bucket, which is easily taken for the endpoint.
+  // The consoles of providers show the URL of the bucket, which is easily taken for the endpoint, so such an endpoint
+  // is tried unchanged too.
   if (path.endsWith(`/${bucket}`) || host.startsWith(`${bucket}.`)) urls.push(base)
   const isAddress = isIP(hostname.replace(/^\[|\]$/g, '')) !== 0
-  // A hostname cannot keep capital letters, so it could name another bucket.
+  // The bucket goes into the hostname only if it is lowercase. A hostname loses capital letters, and could then name
+  // another bucket.
   if (!isAddress && /^[a-z\d][a-z\d.-]*[a-z\d]$/.test(bucket)) urls.push(`${protocol}//${bucket}.${host}${path}`)
   return urls
 }

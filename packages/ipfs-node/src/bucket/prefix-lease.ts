@@ -80,7 +80,7 @@ export class PrefixLease {
   async acquire(options: AbortOptions = {}): Promise<boolean> {
     const { interval, takeOver, log } = this.#init
     const owner = await this.#read(options)
-    // The lock of the repo proves that the previous process has ended.
+    // The lock of the repo proves that the previous process has ended, so its lease is taken at once.
     if (owner !== undefined && this.#isThisRepo(owner)) {
       await this.#write(owner, options)
       return false
@@ -91,7 +91,8 @@ export class PrefixLease {
         throw new BucketError('conflict', `${this.#conflict(owner).message}, also for a restore drill. ${advice}`)
       }
       log(`${this.#bucket.url} belongs to ${this.#describe(owner)}: checking whether it is still running`)
-      // A holder that skips renewals resumes them when its record changes.
+      // A holder that skips renewals resumes them when its record changes, so a `?` is appended to make a running
+      // holder respond.
       const request = owner.record.replace(/\??\n$/, '?\n')
       await this.#bucket.put(LEASE_OBJECT, Buffer.from(request), options)
       for (let i = 0; i < MISSED_RENEWALS; i++) {
@@ -126,15 +127,15 @@ export class PrefixLease {
 
   #assertHeld(owner: Owner | undefined): void {
     if (owner === undefined || owner.run === this.#run) return
-    // After a start during an outage, the record still belongs to the previous process.
+    // After a start during an outage, the record still belongs to the previous process, which is not a conflict.
     if (this.#hasWritten || !this.#isThisRepo(owner)) throw this.#conflict(owner)
   }
 
   async #read(options: AbortOptions = {}): Promise<Owner | undefined> {
     const record = (await this.#bucket.get(LEASE_OBJECT, { ...options, length: 256 }))?.toString()
     const owner = parseRecord(record)
-    // Only the holder of the lease can change the format. A newer lease need not be readable, and must not look
-    // damaged.
+    // Only the holder of the lease can change the format, so it is checked only if this process is not the holder. The
+    // check comes first, because a lease in a newer format need not be readable, and must not look damaged.
     if (owner?.run !== this.#run)
       this.#lacksFormat = !(await checkBucketFormat(this.#bucket, () => this.#isForeign(record, options), options))
     if (record === undefined || owner !== undefined) return owner

@@ -36,7 +36,8 @@ export async function restoreInventory(
   const unknown = listed.difference(new Set(live.values().map(({ name }) => name)))
   if (!hadOtherWriter && unknown.isSubsetOf(loose)) return
   let id = await lastSegmentId(database, repo.blocksPath, live.keys())
-  // The later writer may rely on objects that this repo has released, and may have merged others into new ones.
+  // The later writer may rely on objects that this repo has released, so their deletion is canceled. It may also have
+  // merged others into new ones, so objects that are no longer listed are forgotten.
   for (const object of loose.values()) if (listed.has(object.name)) await object.forget()
   for (const object of live.values()) if (!listed.has(object.name)) await object.forget()
   if (unknown.size === 0) return

@@ -129,7 +129,7 @@ export class S3Bucket implements Bucket {
         const result = await client.send(new DeleteObjectCommand({ ...this.#key(name), VersionId: id }), abort)
         return result.DeleteMarker === true ? result.VersionId || NULL_VERSION : undefined
       } catch (err) {
-        // Amazon S3 reports success in this case, but not every service does.
+        // A missing object counts as deleted. Amazon S3 reports success for it, but not every service does.
         if (['NoSuchKey', 'NoSuchVersion'].includes(errorCode(err))) return undefined
         throw err
       }
@@ -181,13 +181,13 @@ export class S3Bucket implements Bucket {
         const { Name = this.#bucket } = await sendInTime(client, { signal }, (_, abort) =>
           client.send(this.#probe(), abort)
         )
-        // A service may take the path of a guessed URL for the name of another bucket.
+        // A service may take the path of a guessed URL for the name of another bucket, so the name is verified.
         if (errors.size > 0 && Name !== this.#bucket) throw notTheListing()
         return client
       } catch (err) {
         signal?.throwIfAborted()
         errors.set(url, err)
-        // Each further timeout would delay the report of an outage.
+        // A timeout ends the search, because each further one would delay the report of an outage.
         if (faultOf(err) === 'slow') break
       }
     }

@@ -106,7 +106,8 @@ export class StoredObject implements RemoteObject {
   /** Deletes a loose object. The manifest goes first, so that a restore never lists blocks that do not exist. */
   async delete(options: AbortOptions): Promise<void> {
     const { bucket, live } = this.#inventory
-    // A snapshot of a repo restores an object that the original has uploaded, and then uploads the same segment itself.
+    // The files stay if a live object has the same name. That happens when a snapshot of a repo restores an object that
+    // the original has uploaded, and then uploads the same segment itself.
     if (!live.values().some(({ name }) => name === this.name)) {
       await bucket.delete(`${this.name}.idx`, options)
       await bucket.delete(`${this.name}.car`, options)
@@ -125,7 +126,7 @@ export class StoredObject implements RemoteObject {
 
   async #downloadManifest(): Promise<Buffer> {
     const { bucket } = this.#inventory
-    // The entry of a tiny block is larger than its section.
+    // The limit is twice the size of the object, because the manifest entry of a tiny block is larger than its section.
     const manifest = await bucket.get(`${this.name}.idx`, { length: 2 * this.size })
     if (manifest !== undefined && isManifestOf(this.name, manifest)) return manifest
     throw new BucketError('damaged', `${bucket.url}/${this.name}.idx is corrupt or missing`)

@@ -83,7 +83,8 @@ export class Versions {
 
   /** Deletes an object with all its versions. A delete marker hides the versions that the service keeps. */
   async delete(name: string, options: AbortOptions): Promise<void> {
-    // While versioning is suspended, the lease has no version ID, and MinIO does not report a delete marker.
+    // While versioning is suspended, the lease has no version ID, and MinIO does not report a delete marker, so the
+    // object itself is checked for a version ID.
     if (!this.#isVersioned) this.observe(await this.#requests.head(name, options))
     if (!this.#isVersioned) {
       const marker = await this.#requests.delete(name, undefined, options)
@@ -194,7 +195,7 @@ function planCleanup({ versions, isComplete }: Listing): { obsolete: Version[]; 
     const current = history.find(({ isLatest }) => isLatest)?.content
     const hasOnlyMarkers = isComplete && history.every(({ content }) => content === undefined)
     const isObsolete = ({ id, isLatest, content }: Version): boolean => {
-      // An upload may have reused this ID since the listing.
+      // An upload may have reused this ID since the listing, so the null version is kept.
       if (id === NULL_VERSION && !isLease) return false
       if (hasOnlyMarkers) return true
       if (isLatest || current === undefined) return false

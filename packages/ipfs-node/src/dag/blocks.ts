@@ -175,7 +175,7 @@ export class Blocks implements DagBlocks {
   }
 
   #countRead(cid: CID, isHit: boolean, { offline }: ReadOptions): void {
-    // The node reads offline for its own purposes, such as garbage collection.
+    // Offline reads are not counted, because the node makes them for its own purposes, such as garbage collection.
     if (offline === true) return
     this.reads[isHit ? 'hits' : 'misses']++
     // Only a repeated read protects a cached block, so one large download does not evict popular content.

@@ -72,7 +72,7 @@ export function isBlock(multihash: Uint8Array, bytes: Uint8Array): boolean {
  */
 export async function isBlockAsync(multihash: Uint8Array, bytes: Uint8Array): Promise<boolean> {
   const isSha256 = multihash[0] === SHA2_256 && multihash[1] === SHA256_SIZE
-  // The author of a block chooses its hash function, and some take 200 ms.
+  // The author of a block chooses its hash function, and some take 200 ms, so the hashing runs in time slices.
   if (!isSha256 || bytes.length < MIN_OFFLOAD_SIZE) return timeSliced(() => isBlock(multihash, bytes))
   return Buffer.from(await subtle.digest('SHA-256', bytes as Uint8Array<ArrayBuffer>)).equals(multihash.subarray(2))
 }

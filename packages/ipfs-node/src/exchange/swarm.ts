@@ -102,7 +102,8 @@ export class Swarm {
     const download = init.downloadRate > 0 ? new BandwidthLimiter(init.downloadRate) : undefined
     const onSent = (block: Uint8Array): void => this.exchange.countSent(block)
     const served = { ...servable(store, denylist, onSent), locate: store.locate.bind(store) }
-    // Embedded nodes of trusted peers apply the cluster's denylist themselves, and need its blocks for replicas.
+    // Embedded nodes of trusted peers apply the cluster's denylist themselves, and need its blocks for replicas, so
+    // only the local denylist applies to them.
     const trustedStore = {
       ...served,
       ...servable(store, { deniesMultihash: (hash) => denylist.deniesLocally(hash) }, onSent)
@@ -132,7 +133,8 @@ export class Swarm {
       isMember,
       upload,
       download,
-      // A node repeats its slow requests by Bitswap. Sending those blocks twice would waste the limited rate.
+      // A node repeats its slow requests by Bitswap. Sending those blocks twice would waste the limited rate, so
+      // Bitswap defers a node that is being served directly.
       isDeferred: (id) => upload !== undefined && direct.isServing(id)
     })
     const bootstrapper = new Bootstrapper({
@@ -355,7 +357,7 @@ function servable(
 ): ServedStore {
   return {
     size: async (multihash) => (denylist.deniesMultihash(multihash) ? undefined : store.size(multihash)),
-    // A client that receives "don't have" asks another node at once.
+    // A bucket error counts as a missing block, because a client that receives "don't have" asks another node at once.
     async get(multihash) {
       const block = denylist.deniesMultihash(multihash)
         ? undefined

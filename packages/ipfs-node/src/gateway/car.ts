@@ -27,7 +27,7 @@ export function carReply(request: GatewayRequest, content: Content, entry: Entry
 async function* encode({ blocks, read }: Content, entry: Entry, selection: Selection): AsyncGenerator<Uint8Array> {
   yield encodeCarHeader([entry.cid])
   for (const cid of entry.proof) {
-    // A path that ends inside a block has read that block, too.
+    // A path that ends inside a block has that block in its proof. It is skipped here, because it is sent below.
     if (!cid.equals(entry.cid)) yield* section(cid, await blocks.get(cid, read))
   }
   for await (const { cid, bytes } of selectBlocks(blocks, entry.cid, selection, read)) yield* section(cid, bytes)

@@ -72,7 +72,8 @@ function expand(to: string, values: ReadonlyMap<string, string>): string {
 function targetOf({ from, to: template, status }: RedirectRule, to: string, query: URLSearchParams): Target {
   const unusable = (reason: string): GatewayError =>
     new GatewayError(500, `cannot apply the rule for ${from} in _redirects: ${reason}`)
-  // Only the rule can select another host. An empty placeholder can also leave two slashes.
+  // The template decides whether the target is local, so that no placeholder can select another host. Even an empty one
+  // can leave two leading slashes.
   const isLocal = /^\/(?!\/)/.test(template)
   const url = isLocal ? URL.parse(SITE + to) : URL.parse(to, SITE)
   if (url === null) throw unusable('its target is not a valid URL')

@@ -101,7 +101,8 @@ async function routePath(context: RequestContext, subdomainGateway?: string): Pr
   if (request.headers['service-worker'] === 'script' && segments.length === 0) {
     throw new GatewayError(400, 'a service worker at this path would control all content: put it in a directory')
   }
-  // A site with its own origin may use the parameter for other purposes.
+  // Only path requests reject an unknown `format`, because a site with its own origin may use the parameter for other
+  // purposes.
   assertKnownFormat(request.query.get('format'))
   return { via: 'path', root, prefix: [namespace, text], segments, authority: '' }
 }

@@ -89,7 +89,8 @@ function watch(
 function acceptTunnels(server: Server): void {
   const tunnels = new WeakSet<Duplex>()
   server.on('connect', ({ headers }: IncomingMessage, socket: Duplex, head: Buffer) => {
-    // A reverse proxy cannot add its headers to the requests inside a tunnel, so they would count as local.
+    // Tunnels through a reverse proxy are refused. It cannot add its headers to the requests inside a tunnel, so they
+    // would count as local.
     if (tunnels.has(socket) || headers.forwarded !== undefined || headers['x-forwarded-for'] !== undefined) {
       socket.destroy()
       return

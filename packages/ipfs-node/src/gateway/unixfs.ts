@@ -77,7 +77,7 @@ async function fileReply(request: GatewayRequest, content: Content, { node, name
 
 async function detectType({ blocks, read }: Content, file: File['node'], offset: number): Promise<string> {
   try {
-    // A range must not wait for a block outside of it.
+    // A range must not wait for a block outside of it, so a later range reads the start of the file offline.
     const start = await readStart(blocks, file, offset === 0 ? read : { ...read, offline: true })
     return await contentType('', start, file.size)
   } catch (err) {

@@ -36,7 +36,8 @@ export class SingleBlocks implements BlockReader {
    */
   async get(cid: CID, options: ReadOptions = {}): Promise<Uint8Array> {
     const { blocks } = this.#components
-    // Every node can serve an inline block, so a link could offer any download under the domain of the gateway.
+    // Inline blocks are refused. Every node can serve them, so a link could otherwise offer any download under the
+    // domain of the gateway.
     if (cid.multihash.code === IDENTITY) throw new NotServedError(`${cid.toString()} is not pinned`)
     if (options.offline === true || (await blocks.has(cid))) {
       try {

@@ -22,7 +22,7 @@ export async function resolveDnslink(
   const failure = `DNSLink lookup for "${name}." failed: could not resolve name: DNSLink lookup`
   if (path === undefined)
     throw new NameError('missing', `${failure} could not find a TXT record (https://docs.ipfs.tech/concepts/dnslink/)`)
-  // DNS returns records in any order, so the name would alternate between them.
+  // Several records are an error. DNS returns them in any order, so the name would alternate between them.
   if (others.length > 0)
     throw new NameError(
       'failed',

@@ -79,7 +79,8 @@ export async function startHost({ privateKey, log }: HostComponents, options: Pr
       transports: [tcp(), ...(options.transports ?? [])],
       connectionEncrypters: [lazyTls(), noise()],
       streamMuxers: [guardYamux(yamux())],
-      // On a slow link, a ping waits behind the blocks of uploads, which a lost connection would fail.
+      // The timeout is long, because on a slow link a ping waits behind the blocks of uploads. Dropping the connection
+      // would fail those uploads.
       connectionMonitor: { pingTimeout: { minTimeout: 20_000 } },
       connectionManager: {
         maxConnections: MAX_CONNECTIONS,
@@ -104,7 +105,7 @@ export async function startHost({ privateKey, log }: HostComponents, options: Pr
 /** Options of a node that connects only to nodes on the same machine. */
 export function loopbackOptions(addresses: HostAddresses, swarmKey?: Uint8Array): ProfileOptions {
   const connectionGater: ConnectionGater = {
-    // For a bare peer ID, libp2p calls the gater again with each address of the peer.
+    // A bare peer ID is allowed, because libp2p calls the gater again with each address of the peer.
     denyDialMultiaddr: (address) => !isLoopback(address) && address.getComponents()[0]?.name !== 'p2p',
     denyInboundConnection: ({ remoteAddr }) => !isLoopback(remoteAddr)
   }

@@ -114,7 +114,7 @@ export class ProviderSearch {
     const dialable = multiaddrs.filter((address) => !isHttp(address))
     const hasGateway = dialable.length < multiaddrs.length
     const attempts: Promise<unknown>[] = hasGateway ? [gateways.fetch(provider, cid, signal).then(onBlock)] : []
-    // libp2p looks up the addresses of a provider whose record lists none.
+    // A provider whose record lists no address is dialed too, because libp2p looks up its addresses.
     if (dialable.length > 0 || !hasGateway) {
       attempts.push(libp2p.peerStore.merge(id, { multiaddrs: dialable }).then(() => libp2p.dial(id, { signal })))
     }

@@ -80,7 +80,8 @@ export class Reachability {
 
   #onConnection({ direction, remoteAddr, remotePeer }: Connection): void {
     if (direction !== 'inbound' || isRelayed(remoteAddr) || publicHostOf(remoteAddr) === undefined) return
-    // A node that came through the relay may have punched a hole, which is open to that node only.
+    // A node that came through the relay may have punched a hole, which is open to that node only, so its connection
+    // does not prove reachability.
     const others = this.#components.connectionManager.getConnections(remotePeer)
     if (others.some((other) => other.direction === 'inbound' && isRelayed(other.remoteAddr))) return
     this.#dialedAt = performance.now()

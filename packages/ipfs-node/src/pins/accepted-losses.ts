@@ -74,7 +74,7 @@ export class AcceptedLosses {
     const removed = Array.from(this.#keys.difference(keys), rowOf)
     if (added.length + removed.length === 0) return this.#dropDamaged(cids)
     const previous = this.#keys
-    // The search for incomplete pins must already see the new list.
+    // The list changes before the write, because the search for incomplete pins must already see it.
     this.#keys = keys
     try {
       if (removed.length > 0) await this.#blocks.store.markUnknownLoss()

@@ -71,7 +71,8 @@ export class BlockRepair {
           await this.#markPins()
           return performance.now() - began
         }, this.#stopping.signal)
-        // Each search reads all pins, and a failing disk loses blocks all the time.
+        // Each search reads all pins, and a failing disk loses blocks all the time, so a pause limits the time spent
+        // searching.
         await sleep(searchTime * PAUSE_FACTOR, undefined, {
           signal: this.#stopping.signal,
           ref: false

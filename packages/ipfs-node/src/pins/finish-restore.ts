@@ -22,14 +22,15 @@ export async function finishRestore(
   options: AbortOptions
 ): Promise<void> {
   const restore = await repo.restored.read()
-  // Pins count as complete until the lost blocks are processed.
+  // Pins count as complete until the lost blocks are processed, so the restore cannot finish before that.
   if (restore === undefined || (await repo.database.count(LOST_PREFIX)) > 0) return
   const isRelated = (await settledPins(restore.at, options)).some(({ multihash }) => {
     const location = store.locate(multihash.bytes)
     return location !== undefined && location.offset >= (restore.unknown.get(location.segment) ?? Infinity)
   })
   if (!isRelated) return
-  // An older index lists pins that were removed and collected since. They would abort every collection.
+  // An older index lists pins that were removed and collected since. They would abort every collection, so incomplete
+  // pins are removed.
   for (const mode of ['recursive', 'direct'] as const) {
     for await (const { cid, isIncomplete } of pins.list(mode)) {
       if (!isIncomplete || (await pins.find(cid, mode))?.isIncomplete !== true) continue

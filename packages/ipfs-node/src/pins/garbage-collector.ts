@@ -82,7 +82,7 @@ export class GarbageCollector {
     const { pins, blocks } = this.#components
     for (const { pin, block } of this.#obstacles) {
       if (pins.acceptedLosses.has(block) || (await pins.find(pin, 'recursive')) === undefined) continue
-      // An outage of the bucket is no evidence that the block has returned.
+      // An outage of the bucket is no evidence that the block has returned, so an error counts as damage.
       const isDamaged = (): Promise<boolean> => blocks.store.isDamaged(block.multihash.bytes).catch(() => true)
       if (!(await blocks.has(block)) || (await isDamaged())) return pin
     }
@@ -160,7 +160,7 @@ class Collection {
     for await (const { cid } of pins.list('recursive')) {
       await this.#markDag(cid, (missing, err) => {
         if (!isBucketFault(err, 'damaged')) skipMissing(missing, err)
-        // A repair may store the block again before the end of the collection.
+        // The missing block is kept too, because a repair may store it again before the end of the collection.
         this.#marks.keep(missing.multihash.bytes)
         if (this.#isLeaf(missing) || pins.acceptedLosses.has(missing) || this.obstacles.length >= MAX_OBSTACLES) return
         this.obstacles.push({ pin: cid, block: CID.decode(missing.bytes.slice()) })
@@ -202,7 +202,7 @@ class Collection {
       this.#isSpared(multihash, location)
     let removed: Entry[]
     do {
-      // The DAG may be incomplete, as its blocks are still being fetched.
+      // Missing blocks are skipped, because the fetch of a new DAG may still be running.
       for (const root of leases.takeNewRoots()) await this.#markDag(root, this.#skipMissing)
       removed = await blocks.store.remove(batch, keep)
     } while (removed.length === 0 && leases.hasNewRoots)

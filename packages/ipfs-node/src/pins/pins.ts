@@ -108,7 +108,7 @@ export class Pins {
     const hasLoss = await (mode === 'direct'
       ? this.#fetchRoot(root, lease, options)
       : this.#fetchDag(root, lease, options))
-    // The caller may have unpinned the root since it aborted the call.
+    // An aborted call records no pin, because the caller may have unpinned the root since.
     options.signal?.throwIfAborted()
     const value = Buffer.concat([hasLoss ? Buffer.of(ACCEPTED_LOSS) : Buffer.of(), Buffer.from(options.name ?? '')])
     await this.#changes.run(keyOf(root.bytes), () => this.#record(root, mode, value))
@@ -152,7 +152,7 @@ export class Pins {
     base: CID,
     options: Pick<WalkOptions, 'signal' | 'onBlock'>
   ): Promise<DagDifference & { isComplete: boolean }> {
-    // Pinning the same root again is a request to check it.
+    // Pinning the same root again is a request to check it, so a root never becomes its own base.
     if (!root.equals(base)) this.#bases.set(keyOf(root.bytes), base)
     const difference = await compareDags(this.#blocks, { root, base }, { ...options, offline: true })
     return { ...difference, isComplete: await this.#isComplete(base) }
@@ -189,7 +189,8 @@ export class Pins {
       throw new KuboError(`${root.toString()} is pinned recursively`)
     }
     const rows = await this.#rowsOf(root, entry.mode)
-    // The peer probes the node with a direct pin of an inline block, whose removal frees nothing.
+    // The peer probes the node with a direct pin of an inline block, whose removal frees nothing, so that removal is
+    // not recorded.
     const isInline = entry.mode === 'direct' && root.multihash.code === identity.code
     if (!isInline) this.#removed.set(keyOf((entry.mode === 'direct' ? rawAlias(root) : root).bytes), true)
     await this.#write([pinKey(root, entry.mode), ...rows.map(({ key }) => key)].map((key) => ({ type: 'del', key })))

@@ -88,7 +88,8 @@ export class WatermarkCollector implements Startable {
     const { segments } = this.#components.store
     const evictions = this.#evictions
     const wasted = segments.wasted
-    // A write that is refused during a compaction gets its space from blocks that were removed earlier.
+    // Less waste counts too: a write that is refused during a compaction gets its space from blocks that were removed
+    // earlier.
     const hasFreed = (): boolean => this.#evictions > evictions || segments.wasted < wasted
     // A running collection may have a lower target.
     await this.#running?.catch(() => {})

@@ -32,7 +32,7 @@ export async function resetIndex({ database, restored, blocksPath, objectsPath }
     const indexed = rows.get(id)?.size ?? 0
     if (size > indexed) unknown.set(id, indexed)
   }
-  // Without new blocks, there may still be new pins of old blocks.
+  // Without new blocks, there may still be new pins of old blocks, so all blocks then count as unknown.
   await restored.add(unknown.size > 0 ? unknown : new Map(sizes.map(([id]) => [id, 0])))
   if (rows.size > 0) await database.write([{ type: 'put', key: UNKNOWN_LOST_KEY, value: Buffer.alloc(0) }])
   await database.clear(SEGMENT_PREFIX)

@@ -98,7 +98,7 @@ export class Reply {
   }
 
   async #close(): Promise<void> {
-    // The end of the response closes the connection unless it is kept alive.
+    // The end of the response closes the connection unless it is kept alive, so the request body is drained first.
     if (!this.#response.shouldKeepAlive) await this.#drainBody()
     this.#response.end()
   }

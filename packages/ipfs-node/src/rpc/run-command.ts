@@ -48,7 +48,8 @@ export async function runCommand<C extends RequestContext>(
   exchange: RpcExchange
 ): Promise<number> {
   const { request, response } = exchange
-  // A command that fails does not read the rest of the body, but its response needs the connection.
+  // The iterator must not destroy the request: a command that fails does not read the rest of the body, but its
+  // response needs the connection.
   const body = request.iterator({ destroyOnReturn: false })
   let discarded: Promise<void> | undefined
   const discard = async (): Promise<void> => (discarded ??= discardBody(request, body))

@@ -42,7 +42,7 @@ export function rpcServer(node: NodeComponents, authSecret = ''): Server {
 
 function closeSignal(response: ServerResponse): AbortSignal {
   const closed = new AbortController()
-  // The default reason would capture a stack trace for every request.
+  // The reason is a string, because the default reason would capture a stack trace for every request.
   response.once('close', () => closed.abort('closed'))
   return closed.signal
 }

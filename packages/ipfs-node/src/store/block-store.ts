@@ -296,7 +296,8 @@ export class BlockStore {
   ): Promise<Entry[]> {
     using _lock = await this.#indexLock.lock()
     const removed = entries.filter(
-      // A damaged block may have been replaced since it was listed.
+      // A damaged block may have been replaced since it was listed, so only blocks at their listed location are
+      // removed.
       ({ multihash, location }) => !keep(multihash, location) && isSameLocation(location, this.#lookup(multihash))
     )
     const done = Promise.withResolvers<void>()
@@ -492,7 +493,7 @@ export class BlockStore {
       if (location === undefined) continue
       changes.push({ type: 'put', key: blockKey(multihash), value: encodeLocation(location) })
       totals.add(location)
-      // The block may have been removed from its previous location meanwhile.
+      // The block may have been removed from its previous location meanwhile, so that location is looked up again.
       const previous = movedFrom && this.#lookup(multihash)
       if (previous !== undefined) totals.subtract(previous)
     }
@@ -569,7 +570,8 @@ export class BlockStore {
   async #markLost(entries: readonly Entry[]): Promise<void> {
     await this.flush()
     using _lock = await this.#indexLock.lock()
-    // Another reader may have detected the damage before, and the block may be stored again.
+    // Another reader may have detected the damage before, and the block may be stored again, so only blocks at their
+    // damaged location are marked.
     const lost = entries.filter(({ multihash, location }) => isSameLocation(location, this.#lookup(multihash)))
     if (lost.length === 0) return
     const keys = lost.flatMap(({ multihash, location }) => [

@@ -48,7 +48,8 @@ export async function compact(
     } finally {
       store.segments.compacting = undefined
     }
-    // The waste is an estimate, so each refused write could otherwise rewrite all segments.
+    // The loop ends if a rewrite frees nothing. The waste is an estimate, so each refused write could otherwise rewrite
+    // all segments.
     if (targetSize !== undefined && store.segments.totals().size >= size) return
   }
 }

@@ -82,13 +82,14 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
     this.parsed = true
     const surplus = declared.takesNames ? [] : this.#input.argv.slice(Object.keys(declared.args).length)
     const flags = new Map(Object.keys(declared.flags ?? {}).map((name) => [lettersOf(name), name]))
-    // In a list of arguments, the first is no different from the others.
+    // In a list of arguments, the first is no different from the others, so all are checked.
     for (const text of surplus.length > 0 && !declared.strict ? this.#input.argv : surplus) {
       const name = flags.get(lettersOf(text))
       if (name !== undefined)
         throw new UsageError(`unexpected argument ${JSON.stringify(text)}. Use --${name} as a flag`)
     }
-    // The commands of the Go release ignore surplus arguments, and existing scripts may pass some.
+    // Only added commands refuse surplus arguments. The commands of the Go release ignore them, and existing scripts
+    // may pass some.
     if (surplus.length > 0 && declared.strict && this.isAddition)
       throw new UsageError(`unexpected argument ${JSON.stringify(surplus[0])}`)
   }

@@ -64,7 +64,7 @@ export async function commandHint<G extends FlagMap>(
 export function flagHint(word: string, own: FlagMap, globals: FlagMap): Hint | undefined {
   const visible = (flags: FlagMap) => Object.entries(flags).filter(([, { hidden }]) => hidden !== true)
   const names = [...visible(own), ...visible(globals)].flatMap(([key, flag]) => flagNames(key, flag))
-  // One wrong letter is equally near to all other letters.
+  // One wrong letter is equally near to all other letters, so single letters are not compared.
   const candidates = [...new Set([...names, 'help'])].filter((name) => name.length > 1)
   const near = suggestion(word, word.length > 1 ? candidates.map((name) => [`--${name}`, name]) : [])
   const listed = visible(own).map(([key]) => `--${key}`)

@@ -50,7 +50,8 @@ export async function runProgram<G extends FlagMap>(
     // A ClusterError is not a bug, so it needs no stack trace.
     const err = cause instanceof ClusterError ? new ExitError(`error : ${cause.message}`, 1) : cause
     if (!(err instanceof ExitError)) throw err
-    // Added commands share steps with the commands of the Go release, but no script expects Go's format from them.
+    // Added commands share steps with the commands of the Go release, but no script expects Go's format from them, so
+    // their errors get a uniform prefix.
     const text = run.isAddition ? err.message.replace(/^error (?!:)/, 'error : ') : err.message
     const message = program.hasOneLineErrors === true ? escapeControls(text) : sanitize(text)
     if (message !== '') io.stderr.write(`${message}\n`)
@@ -171,7 +172,8 @@ class Run<G extends FlagMap> {
       if (!bare) this.#io.stdout.write('\n')
       await this.#help(INVALID_USAGE, place)
     }
-    // Standard output may be redirected, or the help has pushed the message off the screen.
+    // The message is repeated on standard error, because standard output may be redirected, or the help has pushed the
+    // message off the screen.
     throw new ExitError(`error : ${message}`, INVALID_USAGE, { hints })
   }
 

@@ -48,7 +48,7 @@ export function decodeBlock(
 
 function collect(value: unknown, into: CID[]): void {
   if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return
-  // `asCID` also accepts a map whose entries `/` and `bytes` are equal.
+  // The type of `/` is checked first, because `asCID` also accepts a map whose entries `/` and `bytes` are equal.
   const cid = '/' in value && value['/'] instanceof Uint8Array ? CID.asCID(value) : null
   if (cid === null) {
     for (const child of Array.isArray(value) ? value : Object.values(value)) collect(child, into)

@@ -33,7 +33,7 @@ export class FileMark implements HighWaterMark {
       this.#file ??= openSync(this.#path, constants.O_WRONLY | constants.O_CREAT, 0o600)
       writeSync(this.#file, lineOf(text).padEnd(this.#size), 0)
     } catch {
-      // With an outdated mark less loss is detected, but the store remains usable.
+      // A failed write is ignored: with an outdated mark less loss is detected, but the store remains usable.
     }
   }
 

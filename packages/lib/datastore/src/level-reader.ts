@@ -144,7 +144,7 @@ export abstract class LevelReader implements DatastoreReader {
       })
     )
     const { limit = Infinity } = range
-    // classic-level allocates, and keeps, memory for the number of requested entries.
+    // classic-level allocates, and keeps, memory for the number of requested entries, so the first chunk is small.
     let asked = Math.max(1, Math.min(limit, FIRST_CHUNK_ENTRIES))
     let given = 0
     const read = async (): Promise<Chunk> => {

@@ -12,7 +12,8 @@ export function isVolume(path: string): boolean {
   const stats = lstatSync(path)
   if (stats.isSymbolicLink()) return true
   if (!existsSync(MOUNTS)) return stats.dev !== statSync(dirname(path)).dev
-  // A bind mount can have the device of its parent. The fifth field is the mount point, with octal escapes.
+  // A bind mount can have the device of its parent, so the mount table is searched. Its fifth field is the mount point,
+  // with octal escapes.
   const escaped = realpathSync(path).replaceAll(
     /[ \t\n\\]/g,
     (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`

@@ -64,7 +64,8 @@ export class GroupLayout {
     const places = this.#allLists.map((each, shard) =>
       Array.from({ length: each.length }, (_, position) => ({ shard, position, start: each.startOf(position) }))
     )
-    // The encoder has placed each block in the shard with the fewest bytes. The sort is stable.
+    // The encoder has placed each block in the shard with the fewest bytes, so a stable sort by offset restores the
+    // order of the blocks.
     const inOrder = (from: number, to: number): (typeof places)[number] =>
       places
         .slice(from, to)

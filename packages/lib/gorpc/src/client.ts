@@ -229,7 +229,7 @@ async function send(stream: ByteStream, values: AsyncIterable<Uint8Array>, signa
     await stream.closeWrite({ signal })
     return true
   } catch (err) {
-    // A stream that broke may still have buffered the response that explains it.
+    // A broken stream is not aborted, because it may still have buffered the response that explains the failure.
     if (!signal.aborted && !stream.broken.aborted) stream.abort(toError(err))
     return false
   }

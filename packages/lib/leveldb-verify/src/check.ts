@@ -49,7 +49,8 @@ export async function* checkDirectory(location: string, options: CheckOptions = 
   }
   for await (const file of readFiles(location, filesOf(version, found, options))) {
     const damage = file.damage ?? damageIn(file, version)
-    // A compaction may have deleted the file since the manifest was read.
+    // A compaction may have deleted the file since the manifest was read, so only a file that is still in use counts as
+    // damaged.
     if (damage !== undefined && !(await isInUse(location, file.name, options))) continue
     yield { name: file.name, size: file.bytes.length, ...(damage !== undefined && { damage }) }
   }
@@ -108,7 +109,8 @@ async function* filesOf(
     if (skippedTables?.has(name) !== true) yield name
   }
   yield* extraTables
-  // A truncated manifest names a deleted log. A new or repaired database has no log yet.
+  // The log that the manifest names must exist, which reveals a truncated manifest: it names a deleted log. A new or
+  // repaired database has no log yet.
   if (log > 0) yield fileName(log, 'log')
   yield* found.filter((name) => isLogFile(name) && Number.parseInt(name) > log)
 }

@@ -63,7 +63,7 @@ export class SeriesGroup {
 
   async #calculate(): Promise<void> {
     if (this.calculations.length === 0) return
-    // A calculation fails if, for example, the datastore is closed while the peer stops.
+    // Failed calculations are skipped. One fails if, for example, the datastore is closed while the peer stops.
     const results = await Promise.allSettled(this.calculations.map(async (calculate) => calculate()))
     this.reset()
     // Without labels, a reset leaves a series with the value 0.

@@ -72,8 +72,8 @@ export class Admission {
 
   async #hasEvidence(peer: PeerId, { cluster }: Request): Promise<boolean> {
     const { core, outage } = this.#init.server()
-    // All members in the local configuration may have been replaced. Only servers that stored the log can send the
-    // cluster ID.
+    // During an outage, the cluster ID is enough evidence, because all members in the local configuration may have been
+    // replaced. Only servers that stored the log can send that ID.
     if (outage !== undefined && cluster !== undefined && cluster === core.ballot.cluster) return true
     const { responses } = this.#currentPoll()
     const confirmations = responses.map(async (members) => {
@@ -82,7 +82,8 @@ export class Admission {
       return true
     })
     if (await Promise.any(confirmations).catch(() => false)) return true
-    // A server without a log has nothing to lose, and the peer that was to add it may be down.
+    // A server without a log admits the sender if no polled peer lists any members: it has nothing to lose, and the
+    // peer that was to add it may be down.
     return core.last.index === 0 && (await Promise.all(responses)).every(({ length }) => length === 0)
   }
 

@@ -146,7 +146,7 @@ export class RaftServer {
     const { peer } = this.#divergence
     if (peer === undefined) return undefined
     const { configuration, leader, isCaughtUp } = this.#core
-    // A member that lost its disk may have founded a cluster alone.
+    // A member that lost its disk may have founded a cluster alone, so a sole voter always reports the divergence.
     const isAlone = configuration.voters.length === 1
     const hasOwnLeader = this.#hasEverCaughtUp && this.outage === undefined && (leader !== peer || isCaughtUp)
     return isAlone || !hasOwnLeader ? divergenceText(peer) : undefined
@@ -234,7 +234,8 @@ export class RaftServer {
     this.#outageDetector.onContact(from)
     if (snapshot !== undefined) this.#incoming.set(id, snapshot)
     const reply = this.#step({ type: 'request', from, id, request }).find((effect) => effect.type === 'reply')
-    // A heartbeat confirms no entries. If it waited for a slow disk, the leader would lose its lease.
+    // A heartbeat confirms no entries, so its response is sent at once. If it waited for a slow disk, the leader would
+    // lose its lease.
     if (reply !== undefined && request.type === 'append' && isHeartbeat(request)) return reply.response
     const response = await answer
     // A joining peer has not caught up before it has restored the snapshot.
@@ -320,7 +321,8 @@ export class RaftServer {
       case 'receiveSnapshot':
         return void this.#receiveSnapshot(effect.id, effect.snapshot)
       case 'apply':
-        // The state must overtake neither the log on disk, from which it is rebuilt, nor a preceding snapshot.
+        // The state must overtake neither the log on disk, from which it is rebuilt, nor a preceding snapshot, so the
+        // change is held until both are done.
         if (this.#heldChanges > 0 || !this.#init.store.has(effect.entries)) return this.#hold(effect)
         return this.#afterApplying(() => this.#apply(effect.entries))
       case 'restore':
@@ -328,7 +330,8 @@ export class RaftServer {
       case 'roleChanged':
         this.#init.log.info(roleText(effect.role, effect.leader, this.#core.term))
         this.#outageDetector.setLeader(effect.leader)
-        // Committed proposals will still be applied, for example the removal of the leader.
+        // Committed proposals will still be applied, for example the removal of the leader, so only uncommitted ones
+        // fail.
         if (effect.role !== 'leader') this.#failProposals('leadership lost while committing log', this.#core.commit)
         return this.#init.onChange()
       case 'diverged':
@@ -411,7 +414,8 @@ export class RaftServer {
 
   /** Runs work sequentially, in the order of the log. */
   #afterApplying(work: () => Promise<void>): void {
-    // Work after a failure would move the applied index past the failed entries, which a restart then skips.
+    // Work after a failure is dropped. It would move the applied index past the failed entries, which a restart then
+    // skips.
     const next = async (): Promise<void> => (this.#hasStateFailed ? undefined : work())
     this.#applying = this.#applying.then(next).catch((err: unknown) => {
       this.#hasStateFailed = true
@@ -518,7 +522,8 @@ export class RaftServer {
     clearTimeout(this.#timer)
     const { deadline } = this.#core
     if (this.#isStopped || deadline === Infinity) return
-    // After a stall of the event loop, messages that have arrived come before the timeout.
+    // The tick is deferred, so that after a stall of the event loop, messages that have arrived come before the
+    // timeout.
     const tick = (): void => void setImmediate(() => this.#step({ type: 'tick' }))
     this.#timer = setTimeout(tick, Math.max(0, deadline - performance.now()))
   }

@@ -112,7 +112,7 @@ export class RaftTransport implements Startable {
     const snapshotTimeout = timeout * (1 + size / SNAPSHOT_SCALE)
     return withDeadline(snapshotTimeout, undefined, async (signal) => {
       const stream = await this.#open(to, signal)
-      // A follower can accept all bytes and then never respond.
+      // A follower can accept all bytes and then never respond, so the deadline aborts the stream.
       signal.addEventListener('abort', () => stream.abort(signal.reason as Error))
       try {
         await stream.write(encodeRequest(peerId, request, size), { signal })

@@ -93,7 +93,8 @@ export class DeadPeerDetection implements Disposable {
     try {
       await ping({ signal: AbortSignal.timeout(MAX_PING_TIME) })
     } catch (err) {
-      // Any other error is a response, or the connection has ended, and with it the call.
+      // Only a timeout keeps the peer suspect. Any other error is a response, or the connection has ended, and with it
+      // the call.
       if (isTimeout(err)) return false
     }
     suspects.delete(peer)

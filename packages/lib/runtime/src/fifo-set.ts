@@ -65,7 +65,7 @@ export class FifoSet<T> implements Iterable<T> {
   /** Renumbers the items. This is rare, because it leaves at least as many free sequence numbers as there are items. */
   #renumber(): void {
     const { size } = this.#items
-    // A suspended iterator keeps deleted entries of the Map in memory.
+    // A suspended iterator keeps deleted entries of the Map in memory, so it is replaced.
     this.#front = this.#items.keys()
     this.#nextNumber = 0
     for (const item of this.#items.keys()) this.#items.set(item, this.#nextNumber++)

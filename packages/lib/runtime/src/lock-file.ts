@@ -63,7 +63,8 @@ async function lockByLink(file: string, init: LockFileInit, makeLink: typeof har
     const database = init.createDatabase(location)
     await database.open()
     try {
-      // A hard link outlives the file if the previous holder deletes it, and a lock on it would exclude no process.
+      // A hard link outlives the file if the previous holder deletes it, and a lock on it would exclude no process, so
+      // the inodes are compared.
       if ((await stat(path)).ino !== (await stat(file)).ino) throw new Error(`${file} was replaced`)
       return database
     } catch (err) {

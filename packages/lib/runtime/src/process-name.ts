@@ -24,7 +24,7 @@ export function setCommandLine(program: string, args: readonly string[]): void {
   try {
     replaceTitle(Buffer.from(process.title), Buffer.from(words.join('\0')))
   } catch {
-    // A sandbox hides the files. `ps` and `pgrep` still find the title.
+    // The error is ignored: a sandbox can hide the files in /proc, and `ps` and `pgrep` still find the title.
   }
 }
 

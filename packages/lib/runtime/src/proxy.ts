@@ -59,7 +59,7 @@ export function agentOptionsFor(target: string | URL, env?: Environment): { prox
 }
 
 function variableFor(isSecure: boolean, env: Environment): string | undefined {
-  // In a CGI script, `HTTP_PROXY` is a request header of the client.
+  // In a CGI script, `HTTP_PROXY` is a request header of the client, so it is ignored there.
   const plain = env['REQUEST_METHOD'] ? ['http_proxy'] : ['HTTP_PROXY', 'http_proxy']
   return (isSecure ? ['HTTPS_PROXY', 'https_proxy'] : plain).find((name) => env[name])
 }

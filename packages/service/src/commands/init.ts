@@ -136,7 +136,8 @@ generate a new identity, delete identity.json first.
         return
       }
       await this.#create(kind, flags, source, prompt, existed.identity)
-      // Containers pass the flag whenever service.json is missing, which is not a decision to switch.
+      // Containers pass --consensus whenever service.json is missing, so the flag counts as a decision to switch only
+      // with an existing file or --force.
       if (given.has('consensus') && source === '' && (existed.config || flags.force)) await this.#choose(kind)
     } finally {
       await lock?.release()

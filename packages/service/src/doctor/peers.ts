@@ -78,7 +78,7 @@ function isExpected(context: CheckContext, peer: PeerId): boolean {
   const { loaded, facts, health } = context
   if (facts.revoked.includes(peer)) return false
   if (loaded.config.cluster.peerAddresses.some((address) => address.endsWith(peer))) return true
-  // A peer that has reached no other peer cannot determine which peers are members.
+  // A peer that has reached no other peer cannot determine which peers are members, so trust decides instead.
   const { members } = health
   return members !== undefined && members.size > 1 ? members.has(peer) : isTrusted(context, peer)
 }

@@ -25,7 +25,7 @@ export function trustFindings({ own, isRaft, isTrusted, ids, refusing }: TrustSo
   const advice = (peer: string, others: readonly PeerId[]): string =>
     `${isRaft ? 'To find the cause' : 'To fix that'}, ${trustAdvice(peer, others, isRaft)}.`
   const findings: Finding[] = []
-  // A follower neither reports whom it distrusts, nor refuses a writer.
+  // A follower neither reports whom it distrusts, nor refuses a writer, so peers that do neither are skipped.
   const distrusted = ids.flatMap(({ id, distrusts }) =>
     (distrusts === undefined && !refusing.includes(id)) || isTrusted(id) ? [] : id
   )

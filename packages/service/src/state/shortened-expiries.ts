@@ -34,7 +34,7 @@ function warningFor(before: Uint8Array, after: Uint8Array): string | undefined {
   try {
     return Buffer.compare(before, after) === 0 ? undefined : expiryWarning(decodePin(before), decodePin(after))
   } catch {
-    // An import must be able to replace a damaged pin.
+    // An import must be able to replace a damaged pin, so a decoding error only omits the warning.
     return undefined
   }
 }

@@ -157,7 +157,7 @@ export class CacheStore implements Disposable {
       if (rows.length === 0) return
       yield rows
       const last = rows.at(-1)?.key ?? ''
-      // A damaged file can return rows in any order, which could make this loop endless.
+      // A damaged file can return rows in any order, so the loop ends if it makes no progress.
       if (last === after) return
       after = last
     }

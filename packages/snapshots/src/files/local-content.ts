@@ -54,7 +54,7 @@ export function* chunksOf(descriptor: number, length: number): Generator<Uint8Ar
  */
 export function findLeftovers(root: string, removed: Iterable<ManifestEntry>): Leftovers {
   const directories = new Map([['', true]])
-  // An entry behind a symbolic link is not part of the copy.
+  // An entry behind a symbolic link is not part of the copy, so it counts as absent.
   function statsOf(path: string): BigIntStats | undefined {
     const parent = parentOf(path)
     if (!directories.has(parent)) directories.set(parent, statsOf(parent)?.isDirectory() === true)

@@ -197,7 +197,7 @@ function originOf(path: string, before: BigIntStats, live: LiveFiles | undefined
   return {
     path,
     stamp() {
-      // After an error, the content of a snapshot ends early.
+      // After a read error, the content of a snapshot ends early, so the file gets no stamp.
       if (live?.unreadable !== unreadableBefore || isRacy(before, readAt)) return undefined
       try {
         return stampOf(statsOf(path)) === stampOf(before) ? stampOf(before) : undefined

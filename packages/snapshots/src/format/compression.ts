@@ -48,7 +48,7 @@ export function padme(length: number): number {
   return Math.ceil(length / step) * step
 }
 
-/** Each output buffer costs a call into the library. */
+/** Sizes the output buffer to hold all of the data, up to a limit, because each buffer costs a library call. */
 function chunkSizeFor(size: number): number {
   return Math.min(MAX_CHUNK, size) + constants.Z_MIN_CHUNK
 }

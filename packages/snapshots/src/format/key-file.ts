@@ -44,7 +44,7 @@ export async function readKeyFile(path: string): Promise<KeyFile> {
   const publicKeys = await Promise.all(
     privateKeys.map((key) =>
       identityToRecipient(key).catch(() => {
-        // The error of the library may quote the private key.
+        // The error of the library may quote the private key, so it is replaced.
         throw unreadable(`line ${lines.indexOf(key) + 1} of ${path} is not an age private key`)
       })
     )

@@ -54,7 +54,8 @@ export class Attributes {
   /** Creates a directory. The superuser keeps each new directory private until {@link setDirectory}. */
   createDirectory(path: string, item: Item): void {
     const address = systemPath(this.#directories.addressOf(path))
-    // A later run would mistake the root of an interrupted run for a prepared directory, and keep its mode.
+    // The root of an archive starts as unfinished too. Otherwise, a later run would mistake the root of an interrupted
+    // run for a prepared directory, and keep its mode.
     const isPrivate = isSuperuser() || (this.#isArchive && item.path === '')
     mkdirSync(address, isPrivate ? OWNER_ALL : ((item.mode ?? DEFAULT_MODES.directory) & PERMISSIONS) | OWNER_ALL)
     if (!isPrivate) return

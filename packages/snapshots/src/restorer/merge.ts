@@ -98,7 +98,8 @@ export class Merge {
       this.#index?.setLater(`remote ${entry.path}`, 'settled')
       this.#copy.onChange(entry.path, 'removed there')
     }
-    // An entry that was changed after an earlier download had listed it as removed counts as new content.
+    // An entry that was changed after an earlier download had listed it as removed counts as new content, so it is not
+    // returned.
     const listed = new Set(Iterator.from(this.#copy.manifest?.entries('removed') ?? []).map(({ path }) => path))
     return changed.map(({ path }) => path).filter((path) => !listed.has(path))
   }

@@ -69,11 +69,11 @@ export class PartialFile implements Disposable {
     const address = systemPath(directories.addressOf(path))
     if (!isOwnFile(lstatSync(address, { throwIfNoEntry: false }))) return undefined
     const file = new PartialFile(directories, path, openSync(address, constants.O_RDWR | FILE_ONLY), checkpoint)
-    // Another account may have replaced the file between the `lstat` and the `open`.
+    // Another account may have replaced the file between the `lstat` and the `open`, so it is checked again.
     const stats = fstatSync(file.descriptor)
     const checksum = (): number => file.chunks().reduce((sum, chunk) => crc32(chunk, sum), 0)
     if (isOwnFile(stats) && stats.size >= checkpoint.position && checksum() === checkpoint.checksum) {
-      // A hole must not keep the bytes of an earlier run.
+      // The file is cut at the checkpoint. Otherwise, a hole would keep the bytes of an earlier run.
       ftruncateSync(file.descriptor, checkpoint.position)
       return file
     }
@@ -85,7 +85,7 @@ export class PartialFile implements Disposable {
    * Returns the path of the partial file. The name is short and stable, so a run replaces the leftover of a killed run.
    */
   static pathOf(target: string): string {
-    // In Bun, the functions of `node:path` replace the bytes that are not UTF-8.
+    // The path is split by hand, because in Bun the functions of `node:path` replace the bytes that are not UTF-8.
     const end = target.lastIndexOf('/') + 1
     return `${target.slice(0, end)}ipfs-cluster-${hash('sha256', systemPath(target.slice(end))).slice(0, 16)}.part`
   }

@@ -64,7 +64,8 @@ export async function restore(selection: Selection, options: RestoreOptions): Pr
     explainWrite(error)
   })
   target.finish()
-  // After a failure, a path that seems removed may only be in the lost part of a damaged version.
+  // After a failure, a path that seems removed may only be in the lost part of a damaged version, so no removals are
+  // listed.
   const changedAndRemoved = failures === 0 ? (merge?.listRemoved() ?? []) : []
   if (!force)
     for (const path of changedAndRemoved) onFailure(path, new SnapshotError('ERR_FILE_DIFFERS', REMOVED_BUT_CHANGED))

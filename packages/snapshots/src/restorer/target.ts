@@ -96,7 +96,7 @@ export class Target implements Sink {
   symlink(item: Item & { readonly target: string }): void {
     const comparison = this.#compare(entryOf(item, CONTENT.symlink(item.target)))
     const { action, existing } = comparison
-    // The existing link can have other names, which must keep their owner.
+    // An existing link is replaced rather than changed, because it can have other names, which must keep their owner.
     if (action === 'write' || (action === 'none' && this.#init.archive)) {
       this.#reviveParents(item.path)
       if (existing !== undefined) unlinkSync(this.#addressOf(item.path))
@@ -218,10 +218,10 @@ export class Target implements Sink {
   #keep({ entry, existing, action }: Comparison, item: Item): boolean {
     const { archive, force, merge } = this.#init
     if (action !== 'none' || existing === undefined || !archive) return action !== 'write'
-    // If the mode is the same in the version and in the base, a different local mode is a local change.
+    // If the version and the base have the same mode, a different local mode is a local change, so it is kept.
     const base = force ? undefined : merge?.baseOf(entry.path)
     if (base?.content === entry.content && base.mode === entry.mode) return true
-    // Other hard links to the file can be outside of the root.
+    // Other hard links to the file can be outside of the root, so it is replaced rather than changed.
     if (existing.nlink > 1n) return false
     this.#attributes.setExistingFile(this.#pathOf(entry.path), existing, item)
     return true
@@ -282,10 +282,10 @@ export class Target implements Sink {
   #commit(file: PartialFile, item: Item, replaced: BigIntStats | undefined): void {
     this.#reviveParents(item.path)
     this.#attributes.setFile(file.descriptor, item)
-    // In a new directory, an fsync per file would take longer than the download. The next run finds any damage from a
-    // power failure.
+    // Only the root and the files of the base get an fsync. In a new directory, an fsync per file would take longer
+    // than the download, and the next run finds any damage from a power failure.
     if (item.path === '' || this.#init.merge?.baseOf(item.path) !== undefined) fsyncSync(file.descriptor)
-    // Reading a large file takes long enough for a user to save it again.
+    // Reading a large file takes long enough for a user to save it again, so its stamp is compared once more.
     const current = replaced && !this.#init.force ? this.#statsOf(item.path) : undefined
     if (replaced !== undefined && current !== undefined && stampOf(current) !== stampOf(replaced)) throw differs()
     file.commit(this.#pathOf(item.path))

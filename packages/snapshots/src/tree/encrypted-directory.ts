@@ -208,7 +208,7 @@ export class EncryptedDirectory {
   }
 
   async #entryAt(path: string): Promise<PagedRow<EntryRow> | undefined> {
-    // The row of an entry is the last one with its path.
+    // The row of an entry is the last one with its path, so it is in the page at the end of the key range.
     const [, key] = keyRangeOf(path)
     const [page] = this.#pagesBetween(key, key)
     const rows = page === undefined ? [] : (await this.load(page)).rows

@@ -16,7 +16,7 @@ import { PlainTree } from './plain-tree.ts'
 export async function openTree(client: ClusterClient, root: CID, options: TreeOptions = {}): Promise<Tree> {
   const { keys, signal } = options
   const download = new Download(client, root, signal)
-  // If one shard of the root directory is lost, the other shards can still be restored.
+  // If one shard of the root directory is lost, the other shards can still be restored, so that error is ignored.
   const onLostShard = (error: unknown): undefined => {
     if (isFatal(error) || messageOf(error).includes(cidToText(root))) throw error
   }

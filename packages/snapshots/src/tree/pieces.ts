@@ -90,7 +90,7 @@ export class PieceReader {
   /** Decodes an index or a page. @param limit - the maximum size of the text in bytes */
   async text(ciphertext: Buffer, limit: number): Promise<string> {
     const data = await this.#decrypt(ciphertext)
-    // Format 1 was not compressed, and a later one need not be.
+    // The format is checked before decompression, because format 1 was not compressed, and a later one need not be.
     refuseOtherFormat(Buffer.from(data.subarray(0, 64)).toString('latin1'))
     return decompress(data, limit).toString()
   }

@@ -144,7 +144,10 @@ export class PlainRestore {
     while (existing.length > 0) await this.#mergeAll(directory, existing.splice(0, MAX_LISTINGS))
   }
 
-  /** UnixFS omits the mode 0. In a tree with modes, an entry that has only a time must not become readable. */
+  /**
+   * Returns the path, mode and time of an entry. UnixFS omits the mode 0, so in a tree with modes, an entry that has
+   * only a time gets the mode 0. Otherwise it would become readable.
+   */
   async #itemOf({ path, steps }: Node, { mode, mtime }: UnixfsNode): Promise<Item> {
     const isOmitted = mode === undefined && mtime !== undefined
     if (isOmitted && path === '' && steps.length > 0) {

@@ -160,7 +160,7 @@ async function* describe(
       if (isFatal(error)) throw error
       warn?.(`cannot read ${[...steps, name].join('/')}: ${reasonOf(error)}`)
     })
-    // For a sharded directory, the stream would continue with the shards.
+    // For a sharded directory, the stream would continue with the shards, so it is closed.
     if (node === undefined || (node.type === 'directory' && node.fanout !== undefined)) stream.close()
     // A damaged entry is listed, so that reading it fails. If it were omitted, a copy would seem complete.
     yield node === undefined ? { name, type: 'file' } : { name, ...propertiesOf(node) }

@@ -176,7 +176,7 @@ function withOwner(
   const { owner } = typed
   if (owner === undefined || owner === reported.caller || states.has(owner)) return users
   if (recorded.userKeys.has(owner)) return [...users, owner]
-  // The owner may have handed over a key instead of publishing it.
+  // The owner may have handed over a key instead of publishing it, so any named key avoids the refusal.
   const hasNamedKey = states.entries().some(([name, state]) => isKey(name) && state === 'named')
   return hasNamedKey ? users : { refusal: 'unknown-owner', name: owner }
 }
@@ -241,7 +241,7 @@ function additionNotices(
 ): RecipientNotice[] {
   const isAddedAgain = (key: string): boolean =>
     authenticated.length > 0 && !typed.to.includes(key) && authenticated.every((each) => each.key !== key)
-  // If a member's name looks like a key, the notice would advise adding that key.
+  // A member whose name looks like a key gets no notice, because the notice would advise adding that key.
   const isUnconfirmed = (name: string): boolean => !users.includes(name) && name !== reported.caller && !isKey(name)
   return [
     ...namedKeys.filter(isAddedAgain).map((name) => ({ type: 'added-again', name }) as const),

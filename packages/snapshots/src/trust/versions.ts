@@ -66,7 +66,7 @@ function doubtOf({ typed, recorded, authenticated, reported }: VersionInputs): D
 /** True if the doubt needs no override. */
 function isTolerated(doubt: Doubt | undefined, { typed, recorded }: VersionInputs): boolean {
   if (doubt === 'other-key') return recorded.acceptsOtherKeys
-  // An alias can keep the versions of its former history.
+  // An alias can keep the versions of its former history, so only the current version needs an override.
   if (doubt === 'other-history') return !typed.isCurrent
   return doubt === undefined || doubt === 'older'
 }

@@ -150,7 +150,7 @@ export class DirectoryEditor {
   async #nearest(path: readonly string[]): Promise<{ depth: number; row?: EntryRow }> {
     for (let depth = path.length; depth > 0; depth--) {
       const text = path.slice(0, depth).join('/')
-      // The row of an entry is the last one with its path.
+      // The row of an entry is the last one with its path, so it is in the page at the end of the key range.
       const position = this.#positionOf(keyRangeOf(text)[1])
       const rows = await this.#rowsAt(position)
       this.#searched.set(position, rows)

@@ -137,7 +137,7 @@ class DirectorySource implements UploadSource, IncrementalSource {
   }
 
   async onAdded(root: CID): Promise<void> {
-    // The index names its pages by the CIDs that this machine has computed.
+    // The index names its pages by the CIDs that this machine has computed, so any other root is an error.
     if (this.#written?.root.cid.equals(root) !== true)
       throw new SnapshotError(
         'ERR_FAILED',
@@ -159,7 +159,7 @@ class DirectorySource implements UploadSource, IncrementalSource {
     manifest?.reset()
     const writer = new DirectoryWriter({ ...this.#settings, ...init, manifest })
     const written = await writer.write(await filesOf(this.#init, unchanged))
-    // Writing the last piece may have read files after the end of the walk.
+    // Writing the last piece may have read files after the end of the walk, so the check is repeated.
     this.#init.walk.live?.check()
     this.#written = written
     return written
@@ -173,7 +173,7 @@ async function prepareCache(
 ): Promise<UploadCache | undefined> {
   const { alias, survey, cluster, sources, previous, warn } = init
   if (alias === undefined && !survey.isLarge) return undefined
-  // Without an alias, the cache only resumes an interrupted upload.
+  // Without an alias, the cache only resumes an interrupted upload, so it is named by the cluster and the sources.
   const name = alias?.id ?? JSON.stringify([cluster, sources.map((source) => isStream(source) || resolve(source))])
   const cache = await openCache(init, name, scopeOf(shared))
   let reason = previous.index === undefined ? previous.reason : 'the cache is damaged'

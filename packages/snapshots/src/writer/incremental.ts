@@ -68,7 +68,8 @@ export class IncrementalUpload {
       return new IncrementalUpload(client, source, { ...params, sizeHint, holders: plan.holders }, plan)
     } catch (error) {
       if (error instanceof TransportError) throw error
-      // The peer runs the Go release, or the token cannot read content.
+      // These codes mean that the peer runs the Go release, or that the token cannot read content. Without an alias,
+      // that is not reported.
       const isUnsupported = !isVersion && hasCode(error, 'ERR_FORBIDDEN', 'ERR_NO_ROUTE')
       return isUnsupported ? {} : { reason: messageOf(error), error: error as Error }
     }
@@ -114,7 +115,7 @@ export class IncrementalUpload {
     const { signal } = ended
     let hasFailed = false
     const onFailure = (error: unknown): void => {
-      // Each further batch would wait for the frozen peer again.
+      // A stall ends the upload. Otherwise, each further batch would wait for the frozen peer again.
       if (error instanceof StallError) ended.abort(error)
       if (!hasFailed && !signal.aborted) warn(`uploading blocks that the cluster may have: ${messageOf(error)}`)
       hasFailed = true
@@ -195,7 +196,8 @@ export class IncrementalUpload {
           holders.length === 0
             ? undefined
             : await ask(batch, recursive || undefined).catch((error: unknown) => {
-                // Treating these blocks as missing would drop cached links that the next run needs.
+                // The upload fails here, because treating these blocks as missing would drop cached links that the next
+                // run needs.
                 if (recursive && error instanceof TransportError) throw error
                 onFailure(error)
                 return undefined

@@ -74,7 +74,7 @@ export async function openCache(
   scope: string
 ): Promise<UploadCache> {
   const { UploadCache } = await import('../cache/upload-cache.ts')
-  // Ignoring the cache empties it, which a dry run must not do.
+  // Ignoring the cache empties it, so such a dry run uses a temporary cache instead.
   const directory = ignoresCache && isDryRun ? undefined : cacheDirectory
   return new UploadCache({ directory, name, scope, roots: liveRoots(alias?.described), isIgnored: ignoresCache })
 }

@@ -56,7 +56,7 @@ export class UnchangedDirectories {
   /** Call this with each output that follows the last entry. */
   onDirectory({ name, cid, size }: AddedOutput): void {
     const key = this.#keys.get(name)
-    // The outputs of names that are not UTF-8 are ambiguous.
+    // The outputs of names that are not UTF-8 are ambiguous, so they are not cached.
     if (key !== undefined && cid !== null && !name.includes('\ufffd'))
       this.#cache.saveLink(key, CachedLink.of({ cid, size }))
   }

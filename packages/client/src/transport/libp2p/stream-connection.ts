@@ -24,7 +24,8 @@ export class StreamConnection extends Duplex {
   }
 
   override _write(chunk: Uint8Array, _encoding: string, done: () => void): void {
-    // A failed write stalls the upload. The reader gets the cause, after the response if there is one.
+    // A failed write never calls `done`, which stalls the upload. The reader gets the cause, after the response if
+    // there is one.
     this.#stream.write(chunk).then(done, () => {})
   }
 

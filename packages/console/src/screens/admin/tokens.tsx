@@ -107,7 +107,8 @@ export function NewToken({ user, isMain = false }: { user: string; isMain?: bool
     const lifetime = formText(form, 'lifetime').trim()
     const password = formText(form, 'password')
     const username = caller.value?.token === undefined ? (caller.value?.name ?? '') : ''
-    // A token cannot outlive the credentials that create it, and a session lasts only hours.
+    // A token cannot outlive the credentials that create it, and a session lasts only hours, so a password is used
+    // instead if there is one.
     const { access } = password === '' ? client.value : clientFor(username, password)
     const { token } = await access
       .createToken({

@@ -70,7 +70,7 @@ export function PeersScreen(): JSX.Element {
  */
 function useMissingLinks(peers: readonly PeerOverview[]): (peer: PeerId) => string {
   const up = peers.filter(({ state, trust }) => state === 'up' && trust === 'trusted')
-  // The graph is expensive, because each peer calls all others.
+  // The graph is not refreshed periodically, because to build it, each peer calls all others.
   const graph = useLoaded(
     async (signal) => (up.length === 0 ? undefined : client.value.connectGraph({ signal })),
     [client.value, up.map(({ id }) => id).join()],

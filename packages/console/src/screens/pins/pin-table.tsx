@@ -31,7 +31,7 @@ interface PinTableProps {
 export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps): JSX.Element {
   const names = usePeerNames()
   const requested = useRequestedPins(sizes === undefined ? pins : [])
-  // The pins that a user lists lack the `isRequested` flag.
+  // The pins that a user lists lack the `isRequested` flag, so they are not filtered.
   const versionsOf = useVersions(can('cluster:read') ? pins.filter(isRequested) : pins)
   const details = sizes ?? requested
   const hasOwners = owner !== '' || pins.some(isRequested) || details.some(({ owners }) => owners !== undefined)

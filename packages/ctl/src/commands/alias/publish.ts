@@ -51,7 +51,7 @@ alias keeps its key, until you import another one.
     if (file === '-') throw new ExitError('error : the key is binary and secret. Pass a file to --export')
     return this.ask(async (client) => {
       const exported = await client.aliases.exportKey(name)
-      // An existing file can be the only copy of another key.
+      // An existing file can be the only copy of another key, so it is never overwritten.
       await writeFile(file, exported.key, { encoding: 'base64', mode: 0o600, flag: 'wx' }).catch(
         failure('writing', file)
       )

@@ -113,7 +113,7 @@ A version inherits the replication factors or the policy of the previous one.
     return this.ask(async (client, output, hosts) => {
       const dryRun = values['dry-run']
       const local = given.has('encrypt') && !dryRun ? new LocalAlias(this.context, hosts, name) : undefined
-      // A record that cannot be updated afterwards must fail the command before the change.
+      // The local record is read first, so that a record that cannot be updated fails the command before the change.
       await local?.read()
       const alias = await client.aliases.change(name, settings, { dryRun })
       await local?.update(() => ({ isEncrypted: values.encrypt }))

@@ -61,7 +61,7 @@ replication options.
         ? await this.#readFile(name, flags.file)
         : withFlags(previous?.policy ?? { name }, flags, given)
       const dryRun = flags['dry-run']
-      // The condition guarantees that the printed changes are the real ones.
+      // `ifVersion` fails if the policy has changed since it was read, so the printed changes are the real ones.
       const info = await policies.set(policy, { dryRun, ifVersion: previous?.version ?? null })
       const isDefault = given.has('default') ? flags.default : info.isDefault
       if (isDefault !== info.isDefault && !dryRun) await policies.setDefault(isDefault ? name : '')

@@ -27,7 +27,7 @@ An unused invitation for a peer is a token too. Revoke it by its ID.
     const user = given.has('all-of') ? readUser(flags['all-of']) : undefined
     if (argv.some((word) => word.startsWith(INVITATION_PREFIX)))
       throw new ExitError('error : specify the ID of the invitation, which "token ls" shows with the scope join')
-    // Secrets must stay out of the URL, which proxies log.
+    // A whole token is reduced to its ID, because its secret must stay out of the URL, which proxies log.
     const ids = argv.map((word) => word.replace(TOKEN_PREFIX, '').replace(/_.*/s, ''))
     if ((ids.length === 0 && user === undefined) || ids.includes(''))
       throw new ExitError('error : specify a token ID from "token ls"')

@@ -30,7 +30,7 @@ export async function* listCluster(remote: Remote): Listing {
     await client.healthReady().catch(ignoreUnavailable)
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== 'ERR_NOT_READY') throw error
-    // A peer that is still catching up lists a partial pinset without an error.
+    // A peer that is still catching up lists a partial pinset without an error, so this error is reported instead.
     yield error
   }
   const nodes = await nodesOf(client, remote.url).catch(ignoreUnavailable)

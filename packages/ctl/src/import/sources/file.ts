@@ -115,7 +115,8 @@ function entriesOfObject(text: string): Entries {
     return Object.entries(fieldsOf(Keys)).flatMap(([key, pin]) => entriesOfKubo(key, pin))
   if (Cid !== undefined && Type !== undefined) return entriesOfKubo(Cid, fields)
   if (Cid !== undefined && Status !== undefined) return [entryOf(Cid, Name)]
-  // Other objects have a `cid` too, such as a status or an added file, and would become recursive pins.
+  // Unknown keys are refused. Otherwise, other objects with a `cid`, such as a status or an added file, would become
+  // recursive pins.
   const unknown = 'max_depth' in fields ? undefined : Object.keys(fields).find((key) => !PIN_KEYS.has(key))
   if (cid === undefined || unknown !== undefined) {
     throw new Error('the object is not a pin. Use only "cid", "name", "mode" and "metadata", or import from a URL')

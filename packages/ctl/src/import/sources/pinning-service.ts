@@ -39,7 +39,8 @@ export async function* listService(service: Service): Listing {
     page = await readPage(service, PAGE_SIZE, before)
   }
   if (seen.size >= total) return
-  // Paging cannot list unsorted pins, or more than a page with the same time. Some such services accept any limit.
+  // Paging cannot list unsorted pins, or more than a page with the same time. Some such services accept any limit, so
+  // the last attempt requests all pins in one page.
   const all = await readPage(service, total + PAGE_SIZE).catch(() => undefined)
   if (all !== undefined) yield* unseen(all)
   if (all !== undefined && new Set(all.results.map(({ id }) => id)).size >= total) return

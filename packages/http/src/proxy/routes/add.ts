@@ -45,7 +45,7 @@ function silent(cluster: Pick<Cluster, 'add'>): Pick<Cluster, 'add'> {
  * Reads the parameters of an add. Some of Kubo's options are named differently in a cluster, or imply other options.
  */
 function readKuboParams({ query }: CommandRequest): AddParams {
-  // Clients of the REST API send the pin mode under the same name.
+  // `mode` is the file mode in Kubo, but clients of the REST API send the pin mode in it, so the value decides.
   const mode = query.get('mode') ?? 'recursive'
   if (mode !== 'recursive' && mode !== 'direct') query.set('file-mode', mode)
   const hash = query.get('hash')?.toLowerCase() || 'sha2-256'

@@ -47,7 +47,8 @@ async function add({ cluster, waitForPins }: ProxyContext, request: CommandReque
   }
   const { name, mode, expireAt } = options
   const cids = await changeEach(cluster, request, {}, async (cid) => {
-    // A parent peer pins again whenever `pin/ls` omits a pin. That must not reset the replication factors.
+    // A parent peer pins again whenever `pin/ls` omits a pin. That must not reset the replication factors, so a
+    // repeated pin changes only the expiry and the name.
     const isRepeated = waitForPins && (await cluster.state.get(cid, { signal }))?.mode === mode
     if (isRepeated) await cluster.changePin(cid, { expireAt, ...(name !== '' && { name }) }, { create: true, signal })
     else await cluster.pin(cid, options, { signal })

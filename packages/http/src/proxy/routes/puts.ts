@@ -83,7 +83,8 @@ async function* pinEach(
   for await (const object of parseObjects<Stored>(body)) {
     try {
       const cid = parseCid(object.Key ?? object.Cid?.['/'] ?? '')
-      // Other blocks may link to content that has not arrived yet, for which the node would wait.
+      // Only raw blocks are pinned provisionally. Other blocks may link to content that has not arrived yet, for which
+      // the node would wait.
       if (cid.code === RAW) {
         await cluster.pinProvisionally(cid, { signal }).catch((err: unknown) => logger.debug(messageOf(err)))
       } else {

@@ -22,7 +22,8 @@ const FILE = { status: 200, doc: 'The file', contentType: 'text/html' }
  */
 export function consoleRoutes(directory: string): readonly Route<Cluster>[] {
   return [
-    // A browser streams a response to the disk only if it follows a link or submits a form.
+    // This route serves content to a form, because a browser streams a response to the disk only if it follows a link
+    // or submits a form.
     {
       ...contentRoute,
       name: 'consoleContent',

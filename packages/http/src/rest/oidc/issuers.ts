@@ -205,7 +205,8 @@ class Issuer {
   async #client(flow: 'browser' | 'device'): Promise<openid.Configuration> {
     const { issuer, clientId, clientSecret, deviceClientId, deviceClientSecret } = this.config
     const metadata = await this.#discover()
-    // The library tolerates some differences, but the ID token would be rejected after the person has logged in.
+    // The issuer must match exactly. The library tolerates some differences, but the ID token would then be rejected
+    // after the person has logged in.
     if (metadata.issuer !== issuer) throw this.#wrongIssuer(metadata.issuer)
     const isSeparate = flow === 'device' && deviceClientId !== ''
     const [id, secret] = isSeparate ? [deviceClientId, deviceClientSecret] : [clientId, clientSecret]
@@ -221,7 +222,7 @@ class Issuer {
     if (secret === '') return openid.None()
     // OpenID Connect Discovery 1.0, section 3, defines this default.
     const methods = metadata.token_endpoint_auth_methods_supported ?? ['client_secret_basic']
-    // Providers disagree on whether the credentials in a Basic header are percent-encoded.
+    // Providers disagree on whether the credentials in a Basic header are percent-encoded, so POST is preferred.
     if (methods.includes('client_secret_post')) return openid.ClientSecretPost(secret)
     if (methods.includes('client_secret_basic')) return openid.ClientSecretBasic(secret)
     throw this.#unavailable(

@@ -13,7 +13,7 @@ const RETRY_DELAY = 5000
 export function providerFetch(): (url: string, init: object) => Promise<Response> {
   let failure: { error: unknown; at: number } | undefined
   return async (url, init: RequestInit) => {
-    // A client can make the redemption of a code fail, which must not affect other clients.
+    // Only GET requests back off. A client can make the redemption of a code fail, which must not affect other clients.
     if (init.method !== 'GET') return boundedFetch(url, init)
     if (failure !== undefined && performance.now() - failure.at < RETRY_DELAY) throw failure.error
     try {

@@ -20,7 +20,8 @@ export function withStandardResponses(fetch: Fetch): Fetch {
       .catch(() => undefined)
     if (typeof json !== 'object' || json === null) return response
     const body: Record<string, unknown> = { ...json }
-    // The library drops the text of an error that has a status other than 4xx, or a WWW-Authenticate header.
+    // Each error becomes a plain 400, because the library drops the text of an error that has a status other than 4xx,
+    // or a WWW-Authenticate header.
     if (typeof body['error'] === 'string' && body['error'] !== '') return Response.json(body, { status: 400 })
     // Google and version 1 of Microsoft's endpoint use the name from a draft. The latter also quotes numbers.
     body['verification_uri'] ??= body['verification_url']

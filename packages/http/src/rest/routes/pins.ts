@@ -55,7 +55,8 @@ const STATUS_LINES = [
 const forceFlag: QueryGroup<boolean> = {
   ...flag('force', 'Also remove the pin for all users and aliases. Requires the role `operator`'),
   read(query) {
-    // Other routes accept this parameter. On this route, a client that relied on it would lose a pin on a Go peer.
+    // Other routes accept `dry-run`. This route refuses it, because a client that relied on it would lose a pin on a Go
+    // peer.
     if (getBoolean(query, 'dry-run', false))
       throw new ClusterError('ERR_BAD_REQUEST', 'dry-run is not a parameter. Use DELETE /dry-run/pins/ipfs/{cid}')
     return getBoolean(query, 'force', false)

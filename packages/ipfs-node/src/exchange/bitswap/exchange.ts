@@ -267,7 +267,7 @@ export class BitswapExchange implements BlockBroker {
     const key = keyOf(cid.multihash.bytes)
     const signal = this.#sharedWants.signalOf(key)
     if (signal === undefined) return
-    // Connected peers may still have the block, and the request is repeated after a while.
+    // A failed search is ignored: connected peers may still have the block, and the request is repeated after a while.
     this.#components.providers?.search(cid, signal, (bytes) => this.#sharedWants.resolve(key, bytes)).catch(() => {})
   }
 }

@@ -78,7 +78,7 @@ export class MessageSender {
     const stream = await withDeadline(SEND_TIMEOUT, opening.signal, this.#open).finally(() =>
       this.#memory.release(opening)
     )
-    // Peers respond on streams of their own, which have a byte budget.
+    // Peers respond on streams of their own, which have a byte budget, so any data on this stream aborts it.
     stream.addEventListener('message', () => stream.abort(new Error('unexpected data')))
     this.#stream = stream
     return stream

@@ -75,7 +75,8 @@ export class Responder {
         this.#queue.delete(key)
         this.#offers?.cancel(key)
       } else if (this.#queue.size < MAX_WANTS || this.#queue.has(key)) {
-        // Kubo may repeat an old want-have while it waits for the block, which it would not request again.
+        // A want-have never replaces a want-block. Kubo may repeat an old want-have while it waits for the block, which
+        // it would not request again.
         const wanted = known?.kind === 'block' ? 'block' : kind
         this.#queue.set(key, { version: cid.version, codec: cid.code, kind: wanted, sendDontHave })
       } else this.#onOverflow?.()
@@ -132,7 +133,8 @@ export class Responder {
   async #respond(key: string, want: QueuedWant, response: ResponseBuilder): Promise<void> {
     const multihash = Buffer.from(key, 'latin1')
     const cid = CID.create(want.version, want.codec, decodeDigest(multihash))
-    // While the lookup runs, the peer may withdraw or replace the want, and the block may be stored.
+    // The want is registered before the lookup, because meanwhile the peer may withdraw or replace it, and the block
+    // may be stored.
     this.#unmet.set(key, want)
     const isCurrent = (): boolean => this.#unmet.get(key) === want
     const found = await this.#find(multihash, want.kind)

@@ -45,7 +45,7 @@ export class BlockRequest {
   async run(signal: AbortSignal): Promise<Uint8Array | undefined> {
     signal.throwIfAborted()
     const onAbort = (): void => {
-      // Usually, the request is aborted because the fallback has delivered the block.
+      // Usually, the request is aborted because the fallback has delivered the block, so the slow sources are demoted.
       if (this.#slowAt !== undefined) this.#demoteAskedBefore(this.#slowAt)
       this.#result.reject(signal.reason)
     }
@@ -91,7 +91,8 @@ export class BlockRequest {
 
   #hedge(): void {
     const isOverdue = performance.now() - this.#startedAt >= STALL_TIMEOUT
-    // With a wide window, a request waits behind the earlier ones even at a fast source.
+    // With a wide window, a request waits behind the earlier ones even at a fast source, so hedging waits until that
+    // source stalls or the request is overdue.
     const isQueued = [...this.#pending.keys()].some((source) => source.isExpected && !source.isStalled)
     if (isQueued && !isOverdue) return this.#scheduleHedge()
     const isExpected = [...this.#pending.keys()].some((source) => source.isExpected)

@@ -166,7 +166,7 @@ class Session {
   async run(): Promise<void> {
     while (this.#stream.status === 'open') {
       if (this.#wants.length === 0 && (this.#hasEnded || !(await this.#moreWants()))) return
-      // A stream without a slot must not pile up responses.
+      // A stream without a slot must not pile up responses, so it ends after the first batch.
       if (this.#isBusy) return this.#respond()
       await this.#respond()
     }

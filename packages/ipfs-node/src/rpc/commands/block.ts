@@ -43,7 +43,7 @@ export const blockPut: Command = {
       if (typeOfPart(headers) !== 'file') throw new KuboError('expected a file')
       const { bytes, release } = await buffers.read(body)
       const cid = CID.create(prefix.version, prefix.codec, digest(bytes, prefix.hash, prefix.hashLength))
-      // A pin with unreadable links would stop all garbage collection.
+      // A pin with unreadable links would stop all garbage collection, so such a block is refused.
       if (pin) await decoding(cid, bytes, assertPinnable)
       await writes.add(blocks.put(cid, bytes, lease).finally(release), async () => {
         if (pin) await pins.record(cid, 'recursive')

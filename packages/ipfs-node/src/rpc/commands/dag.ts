@@ -78,7 +78,7 @@ export const dagGet: Command<ReadContext> = {
     const { cid, remainder } = await resolve(blocks, path, read)
     const bytes = await blocks.get(cid, read)
     read.memory?.charge(bytes.length)
-    // The exact values take more memory, and make no difference to DAG-JSON.
+    // The exact values take more memory, and make no difference to DAG-JSON, so only other codecs get them.
     const decoder = codec.name === 'dag-json' ? decode : () => decodeExactly(codecByCode(cid.code), bytes)
     const select = async (): Promise<unknown> => valueAt(await decoding(cid, bytes, decoder, read), cid, remainder)
     const encoded = await convert(bytes, select, codec)

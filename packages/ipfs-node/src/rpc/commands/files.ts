@@ -220,7 +220,7 @@ async function locality(blocks: DagBlocks, root: CID, total: number, read: ReadO
       found.isComplete = false
     }
   })
-  // The walk counts a repeated block once, but `total` counts it each time.
+  // The walk counts a repeated block once, but `total` counts it each time, so a complete DAG reports `total`.
   return { WithLocality: true, ...(found.isComplete ? { Local: true, SizeLocal: total } : { SizeLocal: found.bytes }) }
 }
 

@@ -91,7 +91,7 @@ class RefLister {
       if (!goDeeper && !isNew) continue
       await blocks.ensure(cid, read)
       if (isNew) {
-        // A format can repeat a name of 2 MiB hundreds of times.
+        // A format can repeat a name of 2 MiB hundreds of times, so each line is charged to the memory budget.
         using _line = new Hold(read.memory, this.#settings.format.length * next.value.name.length)
         yield this.#describe(top.from, next.value)
       }

@@ -8,12 +8,14 @@ export const repoStat: Command = {
   options: { 'size-only': 'bool', s: '=size-only', human: 'bool', H: '=human' },
   async run({ node, options, reply }) {
     const { blocks, bucket, repo } = node
-    // The flush fails on a full disk, and the cluster peer takes a node without statistics for one that is down.
+    // A failed flush is ignored. It fails on a full disk, and the cluster peer would take a node without statistics for
+    // one that is down.
     await blocks.store.flush().catch(() => {})
     const { count } = blocks.store.segments.totals()
     const { hits, misses, evictions } = node.cacheStat()
     const stat = {
-      // The cluster peer aborts uploads at the storage limit, even uploads that a compaction is making space for.
+      // The size omits what a running compaction is about to free. Otherwise, the cluster peer would abort uploads at
+      // the storage limit, even those that the compaction is making space for.
       RepoSize: blocks.store.segments.settledSize,
       StorageMax: await blocks.store.segments.capacity(),
       CacheHits: hits,

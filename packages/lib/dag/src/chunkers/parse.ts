@@ -58,7 +58,8 @@ function parseRabin(parts: string[]): Chunker {
 
 function rabinAround(average: number): Chunker {
   const min = Math.trunc(average / 3)
-  // The Go release accepts such a minimum and creates a single chunk, which is too large to be exchanged.
+  // Such a minimum is refused. The Go release accepts it and creates a single chunk, which is too large to be
+  // exchanged.
   if (min < RABIN_WINDOW) throw tooSmall()
   return rabinChunker(min, average, average + Math.trunc(average / 2))
 }

@@ -94,7 +94,8 @@ export class DirectoryEditor {
       const entry = namedNode(link)
       if (entry.name === change.name) continue
       bytes += nameToBytes(entry.name).length + entry.cid.byteLength
-      // A linked directory can be far larger than any single block that the profile would build.
+      // A linked directory can be far larger than any single block that the profile would build, so the listing stops
+      // at that size.
       if (bytes > MAX_BLOCK_BYTES) return undefined
       entries.push(entry)
       if (entries.length % CHECK_INTERVAL === 0 && needsHamt(entries, profile, metadataBytes)) return undefined

@@ -29,7 +29,7 @@ export class CidStack {
     if (list === undefined) return undefined
     this.#byteLength -= LIST_BYTES + 2 * list.length
     const [cid, rest] = CID.decodeFirst(list)
-    // A view keeps the whole list in memory, at each level of a deep DAG.
+    // A view keeps the whole list in memory, at each level of a deep DAG, so a small rest is copied.
     this.push(2 * rest.length < rest.buffer.byteLength ? new Uint8Array(rest) : rest)
     return cid
   }

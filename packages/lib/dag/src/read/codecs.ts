@@ -94,7 +94,8 @@ export interface BlockLink {
 export function linksOf(cid: CID, bytes: Uint8Array): IterableIterator<BlockLink, void> {
   if (cid.code === dagPb.code) return pbLinks(cid, bytes)
   if (!canLink(cid.code)) return [].values()
-  // Callers pause during the iteration, and the links of one block can take 150 MB as objects.
+  // Callers pause during the iteration, and the links of one block can take 150 MB as objects, so they are kept as
+  // bytes.
   const cids = new BytesBuilder()
   for (const link of decodeChecked(cid, bytes, codecByCode(cid.code).links).links) cids.bytes(link.bytes)
   return packedLinks(cids.finish())
@@ -155,7 +156,8 @@ function decodeLink(cid: CID, field: Uint8Array): BlockLink | undefined {
   if (link === undefined) return undefined
   const common = { cid: link.Hash, size: link.Tsize ?? 0 }
   if (link.Name === undefined) return { name: '', ...common }
-  // The library drops a byte order mark, and replaces other bytes. It has checked that the name follows the hash.
+  // The name is read from the raw bytes, because the library drops a byte order mark, and replaces invalid UTF-8. It
+  // has checked that the name follows the hash.
   const start = fieldEnd(cid, field, valueStart(field, 0))
   const exactName = nameFromBytes(field.subarray(valueStart(field, start), fieldEnd(cid, field, start)))
   return exactName.isWellFormed()

@@ -30,7 +30,7 @@ export async function compareDags(
     options.onBlock?.(cid, size)
   }
   const onRemoved = (cid: CID, size: number): void => {
-    // The first walk can mistake a moved subtree for a new one.
+    // The first walk can mistake a moved subtree for a new one, so its size is subtracted again.
     if (added.has(cid.bytes)) difference.addedBytes -= size
     else difference.removedBytes += size
     options.onBlock?.(cid, size)

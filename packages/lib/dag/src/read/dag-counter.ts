@@ -60,7 +60,7 @@ export class DagCounter {
     try {
       if (!isLeaf(block)) for (const { cid } of linksOf(block.cid, block.data)) this.#link(cid)
     } catch {
-      // The IPFS node reports the malformed block when it pins the root.
+      // The error is not thrown, because the IPFS node reports the malformed block when it pins the root.
       this.#isValid = false
     }
   }

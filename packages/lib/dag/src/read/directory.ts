@@ -63,8 +63,8 @@ async function* listShard(
   const { fanout } = shard
   if (fanout === undefined) throw malformed('is not a shard')
   if (depth > MAX_DEPTH) throw malformed(`is more than ${MAX_DEPTH} levels deep`)
-  // The shards of a valid directory contain disjoint names. Repeated shards could multiply the number of entries with
-  // each level.
+  // A repeated shard is refused, because it could multiply the number of entries with each level. The shards of a valid
+  // directory contain disjoint names.
   if (!seen.add(shard.cid.bytes)) throw malformed('appears twice')
   const prefix = shardPrefixLength(fanout)
   let count = 0

@@ -34,7 +34,8 @@ export class HeldBlock implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    // This object can be in the old generation, and would keep its block until the next full garbage collection.
+    // The reference is cleared, because this object can be in the old generation, and would keep its block until the
+    // next full garbage collection.
     this.#bytes = undefined
     this.#hold[Symbol.dispose]()
   }

@@ -39,7 +39,7 @@ export function parseNode(cid: CID, bytes: Uint8Array): UnixfsNode {
   if (cid.code !== DAG_PB) throw new KuboError('operation not supported: the CID is not a UnixFS file or directory')
   const unixfs = unmarshal(cid, pbData(cid, bytes))
   const links = { [Symbol.iterator]: () => linksOf(cid, bytes) }
-  // The library substitutes a default for a mode that the block does not store.
+  // The library substitutes a default for a mode that the block does not store, so its private field is checked.
   const mode = unixfs['_originalMode'] === 0 ? undefined : unixfs.mode
   const common = { cid, links, blockSize, mode, mtime: unixfs.mtime }
   switch (unixfs.type) {

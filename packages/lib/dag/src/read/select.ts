@@ -65,7 +65,8 @@ export async function* selectBlocks(
   options: ReadOptions = {}
 ): AsyncGenerator<{ cid: CID; bytes: Uint8Array }> {
   const complete = new FingerprintSet()
-  // A node at the edge of the range can occur again, with other blocks below it selected.
+  // A node at the edge of the range can occur again, with other blocks below it selected, so it is walked again but
+  // yielded only once.
   const partial = new FingerprintSet()
   const stack = new LinkStack(blocks, complete, options)
   using hold = new Hold(options.memory)

@@ -53,7 +53,7 @@ export class NodeBuilder {
     const cid = this.#cid(this.#profile.rawLeaves ? raw.code : DAG_PB, parts)
     const [only] = parts
     const block = only !== undefined && parts.length === 1 ? { cid, data: only } : blockOfParts(cid, parts)
-    // Spreading the block would lose the data of several pieces.
+    // The block is extended in place, because spreading it would lose the data of several pieces.
     return Object.assign(block, { size, fileSize })
   }
 

@@ -92,7 +92,8 @@ function openTables(
   const missing = [...listed].find((name) => !names.includes(name))
   if (missing !== undefined) damaged(missing, 'the file is missing')
   const other = names.find((name) => name.endsWith('.sst') && !listed.has(name))
-  // A killed peer may leave an unfinished table, whose changes are also in a log.
+  // A killed peer may leave an unfinished table, whose changes are also in a log, so an unlisted table is tolerated if
+  // there is a log and the manifest is not torn.
   const mayHaveOther = !isTorn && names.some((name) => name.endsWith(format.logEnding))
   if (other !== undefined && !mayHaveOther) damaged('MANIFEST', `the manifest is truncated and does not list ${other}`)
   const sourceOf = (table: Table): Source => {

@@ -108,7 +108,8 @@ export class PersistentStream {
   #endExchange(hasSentEnd: boolean): void {
     this.#exchange = undefined
     this.#idleTimer.refresh()
-    // The caller needs the end of the replies at once; the server needs the end of the request only before the next one.
+    // The server sends its end at once, because the caller waits for it. The caller holds its end back, because the
+    // server needs it only before the next request.
     if (!hasSentEnd && this.#init.onExchange === undefined) this.#writer.hold(END)
     else if (!hasSentEnd) void this.#writer.send(END).catch(() => {})
     if (!this.#isReceiving) this.#init.onIdle?.()

@@ -48,7 +48,7 @@ export function encodeRequest(request: Exclude<Request, { kind: 'unknown' }>): U
   return proto.Request.encode({ range: { wanted: request.wanted.map(bytesOf), known: request.known.map(bytesOf) } })
 }
 
-/** @throws ClusterError `ERR_BAD_ENCODING`, or the error of `CID.decode()` */
+/** @throws ClusterError `ERR_BAD_ENCODING` for a malformed message, or the error of `CID.decode()` for a bad CID */
 export function decodeRequest(bytes: Uint8Array): Request {
   const limits = { range: { wanted: MAX_CIDS, known: MAX_CIDS }, history: { blocks: MAX_CIDS } }
   const { heads, range, subscribe, history, base } = decoded(() => proto.Request.decode(bytes, { limits }))
@@ -77,7 +77,7 @@ export function encodeResponse({
   })
 }
 
-/** @throws ClusterError `ERR_BAD_ENCODING`, or the error of `CID.decode()` */
+/** @throws ClusterError `ERR_BAD_ENCODING` for a malformed message, or the error of `CID.decode()` for a bad CID */
 export function decodeResponse(bytes: Uint8Array): Response {
   const limits = { heads: MAX_CIDS, blocks: MAX_BLOCKS, rows: MAX_BLOCKS, history: { folded: MAX_CIDS } }
   const { heads, blocks, end, history, manifest, rows } = decoded(() => proto.Response.decode(bytes, { limits }))

@@ -103,8 +103,8 @@ export class BaseFinder {
   }
 
   /**
-   * The number of missing blocks is unknown. A replica that fetches them for as long as a join would take, and then
-   * joins, needs at most twice the time of the better choice.
+   * True once fetching has taken as long as a join would. The number of missing blocks is unknown, and this rule needs
+   * at most twice the time of the better choice.
    */
   #isCheaper({ size }: HistoryReport, now: number): boolean {
     return now - (this.#reachedAt ?? now) >= size / JOIN_RATE

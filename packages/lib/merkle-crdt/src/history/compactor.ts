@@ -65,7 +65,8 @@ export class Compactor {
     const { peers, history, isFollower } = this.#init
     if (isFollower) return []
     const providers = new Set(peers.providers)
-    // A peer changes its configuration only with a restart, but an archive can lose its blocks at any time.
+    // A peer changes its configuration only with a restart, so it is asked once. An archive can lose its blocks at any
+    // time, so the known dependents are asked again.
     const isDue = (peer: PeerId): boolean =>
       !this.#classified.has(peer) || (history < Infinity && before.includes(peer))
     const reports = await peers.ask([...providers].filter(isDue), [], signal)

@@ -191,7 +191,8 @@ export class History implements LocalHistory, BaseJoiner {
       if (message !== this.#failedJoin?.message) log.error(`${message}. Retrying with backoff`)
       this.#failedJoin = { blocks: offer?.blocks ?? [], message }
       if (offer !== undefined) this.#finder.onFailure(offer.peer)
-      // The blocks can be merged nevertheless, and an idle cluster has no later merge.
+      // The failure is cleared here if the blocks were merged nevertheless, because an idle cluster has no later merge
+      // that would clear it.
       if (!replica.bases.isJoining && (await this.#areMerged(offer?.blocks ?? []))) this.#failedJoin = undefined
     } finally {
       this.#stagedAt = performance.now()

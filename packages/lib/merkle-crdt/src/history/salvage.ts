@@ -29,7 +29,7 @@ export async function importBase(
   const baseIn = (slot: number | 'salvaged'): BaseReader => new BaseReader(store, keys.base(slot))
   const root = await readRoot(store, keys)
   const version = await store.get(keys.version)
-  // The entries `root` and `version` can each be lost or outdated.
+  // The entries `root` and `version` can each be lost or outdated, so neither decides alone whether the base is needed.
   const hasLostState = root === undefined && version === undefined && !target.replica.isComplete
   const hasNoBlocks = target.replica.heads.size === 0
   const isNeeded = root?.isPruned === true || isPrunedVersion(version) || hasLostState || hasNoBlocks
@@ -40,7 +40,8 @@ export async function importBase(
   const slot = root?.slot ?? 0
   for (const base of isNeeded ? [baseIn(slot), baseIn(1 - slot)] : []) {
     if ((await base.lastKey()) === undefined) continue
-    // Without the root, either slot can hold a partial transfer, whose rows match its stored manifest.
+    // Without the root, either slot can hold a partial transfer, whose rows match its stored manifest, so a join needs
+    // the root.
     if (root !== undefined && isIntact && (await joinIfIntact(target, baseIn(slot), options))) break
     isIntact = false
     await salvage(base)

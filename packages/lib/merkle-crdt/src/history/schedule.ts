@@ -22,7 +22,7 @@ export function checkpointInterval(history: number): number {
  */
 export function withCheckpoint(schedule: Schedule, history: number, heads: BlockId[], now: number): Schedule {
   const earlier = schedule.history === history ? schedule.checkpoints : []
-  // After the clock was set back, a future time would suspend compaction.
+  // After the clock was set back, a future time would suspend compaction, so times are capped at `now`.
   const checkpoints = earlier.map((checkpoint) => ({ ...checkpoint, time: Math.min(checkpoint.time, now) }))
   const isDue = now - (checkpoints.at(-1)?.time ?? -Infinity) >= checkpointInterval(history)
   return { ...schedule, history, checkpoints: isDue ? [...checkpoints, { time: now, heads }] : checkpoints }

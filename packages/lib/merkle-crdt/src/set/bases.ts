@@ -58,7 +58,8 @@ export class Bases {
       return
     }
     this.#root = { ...INITIAL, slot: root?.slot ?? 0 }
-    // `state cleanup` and `state import` of the Go release delete the set, but not its base.
+    // `state cleanup` and `state import` of the Go release delete the set, but not its base, so a base whose heads are
+    // not merged is discarded.
     const heads = [...(await this.active.heads()).keys()]
     const markers = await this.#datastore.getMany(heads.map((id) => this.#keys.processedBlock(id)))
     if (root?.isPruned === true || markers.includes(undefined)) await this.discard()

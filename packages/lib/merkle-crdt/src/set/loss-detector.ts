@@ -65,7 +65,7 @@ export class LossDetector {
    */
   record(isSynced = true): void {
     const { replica, mark } = this.#init
-    // The heads of a base are heads before they are merged.
+    // The heads of a base are heads before they are merged, so missing and skipped heads are not recorded.
     const head = replica.heads.ids().find((id) => !replica.missing.has(id) && !replica.skipped.has(id))
     if (isSynced) this.#id = head
     const loss = this.#loss === undefined ? [] : [LOST, this.#loss.cutOff]

@@ -190,7 +190,7 @@ async function addElement(key: string, challenger: Winner, state: KeyState, view
     if (value !== undefined && Buffer.compare(challenger.value, value) <= 0) return
   }
   state.winner = challenger
-  // A delta can revoke the stored value and add the same one.
+  // A delta can revoke the stored value and add the same one, which is not a change.
   state.changed = !state.changed || !(await isCurrent(key, challenger, state, view))
 }
 

@@ -482,7 +482,8 @@ export class Replica implements MergeState {
       await this.#datastore.batch(writes, options)
       this.#isSynced = options.sync === true
     } catch (err) {
-      // Part of the batch may have reached the disk, and appear when the store recovers.
+      // Part of the batch may have reached the disk, and appear when the store recovers, so the state in memory counts
+      // as stale.
       this.#isStale = true
       throw err
     }

@@ -63,7 +63,8 @@ export class BaseWatch {
     if (!isSlow) return
     const offer = await joiner.find(new Map(Array.from(this.#wantedSince, ([id, since]) => [id, now - since])), signal)
     if (offer === undefined || signal.aborted) return
-    // A fetch that started during the last join can wait for a block of that base.
+    // A fetch that started during the last join can wait for a block of that base, so the fetches of merged blocks are
+    // given up.
     const merged = await replica.filterMerged(offer.blocks)
     fetcher.giveUp(merged)
     if (!signal.aborted && (merged.size < offer.blocks.length || replica.missing.size > 0)) onOffer(offer)

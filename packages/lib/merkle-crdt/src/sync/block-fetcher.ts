@@ -371,7 +371,8 @@ export class BlockFetcher {
    * @returns the blocks that were missing
    */
   async #addRange(blocks: readonly DeltaBlock[]): Promise<DeltaBlock[]> {
-    // Blocks that are being merged may look missing in the store, and be missing from the buffer afterwards.
+    // The buffer is checked before the store. Blocks that are being merged may look missing in the store, and be
+    // missing from the buffer afterwards.
     const buffered = new Set(blocks.filter(({ id }) => this.#arrivals.has(id)))
     const { replica } = this.#init
     const merged = await replica.filterMerged([...new Set(blocks.flatMap(({ id, links }) => [id, ...links]))])

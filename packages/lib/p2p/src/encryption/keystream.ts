@@ -36,13 +36,14 @@ export class Keystream {
 
   /** Encrypts or decrypts the next bytes, which is the same operation. */
   apply(bytes: Uint8Array): Uint8Array {
-    // The libraries start only at the beginning of a block.
+    // The libraries start only at the beginning of a block, so the input is padded at the front.
     const skip = this.#position % BLOCK
     const padded = new Uint8Array(skip + bytes.length)
     padded.set(bytes, skip)
     const counter = (this.#position - skip) / BLOCK
     this.#position += bytes.length
-    // `@stablelib/salsa20` supports the full 64-bit counter, but takes twice the CPU time.
+    // `@stablelib/salsa20` supports the full 64-bit counter, but takes twice the CPU time, so it is used only beyond
+    // `NOBLE_LIMIT`.
     if (this.#position <= NOBLE_LIMIT) salsa20(this.#key, this.#nonce, padded, padded, counter)
     else streamXOR(this.#key, withCounter(this.#nonce, counter), padded, padded, COUNTER_SIZE)
     return padded.subarray(skip)

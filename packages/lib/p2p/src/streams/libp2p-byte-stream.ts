@@ -67,7 +67,7 @@ class Libp2pByteStream implements ByteStream {
       while (this.#stream.writeBufferLength > MAX_UNSENT) {
         await someSent(this.#stream, options)
         this.broken.throwIfAborted()
-        // A closed stream keeps its unsent bytes, and emits no more events.
+        // A closed stream keeps its unsent bytes, and emits no more events, so waiting again would hang.
         if (this.#stream.status !== 'open' && this.#stream.writeBufferLength > 0) throw connectionLost()
       }
     }
@@ -112,7 +112,8 @@ class Libp2pByteStream implements ByteStream {
 
   #onMessage({ data }: StreamMessageEvent): void {
     this.#incoming.push(data.subarray())
-    // libp2p reports the end once, and before this message if a whole call arrives with its protocol negotiation.
+    // libp2p reports the end only once, and does so before this message if a whole call arrives with its protocol
+    // negotiation, so the end is checked here too.
     this.#endIfRead()
     if (this.#incoming.size > PAUSE_ABOVE && this.#stream.readStatus === 'readable') this.#stream.pause()
   }
@@ -122,7 +123,8 @@ class Libp2pByteStream implements ByteStream {
   }
 
   #onClose({ error }: StreamCloseEvent): void {
-    // libp2p reports a lost connection like a stream that both sides have closed.
+    // libp2p reports a lost connection like a stream that both sides have closed, so any unexpected close counts as a
+    // loss.
     const isExpected = this.#isClosing || (this.#hasRemoteEnded && this.#hasLocalEnded)
     if (error !== undefined) this.#incoming.fail(brokenBy(error))
     else if (!isExpected) this.#incoming.fail(connectionLost())

@@ -378,7 +378,8 @@ export class RaftCore {
   /** While there is a leader, only that leader, or the target of its transfer, gets a vote. */
   #mayVoteFor(candidate: ServerId, request: RequestVote | RequestPreVote): boolean {
     const { voters } = this.configuration
-    // An unknown candidate may have been added by an entry that this server lacks.
+    // An unknown candidate may have been added by an entry that this server lacks, so it can get a vote if its log is
+    // ahead.
     if (voters.length > 0 && !voters.includes(candidate) && !this.#isAhead(request.last)) return false
     const isTransfer = request.type === 'vote' && request.isTransfer
     return this.#leader === undefined || this.#leader === candidate || isTransfer
@@ -446,7 +447,8 @@ export class RaftCore {
     const { index, configuration } = this.#log.configuration
     const voters = change(configuration.voters)
     if (voters.length === 0) return this.#refuse('lastVoter')
-    // Majorities of two configurations overlap only if they differ in one server and the first is committed.
+    // Majorities of two configurations overlap only if they differ in one server and the first is committed, so a
+    // change is refused until then.
     const isSettled = index <= this.#commit && this.#log.termAt(this.#commit) === this.term
     if (this.#transfer !== undefined || !isSettled) return this.#refuse('changing')
     const next = { voters, learners: configuration.learners.filter((server) => !voters.includes(server)) }
@@ -699,7 +701,8 @@ export class RaftCore {
   #onResponse(from: ServerId, request: Request, response: Response): void {
     if (request.type === 'vote' || request.type === 'preVote') return this.#onVoteResponse(from, request, response)
     if (response.term > this.term) {
-      // Any peer with the secret can ask to join, and must not be able to depose the leader.
+      // Only the higher term of a possible member counts. Any peer with the secret can ask to join, and must not be
+      // able to depose the leader.
       return this.mayBeMember(from) ? this.#follow(response.term, undefined) : this.#onFailure(from, request)
     }
     const follower = this.#followers.get(from)
@@ -739,7 +742,8 @@ export class RaftCore {
     else if (request.type === 'snapshot') follower.isReceivingSnapshot = false
     if (request.type !== 'append' || !isHeartbeat(request)) {
       follower.onFailure(this.#now, FIRST_RETRY, this.#timeouts.heartbeat)
-      // A lost request shows nothing about the follower's log. A snapshot would replace that log without comparing it.
+      // A lost request shows nothing about the follower's log, so the same position is probed again. A snapshot would
+      // replace that log without comparing it.
       if (request.type === 'append' && follower.match === 0) follower.next = request.previous.index + 1
     }
   }

@@ -30,7 +30,8 @@ export class RaftLog {
     this.#base = snapshot.last
     const { index, term } = snapshot.last
     const atSnapshot = entries.find((entry) => entry.index === index)
-    // A crash while a snapshot replaces the log can leave unrelated entries.
+    // A crash while a snapshot replaces the log can leave unrelated entries, so entries that do not fit the snapshot
+    // are dropped.
     const isSameLog = atSnapshot === undefined ? entries[0]?.index === index + 1 : atSnapshot.term === term
     if (!isSameLog) return
     const [first] = entries

@@ -75,7 +75,7 @@ function headerOf(conf: ReadonlyMap<string, Buffer>): LogHeader {
   const header = JSON.parse(verified(stored).toString()) as LogHeader
   if (term < header.ballot.term) throw new Error('its term has decreased')
   if (term === header.ballot.term) return { ...header, ballot: { ...header.ballot, vote } }
-  // A Go peer has run since, as a full member.
+  // The higher term shows that a Go peer has run since, as a full member, so `isNew` and the run ID are dropped.
   const { isNew: _, ...ballot } = header.ballot
   return { ...header, ballot: { ...ballot, term, vote }, runId: undefined }
 }

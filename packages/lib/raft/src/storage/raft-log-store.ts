@@ -133,7 +133,7 @@ function withEffect(content: Content, effect: DiskEffect): Content {
     case 'compact':
       return { ...sliced(offsetOf(effect.to + 1)), snapshot: effect.snapshot }
     case 'restore':
-      // The snapshot is on disk already, and each start restores it if the state is older.
+      // Nothing changes here: the snapshot is on disk already, and each start restores it if the state is older.
       return content
   }
 }

@@ -101,7 +101,8 @@ export class Budget {
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     const timer = setTimeout(() => reject(this.#tooMuch()), WAITING.timeout)
     const retry = (): void => {
-      // While the total is exceeded, each admission would evict a request, which would admit the next.
+      // A caller that holds units also waits while the total is exceeded. Otherwise, each admission would evict a
+      // request, which would admit the next.
       if (!fits() || (caller.units > 0 && this.#units + units > this.#init.total)) return
       caller.waiting.delete(retry)
       // The account is charged synchronously, so that the next request in the queue sees the units.

@@ -25,7 +25,7 @@ export class WaitBudget {
     const pending = new Set(promises.keys())
     const startedAt = performance.now()
     const spent = Promise.withResolvers<void>()
-    // After a stall of the event loop, responses that have arrived come before the timeout.
+    // The timeout is deferred, so that after a stall of the event loop, responses that have arrived come before it.
     const timer = setTimeout(() => setImmediate(spent.resolve), this.#left)
     const settled = Array.from(promises, ([key, promise]) => promise.finally(() => pending.delete(key)))
     await Promise.race([Promise.allSettled(settled), spent.promise])

@@ -63,8 +63,8 @@ its copy of the pinset, and syncs it again.
         throw refusal(`--trusted-peers must name all peers that stay. The ID of this peer is ${identity.id}`)
       const earlier = confirmedRevocations(old, [...trusted, ...revoked], flags['earlier-revocations'])
       const facts = startEpoch(old, { epoch, trusted, revoked: [...revoked, ...earlier] })
-      // A follower can store changes from the attacker that no trusted peer has received, and that none can therefore
-      // undo.
+      // The state of a follower is deleted, because it can contain changes from the attacker that no trusted peer has
+      // received, and that none can therefore undo.
       if (config.cluster.followerMode) await this.cleanState(loaded)
       await during('starting the epoch', async () => {
         await using _lock = await lockConfig(directory)

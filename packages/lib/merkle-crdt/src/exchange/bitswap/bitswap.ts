@@ -148,9 +148,9 @@ export class Bitswap implements Startable {
   }
 
   /**
-   * If this peer has restarted without closing its connection, the next want of a Go peer fails on the old stream. The
-   * Go peer then requests nothing more until it receives a message (docs/upstream/bitswap-unresponsive.md). A
-   * cancellation has no other effect.
+   * Sends a cancellation, which has no other effect, to wake up silent peers. If this peer has restarted without
+   * closing its connection, the next want of a Go peer fails on the old stream. The Go peer then requests nothing more
+   * until it receives a message (docs/upstream/bitswap-unresponsive.md).
    */
   #remind(): void {
     const entry = { cid: hashBlock(new Uint8Array(0)).cid, kind: 'block', cancel: true, sendDontHave: false } as const
