@@ -25,7 +25,7 @@ export interface DirectoryLock extends AsyncDisposable {
  *
  * @throws ClusterError `ERR_DIRECTORY_LOCKED`, with Go's message and, if known, the process that holds the lock;
  *   `ERR_FILE_ACCESS` if the user cannot write there; `ERR_DATASTORE_FULL` if there is no space for the lock;
- *   `ERR_NEWER_FORMAT`
+ *   `ERR_NEWER_FORMAT` if a newer version has raised the format of the directory
  */
 export async function lockDirectory(directory: PeerDirectory, program: string): Promise<DirectoryLock> {
   // In a directory that the user cannot use at all, the lock fails with the message of the Go release.

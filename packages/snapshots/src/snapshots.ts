@@ -81,7 +81,8 @@ export interface RestoreSnapshotInit extends Omit<RestoreOptions, 'root' | 'copy
  * Adds an encrypted snapshot as a version of an alias. An unchanged source adds no version.
  *
  * @returns the root of the version, which becomes current once it is replicated
- * @throws SnapshotError for a source that is empty or not readable, `ERR_RECIPIENTS`, and the errors of the client
+ * @throws SnapshotError for a source that is empty or not readable; `ERR_RECIPIENTS` if a recipient is invalid, or a
+ *   previous recipient is neither listed nor dropped; and the errors of the client
  */
 export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotInit): Promise<CID> {
   const { alias: name, keyFile, onWarning: warn = () => {} } = init

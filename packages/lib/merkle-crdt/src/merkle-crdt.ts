@@ -135,7 +135,7 @@ export class MerkleCrdt implements LocalDag, Startable {
   /**
    * Folds all blocks into the base now, and deletes them as a periodic pass would.
    *
-   * @throws ClusterError `ERR_DATASTORE_CORRUPT` if the base is damaged, `ERR_DATASTORE_FULL`
+   * @throws ClusterError `ERR_DATASTORE_CORRUPT` if the base is damaged, `ERR_DATASTORE_FULL` if the disk is full
    */
   compact(options?: AbortOptions): Promise<CompactionResult> {
     return this.#history.compact(options)
