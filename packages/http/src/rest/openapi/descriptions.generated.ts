@@ -913,7 +913,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "Overview.erasure": "Counts of erasure-coded pins, which are not included in the `pins` field. Omitted until the peer has checked every erasure-coded pin.",
   "Overview.volunteers": "Expected coverage by volunteers. Omitted if no volunteer is online.",
   "Overview.peers": "All peers, sorted by name.",
-  "Overview.other_trusted": "The other trusted IDs: peers that have never started, were removed, or run as followers. Omitted if there are none.",
+  "Overview.other_trusted": "The trusted IDs that `peers` omits: peers that have never started, were removed, or run as followers. Omitted if there are none.",
   "Overview.groups": "The peers grouped by the tag in the `by` parameter. Omitted without that parameter.",
   "Overview.next": "Recommended actions, most urgent first. Empty if the cluster is healthy.",
   "PeerApi": "The REST API that a peer advertises to clients.",
