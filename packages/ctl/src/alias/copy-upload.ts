@@ -9,16 +9,14 @@ import type { Io } from '@ipfs-cluster/cli-kit'
 import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
-import { findLeftovers, Manifests, Omissions, sourceIdOf } from '@ipfs-cluster/snapshots/files'
-import type { ManifestDraft } from '@ipfs-cluster/snapshots/files'
-import { splitAliasName } from '@ipfs-cluster/snapshots/trust'
+import { findLeftovers, Omissions, sourceIdOf } from '@ipfs-cluster/snapshots/files'
+import type { ManifestDraft, Manifests } from '@ipfs-cluster/snapshots/files'
 import type { CID } from 'multiformats/cid'
 import { EXIT } from '../exit-status.ts'
 import { findAlias, versionWith } from '../find-alias.ts'
+import { findSeen, openManifests, recordSeen } from '../get/seen.ts'
+import type { Copy, Seen } from '../get/seen.ts'
 import type { LocalAlias } from '../local-alias.ts'
-import { cacheDirectory } from '../user-defaults.ts'
-import { findSeen, recordSeen } from './seen.ts'
-import type { Copy, Seen } from './seen.ts'
 
 /** Maximum number of paths that a message lists. */
 const MAX_LISTED = 20
@@ -191,14 +189,6 @@ export class CopyUpload implements Disposable {
     const options = [flags.archive && '--archive', flags.encrypt && '--encrypt'].filter(Boolean)
     return ['ipfs-cluster-ctl get', ...options, '--output', shellWord(this.#copy.path), `@${local.name}`].join(' ')
   }
-}
-
-/**
- * Opens the manifests of a working copy. `NAME` and `USER:NAME` share them, because version IDs distinguish owners and
- * clusters.
- */
-export function openManifests(io: Io, { local, path }: Copy): Promise<Manifests> {
-  return Manifests.open(cacheDirectory(io), `${splitAliasName(local.name).name} ${path}`)
 }
 
 function refusal(problem: string, hints: readonly string[]): ExitError {

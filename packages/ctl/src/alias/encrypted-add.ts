@@ -18,7 +18,7 @@ import { liveRoots } from '@ipfs-cluster/snapshots/writer'
 import type { SourceInit, UploadSource } from '@ipfs-cluster/snapshots/writer'
 import { optionalKeys } from '../get/keys.ts'
 import type { LocalAlias } from '../local-alias.ts'
-import { describeDoubt } from './doubts.ts'
+import { describeDoubt } from '../get/doubts.ts'
 import { parseRecipientFlags, resolveRecipients } from './recipients.ts'
 import type { RecipientFlags } from './recipients.ts'
 

@@ -3,7 +3,7 @@ import type { Io } from '@ipfs-cluster/cli-kit'
 import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { LocalAlias } from '../../src/local-alias.ts'
-import { findSeen, recordSeen } from '../../src/alias/seen.ts'
+import { findSeen, recordSeen } from '../../src/get/seen.ts'
 
 const CID = 'bafkqaalb'
 

@@ -12,9 +12,8 @@ import type { Change, RestoreOptions } from '@ipfs-cluster/snapshots/restorer'
 import type { Selection } from '@ipfs-cluster/snapshots/tree'
 import type { CID } from 'multiformats/cid'
 import { findAlias, versionNumber, versionWith } from '../find-alias.ts'
-import type { AcceptedVersion } from '../get/locate.ts'
-import { openManifests } from './copy-upload.ts'
-import { findSeen, recordSeen } from './seen.ts'
+import type { AcceptedVersion } from './locate.ts'
+import { findSeen, openManifests, recordSeen } from './seen.ts'
 
 const LABELS: Readonly<Record<Change, string>> = {
   updated: 'updated',

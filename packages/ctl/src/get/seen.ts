@@ -6,10 +6,12 @@
 import { existsSync } from 'node:fs'
 import type { Alias } from '@ipfs-cluster/api'
 import type { Io } from '@ipfs-cluster/cli-kit'
+import { Manifests } from '@ipfs-cluster/snapshots/files'
+import { splitAliasName } from '@ipfs-cluster/snapshots/trust'
 import { versionNumber } from '../find-alias.ts'
 import type { LocalAlias } from '../local-alias.ts'
 import { NewerFormatError } from '../newer-format.ts'
-import { openDefaults, userFile } from '../user-defaults.ts'
+import { cacheDirectory, openDefaults, userFile } from '../user-defaults.ts'
 
 /** The file that stores {@link Copies}, keyed by the address of the peer and the full name of the alias. */
 const FILE = 'seen-versions.json'
@@ -82,4 +84,12 @@ function ignoreDamage(error: unknown): [] {
 
 function keysOf({ hosts }: LocalAlias, { name }: Alias): string[] {
   return hosts.map((host) => `${host} ${name}`)
+}
+
+/**
+ * Opens the manifests of a working copy. `NAME` and `USER:NAME` share them, because version IDs distinguish owners and
+ * clusters.
+ */
+export function openManifests(io: Io, { local, path }: Copy): Promise<Manifests> {
+  return Manifests.open(cacheDirectory(io), `${splitAliasName(local.name).name} ${path}`)
 }
