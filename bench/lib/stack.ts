@@ -57,12 +57,16 @@ export class Stack implements AsyncDisposable {
     return peer
   }
 
-  /** Restarts a peer with its embedded node, and waits until it knows which others are up. */
-  async restart(peer: Peer): Promise<void> {
+  /**
+   * Restarts a peer with its embedded node, and waits until it has the metrics of the other peers.
+   *
+   * @param followers - the IDs of the followers of the cluster
+   */
+  async restart(peer: Peer, followers: readonly string[] = []): Promise<void> {
     await peer.stop()
     await this.cluster.join(peer)
     await this.#connect(peer, 0)
-    await this.cluster.settled()
+    await this.cluster.settled(followers)
   }
 
   async #connect(peer: Peer, roundTrip: number): Promise<void> {

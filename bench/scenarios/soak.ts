@@ -56,7 +56,7 @@ export const soak: Scenario = {
       const restarts = cycle % CYCLES_PER_RESTART === 0
       if (restarts) await (cycle % 2 === 0 ? restarted.killWithNode() : restarted.stop())
       await workload.runFor(seconds / 4, !restarts)
-      if (restarts) await stack.restart(restarted)
+      if (restarts) await stack.restart(restarted, [follower.id])
       await workload.runFor((3 * seconds) / 4, true)
 
       for (const peer of stack.cluster.peers) await ipfs(peer, 'repo/gc')

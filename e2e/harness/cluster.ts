@@ -96,12 +96,16 @@ export class TestCluster implements AsyncDisposable {
     return peer
   }
 
-  /** Waits until each running peer has the current metrics of all, which allocations and peer lists depend on. */
-  async settled(): Promise<void> {
+  /**
+   * Waits until each running peer has the current metrics of all, which allocations and peer lists depend on.
+   *
+   * @param ignored - the IDs of members that this object does not manage, such as followers
+   */
+  async settled(ignored: readonly string[] = []): Promise<void> {
     const peers = this.peers.filter(({ running }) => running)
     const wanted = peers.map(({ id }) => id).sort()
     for (const peer of peers) {
-      for (const name of ['ping', 'freespace', 'tag:group']) await waitForMetric(peer, name, wanted)
+      for (const name of ['ping', 'freespace', 'tag:group']) await waitForMetric(peer, name, wanted, ignored)
     }
   }
 
@@ -118,11 +122,19 @@ export class TestCluster implements AsyncDisposable {
   }
 }
 
-async function waitForMetric(peer: Peer, name: string, wanted: readonly string[]): Promise<void> {
+async function waitForMetric(
+  peer: Peer,
+  name: string,
+  wanted: readonly string[],
+  ignored: readonly string[]
+): Promise<void> {
   let known: string[] = []
   await until(async () => {
     const metrics = (await (await fetch(`${peer.rest}/monitor/metrics/${name}`)).json()) as { peer: string }[]
-    known = metrics.map((metric) => metric.peer).sort()
+    known = metrics
+      .map((metric) => metric.peer)
+      .filter((id) => !ignored.includes(id))
+      .sort()
     return known.join() === wanted.join()
   }).catch((cause: unknown) => {
     const missing = wanted.filter((id) => !known.includes(id))
