@@ -9,7 +9,7 @@ const NO_UPLINK = /(\n\nNeeds attention:)?\n- +the IPFS node on .* is not connec
 /** Read-only commands, which are repeated until they print the expected output. */
 const READ_ONLY = [
   /^(curl|journalctl|ls|runuser .* doctor|ipfs-cluster-follow \w+ list)\b/,
-  /^ipfs-cluster-ctl (--\w+ \S+ )*(ec show|health|id|overview|(ec|peers|pin) ls|safety|status)\b/
+  /^ipfs-cluster-ctl (--\w+ \S+ )*(ec show|health|id|overview|(ec|peers|pin) ls|safety|status|verify(?! --))\b/
 ]
 
 /** Milliseconds for which read-only commands are repeated. */

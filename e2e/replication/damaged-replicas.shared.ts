@@ -124,6 +124,11 @@ export async function blockAt(peer: Peer, root: CID, path: readonly number[]): P
   return cid
 }
 
+/** Runs `peers upgrade` until it succeeds, because a peer refuses it in the first seconds after its start. */
+export async function upgrade(peer: Peer): Promise<void> {
+  await until(async () => (await peer.ctl('peers', 'upgrade')).code === 0)
+}
+
 export async function unavailable(peer: Peer): Promise<number> {
   return (JSON.parse((await peer.ctl('--enc=json', 'safety')).stdout) as { unavailable: number }).unavailable
 }
@@ -196,7 +201,7 @@ export async function acceptLoss(cell: Cell): Promise<void> {
   const refused = await old.ctl('verify', '--accept-loss', text)
   expect([refused.code, refused.stdout + refused.stderr]).toEqual([2, expect.stringContaining('peers upgrade')])
   expect(await unavailable(old)).toBe(1)
-  await run(old, 'peers', 'upgrade')
+  await upgrade(old)
   await run(old, 'verify', '--accept-loss', text)
 
   await run(old, 'peers', 'drain', '--wait', '--wait-timeout=90s', old.id)

@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { needs } from '../../scripts/jest/needs.ts'
-import type { Peer } from '../harness/peer.ts'
 import { storesIntact } from '../harness/stored-dag.ts'
 import { until } from '../harness/until.ts'
 import {
@@ -15,7 +14,8 @@ import {
   survive,
   testCell,
   unavailable,
-  untilHealth
+  untilHealth,
+  upgrade
 } from './damaged-replicas.shared.ts'
 
 // damaged-replicas.long.test.ts has all cells.
@@ -29,7 +29,7 @@ needs('kubo', 'garage').describe('a last replica with', () => {
     async (cell) => {
       await using bed = await DamageBed.open(cell.store)
       const { old, root } = await damageLastReplica(bed, cell)
-      await run(old, 'peers', 'upgrade')
+      await upgrade(old)
       await run(old, 'verify', '--accept-loss', String(root))
       await until(async () => (await unavailable(old)) === 0)
       await untilHealth(old, new RegExp(`the pin ${String(root)} has lost a block with links`))
@@ -42,9 +42,6 @@ needs('kubo', 'garage').describe('a last replica with', () => {
 })
 
 describe('the acceptance of a loss', () => {
-  /** A peer that has just started refuses this. */
-  const upgrade = (peer: Peer): Promise<void> => until(async () => (await peer.ctl('peers', 'upgrade')).code === 0)
-
   it('is refused for a block that keeps the intact blocks of a shard pinned', async () => {
     await using bed = await DamageBed.open('embedded')
     const peer = await bed.addPeer('embedded')
@@ -87,7 +84,7 @@ needs('kubo', 'namespaces').describe('a damaged replica', () => {
       expect(await run(peer, 'status', String(second))).not.toContain('PINNED')
 
       // The loss applies to every pin that links the block.
-      await run(peer, 'peers', 'upgrade')
+      await upgrade(peer)
       await run(peer, 'verify', '--accept-loss', String(second))
       await run(peer, 'trash', 'restore', String(first))
       await until(async () => (await run(peer, 'status')).match(/PINNED.*loss of 1 block is accepted/g)?.length === 2)
@@ -99,7 +96,7 @@ needs('kubo', 'namespaces').describe('a damaged replica', () => {
       const root = await bed.upload(peers[0], ['--rmin=2', '--rmax=2'])
       const block = await blockAt(peers[0], root, [0, 0])
       for (const [i, peer] of peers.entries()) await bed.damage(peer, await blockAt(peer, root, [i, 0]))
-      await run(peers[0], 'peers', 'upgrade')
+      await upgrade(peers[0])
       const body = JSON.stringify({ blocks: [String(block)] })
       const response = await fetch(`${peers[0].rest}/verify/${String(root)}/accept-loss`, { method: 'POST', body })
       expect([response.status, await response.text()]).toEqual([409, expect.stringContaining('has block')])

@@ -66,7 +66,7 @@ export async function acceptLoss(
   checkBlocks(lost, losses)
   await checkIsContent(consensus.state, pin, lost, { signal })
   const outdated = await removalGate.whyOutdated({ signal })
-  if (outdated !== undefined) throw unproven(`${outdated}. Start the peers that are down, or use another peer`)
+  if (outdated !== undefined) throw unproven(`${outdated}. Start any peers that are down, and try again`)
   const holders = await possibleHolders(components, pin, { signal })
   await Promise.all(
     Array.from(holders, ([peer, isRequired]) => checkLacks(components, { peer, isRequired }, lost, { signal }))

@@ -39,7 +39,7 @@ export async function upgradeCluster(
     return { version: VERSION, added }
   }
   const outdated = await removalGate.whyOutdated({ signal })
-  if (outdated !== undefined) throw blocked(`${outdated}. Start the peers that are down, or use another peer`)
+  if (outdated !== undefined) throw blocked(`${outdated}. Start any peers that are down, and try again`)
   // A production cluster revokes the peers that it removes, so a trusted peer that this peer has never met can return.
   const { requiresInvitation, trusted } = facts.current
   const ids = new Set([...peerTable.members().map(({ id }) => id), ...(requiresInvitation ? trusted : [])])
