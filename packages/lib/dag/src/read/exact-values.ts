@@ -107,6 +107,8 @@ function checkJsonToken(token: Token): Token {
   if (typeof value === 'bigint' && (value >= INT64_LIMIT || value < -INT64_LIMIT)) {
     throw new KuboError('an integer exceeds 64 bits: write it as a string')
   }
+  // Kubo reads the integer -0 as 0. Only a float keeps that sign.
+  if (Object.is(value, -0)) return new Token(Type.uint, 0)
   return typeof value === 'string' ? new Token(token.type, Buffer.from(value).toString()) : token
 }
 
