@@ -26,8 +26,16 @@ const FILE_SIZE = 64 << 10
 /** The largest number of periods for which the scenario reports figures. */
 const PERIODS = 5
 
-/** The defaults keep the trash for a day and the history forever, so disk use could not level off within a run. */
-const RETENTION = { CLUSTER_TRASHRETENTION: '30s', CLUSTER_CRDT_HISTORY: '2m', CLUSTER_STATELESS_AUDITINTERVAL: '1m' }
+/**
+ * The defaults keep old versions of an alias for an hour, the trash for a day and the history forever, so disk use could
+ * not level off within a run.
+ */
+const RETENTION = {
+  CLUSTER_ACCESS_UNPINAFTER: '30s',
+  CLUSTER_TRASHRETENTION: '30s',
+  CLUSTER_CRDT_HISTORY: '2m',
+  CLUSTER_STATELESS_AUDITINTERVAL: '1m'
+}
 
 export const soak: Scenario = {
   name: 'soak',

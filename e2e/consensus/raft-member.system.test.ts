@@ -59,7 +59,7 @@ it('a forced unpin that fails without a quorum keeps the owners of the pin', asy
   await until(async () => (await peer.ctl('pin', 'ls')).stderr.includes('no leader'))
 
   expect(await peer.ctl('pin', 'rm', '--force', cid)).toMatchObject({ code: 2 })
-  expect((await peer.ctl('pin', 'rm', '--dry-run', cid)).stdout).toMatch(/it belongs to .*www/)
+  expect((await peer.ctl('pin', 'rm', '--dry-run', cid)).stderr).toMatch(/it belongs to .*www/)
   expect((await peer.ctl('trash', 'ls')).stdout).not.toContain(cid)
 })
 
