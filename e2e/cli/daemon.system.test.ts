@@ -71,7 +71,7 @@ describe('a daemon', () => {
     const backup = start('state', 'export')
     expect(await backup.exited).toBe(1)
     expect(backup.stderr).toContain(held)
-    expect(backup.stderr).toContain('\nhint: To back up a running peer, run "ipfs-cluster-ctl backup export"')
+    expect(backup.stderr).toContain('\nhint: To back up a running peer, run "ipfs-cluster-ctl backup export FILE"')
     const init2 = start('init', '-f')
     expect(await init2.exited).toBe(1)
     expect(init2.stderr).toContain(held)

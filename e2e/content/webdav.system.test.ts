@@ -58,7 +58,8 @@ needs('bash', 'bun', 'rclone').describe('rclone', () => {
     damagedAt = Infinity
     const host = `/ip4/127.0.0.1/tcp/${(relay.address() as AddressInfo).port}`
     const args = ['--host', host, 'alias', 'serve', 'home', '--all-versions']
-    const env = { HOME: peer.directory, CLUSTER_KEY_FILE: 'key.txt', IPFS_CLUSTER_CTL_FORM: form }
+    // Each run gets a new home directory, because only a machine without a record of the alias prints its date.
+    const env = { HOME: join(peer.directory, `home-${form}`), CLUSTER_KEY_FILE: 'key.txt', IPFS_CLUSTER_CTL_FORM: form }
     const server = new Program(CTL, args, { cwd: peer.directory, env })
     await using stack = new AsyncDisposableStack()
     stack.defer(async () => void (await server.stop('SIGKILL')))
@@ -89,7 +90,7 @@ needs('bash', 'bun', 'rclone').describe('rclone', () => {
     await expect(run(`rclone cat --retries 1 --low-level-retries 1 :webdav:${old}large > damaged`)).rejects.toThrow(
       'unexpected EOF'
     )
-    await server.waitFor(/^warning: cannot serve .*large: /)
+    await server.waitFor(/^warning: cannot serve .*large: /m)
     expect(await server.stop('SIGINT')).toBe(0)
   })
 })
