@@ -44,5 +44,5 @@ it('the benchmark reports the median of several runs and compares results by nam
 it('the benchmark lists the valid scenarios when given an unknown name', async () => {
   const { code, stderr } = await runProgram(process.execPath, [...NODE_ARGS, 'nothing'])
   expect(code).toBe(1)
-  expect(stderr).toContain('unknown scenario. Use one of: ctl-start, idle, ')
+  expect(stderr).toContain('unknown scenario. Use one of: commands, ctl-start, ')
 })
