@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { RELAYED_COMMANDS } from '@ipfs-cluster/testing/http/proxy/relayed-commands'
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError, defaultPinOptions, pinWithOptions } from '@ipfs-cluster/api'
@@ -140,6 +141,8 @@ describe('pin/ls', () => {
     const batches = [...served.cluster.stored.values()]
     served.cluster.streams.set('listStored', async function* () {
       yield batches
+      // The list must reach the socket first, because a reset in the same turn also discards the head of the response.
+      await nextTurn()
       throw new Error('the disk failed')
     })
     await expect(served.send('pin/ls')).rejects.toThrow('cut off')
