@@ -24,6 +24,8 @@ interface OfflinePeer {
   since: number
   /** True if the peer has been online since this peer started. */
   wasOnline: boolean
+  /** True if the grace period has started again, because another peer has returned from the same outage. */
+  isRestarted?: boolean
 }
 
 type Row = Pick<PeerRow, 'scheduling' | 'liveness'>
@@ -58,10 +60,25 @@ export class PeerStates {
     this.#hasSeenOthers ||= online.some((peer) => peer !== self)
     for (const peer of before) if (!this.#online.has(peer)) this.#addOffline(peer, now, true)
     const returned = [...this.#offline.keys()].filter((peer) => this.#online.has(peer))
-    for (const peer of returned) this.#offline.delete(peer)
     this.reread()
+    const outages = returned.flatMap((peer) => this.#offline.get(peer) ?? []).filter(({ wasOnline }) => wasOnline)
+    for (const peer of returned) this.#offline.delete(peer)
+    for (const { since } of outages) this.#restartShared(since, now)
     for (const [peer, entry] of this.#offline) if (this.#isSkewed(peer)) entry.since = now
     return returned
+  }
+
+  /**
+   * Restarts the grace period of the peers that went offline together with one that has returned. They are likely to
+   * follow. It restarts only once, so that a peer that keeps failing cannot postpone a repair.
+   */
+  #restartShared(since: number, now: number): void {
+    const { unseenAfter } = this.#init
+    for (const [peer, entry] of this.#offline) {
+      const isShared = entry.wasOnline && entry.isRestarted !== true && Math.abs(entry.since - since) <= unseenAfter
+      if (isShared && this.#row(peer).scheduling === 'none')
+        this.#offline.set(peer, { ...entry, since: now, isRestarted: true })
+    }
   }
 
   /** Applies changes of the peer table before the next {@link update}. */
@@ -166,12 +183,12 @@ export class PeerStates {
     return isReliable && now - entry.since >= this.#gracePeriod(entry, kind, forShards)
   }
 
-  #gracePeriod({ wasOnline }: OfflinePeer, kind: SchedulingKind, forShards = false): number {
+  #gracePeriod({ wasOnline, isRestarted = false }: OfflinePeer, kind: SchedulingKind, forShards = false): number {
     const { shardsAfter = this.#init.after, unseenAfter, lostAfter } = this.#init
     const configured = forShards ? shardsAfter : this.#init.after
     // An operator who drains a peer does not expect it back.
     const after = kind === 'drain' ? 0 : configured
-    if (wasOnline) return after
+    if (wasOnline && (!isRestarted || kind !== 'none')) return after
     return kind === 'lost' ? lostAfter : Math.max(after, unseenAfter)
   }
 }

@@ -40,6 +40,18 @@ describe('PeerStates', () => {
     expect([states.remainingGrace(40), states.remainingGrace(110)]).toEqual([[['a', 70]], []])
   })
 
+  it('waits once more for the peers that went offline together with one that returns', () => {
+    const states = createStates()
+    states.update('me', ['early', 'a', 'b'], 0)
+    states.update('me', ['a', 'b'], 10)
+    states.update('me', [], 1000)
+    states.update('me', ['a'], 5000)
+    expect([states.get('early', 5000), states.get('b', 5499)]).toEqual(['down', 'expected'])
+    states.update('me', [], 5100)
+    states.update('me', ['a'], 5400)
+    expect(states.get('b', 5500)).toBe('down')
+  })
+
   it('counts a peer as down once it has been offline for too long, and as online at once', () => {
     const states = createStates()
     states.update('me', ['a', 'b'], 0)
