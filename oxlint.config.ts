@@ -154,7 +154,7 @@ const REMOVALS = [
       'tracker/volunteer/ledger.ts',
       'tracker/volunteer/share.ts',
       'peer/cluster.ts',
-      'peer/create-components.ts'
+      'peer/connector-chain.ts'
     ]
   },
   { property: 'removeBlocks', files: ['ipfs/watch/capacity.ts', 'ipfs/replace-blocks.ts'] }

@@ -122,6 +122,7 @@ export class FakeCluster implements Cluster {
   })
   readonly facts = { requiresCredentials: false, untilCurrent: async () => {} } as Cluster['facts']
   readonly owners: Cluster['owners'] = async (cids) => cids.map(() => [])
+  readonly pinsWithAcceptedLoss: Cluster['pinsWithAcceptedLoss'] = async () => []
   readonly mayHaveOwners: Cluster['mayHaveOwners'] = () => false
   readonly sizes: Cluster['sizes'] = {
     attach: async (pins) => [...pins],

@@ -4,6 +4,7 @@ import {
   cidToText,
   ClusterError,
   escapeControls,
+  hasAcceptedLoss,
   PinInfoShort,
   plainReason,
   POLICY_KEY,
@@ -99,6 +100,15 @@ export function withoutUncountedPeers(info: CountedPinInfo, { limit, pin }: Wait
   return { ...info, peerMap: Object.fromEntries(entries) }
 }
 
+/** Treats a replica that lacks blocks as failed, because an accepted loss never meets a request. */
+function withLossesAsFailures(info: CountedPinInfo): CountedPinInfo {
+  const entries = Object.entries(info.peerMap).map(([peer, entry]): [string, PinInfoShort] => [
+    peer,
+    hasAcceptedLoss(entry) ? { ...entry, status: 'pin_error' } : entry
+  ])
+  return { ...info, peerMap: Object.fromEntries(entries) }
+}
+
 /** Treats a peer as queued until the change reaches it. Until then, a newly allocated peer reports `remote`. */
 function expected(entry = PinInfoShort.zero()): PinInfoShort {
   return ['remote', 'undefined'].includes(entry.status) ? { ...entry, status: 'pin_queued' } : entry
@@ -118,7 +128,8 @@ export async function waitFor(client: ClusterClient, cid: CID, options: WaitOpti
     for (let delay = FIRST_DELAY; ; delay = Math.min(delay * 2, MAX_DELAY)) {
       await sleep(delay, undefined, signal === undefined ? {} : { signal })
       const info = await client.status(cid, { signal, counted: options.target === 'pinned' })
-      const counted = await withoutLeavingPeers(client, withoutUncountedPeers(info, options), options, signal)
+      const whole = withoutUncountedPeers(withLossesAsFailures(info), options)
+      const counted = await withoutLeavingPeers(client, whole, options, signal)
       options.line?.show(() => progressOf(counted, options))
       const outcome = outcomeOf(counted, options)
       if (outcome === 'reached') return info

@@ -8,6 +8,7 @@ import type {
   IpfsHttpComponents,
   IpfsPin,
   IpfsPinOptions,
+  IpfsUnpinOptions,
   IpfsPinStatus
 } from '@ipfs-cluster/core/ipfs'
 import { FingerprintSet } from '@ipfs-cluster/dag'
@@ -124,11 +125,14 @@ export class HeliaConnector implements IpfsConnector {
     }
   }
 
-  async unpin(cid: CID, options: AbortOptions = {}): Promise<void> {
+  async unpin(cid: CID, options: IpfsUnpinOptions = {}): Promise<void> {
     if (this.#settings.unpinDisable) {
       throw new ClusterError('ERR_UNPIN_DISABLED', UNPIN_DISABLED)
     }
-    await this.#run('pin/rm', options, () => this.#roots.delete(cid))
+    await this.#run('pin/rm', options, async () => {
+      if ((await this.#roots.get(cid)) === undefined) options.onAbsent?.()
+      await this.#roots.delete(cid)
+    })
   }
 
   pinStatus(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: AbortOptions = {}): Promise<IpfsPinStatus> {

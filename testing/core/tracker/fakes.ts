@@ -5,6 +5,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { encodePin, isPinKey, pinKey, pinKeyToCid } from '../../../packages/core/src/state/codec/index.ts'
 import type { IpfsConnector, IpfsPin, IpfsPinStatus } from '../../../packages/core/src/ipfs/interface.ts'
+import { KuboError } from '../../../packages/core/src/ipfs/kubo-error.ts'
 import {
   isPinnedEverywhere,
   isReplicated,
@@ -222,7 +223,7 @@ export class FakeIpfs implements TrackerIpfs {
 
   async getBlock(cid: CID): Promise<Uint8Array> {
     this.#check()
-    if (!this.roots.has(cid.toString())) throw new Error('block was not found locally (offline)')
+    if (!this.roots.has(cid.toString())) throw new KuboError('block/get', 500, 'block was not found locally (offline)')
     return new Uint8Array(1)
   }
 

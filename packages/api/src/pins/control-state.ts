@@ -45,6 +45,8 @@ export interface ControlState {
   readonly chosen?: readonly PeerId[] | undefined
   /** Allocations to remove once the other allocations store the content. */
   readonly leaving?: readonly PeerId[] | undefined
+  /** The leaving peers whose replicas stayed damaged or kept failing. They stay allocated until they are replaced. */
+  readonly failed?: readonly PeerId[] | undefined
   /** Target number of replicas of a drain or a manual repair. */
   readonly replicas?: number | undefined
   /**
@@ -70,6 +72,11 @@ export interface ControlState {
   readonly converted?: readonly CID[] | undefined
   /** The number of peer failures that the content tolerates. Set only on an erasure-coded shard. */
   readonly tolerance?: number | undefined
+  /**
+   * Unix seconds of the last request for the pin, if its timestamp differs. Written only while the cluster has accepted
+   * losses, which cover only the pins that were requested before them.
+   */
+  readonly requestedAt?: number | undefined
   /** The entries that a newer version has written, by their metadata keys. */
   readonly unknown?: Readonly<Record<string, string>> | undefined
 }
@@ -129,6 +136,7 @@ const FIELDS: { readonly [F in Field]-?: { key: string } & Codec<NonNullable<Con
   },
   chosen: { key: 'chosen', ...peers },
   leaving: { key: 'leaving', ...peers },
+  failed: { key: 'failed', ...peers },
   replicas: { key: 'replicas', ...count },
   rebalance: {
     key: 'rebalance',
@@ -158,7 +166,8 @@ const FIELDS: { readonly [F in Field]-?: { key: string } & Codec<NonNullable<Con
     },
     write: (cids) => cids.map(cidToText).join(' ')
   },
-  tolerance: { key: 'tolerance', ...count }
+  tolerance: { key: 'tolerance', ...count },
+  requestedAt: { key: 'requested-at', ...count }
 }
 
 const ENTRIES = (Object.keys(FIELDS) as Field[]).map((field) => ({

@@ -98,8 +98,11 @@ export interface DamagedBlockInfo extends Infer<typeof DamagedBlockInfo> {}
 export const DamagedBlockInfo = struct('DamagedBlock', {
   /** CID of the block. */
   cid: field('cid', cid),
-  /** Type of damage. A block is `corrupt` if its content does not match its CID. */
-  state: field('state', word('missing', 'corrupt'))
+  /**
+   * Type of damage. A block is `corrupt` if its content does not match its CID. It is `unreadable` if the storage of the
+   * IPFS node fails, so the block may still be intact.
+   */
+  state: field('state', word('missing', 'corrupt', 'unreadable'))
 })
 
 /** Repair of a shard, planned or executed. */

@@ -4,7 +4,7 @@ import type { ChangeOptions } from '@ipfs-cluster/merkle-crdt'
 import type { CID } from 'multiformats/cid'
 import { isSamePin } from '../state/codec/pin.ts'
 import { checkStorable, whyUnstorable } from '../state/codec/storable.ts'
-import { restamped, withUnknownControl } from '../state/index.ts'
+import { asNewRequest, restamped, withRequestTimeOf, withUnknownControl } from '../state/index.ts'
 import type { Cause, Consensus, PutOptions, UnpinOptions } from './interface.ts'
 
 /**
@@ -21,6 +21,13 @@ export interface Outcome<P extends Pin | undefined> {
   readonly isWritten: boolean
 }
 
+export interface UpdateOptions extends ChangeOptions {
+  /** True if a client requests the content again, so that accepted losses no longer cover the pin. @default false */
+  isRequest?: boolean | undefined
+  /** The removed version of a pin that the update brings back. Its accepted losses still cover it. @default none */
+  restores?: Pin | undefined
+}
+
 /**
  * The only code that changes the pinset; lint forbids other callers of the consensus. `put` and `remove` are
  * unconditional and can be batched, as in the Go release. Everything else is a compare-and-swap that reports its
@@ -29,12 +36,18 @@ export interface Outcome<P extends Pin | undefined> {
 export class PinWriter {
   readonly #consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
   readonly #checkWritable: (before?: Pin) => void
+  readonly #lastLoss: () => number | undefined
 
-  /** @param checkWritable - throws if this peer must not change the pinset, or the pin that an edit has read */
+  /**
+   * @param checkWritable - throws if this peer must not change the pinset, or the pin that an edit has read
+   * @param lastLoss - returns the Unix seconds of the latest accepted loss, or undefined if there is none
+   */
   constructor(
     consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>,
-    checkWritable: (before?: Pin) => void = () => {}
+    checkWritable: (before?: Pin) => void = () => {},
+    lastLoss: () => number | undefined = () => undefined
   ) {
+    this.#lastLoss = lastLoss
     this.#checkWritable = checkWritable
     this.#consensus = consensus
   }
@@ -43,7 +56,7 @@ export class PinWriter {
   async put(pin: Pin, options?: PutOptions): Promise<void> {
     this.#checkWritable()
     checkStorable(pin)
-    return this.#consensus.logPin(pin, options)
+    return this.#consensus.logPin(asNewRequest(pin, this.#lastLoss()), options)
   }
 
   /**
@@ -68,13 +81,15 @@ export class PinWriter {
     cid: CID,
     cause: Cause | ((before: Pin | undefined, after: Pin) => Cause),
     edit: (pin: Pin | undefined) => P | Promise<P>,
-    options: ChangeOptions = {}
+    { isRequest = false, restores, ...options }: UpdateOptions = {}
   ): Promise<Outcome<P>> {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const before = await this.#consensus.state.get(cid, options)
       const edited = await edit(before)
       if (edited === undefined) return { pin: edited, isWritten: false }
-      const pin = withUnknownControl(edited, before) as P & Pin
+      const lastLoss = this.#lastLoss()
+      const dated = isRequest ? asNewRequest(edited, lastLoss) : withRequestTimeOf(before ?? restores, edited, lastLoss)
+      const pin = withUnknownControl(dated, before) as P & Pin
       const wanted = typeof cause === 'string' ? cause : cause(before, pin)
       if (wanted !== 'keep' && isSamePin(before, pin)) return { pin, isWritten: false }
       this.#checkWritable(before)

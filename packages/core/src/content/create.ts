@@ -37,7 +37,7 @@ export interface ContentDependencies {
   datastore: Datastore
   ipfs: IpfsConnector
   consensus: Pick<Consensus, 'state' | 'heads'>
-  tracker: Pick<PinTracker, 'recover' | 'failedFirstFetches'>
+  tracker: Pick<PinTracker, 'recover' | 'failedFirstFetches' | 'hasCompleted'>
   damaged: DamageRecord
   losses: AcceptedLosses
 }
@@ -81,7 +81,13 @@ export function createContent(
       .livePeers()
       .filter((peer) => peer === peers.peerId || (peers.isTrusted(peer) && !peers.volunteers().includes(peer)))
   const accepted = new AcceptedPins({ log, state, datastore, everywhere })
-  const lostPins: LostPins = new LostPins({ log, state, datastore, holders: () => holdings.latest() })
+  const lostPins: LostPins = new LostPins({
+    log,
+    state,
+    datastore,
+    holders: () => holdings.latest(),
+    wasStoredHere: (removal) => tracker.hasCompleted?.(removal) === true
+  })
   const onRound: HoldingsWatchComponents['onRound'] = async (holders, options) => {
     await accepted.review(holders, options)
     await lostPins.review(holders, options)
@@ -101,7 +107,7 @@ export function createContent(
     tracker.recover(pinKeyToCid(key)).catch((err: unknown) => log.debug(messageOf(err)))
   })
   const checkPinnable: ContentParts['checkPinnable'] = async (pin, options) => {
-    if (losses.size === 0 || !holdings.latest().hasAcceptedLoss(pinKey(pin.cid))) return
+    if (!damaged.mayHaveAcceptedLoss(pin) || !holdings.latest().hasAcceptedLoss(pinKey(pin.cid))) return
     if ((await ipfs.isEmbedded?.(options)) === true || isPinnedAs(await ipfs.pinStatus(pin, options), pin.maxDepth))
       return
     const problem = 'the pin has lost blocks, and Kubo cannot pin an incomplete DAG'

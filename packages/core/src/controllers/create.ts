@@ -73,7 +73,7 @@ export function createControllers(
     extensionRpc
   } = dependencies
   const { policies, space, allocator } = allocation
-  const { holdings, finder, replicas, proofs } = content
+  const { holdings, finder, replicas, proofs, losses, damaged } = content
   const { coordination, statuses, trust, removalGate } = members
   const { removals, placements, publishing } = operations
   const { confirmations, childPins, pinning, replacements, adder, requests, aliases, aliasTable: table } = operations
@@ -95,10 +95,7 @@ export function createControllers(
     { log, state, records, policies, pinning, placements, adder, sizes, confirmations, coordination },
     interval
   )
-  const scrub = new Scrub(
-    { log, peerId, state, ipfs, replicas, damaged: content.damaged, datastore },
-    { interval: scrubInterval }
-  )
+  const scrub = new Scrub({ log, peerId, state, ipfs, replicas, damaged, datastore }, { interval: scrubInterval })
 
   const drainVerification = new DrainVerification({ peerId, state, events, proofs, schedulingStates, facts, datastore })
 
@@ -121,11 +118,12 @@ export function createControllers(
   runtime.add(sizes.controller)
   runtime.add(scrub)
   runtime.add(
-    acceptedLossController({ log, events, records, losses: content.losses, damaged: content.damaged, ipfs, tracker })
+    acceptedLossController({ log, events, records, losses, damaged, ipfs, tracker, holdings, peerTable, coordination })
   )
   runtime.add(drainVerification)
 
-  // This registers `repair`, `moves`, `supplements`, `shard-placement` and `drains`, which pass keys to each other.
+  // This registers `repair`, `moves`, `supplements`, `shard-placement`, `failed-replicas` and `drains`, which pass
+  // keys to each other.
   const repair = new Repair(
     {
       ...memberCalls({ peers, consensus, metrics, trust, finder }),

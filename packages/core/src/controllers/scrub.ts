@@ -76,8 +76,7 @@ export interface ScrubComponents {
   damaged: Pick<
     DamageRecord,
     | 'events'
-    | 'revision'
-    | 'isEmpty'
+    | 'isSearchDue'
     | 'isPartial'
     | 'link'
     | 'has'
@@ -114,8 +113,6 @@ export class Scrub implements Controller, Startable {
   #progress: ScrubProgress | undefined
   #savedAt = 0
   #isLeftToNode = false
-  /** `DamageRecord.revision` at the start of the last search for links. */
-  #searched = -1
   /** Number of requests to verify a pin again, each of which makes a repair likely to succeed. */
   #rechecks = 0
 
@@ -173,37 +170,31 @@ export class Scrub implements Controller, Startable {
 
   async *keys(options: AbortOptions = {}): AsyncGenerator<string> {
     yield* (await this.#components.replicas.damaged()).map(pinKey)
-    if (this.#isSearchDue) yield LINKS
+    if (this.#components.damaged.isSearchDue) yield LINKS
     await this.#components.damaged.expire({ signal: options.signal })
   }
 
   async reconcile(key: string, { signal, age }: Attempt): Promise<WorkResult> {
-    if (key === LINKS)
-      return this.#isSearchDue ? this.#components.damaged.withSearch(() => this.#searchLinks({ signal })) : undefined
-    const { replicas } = this.#components
+    const { replicas, damaged } = this.#components
+    if (key === LINKS) return damaged.isSearchDue ? damaged.withSearch(() => this.#searchLinks({ signal })) : undefined
     const cid = pinKeyToCid(key)
     const share = age(String(this.#rechecks)) < this.resyncInterval / 2 ? 1 : READ_SHARE
     const isPinned = replicas.isDamaged(cid) && (await this.#verify(cid, { signal, share })) !== 'unpinned'
     return isPinned && replicas.isDamaged(cid) ? 'wait' : undefined
   }
 
-  get #isSearchDue(): boolean {
-    const { isEmpty, revision } = this.#components.damaged
-    return !isEmpty && revision !== this.#searched
-  }
-
   /** Records the other pins that link a damaged block, even after the removal of the pin in which it was found. */
   async #searchLinks(options: AbortOptions): Promise<void> {
     const { state, ipfs, damaged } = this.#components
-    const { revision } = damaged
     // The embedded node finds the pins of a lost leaf by itself, so leaves are not read from it.
     const readsLeaves = damaged.isPartial && (await ipfs.scrubsItself?.(options)) !== true
     const finder = new DamageFinder(this.#components, { ...options, readsLeaves })
-    const search = async ({ cid, maxDepth }: Pin): Promise<void> => {
+    const search = async (pin: Pin): Promise<void> => {
+      const { cid, maxDepth } = pin
       const isHeld = async (): Promise<boolean> =>
         isPinnedAs(await ipfs.pinStatus({ cid, maxDepth }, { ...options, incomplete: true }), maxDepth)
-      const block = (await isHeld()) ? await finder.find(cid, maxDepth) : undefined
-      if (block !== undefined && (await isHeld())) await damaged.link(cid, block)
+      const block = (await isHeld()) ? await finder.find(cid, maxDepth, pin) : undefined
+      if (block !== undefined && (await isHeld())) await damaged.link(pin, block)
     }
     let last: Pin | undefined
     do {
@@ -213,7 +204,6 @@ export class Scrub implements Controller, Startable {
         await search(pin).catch((err: unknown) => this.#skip(pin.cid, err, options))
       last = page.at(-1)
     } while (last !== undefined)
-    this.#searched = revision
   }
 
   /**

@@ -31,8 +31,23 @@ export const pinning: PeerCheck = {
   // The check `ipfs` reports a node that does not respond at all.
   isFailing: (facts) => facts.pinning === 'failing' && !facts.ipfsError,
   text: (names) => `the IPFS node on ${names} cannot list or change pins, so no new pins are allocated there`,
-  advice: (names) =>
-    `find the cause in the log of ${names}. Unless the IPFS node is collecting garbage, restart that node`
+  advice: (names, peers, state) =>
+    `find the cause in the log of ${names}. Unless the IPFS node is collecting garbage, restart that node. ` +
+    failedDiskAdvice(peers, state)
+}
+
+/** Advises a drain only if another peer can take pins, because it could not finish otherwise. */
+function failedDiskAdvice(failing: readonly PeerOverview[], { peers, pins }: ClusterState): string {
+  const [first] = failing
+  const canTakePins = ({ state, schedulingState, problems, isFull, allocated }: PeerOverview): boolean =>
+    state === 'up' &&
+    schedulingState === '' &&
+    isFull !== true &&
+    !['ipfs', 'pinning'].some((name) => Object.hasOwn(problems, name)) &&
+    (first?.allocated === 0 || allocated < pins.total - pins.allocatedEverywhere)
+  if (first === undefined || !peers.some((peer) => !failing.includes(peer) && canTakePins(peer)))
+    return 'If the disk has failed, add a peer, because no other peer can take the pins'
+  return `If the disk has failed, run "ipfs-cluster-ctl peers drain ${first.id}"`
 }
 
 export const slowGc: CheckTexts = {
@@ -310,7 +325,9 @@ export const blocks: CheckTexts = {
   severity: 'warning',
   ok: 'no damaged blocks are waiting for repair',
   text: (names) => `pins on ${names} have corrupt or missing blocks that are not repaired`,
-  advice: () => 'list the pins with "ipfs-cluster-ctl status --filter error", then run "ipfs-cluster-ctl verify CID"'
+  advice: (_names, peers, state) =>
+    'list the pins with "ipfs-cluster-ctl status --filter error", then run "ipfs-cluster-ctl verify CID". ' +
+    failedDiskAdvice(peers, state)
 }
 
 export const queue: CheckTexts = {

@@ -39,6 +39,12 @@ export const READER_TIMEOUT = 30_000
  */
 export const PROBE_TIMES = { interval: 15_000, retry: 2000, timeout: 30_000 } as const
 
+/**
+ * Milliseconds after a passed test write in which stalled pins cause no further one. Content that no node provides can
+ * stall for months, and each test leaves a block behind.
+ */
+export const STORAGE_PROBE_GAP = 5 * 60_000
+
 /** Milliseconds after which a garbage collection is logged, and after which it fails a health check. */
 export const LONG_COLLECTION = { log: 60_000, check: 10 * 60_000 } as const
 

@@ -27,12 +27,14 @@ export { IpfsContent } from './ipfs-content.ts'
 export { JsonObjects } from './json-objects.ts'
 export {
   connectReason,
-  isMissingBlock,
   isNodeUnreachable,
   isOutOfSpace,
+  isUnknownCommand,
   KuboError,
   UNPIN_DISABLED
 } from './kubo-error.ts'
+export { damageOf, isMissingBlock, readFailureOf } from './read-failure.ts'
+export type { BlockDamage } from './read-failure.ts'
 export { isPinnedAs } from './pin-status.ts'
 export type * from './interface.ts'
 

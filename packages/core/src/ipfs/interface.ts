@@ -49,8 +49,16 @@ export interface IpfsPinOptions extends AbortOptions {
   onStall?(reason: string): void
   /** Called if the node declares that it has fetched and verified every block during this call. */
   onFetchedAll?(): void
+  /** Lets the embedded node omit the blocks whose loss is accepted. @default false */
+  acceptsLoss?: boolean
   /** Called before the pin succeeds, if the node has omitted blocks whose loss is accepted. */
   onLoss?(lost: LostList): void
+}
+
+/** Options of {@link IpfsConnector.unpin}. */
+export interface IpfsUnpinOptions extends AbortOptions {
+  /** Called if the node had no such pin. */
+  onAbsent?(): void
 }
 
 export interface ExportOptions extends AbortOptions {
@@ -244,7 +252,7 @@ export interface IpfsConnector extends Startable {
    */
   checkPinning?(options: CheckPinningOptions): Promise<void>
   /** Removes a pin. Does nothing if there is none. */
-  unpin(cid: CID, options?: AbortOptions): Promise<void>
+  unpin(cid: CID, options?: IpfsUnpinOptions): Promise<void>
   /** Name of a recursive pin. Empty if it has none, or if the node does not report it. */
   pinName?(cid: CID, options?: AbortOptions): Promise<string>
   /** Status of the CID as the root of a pin of this depth. `DamageGuard` adds the support for `incomplete`. */

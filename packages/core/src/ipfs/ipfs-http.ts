@@ -51,6 +51,7 @@ import type {
   IpfsPin,
   IpfsPinOptions,
   IpfsPinStatus,
+  IpfsUnpinOptions,
   ExportOptions,
   IpnsRouting,
   StoredBlocks
@@ -207,7 +208,8 @@ export class IpfsHttp implements IpfsConnector {
     const stopConnecting = this.#connectOrigins(pin.origins ?? [])
     try {
       if (!(await this.#pinByUpdate(pin, options))) {
-        const call = this.#pinner.add(text, pin.maxDepth, options)
+        const acceptsLoss = options.acceptsLoss === true && (await this.isEmbedded(options))
+        const call = this.#pinner.add(text, pin.maxDepth, { ...options, acceptsLoss })
         await (this.#metrics?.countPinAdd(call) ?? call)
       }
       this.#metrics?.pins.increment()
@@ -223,7 +225,7 @@ export class IpfsHttp implements IpfsConnector {
     if (!(await this.isCluster({ signal: options.signal }))) await this.#probe.check(options)
   }
 
-  async unpin(cid: CID, options: AbortOptions = {}): Promise<void> {
+  async unpin(cid: CID, options: IpfsUnpinOptions = {}): Promise<void> {
     if (this.#settings.unpinDisable) {
       throw new ClusterError('ERR_UNPIN_DISABLED', UNPIN_DISABLED)
     }
@@ -233,6 +235,7 @@ export class IpfsHttp implements IpfsConnector {
       this.#log.debug(`unpinned ${cidToText(cid)}`)
     } catch (err) {
       if (!(err instanceof KuboError) || !err.isNotPinned) throw err
+      options.onAbsent?.()
       this.#log.debug(`not pinned: ${cidToText(cid)}`)
     }
   }

@@ -1,5 +1,4 @@
 import { ClusterError, tryParseCid } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Endpoint } from './endpoint.ts'
 
@@ -41,9 +40,9 @@ export function isNodeUnreachable(error: unknown): boolean {
   return error instanceof ClusterError && error.code === 'ERR_IPFS_UNAVAILABLE'
 }
 
-/** True for the error of a node that neither stores a block nor searches for it. */
-export function isMissingBlock(error: unknown): boolean {
-  return /block was not found locally|could not find/.test(messageOf(error))
+/** True if the IPFS node lacks the command, as a node that only imitates Kubo can. */
+export function isUnknownCommand(error: unknown): boolean {
+  return error instanceof KuboError && error.kuboMessage.startsWith('command not found')
 }
 
 /** True if a message mentions a full disk or a storage limit. Errors can quote content, so confirm it with a test write. */

@@ -36,7 +36,8 @@ export class Pinner {
     const depth = maxDepth > 0 ? `max-depth=${maxDepth}&` : ''
     const name = options.name === undefined ? '' : `&name=${encodeURIComponent(options.name)}`
     const base = options.base === undefined ? '' : `&base=${cidToText(options.base)}`
-    const path = `pin/add?arg=${cid}&${depth}recursive=${maxDepth !== 0}&progress=true${name}${base}` as const
+    const loss = options.acceptsLoss === true ? '&accept-loss=true' : ''
+    const path = `pin/add?arg=${cid}&${depth}recursive=${maxDepth !== 0}&progress=true${name}${base}${loss}` as const
     const timeout = this.#rpc.startTimeout(path, options)
     let progress = 0
     let isPinned = false

@@ -10,15 +10,15 @@ import { ACCEPTED_LOSSES, blockId } from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
 import type { HoldingsWatch } from '../content/replicas/index.ts'
 import { isIntact } from '../content/shards/stored-blocks.ts'
-import { DAMAGE } from '../content/verify/defaults.ts'
 import type { AcceptedLosses } from '../content/verify/index.ts'
+import { damageOf } from '../ipfs/index.ts'
 import { MEMBER_TIMEOUT } from '../members/defaults.ts'
 import type { PeerDirectory } from '../members/directory.ts'
 import type { PeerTable } from '../members/peer-table.ts'
 import type { RemovalGate } from '../members/removal-gate.ts'
 import type { Facts } from '../members/trust/facts.ts'
 import { pinKeyToCid } from '../state/codec/index.ts'
-import { isCodedShard, notPinned } from '../state/index.ts'
+import { isCodedShard, notPinned, requestTimeOf } from '../state/index.ts'
 import type { PinState } from '../state/index.ts'
 import type { ChildPins } from './pin/sharded/child-pins.ts'
 
@@ -76,9 +76,20 @@ export async function acceptLoss(
     const problem = 'cannot accept the loss: all peers must support that, and the cluster does not require it yet'
     throw new ClusterError('ERR_UPGRADE_NEEDED', `${problem}. Run "ipfs-cluster-ctl peers upgrade", and try again`)
   }
-  const created = Time.now()
+  // The acceptance covers this pin even if it was requested by a clock that is ahead.
+  const created = Time.fromDate(
+    new Date(Math.max(Date.now(), 1000 * (await lastRequestOf(components, pin, { signal }))))
+  )
   await records.change(lost.map((block) => ACCEPTED_LOSSES.put(blockId(block), { cid: block, created })))
   return { blocks: lost }
+}
+
+/** The Unix seconds of the last request for a pin, or for one of its shards. */
+async function lastRequestOf({ childPins }: AcceptLossComponents, pin: Pin, options: AbortOptions): Promise<number> {
+  let last = requestTimeOf(pin)
+  for await (const child of pin.type === 'meta-pin' ? childPins.pinsOf(pin, options) : [])
+    last = Math.max(last, requestTimeOf(child))
+  return last
 }
 
 function checkBlocks(blocks: readonly CID[], losses: AcceptLossComponents['losses']): void {
@@ -162,7 +173,7 @@ async function checkLacks(
   const check = async (cid: CID): Promise<void> => {
     const read = (signal: AbortSignal): Promise<Uint8Array> => peers.member(peer).getBlock(cid, { signal })
     const data = await withDeadline(MEMBER_TIMEOUT, options.signal, read).catch((err: unknown) => {
-      if (isLacking(err)) return undefined
+      if (damageOf(err) !== undefined) return undefined
       throw unproven(`${name} may have block ${cidToText(cid)}: ${messageOf(err)}. Fix that, and try again`, err)
     })
     if (data === undefined || !isIntact({ cid, data })) return
@@ -173,14 +184,6 @@ async function checkLacks(
     const hasNoResponse = err instanceof ClusterError && err.cause !== undefined
     if (isRequired || !hasNoResponse) throw err
   })
-}
-
-/**
- * True if the IPFS node has responded that a block is missing or corrupt. A time-out or an outage is no such response.
- */
-function isLacking(err: unknown): boolean {
-  if (!(err instanceof ClusterError) || !['ERR_IPFS', 'ERR_RPC_REMOTE'].includes(err.code)) return false
-  return DAMAGE.test(err.message) && !/ in s3:|permission denied/.test(err.message)
 }
 
 function unproven(reason: string, cause?: unknown): ClusterError {

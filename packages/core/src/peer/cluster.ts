@@ -45,6 +45,7 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     state: consensus.state,
     metrics,
     holdings,
+    pinsWithAcceptedLoss: async () => [...holdings.latest().withAcceptedLoss()],
     confirmed: useCases.confirmed,
     content: contentView(useCases),
     denylist: denylistView(useCases, gate, (cid, options) => cluster.unpin(cid, options)),

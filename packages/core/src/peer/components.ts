@@ -34,7 +34,7 @@ export interface PeerComponents {
   facts: Facts
   freshness: Freshness
   ipfs: IpfsConnector
-  nodeWatch: NodeWatch
+  nodeWatch: Omit<NodeWatch, 'ipfs'>
   tracker: PinTracker
   /** The storage share of this peer. Set only on a volunteer. */
   share?: { readonly allocatable: number } | undefined

@@ -15,9 +15,9 @@ import type { Monitor } from '../allocation/monitor/index.ts'
 import { EVERYBODY } from '../consensus/crdt/index.ts'
 import { Freshness, lacksChanges, PinWriter } from '../consensus/index.ts'
 import type { ConsensusHooks } from '../consensus/index.ts'
-import { AcceptedLosses, DamageGuard, DamageRecord, distrustUnknownDamage } from '../content/verify/index.ts'
+import { AcceptedLosses } from '../content/verify/index.ts'
 import { ProvisionalPins } from '../controllers/retention/provisional-pins.ts'
-import { Capacity, IPFS_HTTP_DEFAULTS, ipfsHttp, NodeWatch } from '../ipfs/index.ts'
+import { IPFS_HTTP_DEFAULTS } from '../ipfs/index.ts'
 import { DEFAULT_PEER_WATCH_INTERVAL, NODE_TIMEOUT } from '../members/defaults.ts'
 import { diskUsageOf } from '../members/disk-usage.ts'
 import type { ClusterEvents } from '../members/events.ts'
@@ -34,11 +34,13 @@ import { SchedulingStates } from '../members/scheduling-states.ts'
 import { parsePeerstore } from '../network/index.ts'
 import type { KnownPeer, NetworkInit } from '../network/index.ts'
 import { pinTracker } from '../tracker/index.ts'
-import { isMoving, policyNameOf } from '../state/index.ts'
-import type { PinTracker, PinTrackerComponents } from '../tracker/index.ts'
+import { policyNameOf } from '../state/index.ts'
+import type { PinTracker, ReleaseCheck } from '../tracker/index.ts'
 import { LocalTrash } from '../tracker/trash/local-trash.ts'
 import { Share, shareInformer } from '../tracker/volunteer/index.ts'
 import type { PeerComponents } from './components.ts'
+import { createConnectorChain, trackerCalls } from './connector-chain.ts'
+import type { ConnectorChain } from './connector-chain.ts'
 import { crdtSetup, raftSetup } from './consensus-setup.ts'
 import type { ConsensusComponents, ConsensusSetup, DatastoreFiles } from './consensus-setup.ts'
 import { DEFAULT_CLUSTER_NAME } from './defaults.ts'
@@ -47,7 +49,6 @@ import { recordsSetup } from './records-setup.ts'
 import type { UseCases } from './use-cases.ts'
 import { reads } from './views/bound-methods.ts'
 import { Facts } from '../members/trust/facts.ts'
-import { exposedNode } from '../members/trust/exclusion.ts'
 
 /** Components that are created after a component that calls them. They are usable once the peer starts. */
 export interface LaterParts {
@@ -63,14 +64,10 @@ interface Stores extends Pick<
   connections: Connections | undefined
   setup: ConsensusSetup
   recordsStore: Startable
+  losses: AcceptedLosses
 }
 
-interface Tracking extends Pick<
-  PeerComponents,
-  'ipfs' | 'tracker' | 'blockWriter' | 'localTrash' | 'nodeWatch' | 'damaged' | 'losses'
-> {
-  connector: Startable
-  capacity: Capacity
+interface Tracking extends ConnectorChain, Pick<PeerComponents, 'tracker' | 'blockWriter' | 'localTrash'> {
   identity: IpfsIdentity
   share: Share | undefined
 }
@@ -124,8 +121,14 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
     checkWritable,
     facts
   })
+  const losses = new AcceptedLosses(records)
+  const checkChange = (before?: Pin): void => {
+    facts.checkSupported()
+    later.useCases().policies.checkReadable(policyNameOf(before))
+  }
   return {
     connections,
+    losses,
     setup,
     datastore,
     consensus,
@@ -134,10 +137,7 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
     recordsStore,
     network: connections?.members ?? NO_NETWORK,
     extensionRpc: connections?.extensions.rpc,
-    writer: new PinWriter(consensus, (before) => {
-      facts.checkSupported()
-      later.useCases().policies.checkReadable(policyNameOf(before))
-    }),
+    writer: new PinWriter(consensus, checkChange, () => losses.times.at(-1)),
     freshness: new Freshness({ consensus, records }),
     disk: {
       usage: async () => files && diskUsageOf(datastore, files.location, init.raft?.dataFolder),
@@ -151,51 +151,23 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
 export function createTracking(
   init: PeerInit,
   events: EventBus<ClusterEvents>,
-  { datastore, consensus, records, facts, freshness }: Stores,
+  { datastore, consensus, records, facts, freshness, losses }: Stores,
   later: LaterParts
 ): Tracking {
-  const { peerId, logger = nullLogger, metrics, tracer, overrides = {}, nodeChannel } = init
+  const { peerId, logger = nullLogger, overrides = {} } = init
   const { peername, followerMode = false, pinRecoverInterval: recoverInterval } = init.cluster
   const { state } = consensus
   const log = logger.forComponent('pintracker')
   const triggerInformers = (): void => later.monitoring().metrics.measureNow()
-  const connector = (overrides.ipfs ?? ipfsHttp(init.ipfsHttp))({
-    logger,
-    metrics,
-    tracer,
-    triggerInformers,
-    nodeChannel
-  })
-  const onChange = (canPin: boolean): void => {
-    triggerInformers()
-    if (canPin) retryFailed(tracker).catch((err: unknown) => log.debug(messageOf(err)))
-  }
-  const nodeLog = logger.forComponent('ipfshttp')
-  const nodeWatch: NodeWatch = new NodeWatch(
-    {
-      log: nodeLog,
-      ipfs: distrustUnknownDamage(connector, (block) => damaged.hasBlock(block)),
-      isFull: () => capacity.fullReason !== undefined,
-      onChange: (pinning) => onChange(pinning === 'ok')
-    },
-    { isEmbedded: init.limits?.isEmbedded, secret: init.connections?.privateKey.raw }
-  )
-  const trashBytes = (): number => localTrash.usage.bytes
-  const capacity: Capacity = new Capacity(
-    { log: nodeLog, ipfs: nodeWatch.ipfs, onChange: (isFull) => onChange(!isFull), trashBytes },
-    init.limits
-  )
-  const losses = new AcceptedLosses(records)
-  const damaged: DamageRecord = new DamageRecord({
-    losses,
-    logger,
-    peerId,
+  const chain = createConnectorChain(init, {
     state,
     datastore,
-    ipfs: capacity.ipfs,
-    localTrash: { get: (key) => localTrash.get(key) }
+    losses,
+    triggerInformers,
+    localTrash: () => localTrash,
+    onRecovery: () => void retryFailed(tracker).catch((err: unknown) => log.debug(messageOf(err)))
   })
-  const { ipfs } = new DamageGuard(capacity.ipfs, damaged)
+  const { ipfs, nodeWatch } = chain
   const track = (pin: Pin): void => tracker.track(pin, true)
   const localTrash: LocalTrash = new LocalTrash(
     {
@@ -214,23 +186,11 @@ export function createTracking(
   const budget = followerMode ? init.volunteer : undefined
   const isBehind = (): boolean => lacksChanges(consensus)
   const share = budget && new Share({ log, peerId, state, datastore, ipfs, isBehind, tracker: () => tracker }, budget)
-  const pinCalls: PinTrackerComponents['ipfs'] = {
-    ...reads(ipfs, 'pinStatus', 'findPins', 'pins', 'ready', 'getBlock'),
-    async pin(pin, options = {}) {
-      if (facts.current.isPrivate && init.ipfsNetwork === 'public') throw exposedNode()
-      await later.useCases().checkPinnable(pin, options)
-      await localTrash.beforePin(pin, options)
-      // Only the fetch of a moving pin counts as a proof. Any other pin can be stored for a long time before a release
-      // depends on it.
-      const onFetchedAll = (): void => (isMoving(pin) ? later.useCases().proofs.onFetched(pin.cid) : undefined)
-      if (share !== undefined) return share.pin(pin, options)
-      const { versionBases, sizes } = later.useCases()
-      await versionBases.pin(pin, { ...options, onFetchedAll }, (each) => sizes.fetch(pin, each))
-    },
-    unpin: (cid, options) => share?.unpin(cid, options) ?? localTrash.discard(cid, options)
+  const checkRelease: ReleaseCheck = async (pin, options) => {
+    const { damageReports, checkRelease: checkOthers } = later.useCases()
+    const whyKept = await damageReports.whyKept(pin.cid, nodeWatch.state.pinning === 'failing', options)
+    return whyKept ?? checkOthers(pin, { ...options, releasingNode: identity.last.id })
   }
-  // The pin queue is shared, so its calls are not part of the request that happens to advance it.
-  const untraced = <T>(call: () => Promise<T>): Promise<T> => tracer?.detach(call) ?? call()
   const trackerInit = { ...(recoverInterval !== undefined && { recoverInterval }), ...init.stateless }
   const tracker: PinTracker = (overrides.tracker ?? pinTracker({ ...trackerInit, recoversAtStart: true }))({
     logger,
@@ -240,13 +200,9 @@ export function createTracking(
     share,
     events,
     datastore,
-    ipfs: {
-      ...pinCalls,
-      pin: (pin, options) => untraced(() => pinCalls.pin(pin, options)),
-      unpin: (cid, options) => untraced(() => pinCalls.unpin(cid, options))
-    },
+    ipfs: trackerCalls(init, { ipfs, facts, localTrash, share, useCases: () => later.useCases() }),
     ipfsIdentity: () => identity.last,
-    checkRelease: (pin, options) => later.useCases().checkRelease(pin, { ...options, releasingNode: identity.last.id }),
+    checkRelease,
     rebuildLost: (pin, options) => later.useCases().content.rebuildLost(pin, options)
   })
   const blockWriter = new ProvisionalPins({
@@ -262,7 +218,7 @@ export function createTracking(
     localTrash,
     release: track
   })
-  return { connector, nodeWatch, capacity, ipfs, identity, share, tracker, blockWriter, localTrash, damaged, losses }
+  return { ...chain, identity, share, tracker, blockWriter, localTrash }
 }
 
 /** The metrics of all peers, and the components that follow them. */
@@ -345,7 +301,8 @@ export function createMonitoring(
 function consensusHooks({ cluster }: PeerInit, events: EventBus<ClusterEvents>, later: LaterParts): ConsensusHooks {
   return {
     onPut(pin) {
-      const { tracker, blockWriter } = later.tracking()
+      const { tracker, blockWriter, damaged } = later.tracking()
+      damaged.onPut(pin)
       tracker.track(pin, blockWriter.has(pin.cid))
       events.emit('pin:put', { pin })
     },

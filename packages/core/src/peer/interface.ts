@@ -83,6 +83,8 @@ export interface Cluster {
   readonly metrics: ClusterMetrics
   /** The holdings of the peers: the pins that their IPFS nodes store. */
   readonly holdings: Pick<ClusterHoldings, 'refresh'>
+  /** The keys of the pins that lack blocks whose loss is accepted, as of the last poll of the peers. */
+  pinsWithAcceptedLoss(): Promise<string[]>
   /** Pins that have their minimum number of replicas. */
   readonly confirmed: ConfirmedPins
   /** Content as stored by the peers of the cluster. */

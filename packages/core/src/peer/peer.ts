@@ -105,7 +105,7 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
     stores.recordsStore,
     stores.records,
     useCases.denials,
-    tracking.losses,
+    stores.losses,
     tracking.connector,
     tracking.nodeWatch,
     tracking.capacity,

@@ -16,7 +16,7 @@ import type { PinView } from './interface.ts'
 import { withPolicyName } from './policy-pins.ts'
 
 /** The control state that belongs to the allocations of a pin. */
-export type MoveState = Pick<ControlState, 'leaving' | 'replicas' | 'rebalance'>
+export type MoveState = Pick<ControlState, 'leaving' | 'failed' | 'replicas' | 'rebalance'>
 
 const MOVE_KEYS = (['leaving', 'replicas', 'rebalance'] as const).map(controlKey)
 
@@ -32,13 +32,15 @@ export function mayBeMoving({ metadata }: PinView): boolean {
 }
 
 export function moveOf(pin: Pin): MoveState {
-  const { leaving, replicas, rebalance } = controlOf(pin)
-  return { leaving, replicas, rebalance }
+  const { leaving, failed, replicas, rebalance } = controlOf(pin)
+  return { leaving, failed, replicas, rebalance }
 }
 
 /** Replaces the move of a pin. Omits leaving peers that the pin is not allocated to. */
-export function withMove(pin: Pin, { leaving, replicas, rebalance }: MoveState): Pin {
-  return withControl(pin, { leaving: leaving?.filter((peer) => pin.allocations?.includes(peer)), replicas, rebalance })
+export function withMove(pin: Pin, move: MoveState): Pin {
+  const leaving = move.leaving?.filter((peer) => pin.allocations?.includes(peer))
+  const failed = move.failed?.filter((peer) => leaving?.includes(peer))
+  return withControl(pin, { leaving, failed, replicas: move.replicas, rebalance: move.rebalance })
 }
 
 /** Starts a move to other peers. The former peers follow the new ones in the allocations, as leaving peers. */
@@ -82,8 +84,8 @@ export function isRequested(pin: Pin): boolean {
 export function asRequested(pin: Pin, policy?: string): Pin {
   const labels: PinLabels = { name: '', metadata: null, origins: pin.origins, expireAt: Time.ZERO }
   const bare = withPolicyName<Pin>({ ...pin, ...labels }, policy)
-  const { raised, unknown } = controlOf(pin)
-  return withControl(bare, { ...moveOf(pin), raised, unknown, isRequested: true })
+  const { raised, requestedAt, unknown } = controlOf(pin)
+  return withControl(bare, { ...moveOf(pin), raised, requestedAt, unknown, isRequested: true })
 }
 
 /**

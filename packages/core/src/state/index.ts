@@ -45,3 +45,4 @@ export function datastorePinState(init: DatastorePinStateInit): (components: Dat
 }
 export * from './ledger.ts'
 export { retentionOf } from './retention.ts'
+export { asNewRequest, requestTimeOf, withRequestTimeOf } from './request-time.ts'

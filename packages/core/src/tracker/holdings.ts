@@ -22,7 +22,9 @@ export interface Holdings {
   retained: string[]
   /** Missing or retained pins whose replica on the node is damaged. @default none */
   damaged?: string[] | undefined
-  /** Pins whose replica lacks only blocks whose loss is accepted. Such a replica counts. @default none */
+  /** Missing pins whose last attempt has failed, and that have fetched no block since. @default none */
+  failed?: string[] | undefined
+  /** Pins whose replica lacks only blocks whose loss is accepted. Such a replica raises no alarm. @default none */
   acceptedLoss?: string[] | undefined
   /**
    * Pins that this peer has never completed since they were first allocated to it. The list can be incomplete.
@@ -60,7 +62,14 @@ export async function listHoldings(
       else if (operation.kind === 'remote' && !lacking.has(operation)) retained.push(operation)
     }
   }
-  return { ...unlisted, missing: missing.map(keyOf), unverified: unverified.map(keyOf), retained: retained.map(keyOf) }
+  const failed = missing.filter(({ phase, isRetry, attempts }) => (phase === 'error' || isRetry) && attempts > 0)
+  return {
+    ...unlisted,
+    missing: missing.map(keyOf),
+    unverified: unverified.map(keyOf),
+    retained: retained.map(keyOf),
+    ...(failed.length > 0 && { failed: failed.map(keyOf) })
+  }
 }
 
 /**

@@ -95,6 +95,11 @@ export interface PinTracker extends Startable {
   lastCounts(): Promise<StatusCounts>
   /** Counts the unfinished operations. Always fast, unlike {@link counts}. */
   operationTotals(): OperationTotals
+  /**
+   * True if a removed pin was allocated to this peer, and is not in {@link Holdings.unfetched}. Call it before
+   * `untrack`. If the method is absent, no pin counts as completed.
+   */
+  hasCompleted?(removal: PinChange): boolean
   /** Keys of the failed pins that are in {@link Holdings.unfetched}. If the method is absent, there are none. */
   failedFirstFetches?(): string[]
   /**

@@ -41,7 +41,16 @@ import { sortKeys } from './listing/key-order.ts'
 import type { MemberEntry } from './listing/status-entry.ts'
 import { detailedEntry, infoOf, mergeSorted, missingAsQueued } from './listing/status-entry.ts'
 import { PinsetListing } from './listing/pinset-listing.ts'
-import { exclusionOf, isGivenTo, isKeptOn, isRemotePin, operationFor, placementOf, TRACKING } from './placement.ts'
+import {
+  exclusionOf,
+  isAllocated,
+  isGivenTo,
+  isKeptOn,
+  isRemotePin,
+  operationFor,
+  placementOf,
+  TRACKING
+} from './placement.ts'
 import type { Tie } from './placement.ts'
 import { Backlog } from './queue/backlog.ts'
 import { Requeue } from './queue/requeue.ts'
@@ -298,6 +307,12 @@ export class StatelessTracker implements PinTracker {
     // Pins that await their first attempt are not saved, because a burst of them would cost two writes each.
     void this.#unfetched.save((key) => (this.#operationOf(key)?.attempts ?? 1) > 0)
     return this.#unfetched.keys()
+  }
+
+  hasCompleted({ key, before }: PinChange): boolean {
+    return (
+      before !== undefined && isAllocated(before, this.#peerBytes) === true && this.#unfetched.get(key) === undefined
+    )
   }
 
   failedFirstFetches(): string[] {

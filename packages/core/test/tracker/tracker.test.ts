@@ -1057,6 +1057,7 @@ describe('holdings', () => {
       ...NONE,
       pinsetSize: 6,
       missing: keysOf(2, 3, 4),
+      failed: keysOf(2),
       unfetched: keysOf(2, 3, 4),
       retained: keysOf(5)
     })
@@ -1100,6 +1101,7 @@ describe('holdings', () => {
       ...NONE,
       pinsetSize: MAX_LISTED_HOLDINGS + 1,
       missing: keysOf(1),
+      failed: keysOf(1),
       unfetched: keysOf(...Array.from({ length: MAX_LISTED_HOLDINGS }, (_, n) => n + 1)),
       retained: keysOf(0),
       unlisted: MAX_LISTED_HOLDINGS - 1

@@ -28,10 +28,11 @@ The exit status is 2 if a block was damaged, even if it is now repaired, or
 if a replica could not be checked.
 
 If no peer has a block, add the content again. As a last resort, an
-administrator can pass --accept-loss. Every pin that links the block then
-counts as healthy without it, and can move between embedded IPFS nodes. All
-peers that may have the block must be up. Garbage collection then deletes the
-intact blocks below a lost one, so start with --dry-run.
+administrator can pass --accept-loss. The existing pins that link the block
+then raise no alarm, and can move between embedded IPFS nodes. A new or
+repeated "pin add" needs the block. All peers that may have the block must be
+up. Garbage collection then deletes the intact blocks below a lost one, so
+start with --dry-run.
 `
   static override usage = '<CID>...|--all'
   static override strict = false

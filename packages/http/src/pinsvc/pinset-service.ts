@@ -25,7 +25,10 @@ import type { PinsvcStatus } from './pinsvc-status.ts'
  */
 const MAX_SEARCHES = 3
 
-type ServedCluster = Pick<Cluster, 'state' | 'pin' | 'unpin' | 'status' | 'listStatuses' | 'members'>
+type ServedCluster = Pick<
+  Cluster,
+  'state' | 'pin' | 'unpin' | 'status' | 'listStatuses' | 'pinsWithAcceptedLoss' | 'members'
+>
 
 /** Pinning service over a cluster. Its pins are the data pins and the erasure-coded pins of the pinset. */
 export class PinsetService implements PinningService {

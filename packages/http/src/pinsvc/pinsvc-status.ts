@@ -1,4 +1,4 @@
-import { TrackerStatusBits } from '@ipfs-cluster/api'
+import { hasAcceptedLoss, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, PeerId, StatusFilter } from '@ipfs-cluster/api'
 
 /** Status of a pin in the specification. */
@@ -35,6 +35,8 @@ export function pinsvcStatusOf(
   const holders = Object.entries(peerMap).filter(([peer]) => isEverywhere || allocations.includes(peer))
   const alive = holders.filter(([peer]) => !isDown(peer))
   let union: StatusFilter = 0
-  for (const [, { status }] of alive.length > 0 ? alive : holders) union |= TrackerStatusBits[status]
+  // A client may delete its own copy of a pin that is `pinned`, so a replica that lacks blocks has failed.
+  for (const [, info] of alive.length > 0 ? alive : holders)
+    union |= hasAcceptedLoss(info) ? pin_error : TrackerStatusBits[info.status]
   return TRACKER_STATUSES.find(([, statuses]) => (statuses & union) !== 0)?.[0]
 }

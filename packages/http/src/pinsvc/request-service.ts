@@ -23,7 +23,7 @@ const MAX_DELEGATES = 20
  * with its own ID.
  */
 export class RequestService implements PinningService {
-  readonly #cluster: Pick<Cluster, 'state' | 'status' | 'listStatuses' | 'members'>
+  readonly #cluster: Pick<Cluster, 'state' | 'status' | 'listStatuses' | 'pinsWithAcceptedLoss' | 'members'>
   readonly #requests: OwnedRequests
 
   constructor(cluster: Cluster, requests: OwnedRequests) {

@@ -34,12 +34,13 @@ export class StatusPredicate {
 
   /** Requests the unsettled pins of all peers. */
   static async create(
-    cluster: Pick<Cluster, 'listStatuses' | 'state'>,
+    cluster: Pick<Cluster, 'listStatuses' | 'pinsWithAcceptedLoss' | 'state'>,
     peers: LivePeers,
     statuses: ReadonlySet<PinsvcStatus>,
     options: AbortOptions
   ): Promise<StatusPredicate> {
     const unsettled = new UnsettledPins()
+    for (const key of await cluster.pinsWithAcceptedLoss()) unsettled.add(key, statuses.has('failed'))
     for await (const items of cluster.listStatuses(UNSETTLED, { ...options, brief: true })) {
       for (const item of items) {
         const status = pinsvcStatusOf(decodeStatusEntry(item), (peer) => peers.isDown(peer))

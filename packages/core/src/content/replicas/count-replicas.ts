@@ -48,7 +48,7 @@ export async function countReplicas(
   }: AbortOptions & { without?: readonly PeerId[]; isBehind?: boolean } = {}
 ): Promise<ReplicaCounts> {
   const allocations = await state.allocationCounts(options)
-  const { classes, uncounted } = await classify(state, allocations, holders, holders.exceptions(), options)
+  const { classes, clusterDags, uncounted } = await classify(state, allocations, holders, holders.exceptions(), options)
   const after = holders.without(without)
   const reliable = after.reliable()
   const untrusted = { replicas: 0, only: 0, counted: holders.untrusted?.areCounted ?? false }
@@ -57,7 +57,9 @@ export async function countReplicas(
   const affectsAll = after === holders || without.some((peer) => holders.peers.get(peer)?.node === 'unknown')
   let alreadyUnavailable = 0
   let damaged = 0
-  for (const { placement, key, count } of classes) {
+  // The index omits cluster DAGs, which are on every peer. A lost one makes its sharded pin unreadable, so it counts.
+  const lostDags = clusterDags.filter(({ placement, key = '' }) => isClusterDagLost(holders, placement, key))
+  for (const { placement, key, count } of [...classes, ...lostDags]) {
     const now = holders.replicasOf(placement, key)
     const left = after === holders ? now : after.replicasOf(placement, key)
     if (replicationStateOf(now, true) === 'unavailable') {
@@ -93,6 +95,11 @@ export async function countReplicas(
     damaged,
     possiblyUnavailable: possiblyUnavailable + unaccounted
   }
+}
+
+/** True if a peer reports a cluster DAG as damaged, and no peer may have an intact one. */
+export function isClusterDagLost(holders: Holders, pin: Placement, key: string): boolean {
+  return holders.withDamaged(key).length > 0 && possibleOf(holders.replicasOf(pin, key)) === 0
 }
 
 /** A peer that is being drained, and has no allocations left. */
@@ -150,8 +157,8 @@ export async function findLastReplicas(
 /**
  * Splits the replicated pins into sets with the same allocations, and the single pins that peers report.
  *
- * @returns the classes, the number of pins in no class, and the erasure-coded shards that peers report, which the index
- *   does not count
+ * @returns the classes, the number of pins in no class, and the erasure-coded shards and cluster DAGs that peers
+ *   report, which the index does not count
  */
 async function classify(
   state: CountedState,
@@ -159,7 +166,7 @@ async function classify(
   holders: Holders,
   reported: ReadonlySet<string>,
   options: AbortOptions
-): Promise<{ classes: PinClass[]; shards: PinClass[]; uncounted: number }> {
+): Promise<{ classes: PinClass[]; shards: PinClass[]; clusterDags: PinClass[]; uncounted: number }> {
   const online = new Map(holders.peers.keys().map((peer) => [shortIdOfPeer(peer), peer]))
   const bySet = new Map<string, PinClass>()
   for (const [set, { min, peers, count }] of sets) {
@@ -170,6 +177,7 @@ async function classify(
   }
   const singles: PinClass[] = []
   const shards: PinClass[] = []
+  const clusterDags: PinClass[] = []
   let left = uncounted
   const keys = [...reported]
   for (let start = 0; start < keys.length; start += READ_SIZE) {
@@ -179,6 +187,7 @@ async function classify(
       const { replicationFactorMin, replicationFactorMax } = pin
       const placement = { replicationFactorMin, replicationFactorMax, allocations: pin.allocations }
       if (isCodedShard(pin)) shards.push({ placement, key, count: 1 })
+      if (pin.type === 'clusterdag-pin') clusterDags.push({ placement, key, count: 1 })
       if (!isReplicated(pin)) continue
       singles.push({ placement, key, count: 1 })
       const set = bySet.get(setOfPin(placement))
@@ -186,7 +195,12 @@ async function classify(
       else if (left > 0) left--
     }
   }
-  return { classes: [...bySet.values().filter(({ count }) => count > 0), ...singles], shards, uncounted: left }
+  return {
+    classes: [...bySet.values().filter(({ count }) => count > 0), ...singles],
+    shards,
+    clusterDags,
+    uncounted: left
+  }
 }
 
 /** @returns undefined for a damaged pin, which the index does not count */

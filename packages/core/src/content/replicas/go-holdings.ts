@@ -35,6 +35,7 @@ export async function listGoHoldings(
   options: AbortOptions
 ): Promise<PeerHoldings> {
   const missing: string[] = []
+  const failed: string[] = []
   const lost: string[] = []
   let pinsetSize = 0
   let unlisted = 0
@@ -49,6 +50,7 @@ export async function listGoHoldings(
       if (missing.length + lost.length >= MAX_LISTED_HOLDINGS) unlisted++
       else if (status === 'unexpectedly_unpinned') lost.push(pin.key)
       else missing.push(pin.key)
+      if (status === 'pin_error' && failed.length < MAX_LISTED_HOLDINGS) failed.push(pin.key)
     }
   }
   const unverified: string[] = []
@@ -68,6 +70,7 @@ export async function listGoHoldings(
     isBehind: false,
     pinsetSize,
     missing,
+    ...(failed.length > 0 && { failed }),
     unverified,
     retained: [],
     unlisted,

@@ -13,6 +13,7 @@ export type HolderState =
       readonly isFull: boolean
       /** See `PeerHoldings`. */
       readonly isLimited?: boolean | undefined
+      readonly isInDoubt?: boolean | undefined
       /** See `Holdings`. */
       readonly missing: ReadonlySet<string>
       readonly unverified: ReadonlySet<string>
@@ -22,6 +23,7 @@ export type HolderState =
       readonly unfetched?: ReadonlySet<string> | undefined
       /** See `PeerHoldings`. */
       readonly lost?: ReadonlySet<string> | undefined
+      readonly unusedLosses?: ReadonlySet<number> | undefined
       readonly provisional?: ReadonlySet<string> | undefined
       readonly verifiedDrains?: readonly PeerId[] | undefined
       /** The peers that each accepted pin has been allocated to (see `AcceptedPins`). Absent for an untrusted peer. */
@@ -145,6 +147,12 @@ export class Holders {
   hasAcceptedLoss(key: string): boolean {
     const reports = this.peers.entries().filter(([peer]) => this.untrusted?.isTrustedToStore(peer) !== false)
     return reports.some(([, state]) => state.node === 'up' && state.acceptedLoss?.has(key) === true)
+  }
+
+  /** The keys of the pins for which {@link hasAcceptedLoss} is true. */
+  withAcceptedLoss(): Set<string> {
+    const reports = this.reliable().values()
+    return new Set(reports.flatMap((state) => (state.node === 'up' ? (state.acceptedLoss ?? []) : [])))
   }
 
   /** Keys of all pins that some peer reports: for any other pin, {@link replicasOf} does not depend on the key. */

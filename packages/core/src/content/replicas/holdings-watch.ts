@@ -69,6 +69,8 @@ interface Watched {
   changes: number
   /** Time since which the peer has reported that its IPFS node is not up. */
   downSince: number | undefined
+  /** See {@link ClusterHoldings.lastFailed}. */
+  failed?: ReadonlySet<string> | undefined
   load?: PeerLoad | undefined
   mergeFailedAt?: number | undefined
 }
@@ -199,6 +201,10 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     return this.#lastMissing.get(peer) ?? NONE
   }
 
+  lastFailed(peer: PeerId): ReadonlySet<string> {
+    return this.#watched.get(peer)?.failed ?? NONE
+  }
+
   lastReport(peer: PeerId): LastReport | undefined {
     return this.#lastReports.get(peer)
   }
@@ -288,6 +294,9 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       // missing.
       const missing = watched.state.missing.difference(damaged)
       this.#lastMissing.set(peer, missing)
+      watched.failed = damaged.union(
+        missing.intersection(new Set(report?.holdings.failed?.slice(0, MAX_LISTED_HOLDINGS)))
+      )
       // A peer that is behind cannot report yet which of its pins have been reallocated, so `retained` stays unknown.
       const isComplete = isCurrent && unlistedRetained === 0
       this.#lastReports.set(peer, { missing, retained: isComplete ? retained.union(unverified) : undefined })
@@ -295,6 +304,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     } else if (report?.holdings.node === 'unreadable' || report?.holdings.node === 'busy') {
       // Both states can affect many peers at once, and lose no content, so they must not start a repair.
       watched.downSince = undefined
+      watched.failed = undefined
     } else if (report !== undefined) watched.downSince ??= performance.now()
     this.#snapshot = undefined
     if (this.#recent.length === 0) return
@@ -389,11 +399,13 @@ function stateOf({ holdings, stamp }: Report, maxKeys: number): HolderState {
     node,
     isFull,
     isLimited: holdings.isLimited,
+    isInDoubt: holdings.isInDoubt,
     missing: listedMissing,
     unverified: listedUnverified,
     retained: listedRetained,
     damaged: holdings.damaged && new Set(holdings.damaged.slice(0, MAX_LISTED_HOLDINGS).filter(isPinKey)),
     acceptedLoss: holdings.acceptedLoss && new Set(holdings.acceptedLoss.slice(0, limit).filter(isPinKey)),
+    unusedLosses: holdings.unusedLosses && new Set(holdings.unusedLosses.slice(0, limit)),
     lost: holdings.lost && new Set(holdings.lost.slice(0, limit).filter(isPinKey)),
     unfetched: holdings.unfetched && new Set(holdings.unfetched.slice(0, limit).filter(isPinKey)),
     provisional: holdings.provisional && new Set(holdings.provisional.slice(0, limit).filter(isPinKey)),

@@ -16,6 +16,8 @@ export interface PeerHoldings extends Holdings {
   isFull: boolean
   /** True if writes fail beyond the free space that the peer reports. */
   isLimited?: boolean | undefined
+  /** True if any replica may be damaged, because samples fail or the record of damage is full. @default false */
+  isInDoubt?: boolean | undefined
   /** True if the peer may lack changes of the pinset, so that it cannot report their pins as missing. */
   isBehind: boolean
   /**
@@ -34,6 +36,8 @@ export interface PeerHoldings extends Holdings {
   accepted?: AcceptedGroup[] | undefined
   /** Keys of `LostPins`. @default none */
   lost?: string[] | undefined
+  /** Unix seconds of the accepted losses that no pin on the peer needs, not even in its trash. @default none */
+  unusedLosses?: number[] | undefined
 }
 
 /** Incomplete pins that a peer has accepted by CID. */
@@ -105,6 +109,8 @@ export interface ClusterHoldings {
    * the peer is down, also across restarts.
    */
   lastMissing(peer: PeerId): ReadonlySet<string>
+  /** Keys of the pins whose replicas were damaged or failed when the IPFS node of an online peer was last up. */
+  lastFailed(peer: PeerId): ReadonlySet<string>
   /**
    * Returns the last report of a peer. Reports of recent peers are kept even after all their pins are reallocated.
    * Undefined if this peer has seen no report.

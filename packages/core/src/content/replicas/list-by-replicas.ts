@@ -1,7 +1,7 @@
 import type { ReplicationState } from '@ipfs-cluster/api'
 import { byPlacement, filterLines, isReplicated } from '../../state/index.ts'
 import type { LineOptions, PinLines, PinState, PinView } from '../../state/index.ts'
-import { countReplicas } from './count-replicas.ts'
+import { countReplicas, isClusterDagLost } from './count-replicas.ts'
 import type { Holders, Replicas } from './holders.ts'
 import { replicationStateOf } from './holders.ts'
 
@@ -27,6 +27,8 @@ export async function* listByReplicas(
   const exceptions = holders.exceptions()
   const isSetSelected = byPlacement((placement) => isSelected(holders.replicasOf(placement)))
   const matches = (pin: PinView): boolean => {
+    if (pin.type === 'clusterdag-pin')
+      return states.has('unavailable') && isClusterDagLost(holders, pin.decode(), pin.key)
     if (pin.type !== 'pin' && !isReplicated(pin.decode())) return false
     if (exceptions.size === 0 || !exceptions.has(pin.key)) return isSetSelected(pin)
     return isSelected(holders.replicasOf(pin.decode(), pin.key))

@@ -1,6 +1,8 @@
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
-import { decodePin, pinKeyToCid } from '../../state/codec/index.ts'
+import { LRUCache } from 'lru-cache'
+import type { CID } from 'multiformats/cid'
+import { decodePin, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { isReplicated, Ledger, LedgerMap } from '../../state/index.ts'
 import type { LedgerStore, PinChange, PinState } from '../../state/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
@@ -14,6 +16,8 @@ export interface LostPinsComponents {
   state: Pick<PinState, 'get'>
   datastore: LedgerStore
   holders(): Holders
+  /** True if this peer has completed a pin, which is allocated to it and is being removed. */
+  wasStoredHere(removal: PinChange): boolean
 }
 
 /**
@@ -26,6 +30,8 @@ export class LostPins implements Startable {
   readonly #pins: LedgerMap
   /** Keys that the last review has found with a replica. */
   #ending = new Set<string>()
+  /** Keys of the removed pins that this peer has stored, until their unpins show whether it still did. */
+  readonly #unpinning = new LRUCache<string, true>({ maxSize: MAX_LISTED_HOLDINGS, sizeCalculation: () => 1 })
 
   constructor(components: LostPinsComponents) {
     this.#components = components
@@ -55,11 +61,28 @@ export class LostPins implements Startable {
    */
   observe(changes: readonly PinChange[]): void {
     const removals = changes.filter(({ after }) => after === undefined)
-    if (removals.length === 0) return
-    const holders = this.#components.holders()
-    const lost = removals.filter((removal) => this.#isLost(removal, holders))
-    for (const { key } of lost) this.#pins.set(key, String(Date.now()))
-    if (lost.length > 0) void this.#pins.save()
+    // A pin that returns before its unpin has ended leaves open whether the node has lost it.
+    const returned =
+      this.#unpinning.size === 0 ? [] : changes.filter(({ key, after }) => after && this.#unpinning.delete(key))
+    for (const removal of removals) if (this.#components.wasStoredHere(removal)) this.#unpinning.set(removal.key, true)
+    const holders = removals.length === 0 ? undefined : this.#components.holders()
+    const lost = removals.filter((removal) => holders !== undefined && this.#isLost(removal, holders))
+    this.#record([...lost, ...returned].map(({ key }) => key))
+  }
+
+  /**
+   * Records a removed pin that the IPFS node has lost since the last report of the holdings.
+   *
+   * @param wasAbsent - true if the unpin has found no pin in the node
+   */
+  onUnpinned(cid: CID, wasAbsent: boolean): void {
+    const key = pinKey(cid)
+    if (this.#unpinning.delete(key) && wasAbsent) this.#record([key])
+  }
+
+  #record(keys: readonly string[]): void {
+    for (const key of keys) this.#pins.set(key, String(Date.now()))
+    if (keys.length > 0) void this.#pins.save()
   }
 
   /**

@@ -5,7 +5,8 @@ import { digestByCode, rawAlias, verifyBlock } from '@ipfs-cluster/dag'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
-import { isNodeUnreachable, KuboError } from '../../ipfs/kubo-error.ts'
+import { damageOf } from '../../ipfs/read-failure.ts'
+import type { BlockDamage } from '../../ipfs/read-failure.ts'
 import type { ShardsComponents } from './interface.ts'
 
 /** Bytes of intact copies that a repair keeps in memory. */
@@ -53,17 +54,15 @@ export function checkBlock(
   { peerId, readBlock }: StoredBlocksComponents,
   cid: CID,
   options: ReadOptions
-): Promise<Uint8Array | 'corrupt' | 'missing'> {
+): Promise<Uint8Array | BlockDamage> {
   return withPause(async () => {
     try {
       const data = await readBlock(peerId, cid, { signal: options.signal, isUncached: options.isUncached })
       return isIntact({ cid, data }) ? data : 'corrupt'
     } catch (err) {
-      // Other errors, the refusal of a denylist or of a password, and the outage of a bucket do not show whether the
-      // IPFS node stores the block.
-      if (err instanceof KuboError && !isNodeUnreachable(err) && !/blocked| in s3:|Code: 40[13]\b/.test(err.message))
-        return 'missing'
-      throw err
+      const damage = damageOf(err)
+      if (damage === undefined) throw err
+      return damage
     }
   }, options)
 }

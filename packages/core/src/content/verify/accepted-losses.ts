@@ -16,8 +16,10 @@ export class AcceptedLosses implements Startable {
   /** Number of acceptances that have ended since the start. */
   ended = 0
   readonly #records: Pick<Records, 'events' | 'list'>
-  /** The CIDs of the lost blocks, by `blockKey`. */
-  readonly #blocks = new Map<string, CID>()
+  /** The lost blocks by `blockKey`, each with the Unix seconds of its acceptance. */
+  readonly #blocks = new Map<string, { cid: CID; time: number }>()
+  /** Caches {@link times}. */
+  #times: number[] | undefined
   #unsubscribe: (() => void) | undefined
 
   constructor(records: Pick<Records, 'events' | 'list'>) {
@@ -47,12 +49,24 @@ export class AcceptedLosses implements Startable {
     return this.#blocks.size
   }
 
+  /** The distinct Unix seconds of the acceptances, in ascending order. A time identifies its acceptance. */
+  get times(): readonly number[] {
+    this.#times ??= [...new Set(this.#blocks.values().map(({ time }) => time))].sort((a, b) => a - b)
+    return this.#times
+  }
+
+  /** The Unix seconds at which the loss of a block was accepted; undefined if it is not accepted. */
+  timeOf(block: CID): number | undefined {
+    return this.#blocks.size === 0 ? undefined : this.#blocks.get(blockKey(block))?.time
+  }
+
+  /** True if the loss of a block is accepted for any pin. */
   has(block: CID): boolean {
-    return this.#blocks.size > 0 && this.#blocks.has(blockKey(block))
+    return this.timeOf(block) !== undefined
   }
 
   list(): CID[] {
-    return [...this.#blocks.values()]
+    return Array.from(this.#blocks.values(), ({ cid }) => cid)
   }
 
   /**
@@ -69,7 +83,9 @@ export class AcceptedLosses implements Startable {
 
   #apply(id: string, loss: AcceptedLoss | undefined): void {
     const key = Buffer.from(id, 'hex').toString('latin1')
-    if (loss !== undefined) this.#blocks.set(key, CID.decode(loss.cid.bytes.slice()))
+    this.#times = undefined
+    if (loss !== undefined)
+      this.#blocks.set(key, { cid: CID.decode(loss.cid.bytes.slice()), time: loss.created.seconds })
     else if (this.#blocks.delete(key)) this.ended++
   }
 }

@@ -1,12 +1,13 @@
+import type { Pin } from '@ipfs-cluster/api'
 import { FingerprintSet, IDENTITY } from '@ipfs-cluster/dag'
 import { canLink, decoding, linksOf, traverse } from '@ipfs-cluster/dag/read'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { KuboError } from '../../ipfs/index.ts'
+import { damageOf } from '../../ipfs/index.ts'
 import type { IpfsConnector } from '../../ipfs/index.ts'
 import { isIntact } from '../shards/stored-blocks.ts'
 import type { DamageRecord } from './damage-record.ts'
-import { DAMAGE, MAX_SEEN } from './defaults.ts'
+import { MAX_SEEN } from './defaults.ts'
 
 export interface DamageFinderComponents {
   ipfs: Pick<IpfsConnector, 'getBlock'>
@@ -31,11 +32,11 @@ export class DamageFinder {
 
   /**
    * @param maxDepth - 0 for only the root
-   * @returns a block that is corrupt or missing. A block whose loss is accepted is returned only if there is no other
-   *   damage
+   * @param pin - the pin of the DAG. A block whose loss is accepted for it is returned only if there is no other damage
+   * @returns a block that is corrupt, missing or unreadable
    * @throws ClusterError if the IPFS node does not respond
    */
-  async find(root: CID, maxDepth = -1): Promise<CID | undefined> {
+  async find(root: CID, maxDepth = -1, pin?: Pin): Promise<CID | undefined> {
     if (maxDepth === 0) return (await this.#read(root)) === 'damaged' ? root : undefined
     // The walk can end early, and leave blocks below visited ones unvisited, so `#seen` is kept only after a walk that
     // finds no damage.
@@ -47,7 +48,7 @@ export class DamageFinder {
       if (found !== undefined || seen.has(cid.bytes)) return undefined
       if (canLink(cid.code) || seen.size < MAX_SEEN) seen.add(cid.bytes)
       const data = await this.#read(cid)
-      if (data === 'damaged' && this.#components.damaged.isAccepted(cid)) accepted = cid
+      if (data === 'damaged' && pin !== undefined && this.#components.damaged.isAccepted(pin, cid)) accepted = cid
       else if (data === 'damaged') found = cid
       if (typeof data === 'string') return undefined
       return decoding(cid, data, () => Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes)))
@@ -68,7 +69,7 @@ export class DamageFinder {
       await damaged.heal(cid)
       return data
     } catch (err) {
-      if (err instanceof KuboError && DAMAGE.test(err.kuboMessage)) return 'damaged'
+      if (damageOf(err) !== undefined) return 'damaged'
       throw err
     }
   }

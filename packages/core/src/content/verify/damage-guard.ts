@@ -1,8 +1,8 @@
 /** Keeps new pins and uploads from inheriting known damage (docs/dev/decisions/0068-verify.md). */
-import { cidToText } from '@ipfs-cluster/api'
+import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { isPinnedAs, overrideConnector } from '../../ipfs/index.ts'
@@ -11,6 +11,54 @@ import { isIntact, REPAIR_BATCH_BYTES } from '../shards/stored-blocks.ts'
 import { DamageFinder } from './damage-finder.ts'
 import type { DamageRecord } from './damage-record.ts'
 import { MAX_RECORDED_BLOCKS } from './defaults.ts'
+
+/**
+ * How a member of the connector treats known damage:
+ *
+ * - `guarded`: the guard replaces the member;
+ * - `verified`: it returns bytes, whose hash the caller checks;
+ * - `corrected`: it lists pins, and `DamageReports` corrects the result;
+ * - `unaffected`: no result of it counts as evidence that content is stored.
+ */
+type Treatment = 'guarded' | 'verified' | 'corrected' | 'unaffected'
+
+/** A new member of the connector does not compile until it is listed here, and a `guarded` one until it is replaced. */
+const TREATMENTS = {
+  pin: 'guarded',
+  pinStatus: 'guarded',
+  putBlocks: 'guarded',
+  stored: 'guarded',
+  transfers: 'guarded',
+  getBlock: 'verified',
+  exportDag: 'verified',
+  replaceBlocks: 'verified',
+  findPins: 'corrected',
+  pins: 'corrected',
+  addMembers: 'unaffected',
+  agentVersion: 'unaffected',
+  bucketStat: 'unaffected',
+  checkPinning: 'unaffected',
+  dagSize: 'unaffected',
+  id: 'unaffected',
+  ipns: 'unaffected',
+  isCluster: 'unaffected',
+  isEmbedded: 'unaffected',
+  networkProblems: 'unaffected',
+  pinName: 'unaffected',
+  ready: 'unaffected',
+  removeBlocks: 'unaffected',
+  repoGc: 'unaffected',
+  repoStat: 'unaffected',
+  resolve: 'unaffected',
+  scrubsItself: 'unaffected',
+  setAcceptedLosses: 'unaffected',
+  swarmConnect: 'unaffected',
+  swarmPeers: 'unaffected',
+  unpin: 'unaffected'
+} as const satisfies Record<Exclude<keyof IpfsConnector, keyof Startable>, Treatment>
+
+type Member = keyof typeof TREATMENTS
+type Guarded = { [M in Member as (typeof TREATMENTS)[M] extends 'guarded' ? M : never]-?: IpfsConnector[M] }
 
 export class DamageGuard {
   /** The wrapped connector, which applies the damage record and adds new damage to it. */
@@ -26,7 +74,7 @@ export class DamageGuard {
   constructor(ipfs: IpfsConnector, damaged: DamageRecord) {
     this.#ipfs = ipfs
     this.#damaged = damaged
-    this.ipfs = overrideConnector(ipfs, {
+    const guarded: Guarded = {
       stored: ipfs.stored && this.#guarded(ipfs.stored),
       // A transfer bypasses the peer, which could then not replace a damaged block. Transfers are therefore off while a
       // node with a bucket has recorded damage.
@@ -41,11 +89,13 @@ export class DamageGuard {
       },
       putBlocks: (blocks, options) =>
         damaged.isEmpty ? ipfs.putBlocks(blocks, options) : this.#putBlocks(blocks, options)
-    })
+    }
+    this.ipfs = overrideConnector(ipfs, guarded)
   }
 
   /**
-   * True while the node may report a damaged block as stored. On its own disk, the embedded node drops such a block.
+   * True while the node may report a damaged block as stored. On its own disk, the embedded node reports such a block as
+   * missing.
    */
   async #mayHideDamage(options: AbortOptions): Promise<boolean> {
     if (this.#damaged.isEmpty) return false
@@ -58,17 +108,33 @@ export class DamageGuard {
     return new DamageFinder({ ipfs: this.#ipfs, damaged }, { ...options, readsLeaves: damaged.isPartial })
   }
 
-  #guarded(stored: StoredBlocks): StoredBlocks {
+  /** Every query is evidence for an upload, so none is passed through unguarded. */
+  #guarded(stored: StoredBlocks): Required<StoredBlocks> {
+    const checkWhole = (root: CID, options: AbortOptions): Promise<void> => this.#checkWhole(root, options)
     return {
-      ...stored,
       has: async (cids, options) => this.#withoutDamage(cids, await stored.has(cids, options), 0, options),
       hasDags: async (roots, options) => this.#withoutDamage(roots, await stored.hasDags(roots, options), -1, options),
       compare: async (dag, options) => {
         const comparison = await stored.compare(dag, options)
         const [isComplete = false] = await this.#withoutDamage([dag.root], [comparison.isComplete], -1, options)
         return { ...comparison, isComplete }
+      },
+      measure: async (dag, options) => {
+        await checkWhole(dag.root, options)
+        return stored.measure(dag, options)
+      },
+      async *refs(root, options) {
+        // The check comes last, because the intact blocks of a damaged DAG can still be reused.
+        yield* stored.refs(root, options)
+        await checkWhole(root, options)
       }
     }
+  }
+
+  /** @throws ClusterError `ERR_BLOCKS_MISSING` if a DAG links a damaged block */
+  async #checkWhole(root: CID, options: AbortOptions): Promise<void> {
+    const [isWhole] = await this.#withoutDamage([root], [true], -1, options)
+    if (isWhole !== true) throw new ClusterError('ERR_BLOCKS_MISSING', 'the IPFS node has a damaged block of it')
   }
 
   async #withoutDamage(
@@ -160,7 +226,7 @@ export class DamageGuard {
       options.onLoss?.(lost)
     }
     try {
-      await this.#ipfs.pin(pin, { ...options, onStall, onLoss })
+      await this.#ipfs.pin(pin, { ...options, onStall, onLoss, acceptsLoss: this.#damaged.mayHaveAcceptedLoss(pin) })
     } catch (err) {
       await lookUp()
       throw err
@@ -171,8 +237,8 @@ export class DamageGuard {
     if (!(await this.#mayHideDamage({ signal }))) return
     const finder = this.#newFinder({ signal })
     // A block that cannot be checked is no reason to fail the pin.
-    const block = await finder.find(pin.cid, pin.maxDepth).catch(() => this.#damaged.searchAgain())
-    if (block !== undefined) await this.#damaged.link(pin.cid, block)
+    const block = await finder.find(pin.cid, pin.maxDepth, pin).catch(() => this.#damaged.searchAgain())
+    if (block !== undefined) await this.#damaged.link(pin, block)
   }
 
   /** Records a pin that has lost blocks, which the embedded node hides. @returns true for such a pin */

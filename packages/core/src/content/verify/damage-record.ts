@@ -7,10 +7,10 @@
  *
  * - `partial`: the entry can omit blocks, so only a verification of its pin removes it.
  * - `complete`: the entry lists all damaged blocks that are reachable.
- * - `accepted`: the loss of all the entry's blocks is accepted, so the replica counts.
+ * - `accepted`: the loss of all the entry's blocks is accepted for its pin, so the replica raises no alarm.
  */
 import { cidToText, tryParseCid } from '@ipfs-cluster/api'
-import type { PeerId } from '@ipfs-cluster/api'
+import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
 import { canLink } from '@ipfs-cluster/dag/read'
 import { EventBus, messageOf } from '@ipfs-cluster/runtime'
@@ -18,10 +18,11 @@ import type { AbortOptions, ComponentLogger, Logger } from '@ipfs-cluster/runtim
 import { CID } from 'multiformats/cid'
 import type { IpfsConnector, LostList } from '../../ipfs/index.ts'
 import { isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
-import { Ledger } from '../../state/index.ts'
+import { Ledger, requestTimeOf } from '../../state/index.ts'
 import type { LedgerStore } from '../../state/index.ts'
 import type { PinState } from '../../state/interface.ts'
 import { isRemotePin } from '../../tracker/index.ts'
+import { trashedPin } from '../../tracker/trash/entry.ts'
 import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
 import type { AcceptedLosses } from './accepted-losses.ts'
 import { MAX_LISTED_BLOCKS, MAX_RECORDED_BLOCKS } from './defaults.ts'
@@ -46,7 +47,7 @@ export interface DamageRecordComponents {
   /** @default no trash */
   localTrash?: Pick<LocalTrash, 'get'>
   /** @default no loss is accepted */
-  losses?: Pick<AcceptedLosses, 'has' | 'ended'>
+  losses?: Pick<AcceptedLosses, 'timeOf' | 'times' | 'ended'>
 }
 
 export interface DamageEvents {
@@ -81,6 +82,8 @@ export interface RecordedPin {
 }
 
 interface Entry extends Damage {
+  /** See `requestTimeOf`. Infinity until the pin has been read, so that no acceptance covers it. */
+  requestedAt: number
   readonly blocks: Map<string, CID>
   state: Damage['state']
   lost: number
@@ -107,6 +110,8 @@ export class DamageRecord {
   #overflows = 0
   /** `AcceptedLosses.ended` at the last call of {@link applyLosses}. */
   #endedLosses = 0
+  /** The {@link revision} at the start of the last complete search. */
+  #searched = -1
 
   constructor(components: DamageRecordComponents) {
     this.#components = components
@@ -122,7 +127,8 @@ export class DamageRecord {
       const lost = Number(/^accepted:(\d+)$/.exec(label)?.[1] ?? 0)
       const unacceptedState = label === 'complete' ? 'complete' : 'partial'
       const state = lost > 0 ? 'accepted' : unacceptedState
-      const entry: Entry = { blocks: new Map(), state, lost, unusedSince: Number(since) || undefined }
+      const unusedSince = Number(since) || undefined
+      const entry: Entry = { blocks: new Map(), state, lost, unusedSince, requestedAt: Infinity }
       this.#pins.set(key, entry)
       for (const block of blocks.flatMap((text) => tryParseCid(text) ?? [])) this.#link(key, entry, block)
     }
@@ -154,12 +160,23 @@ export class DamageRecord {
   }
 
   hasBlock(cid: CID): boolean {
-    return this.#pins.size > 0 && (this.#linkedBy.has(blockKey(cid)) || this.isAccepted(cid))
+    return this.#pins.size > 0 && (this.#linkedBy.has(blockKey(cid)) || this.#isLost(cid))
   }
 
-  /** True if the loss of a block is accepted. */
-  isAccepted(block: CID): boolean {
-    return this.#components.losses?.has(block) === true
+  /** True if pins may link damaged blocks without an entry, until the next search. */
+  get isSearchDue(): boolean {
+    return !this.isEmpty && this.revision !== this.#searched
+  }
+
+  /** True if the loss of a block is accepted for a pin. */
+  isAccepted(pin: Pin, block: CID): boolean {
+    return this.#covers(requestTimeOf(pin), block)
+  }
+
+  /** True if a pin is old enough for any acceptance to cover it. */
+  mayHaveAcceptedLoss(pin: Pin): boolean {
+    const last = this.#components.losses?.times.at(-1)
+    return last !== undefined && requestTimeOf(pin) <= last
   }
 
   /**
@@ -180,14 +197,15 @@ export class DamageRecord {
     if (isNew) this.events.emit('damage', key)
     // A partial entry on disk is sufficient, so a walk need not write one for each block.
     if (!wasPartial || this.#unsaved.has(key)) await this.#save(key, entry)
+    if (isNew) await this.#readRequestTime(key)
   }
 
   /** Records a pin in which a search has found a block that is on record. Its other blocks are not verified yet. */
-  async link(pin: CID, block: CID): Promise<void> {
-    if (!this.isAccepted(block)) return this.add(pin, block)
-    if (this.#pins.has(pinKey(pin))) return
-    await this.add(pin, block)
-    this.recheck(pin)
+  async link(pin: Pin, block: CID): Promise<void> {
+    if (!this.isAccepted(pin, block)) return this.add(pin.cid, block)
+    if (this.#pins.has(pinKey(pin.cid))) return
+    await this.add(pin.cid, block)
+    this.recheck(pin.cid)
   }
 
   /**
@@ -199,14 +217,14 @@ export class DamageRecord {
    */
   async complete(pin: CID, unrepaired: number, accepted: LostList = NOTHING_LOST): Promise<void> {
     const key = pinKey(pin)
+    await this.#readRequestTime(key)
     const entry = this.#pins.get(key)
     if (entry === undefined) return this.add(pin)
     for (const block of accepted.blocks) this.#link(key, entry, block)
     const listsAll = entry.blocks.size > 0 && entry.blocks.size >= unrepaired + accepted.count
     const blocks = [...entry.blocks.values()]
     // The loss can have been accepted during the verification.
-    if (listsAll && blocks.every((block) => this.isAccepted(block)))
-      return this.accept(pin, { blocks, count: blocks.length })
+    if (listsAll && this.#isExplained(entry)) return this.accept(pin, { blocks, count: blocks.length })
     entry.state = listsAll ? 'complete' : 'partial'
     entry.mayBeWhole = false
     this.events.emit('unrepaired', key)
@@ -216,14 +234,16 @@ export class DamageRecord {
   /** Records that a replica lacks only blocks whose loss is accepted. */
   async accept(pin: CID, lost: LostList): Promise<void> {
     if (lost.count === 0) return this.delete(pin)
-    // An acceptance can have ended since the replica was read. The replica is then recorded as damaged instead.
-    const unaccepted = lost.blocks.find((block) => !this.isAccepted(block))
-    if (unaccepted !== undefined) return this.add(pin, unaccepted)
     const key = pinKey(pin)
+    const requestedAt = await this.#readRequestTime(key)
+    // An acceptance can have ended since the replica was read. The replica is then recorded as damaged instead.
+    const unaccepted = lost.blocks.find((block) => !this.#covers(requestedAt, block))
+    if (unaccepted !== undefined) return this.add(pin, unaccepted)
     const wasDamaged = this.has(pin)
     const entry = this.#entryFor(key)
     if (entry === undefined) return
-    for (const [block, cid] of [...entry.blocks]) if (!this.isAccepted(cid)) this.#unlink(key, entry, block)
+    entry.requestedAt = requestedAt
+    for (const [block, cid] of [...entry.blocks]) if (!this.#covers(requestedAt, cid)) this.#unlink(key, entry, block)
     for (const block of lost.blocks) this.#link(key, entry, block)
     entry.state = 'accepted'
     entry.lost = lost.count
@@ -234,24 +254,54 @@ export class DamageRecord {
   /** Updates the entries after a change of the accepted losses. */
   async applyLosses(): Promise<void> {
     const ended = this.#components.losses?.ended ?? 0
-    for (const [key, { state, blocks, lost }] of [...this.#pins]) {
+    for (const [key, entry] of [...this.#pins]) {
+      await this.#readRequestTime(key)
+      if (this.#pins.get(key) !== entry) continue
+      const { state, blocks, lost } = entry
       const pin = pinKeyToCid(key)
-      const listed = [...blocks.values()]
-      const isCovered = listed.every((block) => this.isAccepted(block))
+      const isCovered = this.#isExplained(entry)
       if (state === 'accepted') {
-        const mayOmitEnded = listed.length < lost && ended > this.#endedLosses
-        if (isCovered && !mayOmitEnded) continue
-        await this.add(pin)
-        this.recheck(pin)
-      } else if (state === 'complete' && isCovered) await this.accept(pin, { blocks: listed, count: listed.length })
+        const mayOmitEnded = blocks.size < lost && ended > this.#endedLosses
+        if (!isCovered || mayOmitEnded) await this.#endAcceptance(key, entry)
+      } else if (state === 'complete' && isCovered)
+        await this.accept(pin, { blocks: [...blocks.values()], count: blocks.size })
       else if (isCovered) this.recheck(pin)
     }
     this.#endedLosses = ended
   }
 
+  /**
+   * Follows a change of a pin. After a new request, the replica stops counting at once, and is verified, which searches
+   * for its lost blocks.
+   */
+  onPut(pin: Pin): void {
+    const key = this.#pins.size === 0 ? '' : pinKey(pin.cid)
+    const entry = this.#pins.get(key)
+    if (entry === undefined) return
+    entry.requestedAt = requestTimeOf(pin)
+    if (entry.state === 'accepted' && !this.#isExplained(entry)) void this.#endAcceptance(key, entry)
+  }
+
+  /**
+   * Lists the times of the acceptances that no pin on this peer needs, in the pinset or in the trash. An acceptance ends
+   * once every peer lists it.
+   */
+  async unusedLosses(): Promise<number[]> {
+    const { losses } = this.#components
+    if (losses === undefined || losses.times.length === 0 || this.isSearchDue || this.hasOverflowed) return []
+    const unused = new Set(losses.times)
+    for (const [key, { state, blocks, lost }] of [...this.#pins]) {
+      const requestedAt = await this.#readRequestTime(key)
+      const mayLinkAny = state === 'partial' || blocks.size < lost
+      const times = mayLinkAny ? losses.times : Array.from(blocks.values(), (block) => losses.timeOf(block))
+      for (const time of times) if (time !== undefined && requestedAt <= time) unused.delete(time)
+    }
+    return [...unused]
+  }
+
   /** Records that the node has returned the right bytes of a block. */
   async heal(block: CID): Promise<void> {
-    if (this.isAccepted(block)) this.events.emit('returned', block)
+    if (this.#isLost(block)) this.events.emit('returned', block)
     if (!this.hasBlock(block)) return
     const healed = blockKey(block)
     for (const key of [...(this.#linkedBy.get(healed) ?? [])]) {
@@ -264,7 +314,7 @@ export class DamageRecord {
       // The blocks below a damaged block were unreachable, so they are not verified yet.
       if (!listsAll || canLink(cid.code)) entry.state = 'partial'
       else if (state === 'accepted') entry.lost--
-      const isExplained = entry.blocks.values().every((each) => this.isAccepted(each))
+      const isExplained = this.#isExplained(entry)
       if (entry.state === 'partial' && isExplained) this.recheck(pinKeyToCid(key))
       if (entry.state !== 'partial' && isExplained)
         await this.accept(pinKeyToCid(key), { blocks: [...entry.blocks.values()], count: entry.blocks.size })
@@ -279,8 +329,10 @@ export class DamageRecord {
 
   /** Runs a search for all damaged pins. An overflow ends if each of them gets an entry. */
   async withSearch(search: () => Promise<void>): Promise<void> {
+    const { revision } = this
     const overflows = this.#overflows
     await search()
+    this.#searched = revision
     if (overflows === 0 || overflows !== this.#overflows) return
     await this.#ledger.delete(OVERFLOW)
     this.#overflows -= overflows
@@ -290,8 +342,13 @@ export class DamageRecord {
   recheck(pin: CID): void {
     const key = pinKey(pin)
     const entry = this.#pins.get(key)
-    if (entry !== undefined) entry.mayBeWhole = entry.blocks.values().every((block) => this.isAccepted(block))
+    if (entry !== undefined) entry.mayBeWhole = this.#isExplained(entry)
     this.events.emit('recheck', key)
+  }
+
+  /** Requests the verification of all damaged pins, because the storage of the node works again. */
+  recheckAll(): void {
+    for (const [key, { state }] of this.#pins) if (state !== 'accepted') this.events.emit('recheck', key)
   }
 
   /** Removes the entry of a pin whose blocks are verified. */
@@ -355,10 +412,47 @@ export class DamageRecord {
     return cids.filter((cid) => held.has(cidToText(cid))).map(pinKey)
   }
 
+  /** True if the loss of a block is accepted for any pin. */
+  #isLost(block: CID): boolean {
+    return this.#components.losses?.timeOf(block) !== undefined
+  }
+
+  #covers(requestedAt: number, block: CID): boolean {
+    return requestedAt <= (this.#components.losses?.timeOf(block) ?? -Infinity)
+  }
+
+  /** True if the loss of all listed blocks is accepted for the pin of an entry. */
+  #isExplained({ blocks, requestedAt }: Entry): boolean {
+    return blocks.values().every((block) => this.#covers(requestedAt, block))
+  }
+
+  /** Updates `requestedAt` of an entry from the pinset or the trash. @returns Infinity if neither contains the pin */
+  async #readRequestTime(key: string): Promise<number> {
+    const { state, localTrash, losses } = this.#components
+    if (losses?.times.length === 0) return Infinity
+    const cid = pinKeyToCid(key)
+    const current = await state.get(cid)
+    const removed = current === undefined ? await localTrash?.get(key) : undefined
+    const pin = current ?? (removed && trashedPin(cid, removed.pin))
+    const requestedAt = pin === undefined ? Infinity : requestTimeOf(pin)
+    const entry = this.#pins.get(key)
+    if (entry !== undefined) entry.requestedAt = requestedAt
+    return requestedAt
+  }
+
+  /** Makes a replica count as damaged again. */
+  async #endAcceptance(key: string, entry: Entry): Promise<void> {
+    entry.state = entry.blocks.size < entry.lost ? 'partial' : 'complete'
+    entry.mayBeWhole = false
+    this.events.emit('damage', key)
+    this.events.emit('recheck', key)
+    await this.#save(key, entry)
+  }
+
   /** @returns undefined if the pin has no entry, and the record is full */
   #entryFor(key: string): Entry | undefined {
     if (!this.#pins.has(key) && this.#pins.size < MAX_PINS)
-      this.#pins.set(key, { blocks: new Map(), state: 'partial', lost: 0 })
+      this.#pins.set(key, { blocks: new Map(), state: 'partial', lost: 0, requestedAt: Infinity })
     return this.#pins.get(key)
   }
 

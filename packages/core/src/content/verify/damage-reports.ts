@@ -1,22 +1,24 @@
-import { cidToText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
+import { acceptedLossText, cidToText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PinInfo, StatusFilter } from '@ipfs-cluster/api'
 import { canLink, decoding, linksOf } from '@ipfs-cluster/dag/read'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { KuboError } from '../../ipfs/index.ts'
+import { damageOf, readFailureOf } from '../../ipfs/index.ts'
 import type { IpfsConnector } from '../../ipfs/index.ts'
 import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { detailedEntry, infoOf, MAX_LISTED_HOLDINGS, mergeSorted, settledDetail } from '../../tracker/index.ts'
 import type { Holdings, ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
 import type { Damage, DamageRecord } from './damage-record.ts'
-import { DAMAGE } from './defaults.ts'
 import { isIntact } from '../shards/stored-blocks.ts'
 
 /** Maximum number of damaged blocks that one health report reads from Kubo. */
 const MAX_PROBES = 16
 
 export interface DamageReportsComponents {
-  damaged: Pick<DamageRecord, 'entries' | 'isEmpty' | 'hasOverflowed' | 'list' | 'pinsInPinset' | 'findHeld'>
+  damaged: Pick<
+    DamageRecord,
+    'entries' | 'unusedLosses' | 'isEmpty' | 'hasOverflowed' | 'list' | 'pinsInPinset' | 'findHeld'
+  >
   ipfs: Pick<IpfsConnector, 'getBlock' | 'isEmbedded'>
 }
 
@@ -99,6 +101,36 @@ export class DamageReports {
     return { ...corrected, damaged: [...suspects].slice(0, MAX_LISTED_HOLDINGS), unlisted: holdings.pinsetSize }
   }
 
+  /** See `DamageRecord.hasOverflowed`. */
+  get hasOverflowed(): boolean {
+    return this.#damaged.hasOverflowed
+  }
+
+  /** See `PeerHoldings.unusedLosses`. */
+  unusedLosses(): Promise<number[]> {
+    return this.#damaged.unusedLosses()
+  }
+
+  /**
+   * Keeps a replica from being released to one that omits an unreadable block with links. This replica may have the
+   * only copies of the blocks below it, and a garbage collection would delete them.
+   *
+   * @param isNodeFailing - true if the storage of the node fails, so that a missing block is no evidence either
+   * @returns the reason to keep the replica; undefined if there is none
+   */
+  async whyKept(cid: CID, isNodeFailing: boolean, options: AbortOptions): Promise<string | undefined> {
+    const damage = this.#damaged.isEmpty ? undefined : this.#damaged.entries.get(pinKey(cid))
+    if (damage?.state !== 'accepted') return undefined
+    for (const block of [...damage.blocks.values()].filter(({ code }) => canLink(code))) {
+      const read = this.#ipfs.getBlock(block, { ...options, isLocal: true, isUncached: true })
+      const failure = await read.then(() => undefined, readFailureOf)
+      const isLost = failure === 'missing' || failure === 'corrupt'
+      if (failure !== undefined && (!isLost || isNodeFailing))
+        return `block ${cidToText(block)} cannot be read, and may link intact blocks. Check the disk of this peer`
+    }
+    return undefined
+  }
+
   /**
    * Finds a pin that makes the garbage collections of Kubo fail, because it cannot read the links of a block. An
    * accepted loss does not change that. The embedded node reports such a pin itself.
@@ -129,7 +161,7 @@ export class DamageReports {
 
   async #hasReadableLinks(cid: CID, options: AbortOptions): Promise<boolean> {
     const data = await this.#ipfs.getBlock(cid, { ...options, isLocal: true }).catch((err: unknown) => {
-      if (!(err instanceof KuboError && DAMAGE.test(err.kuboMessage))) throw err
+      if (damageOf(err) === undefined) throw err
     })
     if (data === undefined) return false
     try {
@@ -167,8 +199,7 @@ export class DamageReports {
  */
 function withDamage(info: PinInfo, { state, blocks, lost, mayBeWhole = false }: Damage): PinInfo {
   const isPinned = info.status === 'pinned'
-  if (state === 'accepted')
-    return isPinned ? { ...info, error: `the loss of ${countOfBlocks(lost)} is accepted` } : info
+  if (state === 'accepted') return isPinned ? { ...info, error: acceptedLossText(lost) } : info
   if (!isPinned && !['pin_queued', 'pinning', 'pin_error'].includes(info.status)) return info
   if (isPinned && mayBeWhole)
     return { ...info, status: 'pinning', error: 'the replica was damaged, and is being verified again' }

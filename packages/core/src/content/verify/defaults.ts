@@ -11,7 +11,3 @@ export const MAX_RECORDED_BLOCKS = 10_000
  * Number of visited blocks (12 MiB) after which leaves are no longer tracked, so that a repeated leaf is read again.
  */
 export const MAX_SEEN = 500_000
-
-/** Errors of IPFS nodes for a block that is missing or corrupt. */
-export const DAMAGE: RegExp =
-  /(?<!command )not found|could not find|different hash|input\/output error|permission denied/

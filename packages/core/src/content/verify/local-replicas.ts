@@ -77,7 +77,9 @@ export class LocalReplicas implements ReplicaHolder {
     const known = this.#runs.get(run)
     const verifiedBlocks = known?.revision === revision ? known : new RunBlocks(revision)
     this.#runs.set(run, verifiedBlocks)
-    const reading = await this.#verify(cid, { ...options, verifiedBlocks })
+    // The search takes seconds, so the paced scrub omits it.
+    const searchesLost = (options.share ?? 1) < 1 ? undefined : (block: CID) => verifiedBlocks.isFirstSearch(block)
+    const reading = await this.#verify(cid, { ...options, verifiedBlocks, searchesLost })
     // The walk may have outlasted the cache entry, so the entry is stored again.
     this.#runs.set(run, this.#runs.get(run) ?? verifiedBlocks)
     return reading
@@ -129,7 +131,7 @@ export class LocalReplicas implements ReplicaHolder {
     }
     const onIntact = (block: CID): Promise<void> => damaged.heal(block)
     const sources = new BlockSources(this.#components, pin)
-    const isAccepted = (block: CID): boolean => damaged.isAccepted(block)
+    const isAccepted = (block: CID): boolean => damaged.isAccepted(pin, block)
     const walk = new ReplicaWalk({ ...this.#components, sources, isAccepted, onDamage, onIntact }, options)
     const reading = await walk.run(pin)
     const lost = { blocks: walk.accepted, count: reading.accepted }

@@ -13,7 +13,7 @@ import { abortable, messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventSource, Startable } from '@ipfs-cluster/runtime'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
-import { KuboError } from '../../ipfs/index.ts'
+import { isUnknownCommand } from '../../ipfs/index.ts'
 import type { IpfsConnector } from '../../ipfs/index.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import type { PinTrackerEvents } from '../../tracker/index.ts'
@@ -132,7 +132,7 @@ export class ReplicaProofs implements Startable {
     const { ipfs } = this.#components
     if ((await ipfs.isCluster?.(options)) === true) return false
     const error = await ipfs.getBlock(cid, { ...options, isLocal: true }).catch((err: unknown) => err)
-    return !(error instanceof KuboError && error.kuboMessage.startsWith('command not found'))
+    return !isUnknownCommand(error)
   }
 
   #resultOf(key: string): { error: string } | undefined {

@@ -45,6 +45,8 @@ export interface VerifiedBlocks {
 export interface WalkOptions extends ReadOptions {
   /** The blocks to skip. The walk adds the blocks that it verifies. @default none */
   verifiedBlocks?: VerifiedBlocks
+  /** True to search the network for a block whose loss is accepted. @default only the peers are asked */
+  searchesLost?: ((block: CID) => boolean) | undefined
 }
 
 /** One pass over the blocks of a replica. Below a damaged block, it follows the links of the intact copy. */
@@ -119,7 +121,7 @@ export class ReplicaWalk {
     }
     const { sources } = this.#components
     const isAccepted = this.#components.isAccepted(cid)
-    const returned = isAccepted ? await sources.getFromPeers(cid, this.#options) : undefined
+    const returned = isAccepted ? await this.#findLost(cid) : undefined
     if (isAccepted && returned === undefined) {
       if (this.#reading.accepted < MAX_LISTED_BLOCKS) this.accepted.push(CID.decode(cid.bytes.slice()))
       this.#reading.accepted++
@@ -135,6 +137,14 @@ export class ReplicaWalk {
     this.#batch.blocks.push({ cid, data })
     this.#batch.bytes += data.length
     return { data, isCopy: true }
+  }
+
+  /** @returns undefined if a block whose loss is accepted has not returned */
+  async #findLost(cid: CID): Promise<Uint8Array | undefined> {
+    const { sources } = this.#components
+    const { searchesLost, signal } = this.#options
+    if (searchesLost?.(cid) !== true) return sources.getFromPeers(cid, { signal })
+    return sources.get(cid, { signal }).catch(() => void signal?.throwIfAborted())
   }
 
   get #isBatchDue(): boolean {

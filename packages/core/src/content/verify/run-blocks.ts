@@ -16,6 +16,7 @@ export class RunBlocks implements VerifiedBlocks {
   /** `DamageRecord.revision` at the start. Later damage can affect any of these blocks. */
   readonly revision: number
   readonly #verified = new FingerprintSet()
+  readonly #searched = new FingerprintSet()
   readonly #visits = new KeyedQueue<string>()
 
   constructor(revision: number) {
@@ -32,6 +33,11 @@ export class RunBlocks implements VerifiedBlocks {
 
   addSubtree(cid: CID): void {
     if (this.#verified.size < MAX_SEEN) this.#verified.add(cid.bytes)
+  }
+
+  /** True once for each lost block, because many pins of a run can link it. */
+  isFirstSearch(cid: CID): boolean {
+    return this.#searched.add(cid.bytes)
   }
 
   exclusively<T>(cid: CID, visit: () => Promise<T>): Promise<T> {

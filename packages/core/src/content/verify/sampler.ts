@@ -12,12 +12,11 @@ import { decoding, linksOf } from '@ipfs-cluster/dag/read'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import { messageOf, withDeadline, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { isNodeUnreachable, isPinnedAs, KuboError } from '../../ipfs/index.ts'
+import { damageOf, isPinnedAs, readFailureOf } from '../../ipfs/index.ts'
 import { notPinned } from '../../state/index.ts'
 import { operationFor } from '../../tracker/index.ts'
 import { isIntact } from '../shards/stored-blocks.ts'
 import type { DamageRecord } from './damage-record.ts'
-import { DAMAGE } from './defaults.ts'
 
 /**
  * Number of consecutive samples that must pass after a failure. An audit takes this many samples after a failure or a
@@ -111,11 +110,11 @@ export class Sampler {
     const isPinned = async (): Promise<boolean> => isPinnedAs(await ipfs.pinStatus(pin, options), pin.maxDepth)
     if (!(await isPinned())) return 'skipped'
     const block = await this.#findDamage(pin, options)
-    if (block === undefined || damaged.isAccepted(block)) return 'passed'
+    if (block === undefined || damaged.isAccepted(pin, block)) return 'passed'
     // A child cluster reads from only one of its nodes, so a block that it lacks is no evidence of damage.
     if ((await ipfs.isCluster?.(options)) === true || !(await isPinned())) return 'skipped'
     log.warn(
-      `the IPFS node has pinned ${cidToText(pin.cid)}, but block ${cidToText(block)} is missing or corrupt. Check its disk`
+      `the IPFS node has pinned ${cidToText(pin.cid)}, but block ${cidToText(block)} is missing, corrupt or unreadable. Check its disk`
     )
     this.#doubt = PROBATION
     await damaged.add(pin.cid, block)
@@ -135,8 +134,8 @@ export class Sampler {
         cid = await randomLink(cid, data, options)
       } catch (err) {
         options.signal?.throwIfAborted()
-        if (err instanceof KuboError && DAMAGE.test(err.kuboMessage)) return cid
-        if (isNodeUnreachable(err) || (err instanceof KuboError && err.kuboMessage.includes(' in s3:'))) throw err
+        if (damageOf(err) !== undefined) return cid
+        if (readFailureOf(err) === 'outage') throw err
         // A denied block, an unknown codec and an unknown hash function are no evidence of damage.
         return undefined
       }

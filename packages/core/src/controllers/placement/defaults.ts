@@ -93,7 +93,7 @@ export const MAX_RELOCATIONS = 100
 export const MAX_FAILED_SHARDS = 1000
 
 /**
- * Minimum milliseconds for which an IPFS node fails before the pins that it lacks move. Kubo also fails while it
- * collects garbage.
+ * Minimum milliseconds for which an IPFS node fails before the pins that it lacks move, and for which a replica is
+ * damaged or failed before it is replaced. Kubo also fails while it collects garbage, and most damage heals in place.
  */
 export const MIN_FAILING_TIME = 120_000

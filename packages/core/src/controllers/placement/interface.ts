@@ -36,7 +36,8 @@ export interface RepairInit {
   disableRepinning?: boolean
   repair?: {
     /**
-     * Milliseconds for which a peer or its IPFS node may be down before its pins are reallocated.
+     * Milliseconds for which a peer or its IPFS node may be down before its pins are reallocated. A damaged or failed
+     * replica is replaced after the same time, but after two minutes at the earliest.
      *
      * @default 0, at the alert, as in the Go release
      */
@@ -101,7 +102,9 @@ export interface RepairComponents extends MemberCalls {
     | 'failingFor'
     | 'fullPeers'
     | 'peersThatAre'
+    | 'lastFailed'
     | 'lastMissing'
+    | 'latest'
     | 'lastReport'
     | 'mergeFailedAt'
     | 'nodeDownFor'

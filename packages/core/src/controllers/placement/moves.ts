@@ -181,7 +181,9 @@ export class Moves implements Controller {
     const holders = await Promise.all(
       (pin.allocations ?? []).map(async (peer): Promise<Holder> => {
         const state = this.#components.rules.stateOf(pin, peer)
-        const lacksContent = state === 'leaving' && (await this.#lacksContent(peer, pin.cid, options))
+        // A failed peer stays until it is replaced. Otherwise, the pin could return to it when its successor fails too.
+        const mayLeaveAtOnce = state === 'leaving' && controlOf(pin).failed?.includes(peer) !== true
+        const lacksContent = mayLeaveAtOnce && (await this.#lacksContent(peer, pin.cid, options))
         // Each online peer is assumed to store the content until it is queried.
         return {
           peer,

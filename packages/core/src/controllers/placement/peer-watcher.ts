@@ -6,6 +6,7 @@ import { isPinKey, pinKey } from '../../state/codec/index.ts'
 import type { Queue } from '../runtime/index.ts'
 import { MAX_PARALLEL_PINS } from './defaults.ts'
 import type { Drains } from './drains.ts'
+import type { FailedReplicas } from './failed-replicas.ts'
 import type { RepairComponents, RepairProgress } from './interface.ts'
 import type { PeerFinder } from './peer-finder.ts'
 import type { PeerStates } from './peer-states.ts'
@@ -26,8 +27,9 @@ export interface Placement {
   finder: PeerFinder
   reallocator: Reallocator
   survey: ShardSurvey
+  failedReplicas: FailedReplicas
   drains: Drains
-  queues: Record<'repair' | 'moves' | 'supplements' | 'shards', Queue>
+  queues: Record<'repair' | 'moves' | 'supplements' | 'shards' | 'failed', Queue>
   progress: () => RepairProgress
 }
 
@@ -42,6 +44,8 @@ export class PeerWatcher {
   #downForShards: readonly PeerId[] = []
   /** Pins that each blocked peer lacked at the last check. */
   #overload = new Map<PeerId, ReadonlySet<string>>()
+  /** The pins with damaged or failed replicas, and the peers with dead disks, at the last check. */
+  #failed = { keys: new Set<string>(), peers: new Set<PeerId>() }
   /** Peers that could not merge changes at the last check. */
   #failingMerges = new Set<PeerId>()
   /** Metrics and their peers at the last check, to detect peers that can be allocated pins now. */
@@ -83,6 +87,7 @@ export class PeerWatcher {
     if (allocatable.some((peer) => needsAny || this.#returned.has(peer) || addsReplicas(peer))) this.#resync()
     if (allocatable.some((peer) => this.#components.isSupplementary(peer))) this.#placement.queues.supplements.resync()
     this.#checkBlockedPeers()
+    this.#checkFailedReplicas()
     this.#logSummary()
     await this.#checkDownPeers(options)
   }
@@ -128,6 +133,16 @@ export class PeerWatcher {
           this.#placement.queues.repair.add(key, before.get(peer)?.has(key) === true ? OVERLOAD_RECHECK : 0)
     if (!this.#failingMerges.isSubsetOf(failingMerges) || before.keys().some((peer) => !this.#overload.has(peer)))
       this.#resync()
+  }
+
+  /** Queues the pins whose replicas have failed since the last check. A dead disk can affect any pin. */
+  #checkFailedReplicas(): void {
+    const { failedReplicas, queues } = this.#placement
+    const before = this.#failed
+    const peers = this.#components.holdings.peersThatAre('failing').filter((peer) => failedReplicas.hasDeadDisk(peer))
+    this.#failed = { keys: failedReplicas.reportedKeys(), peers: new Set(peers) }
+    for (const key of this.#failed.keys.difference(before.keys)) queues.failed.add(key)
+    if (!this.#failed.peers.isSubsetOf(before.peers)) queues.failed.resync()
   }
 
   #resync(): void {

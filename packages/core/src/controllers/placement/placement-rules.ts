@@ -15,7 +15,7 @@ import {
   withMove
 } from '../../state/index.ts'
 import type { MoveState, PinView } from '../../state/index.ts'
-import { MERGE_FAILURE_MARGIN, MIN_FAILING_TIME } from './defaults.ts'
+import { DEFAULT_REBUILD_AFTER, MERGE_FAILURE_MARGIN, MIN_FAILING_TIME } from './defaults.ts'
 import type { RepairComponents, RepairInit } from './interface.ts'
 import type { PeerStates } from './peer-states.ts'
 import { planPin, replicasToKeep } from './plan.ts'
@@ -29,6 +29,8 @@ export class PlacementRules {
   readonly #mergeMargin: number
   /** Milliseconds for which an IPFS node fails before the pins that it lacks move. */
   readonly #failingTime: number
+  /** Like `#failingTime`, for a damaged erasure-coded shard. */
+  readonly #shardFailingTime: number
 
   constructor(components: RepairComponents & { states: PeerStates }, init: RepairInit) {
     this.#components = components
@@ -36,6 +38,13 @@ export class PlacementRules {
     // The margin includes a ping interval, because a peer notices the failure only when it is polled.
     this.#mergeMargin = MERGE_FAILURE_MARGIN + (init.monitorPingInterval ?? DEFAULT_PING_INTERVAL)
     this.#failingTime = this.isRepinning ? Math.max(init.repair?.after ?? 0, MIN_FAILING_TIME) : Infinity
+    const { after = DEFAULT_REBUILD_AFTER, rebuildShardsAfter = after } = init.repair ?? {}
+    this.#shardFailingTime = Math.max(rebuildShardsAfter, MIN_FAILING_TIME)
+  }
+
+  /** Milliseconds for which a replica of a pin may be damaged or failed before it is replaced. */
+  gracePeriodOf(pin: Pin): number {
+    return isCodedShard(pin) ? this.#shardFailingTime : this.#failingTime
   }
 
   /**

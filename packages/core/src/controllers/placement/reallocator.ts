@@ -12,7 +12,7 @@
  * Restart: plans follow from the pinset and the states of the peers. The limits start again from zero.
  */
 
-import { leavingPeersOf, quote, withControl } from '@ipfs-cluster/api'
+import { controlOf, leavingPeersOf, quote, withControl } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions, WorkResult } from '@ipfs-cluster/runtime'
@@ -46,6 +46,11 @@ export interface ReallocatorComponents extends RepairComponents {
   refresh: () => Promise<void>
   /** Passes the key of a pin to the `moves` controller. */
   finish: (key: string) => void
+}
+
+interface RelocateOptions extends AbortOptions {
+  /** Set if the replica of the peer has failed: the peers that have a whole replica. */
+  whole?: readonly PeerId[]
 }
 
 export class Reallocator implements Controller {
@@ -96,13 +101,22 @@ export class Reallocator implements Controller {
     return isUrgent ? allocate() : this.#withinLimits(pin, plan.wanted, allocate, { signal })
   }
 
-  /** Starts to move a pin away from a peer, if another one is available. */
-  async relocate(cid: CID, from: PeerId, options: AbortOptions): Promise<void> {
+  /**
+   * Starts to move a pin away from a peer.
+   *
+   * @throws Error if no other peer is available
+   */
+  async relocate(cid: CID, from: PeerId, { whole, ...options }: RelocateOptions): Promise<void> {
     const { consensus, rules } = this.#components
     const pin = await consensus.state.get(cid, options)
     if (pin?.allocations?.includes(from) !== true || rules.stateOf(pin, from) !== 'online' || !rules.isCoordinator(pin))
       return
-    await this.#withinLimits(pin, 1, () => this.#allocate(pin, from, options), options)
+    await this.#withinLimits(
+      pin,
+      1,
+      () => this.#allocate(pin, (stored) => withLeaving(stored, from, whole), options),
+      options
+    )
   }
 
   /**
@@ -165,16 +179,16 @@ export class Reallocator implements Controller {
    * Adds peers to a pin. Plans again, because the pin may have waited for a long time. A conflict is left to the event
    * of the other change.
    *
-   * @param from - a further peer that the pin should leave
+   * @param begin - returns the pin with a further leaving peer
    */
-  #allocate(queued: Pin, from: PeerId | undefined, options: AbortOptions): Promise<void> {
+  #allocate(queued: Pin, begin: ((pin: Pin) => Pin) | undefined, options: AbortOptions): Promise<void> {
     const { consensus, writer, rules, finder, refresh } = this.#components
     return this.#groups.run(keyOfCid(unitOf(queued)), async () => {
       const stored = await consensus.state.get(queued.cid, options)
       // A peer that has just come back may have repaired the pin itself.
       await refresh()
       if (stored === undefined) return
-      const pin = from === undefined ? stored : withMove(stored, { leaving: [...leavingPeersOf(stored), from] })
+      const pin = begin?.(stored) ?? stored
       const plan = rules.plan(pin)
       if (plan.action !== 'allocate') return void (await writer.swap(stored, pin, 'placement', options))
       const staying = (pin.allocations ?? []).filter((peer) =>
@@ -190,7 +204,7 @@ export class Reallocator implements Controller {
       if (found.length > 0) {
         if (!(await writer.swap(stored, this.#withPeers(pin, staying, found), 'placement', options))) return
         await this.#onPlaced(pin, found, options)
-      } else if (from === undefined) {
+      } else if (begin === undefined) {
         if ((await this.#reviseMove(pin, staying, options)) || (await this.#reduceToMinimum(pin, options))) return
       }
       if (found.length < plan.needed) throw this.#shortage(pin, plan.needed, found.length)
@@ -291,6 +305,19 @@ export class Reallocator implements Controller {
       (pin.allocations ?? []).some((peer) => this.#components.schedulingStates.kindOf(peer) === 'lost')
     )
   }
+}
+
+/**
+ * Adds a leaving peer to the move of a pin. A peer that has failed earlier, but is `whole` by now, takes its place.
+ *
+ * @param whole - see {@link RelocateOptions.whole}
+ */
+function withLeaving(pin: Pin, peer: PeerId, whole: readonly PeerId[] | undefined): Pin {
+  const { failed = [], replicas } = controlOf(pin)
+  if (whole === undefined) return withMove(pin, { leaving: [...leavingPeersOf(pin), peer], failed })
+  const recovered = failed.find((each) => whole.includes(each))
+  const leaving = [...leavingPeersOf(pin).filter((each) => each !== recovered), peer]
+  return withMove(pin, { leaving, failed: [...failed, peer], replicas })
 }
 
 function isUnallocated({ allocations }: Pin): boolean {

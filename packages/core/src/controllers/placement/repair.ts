@@ -6,6 +6,7 @@ import { failureDomainsOf } from '../../allocation/failure-domains.ts'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../../allocation/monitor/index.ts'
 import { DEFAULT_REBUILD_AFTER, RECHECK_INTERVAL, REMOVED_AFTER } from './defaults.ts'
 import { Drains } from './drains.ts'
+import { FailedReplicas } from './failed-replicas.ts'
 import type { RebalanceProgress, RepairComponents, RepairInit, RepairProgress } from './interface.ts'
 import { Moves } from './moves.ts'
 import { PeerFinder } from './peer-finder.ts'
@@ -84,16 +85,18 @@ export class Repair {
     this.#moves = new Moves({ ...withStates, rules, transfers, repair }, interval / 2)
     const survey = new ShardSurvey({ ...withStates, reallocator }, finder, this.#log)
     this.#rebalancer = new Rebalancer({ ...withStates, finder, transfers, moves: this.#moves }, this.#log)
+    const failedReplicas = new FailedReplicas({ ...components, rules, reallocator, survey })
     const queues: Placement['queues'] = {
       supplements: runtime.add(supplementController({ ...withStates, rules }, interval)),
       repair: runtime.add(reallocator),
       moves: runtime.add(this.#moves),
-      shards: runtime.add(survey)
+      shards: runtime.add(survey),
+      failed: runtime.add(failedReplicas)
     }
     this.#queues = queues
     this.drains = new Drains({ ...withStates, repairs: queues.repair }, init.removedAfter ?? REMOVED_AFTER)
     runtime.add(this.drains)
-    const placement = { states, rules, finder, reallocator, survey, queues, drains: this.drains }
+    const placement = { states, rules, finder, reallocator, survey, failedReplicas, queues, drains: this.drains }
     const watcher: PeerWatcher = new PeerWatcher(
       components,
       { ...placement, progress: () => this.progress() },
@@ -127,7 +130,7 @@ export class Repair {
   }
 
   progress(): RepairProgress {
-    const { repair, moves, shards } = this.#queues
+    const { repair, moves, shards, failed } = this.#queues
     const starts = this.#states
       .remainingGrace(performance.now())
       .map(([peer, remaining]) => [peer, Time.fromDate(new Date(Date.now() + remaining)).truncate()] as const)
@@ -137,7 +140,7 @@ export class Repair {
       placed: this.#reallocator.placed,
       trimmed: this.#moves.trimmed,
       waiting: moves.size,
-      failed: repair.failing + moves.failing + shards.failing,
+      failed: repair.failing + moves.failing + shards.failing + failed.failing,
       reasons: [
         ...Object.values(this.#queues).flatMap((queue) => queue.failures()),
         ...(moves.size > 0 ? this.#moves.refusals() : [])

@@ -196,7 +196,7 @@ export class ShardSurvey implements Controller {
         const peerStates = pin.allocations.map((each) => states.get(each, performance.now(), true))
         if (peerStates.includes('expected')) continue
         const hasCopy = pin.allocations.some((each) => each !== peer && states.isOnline(each))
-        if (!hasCopy && !(await this.#canBeRebuilt(pin, options))) continue
+        if (!hasCopy && !(await this.canBeRebuilt(pin, options))) continue
         if (hasCopy || this.#components.canRebuild(peer)) this.#finder.onFailure(peer)
         yield { cid, peer }
       }
@@ -207,7 +207,7 @@ export class ShardSurvey implements Controller {
   }
 
   /** True if enough other shards can be read. Otherwise another peer would fail as well. */
-  async #canBeRebuilt(pin: Pin, options: AbortOptions): Promise<boolean> {
+  async canBeRebuilt(pin: Pin, options: AbortOptions): Promise<boolean> {
     const { states } = this.#components
     const group = await this.#components.neighbours(pin, options)
     const readable = group?.holders.filter((peers) => peers.some((peer) => states.isOnline(peer))) ?? []

@@ -42,9 +42,9 @@ export interface NodeFailure {
 
 /** A peer's observations of its node. */
 export interface NodeEvidence {
-  /** Set if the last read of the node's size and of some pins has failed. */
+  /** Set if the last read of the node's size and of some pins has failed, or if the node hangs on its blocks. */
   readonly readFailure: NodeFailure | undefined
-  /** Set if the last probe of the node's pin commands has failed. */
+  /** Set if the last probe of the node's pin commands and storage has failed. */
   readonly probeFailure: NodeFailure | undefined
   /** True while a listing of all pins makes progress. Kubo blocks other pin commands meanwhile. */
   readonly isListing: boolean

@@ -1,21 +1,24 @@
 /**
  * Collects the evidence for the state of the IPFS node (`node-state.ts`). There are three sources: the reads for the
  * holdings of this peer, a periodic probe, and the calls that pass through its connector. A stalled pin alone is no
- * evidence, because its content may be unavailable. It only makes the next probe thorough.
+ * evidence, because its content may be unavailable. It only makes the node *suspect*, as a failed change or read does.
+ * The next probe of a suspect node is thorough: it changes a pin, and writes and reads a block.
  */
 import { ClusterError, plainReason } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { isTimeout, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { PROBE_TIMES } from '../defaults.ts'
+import { PROBE_TIMES, STORAGE_PROBE_GAP } from '../defaults.ts'
 import type { IpfsConnector, IpfsPin, IpfsPinOptions } from '../interface.ts'
-import { isNodeUnreachable, isOutOfSpace } from '../kubo-error.ts'
+import { isNodeUnreachable, isOutOfSpace, isUnknownCommand, KuboError } from '../kubo-error.ts'
 import { probeCidOf } from '../probe.ts'
+import { readFailureOf } from '../read-failure.ts'
 import { Collections } from './collections.ts'
 import { deriveNodeState } from './node-state.ts'
 import type { NodeFailure, NodePinning, NodeState } from './node-state.ts'
 import { overrideConnector } from './override.ts'
+import { probeStorage } from './storage-probe.ts'
 
 export interface NodeWatchComponents {
   log: Logger
@@ -69,8 +72,16 @@ export class NodeWatch implements Startable {
   #probeFailure: Failure | undefined
   /** True if the last probe has timed out on the status of a pin. */
   #hangsOnListing = false
-  /** True if a change has failed since the last probe. */
-  #hasFailedChange = false
+  /** True if a change or a read has failed since the last probe. */
+  #hasFailedCall = false
+  /** The time from which a thorough probe includes a test write. */
+  #storageDueAt = 0
+  /** A stored block whose read has timed out. Each probe reads it again, until the node responds. */
+  #stalledBlock: CID | undefined
+  /** Set while the node hangs on that block, and on other blocks or on the probe. */
+  #stallFailure: Failure | undefined
+  /** The time at which the node last returned a stored block. */
+  #blockReadAt = -Infinity
   /** The time at which the node last completed a new pin. */
   #pinnedAt = -Infinity
   /** Time of the last batch of a listing that has run for longer than the interval of the probe. */
@@ -92,17 +103,27 @@ export class NodeWatch implements Startable {
       get interval() {
         return interval()
       },
-      run: (signal) => this.#probe(signal),
+      run: async (signal) => {
+        await Promise.all([this.#probe(signal), this.#probeStalledBlock(signal)])
+        this.#report()
+      },
       onError: (err) => log.debug(`could not probe the IPFS node: ${messageOf(err)}`)
     })
     const blockers = (): Promise<void>[] =>
       isEmbedded ? [] : [...this.#changes].flatMap(({ blocksCollection, ended }) => (blocksCollection ? ended : []))
     this.collections = new Collections({ log, ipfs, blockers, onEnd: () => this.#onCollected() })
+    const replaceBlocks = ipfs.replaceBlocks?.bind(ipfs)
     this.ipfs = overrideConnector(ipfs, {
       pin: (pin, options) => this.#pin(pin, options),
       unpin: (cid, options) => this.#track('unpin', () => ipfs.unpin(cid, options)),
       putBlocks: (blocks, options) =>
         this.#track('upload', (change) => ipfs.putBlocks(blocks, { ...options, signal: signalOf(change, options) })),
+      ...(replaceBlocks && {
+        replaceBlocks: (blocks, options) =>
+          this.#track('upload', (change) => replaceBlocks(blocks, { signal: signalOf(change, options) }))
+      }),
+      getBlock: (cid, options) =>
+        options?.isLocal === true ? this.#getStored(cid, options) : ipfs.getBlock(cid, options),
       pinStatus: (pin, options) => this.#unlessHanging(() => ipfs.pinStatus(pin, options)),
       findPins: (type, cids, options) => this.#unlessHanging(() => ipfs.findPins(type, cids, options)),
       pins: (types, options) => this.#list(types, options),
@@ -123,13 +144,19 @@ export class NodeWatch implements Startable {
   get state(): NodeState {
     const bucket = this.#components.ipfs.bucketStat?.()
     return deriveNodeState({
-      readFailure: this.#describe(this.#readFailure),
+      readFailure: this.#describe(this.#readFailure ?? this.#stallFailure),
       probeFailure: this.#describe(this.#probeFailure),
       isListing: this.#isListing,
       isCollecting: this.collections.isRunning || this.collections.mayBeQueued,
       lacksStorage: this.#components.isFull() || bucket?.bucketFault !== undefined,
       isUnreadable: bucket?.isUnreadable === true
     })
+  }
+
+  /** Makes the next probe thorough, for example because a block is damaged. */
+  suspect(): void {
+    this.#hasFailedCall = true
+    this.#storageDueAt = 0
   }
 
   /**
@@ -181,8 +208,11 @@ export class NodeWatch implements Startable {
         await ipfs.pinStatus({ cid: this.#probeCid, maxDepth: 0 }, { signal })
         hasListed = true
         this.#hangsOnListing = false
-        if (!this.#components.isFull())
-          await ipfs.checkPinning?.({ cid: this.#probeCid, signal, isSuspect, routineTimeout: timeout / 3 })
+        if (this.#components.isFull()) return
+        await ipfs.checkPinning?.({ cid: this.#probeCid, signal, isSuspect, routineTimeout: timeout / 3 })
+        if (!isSuspect || startedAt < this.#storageDueAt) return
+        await probeStorage(ipfs, { signal }).catch(ignoreUnsupported)
+        this.#storageDueAt = performance.now() + STORAGE_PROBE_GAP
       })
       this.#onProbePassed()
     } catch (error) {
@@ -194,14 +224,46 @@ export class NodeWatch implements Startable {
     this.#report()
   }
 
-  /** True if changes have failed or stalled since the last probe, and no pin has shown that the node works. */
+  /**
+   * Detects a disk that hangs. Its node still lists all pins, and no read returns evidence of damage. One block that
+   * hangs is no fault of the node, as long as other blocks can be read and the probe passes.
+   */
+  async #probeStalledBlock(stopped: AbortSignal): Promise<void> {
+    const cid = this.#stalledBlock
+    if (cid === undefined) return
+    const startedAt = performance.now()
+    const read = (signal: AbortSignal): Promise<unknown> =>
+      this.#components.ipfs.getBlock(cid, { signal, isLocal: true, isUncached: true })
+    const error = await withDeadline(this.#times.timeout, stopped, read).catch((err: unknown) => err)
+    stopped.throwIfAborted()
+    if (!isTimeout(error)) this.#stalledBlock = undefined
+    const isHanging = isTimeout(error) && (this.#blockReadAt < startedAt || this.#probeFailure !== undefined)
+    this.#stallFailure = isHanging ? { error, since: this.#stallFailure?.since ?? startedAt } : undefined
+  }
+
+  async #getStored(cid: CID, options: AbortOptions): Promise<Uint8Array> {
+    const { ipfs } = this.#components
+    try {
+      const data = await ipfs.getBlock(cid, options)
+      this.#blockReadAt = performance.now()
+      return data
+    } catch (err) {
+      // A slow bucket has its own check, and starts no repair.
+      const hasStalled = isTimeout(err) && ipfs.bucketStat?.() === undefined
+      if (hasStalled) this.#stalledBlock ??= cid
+      if (hasStalled || readFailureOf(err) === 'unreadable') this.suspect()
+      throw err
+    }
+  }
+
+  /** True if calls have failed or stalled since the last probe, and no pin has shown that the node works. */
   #takeSuspicion(): boolean {
     const since = performance.now() - this.#times.interval
     // The pace of an upload depends on its client, so an upload never counts as stalled.
     const hasStalled = this.#changes.values().some(({ kind, progressAt }) => kind !== 'upload' && progressAt < since)
-    const isSuspect = this.#hasFailedChange || hasStalled || this.#probeFailure !== undefined
-    this.#hasFailedChange = false
-    return isSuspect && !this.#hasWorkedSince(since)
+    const hasFailed = this.#hasFailedCall || this.#probeFailure !== undefined
+    this.#hasFailedCall = false
+    return (hasFailed || hasStalled) && !this.#hasWorkedSince(since)
   }
 
   /** True if the node has continued a long listing or has added pins, so that a slow probe only shows that it is busy. */
@@ -291,7 +353,8 @@ export class NodeWatch implements Startable {
     try {
       await call(change)
     } catch (err) {
-      this.#hasFailedChange = true
+      this.#hasFailedCall = true
+      if (err instanceof KuboError) this.#storageDueAt = 0
       throw err
     } finally {
       this.#changes.delete(change)
@@ -327,6 +390,11 @@ export class NodeWatch implements Startable {
   #checkListing(): void {
     if (this.#hangsOnListing) throw new ClusterError('ERR_IPFS_TIMEOUT', 'the IPFS node hangs when it lists pins')
   }
+}
+
+/** A node without block commands cannot be probed with a block, and can still take pins. */
+function ignoreUnsupported(error: unknown): void {
+  if (!isUnknownCommand(error)) throw error
 }
 
 function signalOf({ abort }: Change, { signal }: AbortOptions = {}): AbortSignal {

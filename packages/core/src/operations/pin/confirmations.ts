@@ -1,4 +1,4 @@
-import { cidToText, plainReason } from '@ipfs-cluster/api'
+import { cidToText, hasAcceptedLoss, plainReason } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
@@ -42,6 +42,12 @@ export interface ConfirmOptions extends AbortOptions {
    * @default 'sample'
    */
   proof?: Proof
+  /**
+   * Counts replicas that lack blocks whose loss is accepted. Never use it for a request, or to remove other content.
+   *
+   * @default false
+   */
+  toleratesLoss?: boolean
   /** ID of the IPFS node that is about to unpin the content. @default none */
   releasingNode?: string | undefined
 }
@@ -177,6 +183,8 @@ export class Confirmations {
       const member = this.#components.member(peer)
       const { proof = 'sample' } = options
       const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => member.status(cid, { proof, signal }))
+      if (hasAcceptedLoss(info) && options.toleratesLoss !== true)
+        return { ...this.#obstacle(peer, `the replica lacks blocks: ${plainReason(info.error)}`), hasError: true }
       if (info.status === 'pinned' && info.cid.equals(cid)) {
         // An untrusted peer could name the node of another one, so it is counted by its own peer ID.
         const node = (this.#components.isTrusted(peer) && info.ipfsPeerId) || peer
@@ -216,7 +224,7 @@ function summarize(summary: string, obstacles: readonly Unconfirmed[] = []): Unc
  */
 export function releaseCheck(confirmations: Confirmations, gracePeriod: number | undefined): ReleaseCheck {
   return async (pin, { retainedFor, ...options }) => {
-    const unconfirmed = await confirmations.confirm(pin, { ...options, proof: 'verification' })
+    const unconfirmed = await confirmations.confirm(pin, { ...options, proof: 'verification', toleratesLoss: true })
     if (unconfirmed?.isRefused !== true || gracePeriod === undefined) return unconfirmed?.reason
     const left = Math.ceil((gracePeriod - retainedFor) / 1000)
     return left <= 0

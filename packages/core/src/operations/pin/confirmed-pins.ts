@@ -1,4 +1,4 @@
-import { TrackerStatusBits } from '@ipfs-cluster/api'
+import { hasAcceptedLoss, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PeerId, Pin, StatusFilter } from '@ipfs-cluster/api'
 import { pinKeyToCid } from '../../state/codec/index.ts'
 import type { ListPinsOptions, StatusEntry } from '../../tracker/index.ts'
@@ -46,5 +46,6 @@ export function confirmedPins({ state, confirmations, statuses }: ConfirmedPinsC
 function holdersOf({ peers }: StatusEntry): PeerId[] {
   return peers
     .filter((each) => (each.info === undefined ? each.status : each.info.status) === 'pinned')
+    .filter(({ info }) => info === undefined || !hasAcceptedLoss(info))
     .map((each) => (each.info === undefined ? each.source.peerId : each.info.peer))
 }

@@ -230,7 +230,7 @@ export class Pinning {
       if (options.transitionFrom !== undefined) return 'placement'
       return create || (before !== undefined && isExtended(before, after)) ? 'keep' : 'edit'
     }
-    return (await writer.update(cid, causeOf, edit, options)).pin
+    return (await writer.update(cid, causeOf, edit, { ...options, isRequest: create })).pin
   }
 
   /** Applies changes to `base`, and returns the pin as it will be stored. Returns `base` if nothing differs. */
@@ -311,7 +311,7 @@ export class Pinning {
       const desired = request === undefined ? await placements.share(bare) : placements.assign(bare, request)
       return this.#prepare({ ...desired, allocations: [...allocations], origins }, undefined, options)
     }
-    return (await writer.update(cid, 'keep', edit, options)).pin
+    return (await writer.update(cid, 'keep', edit, { ...options, isRequest: request !== undefined })).pin
   }
 
   /** Adds the replicas of a new request to an existing pin. */

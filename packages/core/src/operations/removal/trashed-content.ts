@@ -80,7 +80,7 @@ export class TrashedContent {
     if (pin.type === 'meta-pin') await childPins.restore(pin, parts, edit)
     // A damaged entry has lost its placement, so it is pinned like a new pin.
     else if (pin.replicationFactorMin === 0) await pinning.pin(pin.cid, pin)
-    else await writer.update(pin.cid, 'keep', edit)
+    else await writer.update(pin.cid, 'keep', edit, { restores: trashed })
   }
 
   /** Like {@link put}, for a pin that only pin requests own. */

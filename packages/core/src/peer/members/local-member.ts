@@ -244,8 +244,10 @@ export class LocalMember implements Member, LocalPeer {
     }
   }
 
-  async #readHoldings(): Promise<Holdings & Pick<PeerHoldings, 'load' | 'verifiedDrains' | 'provisional'>> {
-    const { ipfs, tracker, sampler, damageReports, blockWriter } = this.#components
+  async #readHoldings(): Promise<
+    Holdings & Pick<PeerHoldings, 'load' | 'verifiedDrains' | 'provisional' | 'unusedLosses' | 'isInDoubt'>
+  > {
+    const { ipfs, tracker, sampler, damageReports, blockWriter, nodeWatch } = this.#components
     const isNodeNew = !this.#isResponding
     // This is read first, so that the holdings include all damage that the verification has found.
     const verifiedDrains = await this.#components.verifiedDrains()
@@ -254,11 +256,16 @@ export class LocalMember implements Member, LocalPeer {
       await sampler.audit(isNodeNew, { signal })
       const held = await damageReports.holdings(await tracker.holdings({ signal, isNodeNew }), { signal })
       const provisional = await blockWriter.listReplicas({ signal })
+      const unusedLosses = await damageReports.unusedLosses()
       const { inProgress, failed } = tracker.operationTotals()
+      // A fault of the bucket and a slow collection have their own checks, and must start no repair.
+      const isDelayed = ipfs.bucketStat?.()?.bucketFault !== undefined || nodeWatch.state.pinning === 'collecting'
       return {
         ...held,
+        ...(isDelayed && held.failed && { failed: undefined }),
+        ...(unusedLosses.length > 0 && { unusedLosses }),
         ...(provisional.length > 0 && { provisional }),
-        ...(sampler.isInDoubt && { unlisted: held.pinsetSize }),
+        ...((sampler.isInDoubt || damageReports.hasOverflowed) && { isInDoubt: true, unlisted: held.pinsetSize }),
         verifiedDrains,
         load: { bytes: Math.min(Number(repoSize), Number.MAX_SAFE_INTEGER), queued: inProgress, failed }
       }

@@ -104,6 +104,11 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     members: only(reads(shared.members, 'apis', 'rows')),
     denylist: only(reads(shared.denylist, 'checkPath')),
     holdings: only({}),
+    async pinsWithAcceptedLoss() {
+      const keys = await shared.pinsWithAcceptedLoss()
+      const requested = await Promise.all(keys.map((key) => state.find(key)))
+      return keys.filter((_, i) => requested[i] !== undefined)
+    },
     repair: only({}),
     webhooks: only({}),
     consensus: {}

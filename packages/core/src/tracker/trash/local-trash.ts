@@ -11,7 +11,7 @@
 import type { PeerId, Pin, TrashUsage } from '@ipfs-cluster/api'
 import { emptyPin, parseCid, peerIdToBytes } from '@ipfs-cluster/api'
 import { cidTextOfKey, encodePin, isPinKey, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
-import type { IpfsConnector } from '../../ipfs/index.ts'
+import type { IpfsConnector, IpfsUnpinOptions } from '../../ipfs/index.ts'
 import type { PinState } from '../../state/index.ts'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
@@ -208,7 +208,7 @@ export class LocalTrash implements Startable {
   }
 
   /** Unpins a CID from the IPFS node, unless it belongs in the trash. */
-  discard(cid: CID, options: AbortOptions = {}): Promise<void> {
+  discard(cid: CID, options: IpfsUnpinOptions = {}): Promise<void> {
     const { ipfs } = this.#components
     if (!this.#isUsed) return ipfs.unpin(cid, options)
     const key = pinKey(cid)

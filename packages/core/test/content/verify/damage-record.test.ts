@@ -1,3 +1,4 @@
+import { Time } from '@ipfs-cluster/api'
 import { cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { scratchDatastore } from '@ipfs-cluster/testing/core/datastore'
@@ -7,10 +8,12 @@ import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { noHoldings } from '../../../src/content/replicas/index.ts'
 import { DamageGuard, DamageRecord, DamageReports } from '../../../src/content/verify/index.ts'
+import { KuboError } from '../../../src/ipfs/index.ts'
 import type { IpfsConnector, StoredBlocks } from '../../../src/ipfs/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
 
 const DAY = 24 * 3_600_000
+const ACCEPTED_AT = 4_000_000_000
 const FIRST = testCid(1)
 const SECOND = testCid(2)
 const LEAF = rawBlock(Buffer.from('leaf')).cid
@@ -33,7 +36,13 @@ async function open(): Promise<DamageRecord> {
   const stored: Pick<StoredBlocks, 'has'> = { has: async (cids) => cids.map(() => world.hasBytes) }
   const record = new DamageRecord({
     datastore,
-    losses: { has: (block) => accepted.some((cid) => cid.equals(block)), ended: 0 },
+    losses: {
+      timeOf: (block) => (accepted.some((cid) => cid.equals(block)) ? ACCEPTED_AT : undefined),
+      get times() {
+        return accepted.length > 0 ? [ACCEPTED_AT] : []
+      },
+      ended: 0
+    },
     logger: nullLogger,
     peerId: PEER,
     state: {
@@ -206,4 +215,75 @@ it('names a pin with a damaged interior block while Kubo does not respond', asyn
   await damaged.add(FIRST, INTERIOR)
   const reports = new DamageReports({ damaged, ipfs: { getBlock: () => Promise.reject(new Error('timed out')) } })
   expect(await reports.gcBlockedBy({})).toBe(String(FIRST))
+})
+
+async function withAcceptedLoss(block: CID): Promise<DamageRecord> {
+  const record = await open()
+  await record.add(FIRST, block)
+  accepted = [block]
+  await record.complete(FIRST, 1)
+  await record.withSearch(async () => {})
+  return record
+}
+
+it.each([
+  [ACCEPTED_AT, false],
+  [ACCEPTED_AT + 1, true]
+])('treats a replica whose pin is requested at %i as damaged: %s', async (seconds, isDamaged) => {
+  const record = await withAcceptedLoss(LEAF)
+  const pin = testPin(FIRST, { timestamp: new Time(seconds, 0, 0) })
+  record.onPut(pin)
+  expect([record.has(FIRST), record.isAccepted(pin, LEAF), record.isPartial]).toEqual([isDamaged, !isDamaged, false])
+})
+
+it('needs an acceptance until its pin is gone, and while a search for further pins is due', async () => {
+  const record = await withAcceptedLoss(LEAF)
+  expect(await record.unusedLosses()).toEqual([])
+  world.allocations = undefined
+  expect(await record.unusedLosses()).toEqual([ACCEPTED_AT])
+  record.searchAgain()
+  expect(await record.unusedLosses()).toEqual([])
+})
+
+it.each([
+  ['input/output error', INTERIOR, false, true],
+  ['input/output error', LEAF, false, false],
+  ['ipld: could not find it', INTERIOR, false, false],
+  ['ipld: could not find it', INTERIOR, true, true]
+])('after "%s" for %s, with a failing node (%s), keeps the replica: %s', async (message, block, isFailing, isKept) => {
+  const getBlock = (): Promise<never> => Promise.reject(new KuboError('block/get', 500, message))
+  const reports = new DamageReports({ damaged: await withAcceptedLoss(block), ipfs: { getBlock } })
+  expect((await reports.whyKept(FIRST, isFailing, {})) !== undefined).toBe(isKept)
+})
+
+/** The type makes a new query join this table. Each returns true if it takes the DAG for stored. */
+const QUERIES: Record<keyof StoredBlocks, (stored: StoredBlocks) => Promise<boolean>> = {
+  has: async (stored) => (await stored.has([LEAF], {})).includes(true),
+  hasDags: async (stored) => (await stored.hasDags([INTERIOR], {})).includes(true),
+  compare: async (stored) => (await stored.compare({ root: INTERIOR }, {})).isComplete,
+  measure: (stored) => succeeds(stored.measure({ root: INTERIOR }, {})),
+  refs: (stored) => succeeds(Array.fromAsync(stored.refs(INTERIOR, {})))
+}
+
+function succeeds(call: Promise<unknown>): Promise<boolean> {
+  return call.then(Boolean, () => false)
+}
+
+it.each(Object.entries(QUERIES))('hides known damage from the query %s', async (_, query) => {
+  const record = await open()
+  const stored: StoredBlocks = {
+    has: async () => [true],
+    hasDags: async () => [true],
+    compare: async () => ({ addedBytes: 0, removedBytes: 0, isComplete: true }),
+    measure: async () => ({ bytes: 1, sharedBytes: 0 }),
+    async *refs() {
+      yield LEAF
+    }
+  }
+  const getBlock = async (cid: CID): Promise<Uint8Array> =>
+    cid.equals(LEAF) ? Buffer.from('rot') : cborBlock([LEAF]).data
+  const { ipfs } = new DamageGuard({ stored, getBlock } as IpfsConnector, record)
+  expect(await query(ipfs.stored!)).toBe(true)
+  await record.add(FIRST, LEAF)
+  expect(await query(ipfs.stored!)).toBe(false)
 })

@@ -372,6 +372,8 @@ export class Simulation {
         fullPeers: () => this.#fullPeers(),
         peersThatAre: (pinning) => (pinning === 'failing' ? [...this.failingFor.keys()] : []),
         failingFor: (peer) => this.failingFor.get(peer) ?? 0,
+        latest: () => new Holders({ peers: this.holderStates, everywhere: [...this.holderStates.keys()] }),
+        lastFailed: () => new Set(),
         lastMissing: (peer) => this.#missingOn(peer),
         lastReport: (peer) => this.lastReports.get(peer) ?? { missing: this.#missingOn(peer), retained: new Set() },
         nodeDownFor: (peer) => this.#nodeDownFor(peer),

@@ -2,11 +2,12 @@ import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsRepoGc } from '@ipfs-cluster/api'
-import { abortable, nullLogger } from '@ipfs-cluster/runtime'
+import { abortable, nullLogger, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
-import { LONG_COLLECTION, PROBE_TIMES } from '../../../src/ipfs/defaults.ts'
+import type { CID } from 'multiformats/cid'
+import { LONG_COLLECTION, PROBE_TIMES, STORAGE_PROBE_GAP } from '../../../src/ipfs/defaults.ts'
 import { NodeWatch } from '../../../src/ipfs/index.ts'
-import type { CheckPinningOptions, IpfsBucketStat, IpfsConnector, IpfsPin } from '../../../src/ipfs/index.ts'
+import type { Block, CheckPinningOptions, IpfsBucketStat, IpfsConnector, IpfsPin } from '../../../src/ipfs/index.ts'
 import { KuboError } from '../../../src/ipfs/kubo-error.ts'
 import { isProbeCid, probeCidOf } from '../../../src/ipfs/probe.ts'
 import { elapse, useFakeClock } from '../../helpers/fake-clock.ts'
@@ -29,6 +30,11 @@ class Node {
   onCheck = succeed
   onStatus = succeed
   onCollect = succeed
+  onWrite = succeed
+  onRead: (cid: CID, options: AbortOptions) => Promise<void> = async () => {}
+  /** The last block that the probe has written. */
+  written: Uint8Array = new Uint8Array(0)
+  writes = 0
   bucket: IpfsBucketStat | undefined
   collections = 0
   readonly suspicions: boolean[] = []
@@ -37,8 +43,16 @@ class Node {
     return this.onPin(options)
   }
 
-  putBlocks(_: unknown, options: AbortOptions): Promise<void> {
-    return this.onPin(options)
+  async putBlocks([block]: Block[], options: AbortOptions): Promise<void> {
+    if (block === undefined) return this.onPin(options)
+    await this.onWrite(options)
+    this.written = block.data
+    this.writes++
+  }
+
+  async getBlock(cid: CID, options: AbortOptions): Promise<Uint8Array> {
+    await this.onRead(cid, options)
+    return this.written
   }
 
   checkPinning(options: CheckPinningOptions): Promise<void> {
@@ -116,6 +130,45 @@ describe('the state', () => {
     await elapse(3 * NOTICE)
     expect(changes).toEqual([])
     expect(node.suspicions).toContain(true)
+  })
+
+  it('leaves few test blocks behind while a pin stalls', async () => {
+    node.onPin = hang
+    void watch.ipfs.pin(PIN)
+    await elapse(2 * STORAGE_PROBE_GAP)
+    expect(node.writes).toBe(2)
+  })
+
+  it.each<[string, () => unknown]>([
+    ['refuses writes', () => (node.onWrite = failWith('read-only file system'))],
+    ['hangs on writes', () => (node.onWrite = hang)],
+    ['fails reads', () => (node.onRead = () => failWith('input/output error')())]
+  ])('is failing while the disk of a suspect node %s', async (_, fail) => {
+    fail()
+    watch.suspect()
+    await elapse(NOTICE)
+    expect(watch.state).toMatchObject({ node: 'up', pinning: 'failing' })
+    Object.assign(node, { onWrite: succeed, onRead: async () => {} })
+    await elapse(NOTICE)
+    expect(changes).toEqual(['failing', 'ok'])
+  })
+
+  it.each<[string, (cid: CID) => boolean, IpfsBucketStat | undefined, string]>([
+    ['all blocks', () => true, undefined, 'unresponsive'],
+    ['one block', (cid) => cid.equals(PIN.cid), undefined, 'up'],
+    ['a slow bucket', () => true, { bucketBacklog: 0, bucketFault: undefined, isUnreadable: false }, 'up']
+  ])('handles reads that hang for %s', async (_, hangs, bucket, availability) => {
+    node.bucket = bucket
+    node.onRead = (cid, options) => (hangs(cid) ? hang(options) : succeed())
+    const read = (signal: AbortSignal): Promise<unknown> => watch.ipfs.getBlock(PIN.cid, { signal, isLocal: true })
+    withDeadline(1000, undefined, read).catch(() => {})
+    await elapse(PROBE_TIMES.interval + 1000)
+    void watch.ipfs.getBlock(testCid(2), { isLocal: true })
+    await elapse(PROBE_TIMES.timeout)
+    expect(watch.state.node).toBe(availability)
+    node.onRead = async () => {}
+    await elapse(NOTICE)
+    expect(watch.state).toMatchObject({ node: 'up', pinning: 'ok' })
   })
 
   it.each<[string, () => unknown]>([
