@@ -17,18 +17,30 @@ const MAX_LOST_BLOCKS = 1000
 /**
  * `pin/add`. Unlike in Kubo, a progress report includes the member `Waiting`, with the reason, while no block arrives.
  * The last report includes `FetchedAll` if no block was stored before, which means that all were just verified. With
- * `progress`, the pin omits blocks whose loss is accepted: the result then reports their number as `Lost`, and lists
+ * `accept-loss`, the pin omits blocks whose loss is accepted: the result then reports their number as `Lost`, and lists
  * the first ones as `LostBlocks`. If the option `base` is a complete recursive pin, the subtrees that it shares with
  * the new pin are skipped.
  */
 export const pinAdd: Command = {
   args: { name: 'ipfs-path', min: 1 },
-  options: { recursive: 'bool', r: '=recursive', name: 'string', n: '=name', progress: 'bool', base: 'string' },
+  options: {
+    recursive: 'bool',
+    r: '=recursive',
+    name: 'string',
+    n: '=name',
+    progress: 'bool',
+    base: 'string',
+    'accept-loss': 'bool'
+  },
   async run(context) {
     const { options, reply } = context
     checkPinName(options.string('name') ?? '')
+    const lost = new Set<string>()
+    const onAcceptedLoss =
+      options.bool('accept-loss') === true ? (cid: CID): void => void lost.add(context.encode(cid)) : undefined
     if (options.bool('progress') !== true) {
-      await reply.once({ Pins: await pinAll(context) })
+      const pins = await pinAll(context, { onAcceptedLoss, onRestart: () => lost.clear() })
+      await reply.once({ Pins: pins, ...describeLoss(lost) })
       return
     }
     let blocks = 0
@@ -48,8 +60,6 @@ export const pinAdd: Command = {
       bytes = size === undefined || bytes === undefined ? undefined : bytes + size
       idleReports = 0
     }
-    const lost = new Set<string>()
-    const onAcceptedLoss = (cid: CID): void => void lost.add(context.encode(cid))
     const onRestart = (): void => {
       bytes &&= 0
       lost.clear()
@@ -61,12 +71,15 @@ export const pinAdd: Command = {
       // An undefined byte count means that the walk skipped the blocks of a base.
       const hasFetchedAll = fetched === blocks && bytes !== undefined && lost.size === 0
       if (blocks > 0) await reply.emit({ Progress: blocks, Bytes: bytes, ...(hasFetchedAll && { FetchedAll: true }) })
-      const loss = lost.size > 0 && { Lost: lost.size, LostBlocks: [...lost.values().take(MAX_LOST_BLOCKS)] }
-      await reply.emit({ Pins: pins, ...loss })
+      await reply.emit({ Pins: pins, ...describeLoss(lost) })
     } finally {
       clearInterval(timer)
     }
   }
+}
+
+function describeLoss(lost: ReadonlySet<string>): { Lost?: number; LostBlocks?: string[] } {
+  return lost.size === 0 ? {} : { Lost: lost.size, LostBlocks: [...lost.values().take(MAX_LOST_BLOCKS)] }
 }
 
 /** `pin/rm` */
@@ -155,7 +168,7 @@ interface ListedPin {
 
 async function pinAll(
   context: RpcContext,
-  hooks: Pick<PinOptions, 'onProgress' | 'onFetched' | 'fetching' | 'onAcceptedLoss' | 'onRestart'> = {}
+  hooks: Pick<PinOptions, 'onProgress' | 'onFetched' | 'fetching' | 'onAcceptedLoss' | 'onRestart'>
 ): Promise<string[]> {
   const { node, args, options, read, encode } = context
   const mode = options.bool('recursive') === false ? 'direct' : 'recursive'
