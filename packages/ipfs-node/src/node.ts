@@ -133,7 +133,8 @@ async function startComponents(init: IpfsNodeInit, cleanups: Cleanups): Promise<
     segmentSize: init.segmentSize ?? bucket?.segmentSize ?? SEGMENT_SIZE,
     reserve: init.diskReserve,
     limit: init.storageLimit,
-    remote: bucket
+    remote: bucket,
+    checkDirectory: () => repo.checkBlocks()
   })
   const store = new BlockStore(repo.database, segments, init.gc?.gracePeriod)
   await store.open()

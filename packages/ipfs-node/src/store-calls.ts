@@ -19,7 +19,7 @@ export function storeCalls({
       for (const { cid, data } of decoded) assertMatches(cid, data)
       using lease = leases.acquire()
       await Promise.all(decoded.map(({ cid, data }) => blocks.put(cid, data, lease)))
-      await blocks.store.flush()
+      await blocks.store.flush(lease.since)
       for (const { cid, pin } of decoded) if (pin) await pins.add(cid, 'recursive', { offline: true })
     }
   }

@@ -7,8 +7,18 @@ import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
 import { LRUCache } from 'lru-cache'
 import { DEFAULT_GC_WATERMARK } from '../defaults.ts'
-import { BlockNotFoundError, BucketError, codeOf, DeniedError, KuboError, messageOf } from '../errors.ts'
+import {
+  BlockNotFoundError,
+  BucketError,
+  codeOf,
+  DeniedError,
+  isStorageError,
+  KuboError,
+  messageOf,
+  UnreadableBlockError
+} from '../errors.ts'
 import type { BlockStore } from '../store/block-store.ts'
+import type { StoreReadOptions } from '../store/remote.ts'
 import { assertDigestSize, digest } from './hashes.ts'
 
 /** Reads a block through another peer of the cluster. @returns verified bytes; undefined if that is not possible */
@@ -42,7 +52,7 @@ const CACHE = { max: 256, maxSize: 16 << 20, maxEntrySize: 2 << 20 }
 const MAX_DISK_READS = 32
 /** Bytes of fetched blocks that may wait for the disk: the windows of the default number of concurrent pins. */
 const MAX_WRITE_BACKLOG = 160 << 20
-/** Milliseconds for other nodes to send a block that the bucket does not return. */
+/** Milliseconds for other nodes to send a block that the disk or the bucket does not return. */
 const FALLBACK_TIMEOUT = 15_000
 /** Milliseconds after which a read also uses `fetchThroughPeer`. */
 const HEDGE_DELAY = 250
@@ -90,6 +100,7 @@ export class Blocks implements DagBlocks {
    * space. With a lease, it is always stored.
    *
    * @throws BlockNotFoundError if the block is not stored, and the node or the call is offline
+   * @throws UnreadableBlockError if neither the disk nor another node returns a stored block
    * @throws BucketError if neither the bucket nor another node returns a stored block
    */
   async get(cid: CID, options: ReadOptions & Pick<WalkOptions, 'lease' | 'readLeaves'> = {}): Promise<Uint8Array> {
@@ -99,12 +110,11 @@ export class Blocks implements DagBlocks {
     const read = async (): Promise<Uint8Array | undefined> => {
       options.signal?.throwIfAborted()
       const acceptsChecksum = options.readLeaves !== true
-      return this.store
-        .get(cid.multihash.bytes, { acceptsChecksum })
-        .catch((err: unknown) => this.#fallBack(cid, err, options))
+      return this.#read(cid, { acceptsChecksum })
     }
     // A bucket needs more concurrency, because of its latency.
-    const stored = await (this.store.segments.remote === undefined ? this.#diskReads(read) : read())
+    const reading = this.store.segments.remote === undefined ? this.#diskReads(read) : read()
+    const stored = await reading.catch((err: unknown) => this.#fallBack(cid, err, options, options.lease !== undefined))
     if (options.lease !== undefined) return stored ?? this.#fetchAndPut(cid, options)
     this.#countRead(cid, stored !== undefined, options)
     return stored ?? this.#fetchAndCache(cid, options)
@@ -130,7 +140,7 @@ export class Blocks implements DagBlocks {
   /** Reads a block from the disk or the bucket. The error contains "not found" only if it is missing or corrupt. */
   async getUncached(cid: CID): Promise<Uint8Array> {
     if (cid.multihash.code === IDENTITY) return this.get(cid)
-    const bytes = await this.store.get(cid.multihash.bytes, { uncached: true })
+    const bytes = await this.#read(cid, { uncached: true })
     if (bytes === undefined) throw new BlockNotFoundError(cid)
     return bytes
   }
@@ -139,10 +149,15 @@ export class Blocks implements DagBlocks {
     options.signal?.throwIfAborted()
     checkDigest(cid)
     if (cid.multihash.code === IDENTITY) return cid.multihash.digest.length
-    return (await this.store.size(cid.multihash.bytes)) ?? (await this.#fetchAndPut(cid, options)).length
+    const size = await this.store.size(cid.multihash.bytes)
+    if (size !== undefined) return size
+    const stored = this.store.isUnreadable(cid.multihash.bytes)
+      ? await this.#read(cid).catch((err: unknown) => this.#fallBack(cid, err, options, true))
+      : undefined
+    return (stored ?? (await this.#fetchAndPut(cid, options))).length
   }
 
-  /** True if the block is stored, or contained in its CID. */
+  /** True if the block is stored and not known to be unreadable, or is contained in its CID. */
   async has(cid: CID): Promise<boolean> {
     return cid.multihash.code === IDENTITY || this.store.has(cid.multihash.bytes)
   }
@@ -182,16 +197,26 @@ export class Blocks implements DagBlocks {
     if (isHit) this.store.recent.onRead(cid.multihash.bytes)
   }
 
-  async #fallBack(cid: CID, err: unknown, options: ReadOptions & Pick<WalkOptions, 'lease'>): Promise<Uint8Array> {
-    if (!(err instanceof BucketError)) throw err
+  /** Reads a stored block. An error names it by the CID of the request. */
+  async #read(cid: CID, options?: StoreReadOptions): Promise<Uint8Array | undefined> {
+    try {
+      return await this.store.get(cid.multihash.bytes, options)
+    } catch (err) {
+      throw err instanceof UnreadableBlockError ? new UnreadableBlockError(cid, err) : err
+    }
+  }
+
+  /** Fetches a block that the disk or the bucket does not return. @param mustStore - fails unless it is replaced */
+  async #fallBack(cid: CID, err: unknown, options: ReadOptions, mustStore: boolean): Promise<Uint8Array> {
+    if (!isStorageError(err)) throw err
     const fetch = (signal: AbortSignal): Promise<Uint8Array> => this.#fetch(cid, { ...options, signal })
     const bytes = await withDeadline(FALLBACK_TIMEOUT, options.signal, fetch).catch(() => {
       options.signal?.throwIfAborted()
       throw err
     })
-    if (options.lease !== undefined) await this.put(cid, bytes)
-    // Only damage is repaired, so that readers cannot fill the backlog during an outage. The next read tries again.
-    else if (err.fault === 'damaged') await this.put(cid, bytes).catch(() => {})
+    if (mustStore) await this.put(cid, bytes)
+    // Readers must not fill the backlog during an outage of the bucket. The next read tries again.
+    else if (!(err instanceof BucketError) || err.fault === 'damaged') await this.put(cid, bytes).catch(() => {})
     return bytes
   }
 

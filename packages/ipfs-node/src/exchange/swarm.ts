@@ -7,7 +7,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { CID } from 'multiformats/cid'
-import { ignoreBucketError, KuboError, messageOf, StartError } from '../errors.ts'
+import { ignoreStorageError, KuboError, messageOf, StartError } from '../errors.ts'
 import { Bootstrapper } from '../network/bootstrapper.ts'
 import { enforceQuotas } from '../network/connection-quotas.ts'
 import { CHECK_INTERVAL, PUBLIC_BOOTSTRAP, WATERMARKS } from '../network/defaults.ts'
@@ -357,11 +357,11 @@ function servable(
 ): ServedStore {
   return {
     size: async (multihash) => (denylist.deniesMultihash(multihash) ? undefined : store.size(multihash)),
-    // A bucket error counts as a missing block, because a client that receives "don't have" asks another node at once.
+    // A failed read counts as a missing block, because a client that receives "don't have" asks another node at once.
     async get(multihash) {
       const block = denylist.deniesMultihash(multihash)
         ? undefined
-        : await store.get(multihash, { acceptsChecksum: true }).catch(ignoreBucketError)
+        : await store.get(multihash, { acceptsChecksum: true }).catch(ignoreStorageError)
       if (block !== undefined) onRead?.(block)
       return block
     }

@@ -3,7 +3,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { isOverBudget, memoryBudget, networkOf, responseAccount } from '@ipfs-cluster/runtime'
 import { GATEWAY_TIMEOUT_MS } from '../defaults.ts'
-import { BlockNotFoundError, BucketError, DeniedError, KuboError, messageOf, NoLinkError } from '../errors.ts'
+import { BlockNotFoundError, isStorageError, DeniedError, KuboError, messageOf, NoLinkError } from '../errors.ts'
 import { httpServer } from '../http/server.ts'
 import { NameError } from '../names/errors.ts'
 import type { ConfiguredHost, GatewayComponents } from './context.ts'
@@ -110,8 +110,8 @@ function errorReply(request: IncomingMessage, err: unknown): Reply {
     ...(err instanceof GatewayError && err.headers),
     ...(isOverBudget(err) && RETRY_LATER)
   }
-  // The response must not reveal the name of the bucket.
-  const message = err instanceof BucketError ? 'the storage of this node is unavailable' : messageOf(err)
+  // The response must not reveal the name of the bucket, or a path.
+  const message = isStorageError(err) ? 'the storage of this node is unavailable' : messageOf(err)
   return { status: statusOf(request, err), headers, body: `${message}\n` }
 }
 
@@ -119,7 +119,7 @@ function statusOf({ headers }: IncomingMessage, err: unknown): number {
   if (err instanceof BlockNotFoundError || err instanceof NotServedError) return isOnlyIfCached(headers) ? 412 : 404
   if (err instanceof GatewayError || isOverBudget(err)) return err.status
   if (err instanceof DeniedError) return 410
-  if (err instanceof BucketError) return 503
+  if (isStorageError(err)) return 503
   if (err instanceof NameError) return NAME_STATUSES[err.reason]
   if (err instanceof NoLinkError) return 404
   return err instanceof KuboError ? 400 : 500

@@ -4,7 +4,7 @@ import { withDeadline } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Blocks } from '../dag/blocks.ts'
 import type { Swarm } from '../exchange/swarm.ts'
-import { BucketError } from '../errors.ts'
+import { isStorageError } from '../errors.ts'
 import { NotServedError } from '../gateway/errors.ts'
 import { unavailable } from './errors.ts'
 
@@ -43,8 +43,7 @@ export class SingleBlocks implements BlockReader {
       try {
         return await blocks.get(cid, { ...options, offline: true })
       } catch (err) {
-        const bytes =
-          err instanceof BucketError && options.offline !== true ? await this.#search(cid, options) : undefined
+        const bytes = isStorageError(err) && options.offline !== true ? await this.#search(cid, options) : undefined
         if (bytes === undefined) throw err
         return bytes
       }

@@ -15,8 +15,8 @@ export interface LossWatch extends Disposable {
 }
 
 /**
- * The blocks whose loss the administrator of the cluster has accepted. Pins and garbage collection continue without
- * them. The peer supplies the list, and the node stores it, because a collection can run before the peer has started.
+ * The blocks whose loss the administrator of the cluster has accepted. Pins omit them on request, and garbage
+ * collection continues without those that are missing. The peer supplies the list, and the node stores it, because a collection can run before the peer has started.
  */
 export class AcceptedLosses {
   readonly #database: Database
@@ -92,7 +92,7 @@ export class AcceptedLosses {
 
   /**
    * Drops the damaged blocks among the accepted losses. The index otherwise keeps the damaged blocks of a bucket,
-   * because they might become readable again, and the bucket would stay faulty.
+   * because they might become readable again, and the bucket would stay faulty. A failed read or request drops nothing.
    */
   async #dropDamaged(cids: readonly CID[]): Promise<void> {
     const { store } = this.#blocks

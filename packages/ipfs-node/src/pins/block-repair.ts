@@ -27,7 +27,7 @@ export interface BlockRepairComponents {
 }
 
 /**
- * Fetches blocks that were lost on disk from other nodes. If that fails, marks their pins as incomplete, so that they
+ * Fetches lost and unreadable blocks from other nodes. If that fails, marks their pins as incomplete, so that they
  * are not listed any more and the cluster pins them again.
  */
 export class BlockRepair {

@@ -3,7 +3,7 @@ import { canLink, walk } from '@ipfs-cluster/dag/read'
 import type { AbortOptions } from '@libp2p/interface'
 import { CID } from 'multiformats/cid'
 import type { Blocks } from '../dag/blocks.ts'
-import { isBucketFault, KuboError, messageOf, skipMissing } from '../errors.ts'
+import { hidesLinks, isBucketFault, KuboError, messageOf, skipMissing, UnreadableBlockError } from '../errors.ts'
 import type { Entry } from '../store/block-store.ts'
 import { compact } from '../store/compact.ts'
 import { Mutex } from '../store/mutex.ts'
@@ -50,6 +50,7 @@ interface Obstacle {
 /**
  * Marks the blocks of all pins, removes the others, and frees their disk space. Reads, adds and pins continue
  * meanwhile. Nothing is removed if a pinned DAG lacks a block that may have links, unless its loss is accepted.
+ * An unreadable block with links prevents the collection in any case, because it may become readable again.
  */
 export class GarbageCollector {
   readonly #components: GarbageCollectorComponents
@@ -66,6 +67,7 @@ export class GarbageCollector {
     const { leases, blocks, checkPins } = this.#components
     await checkPins?.()
     using _lock = await this.#removal.lock()
+    await blocks.store.rescan()
     const collection = new Collection(this.#components, options)
     try {
       await leases.beginCollection()
@@ -81,7 +83,7 @@ export class GarbageCollector {
   async blockingPin(): Promise<CID | undefined> {
     const { pins, blocks } = this.#components
     for (const { pin, block } of this.#obstacles) {
-      if (pins.acceptedLosses.has(block) || (await pins.find(pin, 'recursive')) === undefined) continue
+      if (isWrittenOff(this.#components, block) || (await pins.find(pin, 'recursive')) === undefined) continue
       // An outage of the bucket is no evidence that the block has returned, so an error counts as damage.
       const isDamaged = (): Promise<boolean> => blocks.store.isDamaged(block.multihash.bytes).catch(() => true)
       if (!(await blocks.has(block)) || (await isDamaged())) return pin
@@ -114,6 +116,12 @@ export class GarbageCollector {
     const removed = await blocks.store.remove([{ multihash, location }], (key) => leases.protects(key))
     if (removed.length === 0) throw new KuboError('in use by a running operation: try again later')
   }
+}
+
+/** True if the loss of a block is accepted, and no unreadable part of the disk may still contain it. */
+function isWrittenOff({ pins, blocks: { store } }: GarbageCollectorComponents, block: CID): boolean {
+  if (!pins.acceptedLosses.has(block)) return false
+  return !store.isUnreadable(block.multihash.bytes) && store.segments.unscanned().length === 0
 }
 
 /** One run of the garbage collector. */
@@ -162,7 +170,7 @@ class Collection {
         if (!isBucketFault(err, 'damaged')) skipMissing(missing, err)
         // The missing block is kept too, because a repair may store it again before the end of the collection.
         this.#marks.keep(missing.multihash.bytes)
-        if (this.#isLeaf(missing) || pins.acceptedLosses.has(missing) || this.obstacles.length >= MAX_OBSTACLES) return
+        if (!this.#isObstacle(missing, err) || this.obstacles.length >= MAX_OBSTACLES) return
         this.obstacles.push({ pin: cid, block: CID.decode(missing.bytes.slice()) })
         this.#errors.push(`could not fetch links for ${missing.toString()}: ${messageOf(err)}`)
       })
@@ -170,7 +178,14 @@ class Collection {
   }
 
   readonly #skipMissing = (cid: CID, err: unknown): void => {
-    if (!this.#components.pins.acceptedLosses.has(cid)) skipMissing(cid, err)
+    if (hidesLinks(cid, err)) throw err
+    if (!isBucketFault(err, 'damaged') || !this.#components.pins.acceptedLosses.has(cid)) skipMissing(cid, err)
+    this.#marks.keep(cid.multihash.bytes)
+  }
+
+  #isObstacle(cid: CID, err: unknown): boolean {
+    if (err instanceof UnreadableBlockError) return hidesLinks(cid, err)
+    return !this.#isLeaf(cid) && !isWrittenOff(this.#components, cid)
   }
 
   #isLeaf({ code, multihash }: CID): boolean {

@@ -12,6 +12,8 @@ interface LeaseEvents {
 /** Protects the blocks of one operation from garbage collection, until they are pinned. */
 export class Lease implements BlockLease {
   readonly blocks: FingerprintSet = new FingerprintSet()
+  /** Value of `performance.now()` at the start of the operation, for `BlockStore.flush`. */
+  readonly since: number = performance.now()
   readonly #events: LeaseEvents
 
   constructor(events: LeaseEvents) {

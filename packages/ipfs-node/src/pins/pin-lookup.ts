@@ -3,7 +3,7 @@ import { walkDepthFirst } from '@ipfs-cluster/dag/read'
 import type { ReadOptions } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import type { Blocks } from '../dag/blocks.ts'
-import { skipMissing } from '../errors.ts'
+import { hidesLinks, skipMissing, UnreadableBlockError } from '../errors.ts'
 import type { PinEntry, PinMode, Pins } from './pins.ts'
 
 /** How a CID is pinned; `through` is the root of the recursive pin that contains it. */
@@ -51,14 +51,17 @@ export class PinLookup {
   }
 
   async *#below(root: CID, seen: FingerprintSet, { signal }: ReadOptions): AsyncGenerator<CID> {
-    for await (const cid of walkDepthFirst(this.#blocks, root, {
-      offline: true,
-      signal,
-      seen,
-      onMissing: skipMissing
-    })) {
+    // An unreadable block is still pinned, and so is any block that it may link.
+    const unreadable: CID[] = []
+    const onMissing = (cid: CID, err: unknown): void => {
+      if (hidesLinks(cid, err)) throw err
+      if (err instanceof UnreadableBlockError) unreadable.push(cid)
+      skipMissing(cid, err)
+    }
+    for await (const cid of walkDepthFirst(this.#blocks, root, { offline: true, signal, seen, onMissing })) {
       if (!cid.equals(root)) yield cid
     }
+    yield* unreadable.filter((cid) => !cid.equals(root))
   }
 }
 

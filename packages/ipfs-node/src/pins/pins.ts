@@ -25,7 +25,7 @@ export interface PinEntry {
   mode: PinMode
   /** Name given by the user; empty for none. */
   name: string
-  /** True if blocks were lost. The remaining ones are kept, and the pin is not listed until it is added again. */
+  /** True if blocks were lost or unreadable. The remaining ones are kept, and the pin is not listed until it is added again. */
   isIncomplete: boolean
   /** True if the pin was added without blocks whose loss is accepted. */
   hasAcceptedLoss: boolean
@@ -111,7 +111,7 @@ export class Pins {
     // An aborted call records no pin, because the caller may have unpinned the root since.
     options.signal?.throwIfAborted()
     const value = Buffer.concat([hasLoss ? Buffer.of(ACCEPTED_LOSS) : Buffer.of(), Buffer.from(options.name ?? '')])
-    await this.#changes.run(keyOf(root.bytes), () => this.#record(root, mode, value))
+    await this.#changes.run(keyOf(root.bytes), () => this.#record(root, mode, value, lease))
     this.#blocks.store.recent.onPinned(lease.blocks)
   }
 
@@ -159,12 +159,16 @@ export class Pins {
   }
 
   /** Pins a DAG whose blocks are all stored, and protected by a lease of the caller. */
-  async record(root: CID, mode: PinMode, name = ''): Promise<void> {
-    await this.#changes.run(keyOf(root.bytes), () => this.#record(root, mode, Buffer.from(name)))
+  async record(
+    root: CID,
+    mode: PinMode,
+    { name = '', lease }: { name?: string | undefined; lease?: Lease } = {}
+  ): Promise<void> {
+    await this.#changes.run(keyOf(root.bytes), () => this.#record(root, mode, Buffer.from(name), lease))
   }
 
-  async #record(root: CID, mode: PinMode, stored: Buffer): Promise<void> {
-    await this.#blocks.store.flush()
+  async #record(root: CID, mode: PinMode, stored: Buffer, lease: Lease | undefined): Promise<void> {
+    await this.#blocks.store.flush(lease?.since)
     const other = mode === 'recursive' ? 'direct' : 'recursive'
     const rows = await this.#rowsOf(root, mode)
     await this.#write([

@@ -51,6 +51,7 @@ export class Repo {
   /** Multiaddrs at which the node listens, from {@link announce}. */
   addresses: { api?: string; gateway?: string } = {}
   #config: NodeConfig
+  #stamp: Stamp | undefined
   #stopStamping: (() => Promise<void>) | undefined
 
   private constructor(path: string, config: NodeConfig) {
@@ -113,6 +114,11 @@ export class Repo {
     return join(this.path, 'object-cache')
   }
 
+  /** Rejects if the directory of the blocks was unmounted or replaced since the start. */
+  async checkBlocks(): Promise<void> {
+    await this.#stamp?.verify()
+  }
+
   /** Writes the configuration, which is durable once the promise resolves. */
   async #saveConfig(config: NodeConfig): Promise<void> {
     await writeDurably(join(this.path, 'config'), `${JSON.stringify(config, null, 2)}\n`)
@@ -150,6 +156,7 @@ export class Repo {
 
   async #startStamping(log: RepoInit['log']): Promise<void> {
     const stamp = new Stamp(this.database, this.blocksPath, this.storageId)
+    this.#stamp = stamp
     // A full disk must not prevent a start or a shutdown.
     const onError = (err: unknown): void => log(`cannot renew the stamp of the blocks: ${messageOf(err)}`)
     if (await stamp.check()) {

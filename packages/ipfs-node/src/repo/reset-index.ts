@@ -1,7 +1,6 @@
-import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Database } from '../store/database.ts'
-import { namesIn } from '../store/files.ts'
+import { disk, namesIn } from '../store/files.ts'
 import { BLOCK_PREFIX, SEGMENT_PREFIX, UNKNOWN_LOST_KEY } from '../store/rows.ts'
 import { segmentName } from '../store/segment.ts'
 import { lastSegmentId, segmentRows, segmentSizes } from '../store/segments.ts'
@@ -20,10 +19,10 @@ export async function resetIndex({ database, restored, blocksPath, objectsPath }
   // A file with the ID of an object is renamed. The store would take it for the remains of an upload, and delete it.
   let lastId = await lastSegmentId(database, blocksPath, objects.keys())
   for (const id of (await segmentSizes(blocksPath)).keys()) {
-    if (objects.has(id)) await rename(join(blocksPath, segmentName(id)), join(blocksPath, segmentName(++lastId)))
+    if (objects.has(id)) await disk.rename(join(blocksPath, segmentName(id)), join(blocksPath, segmentName(++lastId)))
   }
   // Pending deletions are canceled, because the new location of their blocks may be lost.
-  for (const name of await namesIn(objectsPath)) if (name.endsWith('.loose')) await rm(join(objectsPath, name))
+  for (const name of await namesIn(objectsPath)) if (name.endsWith('.loose')) await disk.unlink(join(objectsPath, name))
 
   const rows = await segmentRows(database)
   const sizes = [...(await segmentSizes(blocksPath)), ...objects]

@@ -1,10 +1,8 @@
 import { randomUUID } from 'node:crypto'
-import { existsSync } from 'node:fs'
-import { mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StartError } from '../errors.ts'
 import type { Database } from '../store/database.ts'
-import { writeDurably } from '../store/files.ts'
+import { disk, ignoreMissing } from '../store/files.ts'
 import { STAMP_KEY } from '../store/rows.ts'
 import { segmentSizes } from '../store/segments.ts'
 import { quote, REFUSAL } from './refusal.ts'
@@ -62,18 +60,23 @@ export class Stamp {
     if (found === MISSING && expected.length > 0 && (await segmentSizes(blocks)).size === 0) {
       throw new StartError(
         `${REFUSAL}${blocks} is missing or empty, but this node has used it before. Check that its disk is mounted. ` +
-          `To accept the loss of its blocks, run: mkdir -p ${quote(blocks)} && ${accept}`
+          `To accept the loss of its blocks, run: ${this.#consent()}`
       )
     }
     return false
   }
 
-  /** Writes a new stamp. The index accepts both values meanwhile, so that a crash causes no mismatch. */
+  /** Stamps the directory as it is, and creates it if it is missing. */
   async write(): Promise<void> {
+    await disk.mkdir(this.#blocks)
+    await this.#replace(await this.#inBlocks())
+  }
+
+  /** Writes a new stamp. The index accepts both values meanwhile, so that a crash causes no mismatch. */
+  async #replace(previous: string): Promise<void> {
     const next = `${this.#node} ${randomUUID()}`
-    await mkdir(this.#blocks, { recursive: true })
-    await this.#expect([next, await this.#inBlocks()])
-    await writeDurably(this.#file, next)
+    await this.#expect([next, previous])
+    await disk.writeText(this.#file, next)
     await this.#expect([next])
     this.#renewedAt = this.#database.writes
   }
@@ -81,12 +84,32 @@ export class Stamp {
   /** Makes earlier snapshots of either store recognizable, if the index has changed. */
   async renew(): Promise<void> {
     if (this.#renewedAt === this.#database.writes) return
-    if (!this.#inIndex().includes(await this.#inBlocks())) throw new Error(`${this.#blocks} was unmounted or replaced`)
-    await this.write()
+    await this.#replace(await this.verify())
+  }
+
+  /**
+   * Checks that the directory is still the one that the index describes.
+   *
+   * @returns its stamp
+   */
+  async verify(): Promise<string> {
+    // A renewal can run meanwhile, so the values before and after the read both count.
+    const before = this.#inIndex()
+    const found = await this.#inBlocks()
+    if (before.includes(found) || this.#inIndex().includes(found)) return found
+    throw new Error(
+      `${this.#blocks} was unmounted or replaced. Mount its disk again. If you have replaced the disk with an empty ` +
+        `one, stop the peer, run the following command, and start the peer: ${this.#consent()}`
+    )
+  }
+
+  /** The command with which the operator accepts an empty directory. */
+  #consent(): string {
+    return `mkdir -p ${quote(this.#blocks)} && echo > ${quote(this.#file)}`
   }
 
   async #inBlocks(): Promise<string> {
-    return existsSync(this.#file) ? (await readFile(this.#file, 'utf8')).trim() : MISSING
+    return (await disk.readText(this.#file).catch(ignoreMissing))?.trim() ?? MISSING
   }
 
   #inIndex(): string[] {

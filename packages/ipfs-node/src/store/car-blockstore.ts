@@ -57,6 +57,8 @@ export class CarBlockstore extends BaseBlockstore {
   readonly #database: Database
   /** Held while blocks are removed, which compaction must not overlap. */
   readonly #removal = new Mutex()
+  /** Value of `performance.now()` at the last call of {@link flush}. */
+  #flushedAt = 0
 
   private constructor(store: BlockStore, database: Database) {
     super()
@@ -93,9 +95,17 @@ export class CarBlockstore extends BaseBlockstore {
     await this.#database.close()
   }
 
-  /** Resolves once all blocks put before the call survive a power failure. */
+  /**
+   * Resolves once all blocks put before the call survive a power failure. If it rejects, put the blocks since the
+   * previous call again.
+   */
   async flush(): Promise<void> {
-    await this.#store.flush()
+    const since = this.#flushedAt
+    this.#flushedAt = performance.now()
+    await this.#store.flush(since).catch((err: unknown) => {
+      this.#flushedAt = performance.now()
+      throw err
+    })
   }
 
   override async has({ multihash }: CID, options: AbortOptions = {}): Promise<boolean> {

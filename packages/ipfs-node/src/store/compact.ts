@@ -1,5 +1,5 @@
 import { inBatches } from '@ipfs-cluster/runtime'
-import { isBucketFault } from '../errors.ts'
+import { ignoreUnreadable, isBucketFault } from '../errors.ts'
 import type { BlockStore, Entry } from './block-store.ts'
 import { scanSegment } from './scan.ts'
 import type { Segment } from './segment.ts'
@@ -61,7 +61,7 @@ async function rewrite(store: BlockStore, segment: Segment): Promise<void> {
     // The object is kept until its blocks are repaired. A health check reports it.
     if (!isBucketFault(err, 'damaged')) throw err
   }
-  if (segment.object === undefined || segment.row.count === 0) await store.drop(segment)
+  await store.drop(segment)
 }
 
 async function moveBlocks(store: BlockStore, segment: Segment): Promise<void> {
@@ -78,17 +78,22 @@ async function moveAll(store: BlockStore, blocks: AsyncIterable<LiveBlock>): Pro
 }
 
 async function* scannedBlocks(store: BlockStore, segment: Segment): AsyncGenerator<LiveBlock> {
-  for await (const { multihash, offset, bytes } of scanSegment(segment)) {
-    const location = store.locate(multihash)
-    if (location?.segment === segment.id && location.offset === offset) yield { multihash, location, bytes }
+  try {
+    for await (const { multihash, offset, bytes } of scanSegment(segment)) {
+      const location = store.locate(multihash)
+      if (location?.segment === segment.id && location.offset === offset) yield { multihash, location, bytes }
+    }
+  } catch (err) {
+    // The rest of a failing file is read block by block.
+    if (segment.object !== undefined) throw err
   }
 }
 
-/** The blocks that the scan missed as their section headers are damaged. The index still stores their locations. */
+/** The blocks that the scan missed because of damage or an error. The index still stores their locations. */
 async function* remainingBlocks(store: BlockStore, segment: Segment): AsyncGenerator<LiveBlock> {
   for await (const entry of store.entries()) {
     if (entry.location.segment !== segment.id) continue
-    const bytes = await store.get(entry.multihash)
+    const bytes = await store.get(entry.multihash).catch(ignoreUnreadable)
     if (bytes !== undefined) yield { ...entry, bytes }
   }
 }

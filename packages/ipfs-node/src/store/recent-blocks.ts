@@ -1,5 +1,5 @@
-import { stat } from 'node:fs/promises'
 import { FingerprintSet } from '@ipfs-cluster/dag'
+import { disk } from './files.ts'
 import type { Location } from './rows.ts'
 import type { Segment } from './segment.ts'
 
@@ -48,7 +48,8 @@ export class RecentBlocks {
   /** Recovers the times of writes before a restart from the files. */
   async load(segments: readonly Segment[]): Promise<void> {
     for (const { id, path, object } of segments.toSorted((a, b) => b.id - a.id)) {
-      const modified = (await stat(object?.path ?? path).catch(() => undefined))?.mtimeMs ?? 0
+      const modified = (await disk.stat(object?.path ?? path).catch(() => undefined))?.mtimeMs
+      if (modified === undefined) continue
       if (Date.now() - modified > this.#period) return
       this.#spans.unshift({ segment: id, offset: 0, firstWrite: 0, lastWrite: modified })
     }

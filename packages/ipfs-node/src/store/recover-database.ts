@@ -6,11 +6,14 @@ import { lockFile } from '@ipfs-cluster/runtime'
 import { ClassicLevel } from 'classic-level'
 import { messageOf, StartError } from '../errors.ts'
 import type { Change } from './database.ts'
+import { CAR_HEADER } from './car-section.ts'
 import { Database, openError } from './database.ts'
 import {
   BLOCK_PREFIX,
   decodeLocation,
   decodeSegmentRow,
+  encodeSegmentRow,
+  segmentKey,
   SEGMENT_PREFIX,
   segmentOfKey,
   UNKNOWN_LOST_KEY
@@ -84,16 +87,17 @@ async function copyDatabase(from: string, to: string, blocks: string): Promise<v
   }
 }
 
-/** Deletes the totals of segments that may contain blocks without a location, so that the store indexes them again. */
+/** Corrects the totals of segments that may contain blocks without a location, and makes the store scan them again. */
 async function invalidateSegments(database: Database, directory: string): Promise<void> {
   const sizes = await segmentSizes(directory)
-  const sums = new Map([...sizes.keys()].map((id) => [id, { live: 0, count: 0 }]))
+  const sums = new Map([...sizes.keys()].map((id) => [id, { size: CAR_HEADER.length, live: 0, count: 0 }]))
   let changes: Change[] = []
   for await (const [key, row] of database.entries(BLOCK_PREFIX)) {
-    const { segment, length } = decodeLocation(row)
+    const { segment, offset, length } = decodeLocation(row)
     const sum = sums.get(segment)
     if (sum === undefined) changes.push({ type: 'del', key })
     else {
+      sum.size = Math.max(sum.size, offset + length)
       sum.live += length
       sum.count++
     }
@@ -105,7 +109,11 @@ async function invalidateSegments(database: Database, directory: string): Promis
     const id = segmentOfKey(key)
     const { size, live, count } = decodeSegmentRow(row)
     const sum = sums.get(id)
-    if (size !== sizes.get(id) || live !== sum?.live || count !== sum.count) changes.push({ type: 'del', key })
+    if (sum === undefined) changes.push({ type: 'del', key })
+    else if (size === sizes.get(id) && live === sum.live && count === sum.count) sums.delete(id)
+  }
+  for (const [id, sum] of sums) {
+    changes.push({ type: 'put', key: segmentKey(id), value: encodeSegmentRow({ ...sum, needsRescan: true }) })
   }
   await database.write([...changes, { type: 'put', key: UNKNOWN_LOST_KEY, value: Buffer.alloc(0) }])
 }

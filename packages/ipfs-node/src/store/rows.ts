@@ -53,10 +53,12 @@ const CODED = Buffer.from('c')
 export const BLOCK_PREFIX: Buffer = Buffer.of(BLOCK)
 /** Key prefix of segment totals. */
 export const SEGMENT_PREFIX: Buffer = Buffer.of(SEGMENT)
-/** Key prefix of blocks that are lost on disk and neither fetched again nor reported yet. */
+/** Key prefix of blocks that are lost or unreadable, and neither fetched again nor reported yet. */
 export const LOST_PREFIX: Buffer = Buffer.of(LOST)
 /** Key prefix of lost blocks without links, which garbage collection can therefore do without. */
 export const LOST_LEAF_PREFIX: Buffer = Buffer.from('f')
+/** Key prefix of indexed blocks whose last read has failed, by multihash. */
+export const UNREADABLE_PREFIX: Buffer = Buffer.from('u')
 /** Key prefix of blocks whose loss is accepted, by multihash. */
 export const ACCEPTED_LOSS_PREFIX: Buffer = Buffer.from('x')
 /** Key, with an empty multihash, that stands for an unknown number of lost blocks. */
@@ -104,6 +106,10 @@ export function lostKey(multihash: Uint8Array): Buffer {
 
 export function lostLeafKey(multihash: Uint8Array): Buffer {
   return Buffer.concat([LOST_LEAF_PREFIX, multihash])
+}
+
+export function unreadableKey(multihash: Uint8Array): Buffer {
+  return Buffer.concat([UNREADABLE_PREFIX, multihash])
 }
 
 export function acceptedLossKey(multihash: Uint8Array): Buffer {

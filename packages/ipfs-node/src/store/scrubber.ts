@@ -1,8 +1,8 @@
-import { access } from 'node:fs/promises'
 import { RepeatingTask } from '@ipfs-cluster/runtime'
-import { codeOf, messageOf } from '../errors.ts'
+import { ignoreUnreadable, messageOf } from '../errors.ts'
 import type { BlockStore } from './block-store.ts'
 import type { Database } from './database.ts'
+import { disk } from './files.ts'
 import type { ScrubRow } from './rows.ts'
 import { decodeScrubRow, encodeScrubRow, SCRUB_KEY } from './rows.ts'
 import { scanSegment } from './scan.ts'
@@ -29,7 +29,7 @@ export interface ScrubberInit {
 }
 
 export interface ScrubberComponents {
-  store: Pick<BlockStore, 'segments' | 'entries' | 'get' | 'locate'>
+  store: Pick<BlockStore, 'segments' | 'entries' | 'get' | 'locate' | 'rescan'>
   database: Pick<Database, 'get' | 'write'>
   log: (message: string) => void
 }
@@ -85,6 +85,7 @@ export class Scrubber {
   async #step(signal: AbortSignal): Promise<void> {
     const began = performance.now()
     this.#pause = LONG_PAUSE
+    await this.#components.store.rescan()
     if (this.#round.after !== undefined || this.#isDue()) {
       await this.#readNext(signal)
       this.#pause = Math.min(LONG_PAUSE, (performance.now() - began) * (1 / this.#dutyCycle - 1))
@@ -111,10 +112,10 @@ export class Scrubber {
       segment = store.segments.after(segment.id)
     }
     // The damage may have hit the CIDs in a file, so they are taken from the index. A read makes the store mark a block
-    // as lost.
+    // as lost or unreadable.
     for await (const { multihash, location } of damaged.size === 0 ? [] : store.entries()) {
       signal.throwIfAborted()
-      if (damaged.has(location.segment)) await store.get(multihash, { uncached: true })
+      if (damaged.has(location.segment)) await store.get(multihash, { uncached: true }).catch(ignoreUnreadable)
     }
     this.#round.after = segment?.id
   }
@@ -129,10 +130,10 @@ export class Scrubber {
         const location = this.#components.store.locate(multihash)
         if (location?.segment === segment.id && location.offset === offset) intact++
       }
-      // An open handle outlives a deleted file, so `access` checks that the path still exists.
-      await access(segment.path)
-    } catch (err) {
-      if (codeOf(err) !== 'ENOENT') throw err
+      // An open handle outlives a deleted file, so `stat` checks that the path still exists.
+      await disk.stat(segment.path)
+    } catch {
+      signal.throwIfAborted()
       intact = 0
     }
     // Blocks can be added and removed meanwhile.

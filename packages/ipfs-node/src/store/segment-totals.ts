@@ -45,7 +45,7 @@ export class SegmentTotals {
   #after(segment: Segment): Segment['row'] {
     const { live, count, end } = this.#deltas.get(segment) ?? { live: 0, count: 0, end: 0 }
     const { row } = segment
-    return { size: Math.max(Math.min(row.size, segment.size), end), live: row.live + live, count: row.count + count }
+    return { size: Math.max(row.size, end), live: row.live + live, count: row.count + count }
   }
 
   #change({ segment: id, offset, length }: Location, sign: 1 | -1): void {

@@ -1,10 +1,7 @@
-import { statSync } from 'node:fs'
-import { mkdir, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import { syncDirectory } from '@ipfs-cluster/runtime'
 import { DISK_RESERVE } from '../defaults.ts'
 import type { Database } from './database.ts'
-import { namesIn } from './files.ts'
+import { disk, namesIn } from './files.ts'
 import type { RemoteStorage } from './remote.ts'
 import type { SegmentRow } from './rows.ts'
 import { decodeSegmentRow, SEGMENT_PREFIX, segmentOfKey } from './rows.ts'
@@ -26,6 +23,8 @@ export interface SegmentsInit {
   limit?: number | undefined
   /** Receives the segments, so that `limit` alone is the capacity. @default segments stay in the directory */
   remote?: RemoteStorage | undefined
+  /** Rejects if the directory is not the one that the index describes, as after an unmount. @default no check */
+  checkDirectory?: (() => Promise<void>) | undefined
 }
 
 /** Segments in a directory, one of them open for appending. */
@@ -54,48 +53,54 @@ export class Segments {
       onChange: (segment, change) => {
         if (this.#segments.get(segment.id) === segment) this.#count(change, 1)
       },
-      onUse: (segment) => this.#keepOpen(segment)
+      onUse: (segment) => this.#keepOpen(segment),
+      checkDirectory: () => this.checkDirectory()
     }
   }
 
   /**
    * Loads the segments in the directory.
    *
-   * @returns segments with data that is not indexed, as after a crash or the loss of the index, and segments that
-   *   are shorter than their row
+   * @returns segments with data that is not indexed, as after a crash or the loss of the index; segments that are
+   *   shorter than their row; and segments whose file is missing or inaccessible
    */
-  async open(database: Database): Promise<{ unindexed: Segment[]; truncated: Segment[] }> {
+  async open(database: Database): Promise<Record<'unindexed' | 'truncated' | 'missing', Segment[]>> {
     const { directory, segmentSize } = this.#init
-    await mkdir(directory, { recursive: true })
     const rows = await segmentRows(database)
-    const sizes = await segmentSizes(directory)
-    const files = new Set(sizes.keys())
-    for (const [id, { size }] of this.remote?.objects ?? []) sizes.set(id, size)
+    if (rows.size === 0) await disk.mkdir(directory)
+    const files = new Set((await disk.readdir(directory)).flatMap((name) => segmentId(name) ?? []))
     const newest = [...rows.keys()].at(-1)
     const unindexed: Segment[] = []
     const truncated: Segment[] = []
-    for (const id of [...new Set([...rows.keys(), ...sizes.keys()])].sort((a, b) => a - b)) {
+    const missing: Segment[] = []
+    for (const id of [...new Set([...rows.keys(), ...files, ...(this.remote?.objects.keys() ?? [])])].sort(
+      (a, b) => a - b
+    )) {
       this.#lastId = id
-      // The row of a lost file reserves its ID, in case the file comes back.
-      if (!sizes.has(id) && rows.get(id)?.size === 0) continue
       const segment = new Segment(this.#owner, id, rows.get(id))
       this.#add(segment)
       segment.object = this.remote?.objects.get(id)
       // A segment has both an object and a file if the last process ended right after the upload, so the file is
       // removed.
       if (segment.object !== undefined && files.has(id)) await segment.remove()
-      const size = sizes.get(id) ?? 0
+      const size = segment.object?.size ?? (await disk.size(segment.path).catch(() => undefined))
       const isFile = segment.object === undefined
       if (!rows.has(id)) unindexed.push(segment)
+      else if (size === undefined) missing.push(segment)
       else if (size < segment.size) truncated.push(segment)
       else if (segment.needsRescan) unindexed.push(segment)
       else if (isFile) {
         if (id === newest && segment.size < segmentSize && this.remote === undefined) this.#active = segment
         if (size > segment.size) unindexed.push(segment)
       }
-      segment.size = size
+      segment.size = size ?? 0
     }
-    return { unindexed, truncated }
+    return { unindexed, truncated, missing }
+  }
+
+  /** See {@link SegmentsInit.checkDirectory}. */
+  async checkDirectory(): Promise<void> {
+    await this.#init.checkDirectory?.()
   }
 
   async close(): Promise<void> {
@@ -122,6 +127,11 @@ export class Segments {
   local(): Segment[] {
     for (const segment of this.#local) if (segment.object !== undefined) this.#local.delete(segment)
     return [...this.#local].filter(({ size }) => size > 0)
+  }
+
+  /** Segments that may contain blocks that the index lacks. */
+  unscanned(): Segment[] {
+    return this.all().filter(({ needsRescan }) => needsRescan)
   }
 
   /** Segments in a bucket that are worth merging. */
@@ -155,7 +165,12 @@ export class Segments {
   async syncDirectory(): Promise<void> {
     if (!this.#directoryChanged) return
     this.#directoryChanged = false
-    await syncDirectory(this.#init.directory)
+    try {
+      await disk.syncDirectory(this.#init.directory)
+    } catch (err) {
+      this.#directoryChanged = true
+      throw err
+    }
   }
 
   async remove(segment: Segment): Promise<void> {
@@ -191,7 +206,7 @@ export class Segments {
 
   /** Free bytes of the file system, less the reserve. */
   async available(): Promise<number> {
-    const { bavail, blocks, bsize } = await statfs(this.#init.directory)
+    const { bavail, blocks, bsize } = await disk.statfs(this.#init.directory)
     const { share, min, max } = DISK_RESERVE
     const reserve = this.#init.reserve ?? Math.min(max, Math.max(min, Math.ceil(blocks * bsize * share)))
     return Math.max(0, bavail * bsize - reserve)
@@ -227,7 +242,7 @@ export class Segments {
       if (this.#open.size <= MAX_OPEN) return
       if (oldest === this.#active) continue
       this.#open.delete(oldest)
-      oldest.close().catch(() => {})
+      void oldest.release()
     }
   }
 
@@ -266,8 +281,7 @@ export async function segmentSizes(directory: string): Promise<Map<number, numbe
   const sizes = new Map<number, number>()
   for (const name of await namesIn(directory)) {
     const id = segmentId(name)
-    // The call is synchronous: only a starting node makes it, and a switch to a worker thread costs many times as much.
-    if (id !== undefined) sizes.set(id, statSync(join(directory, name)).size)
+    if (id !== undefined) sizes.set(id, await disk.size(join(directory, name)))
   }
   return sizes
 }

@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { block, damage, openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
 import type { OpenStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
-import { after, temporaryDirectory, until } from '@ipfs-cluster/testing/ipfs-node/support'
+import { after, collect, temporaryDirectory, until } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import { Scrubber } from '../../src/store/scrubber.ts'
 import type { ScrubberInit } from '../../src/store/scrubber.ts'
@@ -16,6 +16,7 @@ function scrubber({ store, database }: OpenStore, init: ScrubberInit): { reads: 
     segments: store.segments,
     entries: () => store.entries(),
     get: store.get.bind(store),
+    rescan: () => store.rescan(),
     locate: (multihash: Uint8Array) => {
       reads.push(Buffer.from(multihash).toString('hex'))
       return store.locate(multihash)
@@ -37,14 +38,14 @@ async function filled(): Promise<OpenStore & { directory: string }> {
 
 describe('Scrubber', () => {
   it.each([
-    ['a block', (path: string) => damage(path, 5000), 1],
-    ['a deleted file', (path: string) => rm(path), 10]
-  ])('detects damage that no read finds: %s', async (_, harm, lost) => {
+    ['a block', (path: string) => damage(path, 5000), { reported: 1, indexed: 39 }],
+    ['a deleted file', (path: string) => rm(path), { reported: 10, indexed: 40 }]
+  ])('detects damage that no read finds: %s', async (_, harm, { reported, indexed }) => {
     const opened = await filled()
     await harm(join(opened.directory, 'blocks/00000002.car'))
     scrubber(opened, { dutyCycle: 1 })
-    await until(async () => opened.store.segments.totals().count === BLOCKS.length - lost)
-    expect(await opened.store.hasLost()).toBe(true)
+    await until(async () => (await collect(opened.store.lost())).flat().length === reported)
+    await until(() => opened.store.segments.totals().count === indexed)
   })
 
   it('reads in the order of the files, and resumes after a restart', async () => {

@@ -1,10 +1,11 @@
-import { open, readdir, rename } from 'node:fs/promises'
+import { copyFile, open, readdir, rename } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { block, openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
 import { temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it, jest } from '@jest/globals'
 import { compact } from '../../src/store/compact.ts'
+import { disk } from '../../src/store/files.ts'
 
 /** Two blocks fit in a segment. */
 const INIT = { segmentSize: 2500 }
@@ -56,9 +57,9 @@ it('finds a block again whose file was missing during a read', async () => {
   const aside = join(directory, 'aside')
   const { store, close } = await openStore(directory, INIT)
   await rename(file, aside)
-  expect(await store.get(block(1).key)).toBeUndefined()
+  await expect(store.get(block(1).key)).rejects.toThrow('00000001.car: ENOENT')
   await rename(aside, file)
-  expect(await store.get(block(2).key)).toBeDefined()
+  expect(await store.get(block(1).key)).toBeDefined()
   await compact(store)
   await close()
   await expectBlocks(directory)
@@ -71,11 +72,11 @@ it.each(['a read', 'a compaction'])('finds blocks again after an I/O error durin
   if (step === 'a compaction') await store.remove([{ multihash: key, location: store.locate(key)! }])
   {
     using _reads = await failReads(directory)
-    await (step === 'a read' ? store.get(key) : compact(store))
+    await (step === 'a read' ? expect(store.get(key)).rejects.toThrow('read EIO') : compact(store))
   }
   await compact(store)
   await close()
-  await expectBlocks(directory)
+  await expectBlocks(directory, step === 'a read' ? BLOCKS : BLOCKS.slice(1))
 })
 
 it('keeps segments that are unreadable while the index is rebuilt', async () => {
@@ -88,4 +89,44 @@ it('keeps segments that are unreadable while the index is rebuilt', async () => 
     await close()
   }
   await expectBlocks(directory)
+})
+
+it('takes a short read before a bad sector for no evidence of loss', async () => {
+  const { store } = await openStore(await filled(), INIT)
+  const { key, bytes } = block(1)
+  const badByte = store.locate(key)!.offset + 500
+  {
+    const { read } = disk
+    using _reads = jest.spyOn(disk, 'read').mockImplementation(async (file, buffer, position) => {
+      if (position >= badByte) throw Object.assign(new Error('read EIO'), { code: 'EIO' })
+      return read(file, buffer.subarray(0, badByte - position), position)
+    })
+    await expect(store.get(key)).rejects.toThrow('read EIO')
+  }
+  expect(await store.get(key)).toEqual(Buffer.from(bytes))
+})
+
+it('reads from a read-only disk', async () => {
+  const directory = await filled()
+  const { open: openFile } = disk
+  using _opens = jest.spyOn(disk, 'open').mockImplementation(async (path, flags) => {
+    if (flags !== 'r') throw Object.assign(new Error('read-only file system'), { code: 'EROFS' })
+    return openFile(path, flags)
+  })
+  await expectBlocks(directory)
+})
+
+it('does not acknowledge a write to a file that was replaced, and continues in a new one', async () => {
+  const directory = await temporaryDirectory()
+  const { store, close } = await openStore(directory, INIT)
+  const file = join(directory, 'blocks/00000001.car')
+  await store.put(block(1).key, block(1).bytes)
+  await store.flush()
+  await copyFile(file, join(directory, 'copy'))
+  await rename(join(directory, 'copy'), file)
+  await store.put(block(2).key, block(2).bytes)
+  await expect(store.flush()).rejects.toThrow('removed or replaced')
+  await store.put(block(2).key, block(2).bytes)
+  await close()
+  await expectBlocks(directory, BLOCKS.slice(0, 2))
 })

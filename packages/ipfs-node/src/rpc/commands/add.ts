@@ -106,9 +106,9 @@ async function addOne(context: RpcContext, entries: AsyncIterable<AddEntry>, req
   context.read.memory?.charge(-ROOT_BYTES)
   await writes.end()
   // Clients may rely on the root as soon as they receive it, so it is reported once it is durable.
-  if (!onlyHash) await blocks.store.flush()
+  if (!onlyHash) await blocks.store.flush(lease.since)
   if (request.pin) {
-    await pins.record(root, 'recursive', request.pinName)
+    await pins.record(root, 'recursive', { name: request.pinName, lease })
     blocks.store.recent.onPinned(lease.blocks)
   }
   await report(context, request, last)

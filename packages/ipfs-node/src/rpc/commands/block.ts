@@ -46,12 +46,12 @@ export const blockPut: Command = {
       // A pin with unreadable links would stop all garbage collection, so such a block is refused.
       if (pin) await decoding(cid, bytes, assertPinnable)
       await writes.add(blocks.put(cid, bytes, lease).finally(release), async () => {
-        if (pin) await pins.record(cid, 'recursive')
+        if (pin) await pins.record(cid, 'recursive', { lease })
         await reply.emit({ Key: encode(cid), Size: bytes.length })
       })
     }
     await writes.end()
-    await blocks.store.flush()
+    await blocks.store.flush(lease.since)
   }
 }
 

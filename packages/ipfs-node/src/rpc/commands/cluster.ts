@@ -28,7 +28,8 @@ export const clusterMembers: Command = {
 }
 
 /**
- * `cluster/missing` (not in Kubo): responds with the given CIDs whose blocks the node lacks, without reading blocks.
+ * `cluster/missing` (not in Kubo): responds with the given CIDs whose blocks the node lacks or cannot read. It reads
+ * only the blocks whose last read has failed.
  */
 export const clusterMissing: Command = {
   args: { name: 'cid', min: 1 },
@@ -98,7 +99,7 @@ export const clusterReceive: Command = {
     await reply.emit({ ID: node.identity.peerId })
     using _heartbeats = sendHeartbeats(reply)
     const { count, bytes } = await importCars(context, [{ body }], lease)
-    await node.blocks.store.flush()
+    await node.blocks.store.flush(lease.since)
     await reply.emit({ Stats: { BlockCount: count, BlockBytesCount: bytes } })
     if (!signal.aborted) await once(signal, 'abort')
   }

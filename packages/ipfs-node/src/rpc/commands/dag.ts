@@ -60,8 +60,8 @@ export const dagPut: Command = {
       if (bytes.length > maxBlockSize(options)) throw blockTooLarge(maxBlockSize(options))
       const cid = CID.createV1(store.code, digest(bytes, hash))
       await node.blocks.put(cid, bytes, lease)
+      await node.blocks.store.flush(lease.since)
       if (options.bool('pin') === true) await node.pins.add(cid, 'recursive', { offline: true })
-      else await node.blocks.store.flush()
       await reply.emit({ Cid: link(cid) })
     }
   }
@@ -124,7 +124,7 @@ export const dagImport: Command = {
     }
     using lease = node.leases.acquire()
     const { roots, count, bytes } = await importCars(context, context.files(), lease)
-    await node.blocks.store.flush()
+    await node.blocks.store.flush(lease.since)
     if (options.bool('pin-roots') !== false && !localOnly) {
       for (const root of roots)
         await reply.emit({ Root: { Cid: link(root), PinErrorMsg: await pinRoot(context, root) } })

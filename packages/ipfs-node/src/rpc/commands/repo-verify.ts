@@ -7,6 +7,7 @@ import { online } from './node.ts'
 
 const DEFAULT_HEAL_TIMEOUT = '30s'
 const DAMAGED = 'block in storage has different hash than requested'
+const UNREADABLE = 'its file cannot be read, so the block is kept'
 
 /** Numbers of damaged blocks, in the order of Kubo's summary. */
 interface Outcome {
@@ -39,7 +40,8 @@ export const repoVerify: Command = {
       await reply.emit({ Msg: '', Progress: ++processed })
     }
     const summary = summaryOf(outcome)
-    if (outcome.corrupt > 0 && (!drop || outcome['failed to heal'] > 0)) throw new KuboError(summary)
+    const handled = heal ? outcome.healed : outcome.removed
+    if (handled < outcome.corrupt) throw new KuboError(summary)
     await reply.emit({ Msg: summary, Progress: 0 })
   }
 }
@@ -51,21 +53,25 @@ async function repair(
   { drop, heal, timeout }: { drop: boolean; heal: boolean; timeout: number },
   outcome: Outcome
 ): Promise<string> {
-  const found = `block ${encode(cid)} was corrupt (${DAMAGED})`
+  const isUnreadable = blocks.store.isUnreadable(cid.multihash.bytes)
+  let found = `block ${encode(cid)} was corrupt (${isUnreadable ? UNREADABLE : DAMAGED})`
   if (!drop) return found
-  // Reading a damaged block removes it.
-  await blocks.store.get(cid.multihash.bytes)
-  outcome.removed++
-  if (!heal) return `${found}, removed`
+  if (!isUnreadable) {
+    // Reading a damaged block removes it.
+    await blocks.store.get(cid.multihash.bytes)
+    outcome.removed++
+    found += ', removed'
+  }
+  if (!heal) return found
   const limit = timeout === 0 ? signal : AbortSignal.any([signal, AbortSignal.timeout(timeout)])
   try {
     await blocks.ensure(cid, { signal: limit })
     outcome.healed++
-    return `${found}, removed, healed`
+    return `${found}, healed`
   } catch (err) {
     signal.throwIfAborted()
     outcome['failed to heal']++
-    return `${found}, removed, failed to heal (${limit.aborted ? 'context deadline exceeded' : messageOf(err)})`
+    return `${found}, failed to heal (${limit.aborted ? 'context deadline exceeded' : messageOf(err)})`
   }
 }
 
