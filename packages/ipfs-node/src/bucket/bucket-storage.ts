@@ -210,10 +210,18 @@ export class BucketStorage implements RemoteStorage {
     // Deletions come first, as they make space in a full bucket. Their failure must not hold up the uploads.
     const deletion = uploader.deleteLoose(signal)
     await deletion.catch(() => {})
+    const diskErrors: unknown[] = []
     for (const segment of segments.local()) {
       const isDue = this.#isFlushing || !segments.isActive(segment) || segment.age >= this.#times.seal
-      if (isDue) await uploader.upload(segment, signal)
+      try {
+        if (isDue) await uploader.upload(segment, signal)
+      } catch (err) {
+        if (err instanceof BucketError || signal.aborted) throw err
+        // One unreadable file must not hold up the others.
+        diskErrors.push(err)
+      }
     }
+    if (diskErrors.length > 0) throw diskErrors[0]
     await deletion
   }
 

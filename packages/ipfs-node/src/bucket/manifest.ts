@@ -11,7 +11,7 @@ import type { Segment } from '../store/segment.ts'
 const FIXED_SIZE = 10
 const NAME = /^(\d{8,9})-(\d{1,9})-([\da-f]{32})$/
 
-/** Lists the intact blocks of a retired segment. The store marks the others as lost. */
+/** Lists the intact blocks of a retired segment. The store marks damaged ones as lost. Fails if one is unreadable. */
 export async function buildManifest(store: BlockStore, segment: Segment): Promise<Buffer> {
   const entries = new Map<number, Buffer>()
   let indexed = 0

@@ -1,8 +1,9 @@
 import { yieldIfDue } from '@ipfs-cluster/runtime'
+import { isBlock } from '../dag/hashes.ts'
 import { isBucketFault } from '../errors.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import type { Segment } from '../store/segment.ts'
-import { buildManifest, objectName } from './manifest.ts'
+import { buildManifest, decodeManifest, objectName } from './manifest.ts'
 import type { PrefixLease } from './prefix-lease.ts'
 import { StoredObject } from './stored-object.ts'
 import type { Inventory } from './stored-object.ts'
@@ -33,11 +34,13 @@ export class Uploader {
     await lease.check({ signal })
     await store.retire(segment)
     if (isDropped()) return
+    if (segment.needsRescan) await store.rescan()
+    if (segment.needsRescan) throw new Error(`cannot read ${segment.path}`)
     if (segment.row.count === 0) return store.drop(segment)
     try {
       const manifest = await buildManifest(store, segment)
       const object = new StoredObject(inventory, segment.id, objectName(segment, manifest))
-      await object.upload(await segment.readAround(0, segment.size), manifest, { signal })
+      await object.upload(await readListed(segment, manifest), manifest, { signal })
       await lease.check({ signal })
       await store.offload(segment, object, () => object.commit(segment.path))
     } catch (err) {
@@ -73,4 +76,15 @@ export class Uploader {
       throw err
     }
   }
+}
+
+/** Reads a segment. The upload replaces its file, so only sectors outside the listed blocks may be unreadable. */
+async function readListed(segment: Segment, manifest: Buffer): Promise<Buffer> {
+  const { skippedRanges } = segment
+  const bytes = await segment.readAround(0, segment.size)
+  if (segment.skippedRanges === skippedRanges) return bytes
+  for (const { multihash, offset, length } of decodeManifest(manifest)) {
+    if (!isBlock(multihash, bytes.subarray(offset, offset + length))) throw new Error(`cannot read ${segment.path}`)
+  }
+  return bytes
 }

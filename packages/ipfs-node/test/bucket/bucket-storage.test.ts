@@ -14,6 +14,7 @@ import { finishRestore } from '../../src/pins/finish-restore.ts'
 import { Leases } from '../../src/pins/leases.ts'
 import { Pins } from '../../src/pins/pins.ts'
 import { compact } from '../../src/store/compact.ts'
+import { FailingDisk } from '../store/failing-disk.ts'
 import { leaseOf, MemoryBucket } from './memory-bucket.ts'
 
 function log(): void {}
@@ -86,6 +87,18 @@ it('logs the backlog that it cannot upload at a shutdown', async () => {
   await node.store.put(FIRST.key, FIRST.bytes)
   await node.storage.flush()
   expect(warn).toHaveBeenLastCalledWith(expect.stringMatching(/^\d+ bytes are not uploaded to s3:.* Keep /))
+})
+
+it.each([0, 1])('uploads no zeros in place of blocks if the disk fails after %i reads', async (reads) => {
+  const node = await open(new MemoryBucket(), undefined, Infinity)
+  await node.store.put(FIRST.key, FIRST.bytes)
+  {
+    using _disk = new FailingDisk({ operation: 'read', code: 'EIO', after: reads })
+    await node.store.retire(node.store.segments.all()[0]!)
+    await until(() => node.storage.fault === 'disk' || node.storage.backlog === 0)
+  }
+  await until(() => node.storage.backlog === 0)
+  expect(await hasAll(node, [FIRST])).toBe(true)
 })
 
 it('marks no pin as incomplete during an outage', async () => {
