@@ -216,7 +216,11 @@ export class DamageGuard {
     let lookup: Promise<unknown> | undefined
     // Only a pin without progress incurs the lookup. A failure of the lookup is no evidence of damage, and is ignored.
     const lookUp = (): Promise<unknown> => (lookup ??= this.#recordIfIncomplete(pin, { signal }).catch(() => {}))
+    const acceptsLoss = this.#damaged.mayHaveAcceptedLoss(pin)
+    const restart = new AbortController()
     const onStall = (reason: string): void => {
+      // The pin may be waiting for a block whose loss has been accepted since it began.
+      if (!acceptsLoss && this.#damaged.mayHaveAcceptedLoss(pin)) restart.abort()
       void lookUp()
       options.onStall?.(reason)
     }
@@ -225,10 +229,12 @@ export class DamageGuard {
       omitted = lost
       options.onLoss?.(lost)
     }
+    const ended = signal === undefined ? restart.signal : AbortSignal.any([signal, restart.signal])
     try {
-      await this.#ipfs.pin(pin, { ...options, onStall, onLoss, acceptsLoss: this.#damaged.mayHaveAcceptedLoss(pin) })
+      await this.#ipfs.pin(pin, { ...options, signal: ended, onStall, onLoss, acceptsLoss })
     } catch (err) {
       await lookUp()
+      if (restart.signal.aborted) return this.#pin(pin, options)
       throw err
     }
     await lookup
