@@ -44,7 +44,8 @@ function failedDiskAdvice(failing: readonly PeerOverview[], { peers, pins }: Clu
     schedulingState === '' &&
     isFull !== true &&
     !['ipfs', 'pinning'].some((name) => Object.hasOwn(problems, name)) &&
-    (first?.allocated === 0 || allocated < pins.total - pins.allocatedEverywhere)
+    // The total omits shards, but a peer with fewer allocations than the failing one lacks some of them too.
+    (first?.allocated === 0 || allocated < Math.max(first?.allocated ?? 0, pins.total - pins.allocatedEverywhere))
   if (first === undefined || !peers.some((peer) => !failing.includes(peer) && canTakePins(peer)))
     return 'If the disk has failed, add a peer, because no other peer can take the pins'
   return `If the disk has failed, run "ipfs-cluster-ctl peers drain ${first.id}"`

@@ -167,7 +167,7 @@ export function createTracking(
     localTrash: () => localTrash,
     onRecovery: () => void retryFailed(tracker).catch((err: unknown) => log.debug(messageOf(err)))
   })
-  const { ipfs, nodeWatch } = chain
+  const { ipfs } = chain
   const track = (pin: Pin): void => tracker.track(pin, true)
   const localTrash: LocalTrash = new LocalTrash(
     {
@@ -188,8 +188,8 @@ export function createTracking(
   const share = budget && new Share({ log, peerId, state, datastore, ipfs, isBehind, tracker: () => tracker }, budget)
   const checkRelease: ReleaseCheck = async (pin, options) => {
     const { damageReports, checkRelease: checkOthers } = later.useCases()
-    const whyKept = await damageReports.whyKept(pin.cid, nodeWatch.state.pinning === 'failing', options)
-    return whyKept ?? checkOthers(pin, { ...options, releasingNode: identity.last.id })
+    const doubt = await damageReports.doubtOfLoss(pin.cid, options)
+    return doubt || checkOthers(pin, { ...options, releasingNode: identity.last.id, toleratesLoss: doubt === '' })
   }
   const trackerInit = { ...(recoverInterval !== undefined && { recoverInterval }), ...init.stateless }
   const tracker: PinTracker = (overrides.tracker ?? pinTracker({ ...trackerInit, recoversAtStart: true }))({

@@ -44,7 +44,7 @@ export class BlockSources {
       if (data !== undefined) return data
       const problem = `no peer sent an intact copy of block ${cidToText(cid)}`
       const advice =
-        'Start the peers that are down, add the content again, or accept the loss with "verify --accept-loss CID"'
+        'Start the peers that are down, check their disks, or add the content again. Only then use "verify --accept-loss CID"'
       throw new ClusterError('ERR_CONTENT_UNAVAILABLE', `${problem}. ${advice}`, { cause })
     }
   }

@@ -14,10 +14,12 @@ import { isIntact } from '../shards/stored-blocks.ts'
 /** Maximum number of damaged blocks that one health report reads from Kubo. */
 const MAX_PROBES = 16
 
+const CHECK_DISK = 'Check the disk, and run "verify". If the loss is permanent, remove this peer'
+
 export interface DamageReportsComponents {
   damaged: Pick<
     DamageRecord,
-    'entries' | 'unusedLosses' | 'isEmpty' | 'hasOverflowed' | 'list' | 'pinsInPinset' | 'findHeld'
+    'entries' | 'unusedLosses' | 'isEmpty' | 'hasOverflowed' | 'list' | 'pinsInPinset' | 'findHeld' | 'heal'
   >
   ipfs: Pick<IpfsConnector, 'getBlock' | 'isEmbedded'>
 }
@@ -112,23 +114,34 @@ export class DamageReports {
   }
 
   /**
-   * Keeps a replica from being released to one that omits an unreadable block with links. This replica may have the
-   * only copies of the blocks below it, and a garbage collection would delete them.
+   * Decides whether a replica with an accepted loss may be released to one that omits the same blocks. That needs
+   * proof that this node has lost them, or a garbage collection would delete the only copies once its disk is back.
    *
-   * @param isNodeFailing - true if the storage of the node fails, so that a missing block is no evidence either
-   * @returns the reason to keep the replica; undefined if there is none
+   * @returns undefined without an accepted loss; otherwise the reason to keep the replica, which is empty with proof
    */
-  async whyKept(cid: CID, isNodeFailing: boolean, options: AbortOptions): Promise<string | undefined> {
+  async doubtOfLoss(cid: CID, options: AbortOptions): Promise<string | undefined> {
     const damage = this.#damaged.isEmpty ? undefined : this.#damaged.entries.get(pinKey(cid))
     if (damage?.state !== 'accepted') return undefined
-    for (const block of [...damage.blocks.values()].filter(({ code }) => canLink(code))) {
-      const read = this.#ipfs.getBlock(block, { ...options, isLocal: true, isUncached: true })
-      const failure = await read.then(() => undefined, readFailureOf)
-      const isLost = failure === 'missing' || failure === 'corrupt'
-      if (failure !== undefined && (!isLost || isNodeFailing))
-        return `block ${cidToText(block)} cannot be read, and may link intact blocks. Check the disk of this peer`
+    if (damage.blocks.size < damage.lost) return `too many blocks are damaged to prove their loss. ${CHECK_DISK}`
+    for (const block of [...damage.blocks.values()]) {
+      const doubt = await this.#doubtOf(block, options)
+      if (doubt !== undefined) return `block ${cidToText(block)} ${doubt}`
     }
-    return undefined
+    return ''
+  }
+
+  async #doubtOf(cid: CID, options: AbortOptions): Promise<string | undefined> {
+    const read = this.#ipfs.getBlock(cid, { ...options, isLocal: true, isUncached: true })
+    const state = await read.then((data) => (isIntact({ cid, data }) ? 'intact' : 'corrupt'), readFailureOf)
+    if (state === 'corrupt') return undefined
+    if (state === 'intact') {
+      await this.#damaged.heal(cid)
+      return 'can be read again, and is not replicated yet'
+    }
+    if (state !== 'missing') return `cannot be read, but may be intact. ${CHECK_DISK}`
+    // Kubo reports the blocks of an unmounted disk as missing, and caches that answer until its restart.
+    if ((await this.#ipfs.isEmbedded?.(options)) === true) return undefined
+    return `is missing, which Kubo also reports for an unmounted disk until its restart. ${CHECK_DISK}`
   }
 
   /**

@@ -138,7 +138,6 @@ export class Aliases {
       if (unavailable.has(version.version)) version.isUnavailable = true
       if (version.isUnavailable && this.#components.holdings.latest().withDamaged(pinKey(version.cid)).length > 0)
         version.isDamaged = true
-      if (this.#components.holdings.latest().hasAcceptedLoss(pinKey(version.cid))) version.hasAcceptedLoss = true
       const obstacle = obstacles.get(version.version)
       // The version may have been confirmed meanwhile.
       if (obstacle === undefined || version.state === 'failed' || (version.state !== 'pending' && !version.reason))
@@ -666,6 +665,7 @@ export class Aliases {
     const sizes = versionSizes(history, await this.#costs.sizesOf(history))
     const details = history.versions.map((version) => ({
       ...sizes.get(version),
+      ...(this.#components.holdings.latest().hasAcceptedLoss(pinKey(version.cid)) && { hasAcceptedLoss: true }),
       keptBy: isLive(version) ? reasons.get(version) : []
     }))
     return { ...described, versions: described.versions.map((version, i) => ({ ...version, ...details[i] })) }

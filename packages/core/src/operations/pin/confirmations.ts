@@ -224,7 +224,7 @@ function summarize(summary: string, obstacles: readonly Unconfirmed[] = []): Unc
  */
 export function releaseCheck(confirmations: Confirmations, gracePeriod: number | undefined): ReleaseCheck {
   return async (pin, { retainedFor, ...options }) => {
-    const unconfirmed = await confirmations.confirm(pin, { ...options, proof: 'verification', toleratesLoss: true })
+    const unconfirmed = await confirmations.confirm(pin, { ...options, proof: 'verification' })
     if (unconfirmed?.isRefused !== true || gracePeriod === undefined) return unconfirmed?.reason
     const left = Math.ceil((gracePeriod - retainedFor) / 1000)
     return left <= 0

@@ -54,12 +54,13 @@ export interface PinCallOptions extends AbortOptions {
  * Decides whether this peer may unpin content that the pinset allocates to others.
  *
  * @param options - `retainedFor`: milliseconds since the first refusal; 0 at the first request. `releasingNode`: ID of
- * the IPFS node of this peer. `replicas`: the number that is sufficient, by default the minimum of the pin
+ * the IPFS node of this peer. `replicas`: the number that is sufficient, by default the minimum of the pin.
+ * `toleratesLoss`: true if the replica of this peer has a proven loss, so that others with that loss count
  * @returns the reason to keep the content; undefined if it may be released
  */
 export type ReleaseCheck = (
   pin: Pin,
-  options: AbortOptions & { retainedFor: number; releasingNode?: string; replicas?: number }
+  options: AbortOptions & { retainedFor: number; releasingNode?: string; replicas?: number; toleratesLoss?: boolean }
 ) => Promise<string | undefined>
 
 /** Components that the runner uses. */

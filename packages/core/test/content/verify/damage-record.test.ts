@@ -246,14 +246,16 @@ it('needs an acceptance until its pin is gone, and while a search for further pi
 })
 
 it.each([
-  ['input/output error', INTERIOR, false, true],
-  ['input/output error', LEAF, false, false],
-  ['ipld: could not find it', INTERIOR, false, false],
-  ['ipld: could not find it', INTERIOR, true, true]
-])('after "%s" for %s, with a failing node (%s), keeps the replica: %s', async (message, block, isFailing, isKept) => {
+  ['input/output error', INTERIOR, true, /cannot be read/],
+  ['input/output error', LEAF, true, /cannot be read/],
+  ['ipld: could not find it', INTERIOR, true, /^$/],
+  ['ipld: could not find it', LEAF, false, /unmounted disk/],
+  ['block in storage has different hash than requested', LEAF, false, /^$/]
+])('after "%s" for %s, on an embedded node (%s), doubts the loss: %s', async (message, block, isEmbedded, doubt) => {
   const getBlock = (): Promise<never> => Promise.reject(new KuboError('block/get', 500, message))
-  const reports = new DamageReports({ damaged: await withAcceptedLoss(block), ipfs: { getBlock } })
-  expect((await reports.whyKept(FIRST, isFailing, {})) !== undefined).toBe(isKept)
+  const ipfs = { getBlock, isEmbedded: async () => isEmbedded }
+  const reports = new DamageReports({ damaged: await withAcceptedLoss(block), ipfs })
+  expect(await reports.doubtOfLoss(FIRST, {})).toMatch(doubt)
 })
 
 /** The type makes a new query join this table. Each returns true if it takes the DAG for stored. */
