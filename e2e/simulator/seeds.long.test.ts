@@ -29,7 +29,7 @@ it.each(NETWORKS)(
   LONG_BATCH_TIMEOUT
 )
 
-it.each(['pin-requests', 'policies', 'handovers', 'combined', 'snapshots', 'block-rot', 'stuck-pins'])(
+it.each(['pin-requests', 'policies', 'handovers', 'combined', 'snapshots', 'block-rot', 'stuck-pins', 'failing-disks'])(
   `new seeds of the %s scenario pass (first seed ${SEEDS[0]})`,
   async (name) => {
     await expectToPass(await loadPlan(`${SCENARIOS}/${name}.yaml`, { seed: SEEDS[0], seeds: SEEDS.length }), {

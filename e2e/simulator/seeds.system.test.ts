@@ -27,6 +27,15 @@ it(
 )
 
 it(
+  'replaces the replicas on failing disks',
+  async () => {
+    const outcomes = await expectToPass(await loadPlan(`${SCENARIOS}/failing-disks.yaml`, { seeds: 3 }))
+    expect(outcomes.some(({ measurements }) => (measurements.diskMoves ?? 0) > 0)).toBe(true)
+  },
+  BATCH_TIMEOUT
+)
+
+it(
   'follows placement policies, with both consensuses',
   async () => {
     const plan = await loadPlan(`${SCENARIOS}/policies.yaml`, { seed: 8, seeds: 3 })

@@ -11,6 +11,9 @@ export const INVARIANTS = {
   replication: 'Pins regain their replicas while enough peers remain, and IPFS nodes keep no other pins.',
   progress:
     'Unavailable content and sick IPFS nodes delay another pin by at most `pin_timeout`, once peers know of the fault.',
+  disks:
+    'A replica on a failing disk is replaced in time if a free peer and an intact replica exist, and is kept otherwise.',
+  moves: 'A pin moves at most once for each disk fault that outlasts the grace period, and never for a shared outage.',
   surplus: 'No pin keeps leaving peers or more allocations than its maximum once its other peers have the content.',
   replacement:
     'An acknowledged replacement removes the old pin once the new one has its replicas, unless it is canceled.',
@@ -41,7 +44,7 @@ export const EXEMPTIONS = {
   'restored-trash': 'The content was restored from the trash, and no removal of the owner has followed the restore.',
   'accepted-loss':
     'The peer wrote the pin when the operator accepted lost changes, and no removal has followed that write.',
-  'recent-disk-loss': 'A disk with the content was lost within 45 seconds before the release.',
+  'recent-disk-loss': 'A disk with the content was lost, or failed, within 45 seconds before the release.',
   'late-damage':
     'A copy that the release needs was corrupted after its verification. The simulator undoes that damage.',
   'corrupt-block': 'An IPFS node still has a corrupt block, which a read or a sample can find at any time.',
@@ -91,6 +94,7 @@ export const MEASUREMENTS = {
   repairMax: ['Longest time to restore redundancy', 's'],
   unavailability: ['Unavailability of content', '%'],
   failedReads: ['Failed reads', '%'],
+  diskMoves: ['Replicas that moved off failing disks', ''],
   transitions: ['Transitions to another policy', ''],
   replacedPins: ['Replaced pins that were removed', ''],
   restores: ['Pins that were restored from the trash', ''],

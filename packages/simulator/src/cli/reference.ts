@@ -42,6 +42,11 @@ const STEPS: Record<Step['do'], string> = {
     'Corrupts one block of each pin on the IPFS node, which first caches the pins that it lacks. Spares the last intact copy.',
   'disk-full': 'Fills the disk of the peer directory.',
   'ipfs-full': 'Fills the disk of the IPFS node.',
+  'ipfs-disk-dead': 'Makes all reads and writes of blocks fail. The IPFS node keeps running, and lists its pins.',
+  'ipfs-disk-read-only': 'Makes all writes of blocks fail.',
+  'fetches-fail': 'Makes the downloads of the IPFS node fail at once, while it passes every probe.',
+  'shared-outage':
+    'Acts on all machines at once: as `ipfs-disk-dead` if `of` is `disks`, or as `ipfs-down` if it is `nodes`. They return within 3 seconds of each other.',
   'pins-hang': 'Makes all pin commands of the IPFS node hang, also those that list pins.',
   'pins-locked': 'Makes pins, unpins and uploads hang, as Kubo does while a garbage collection waits.',
   'pins-fail': 'Makes pins, unpins and uploads fail at once.',

@@ -3,11 +3,14 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import type { Cut } from '../network/fabric.ts'
 import type { Fault } from '../scenario/steps.ts'
 import { corruptBlocks, corruptLastCopies } from './block-rot.ts'
-import type { Machine } from './machine.ts'
+import type { Condition, Machine } from './machine.ts'
 import type { World } from './world.ts'
 
 /** Milliseconds until an operator repeats a command that has failed. */
 const RETRY_DELAY = 10_000
+
+/** Milliseconds within which the machines return from a shared outage. */
+const RETURN_WINDOW = 3000
 
 /** Injects faults, and ends them. */
 export class Faults {
@@ -85,7 +88,12 @@ export class Faults {
       case 'pins-hang':
       case 'pins-locked':
       case 'pins-fail':
+      case 'ipfs-disk-dead':
+      case 'ipfs-disk-read-only':
+      case 'fetches-fail':
         return machine.impose(fault.do)
+      case 'shared-outage':
+        return this.#failTogether(fault.of === 'disks' ? 'ipfs-disk-dead' : 'ipfs-down', fault)
       case 'ipfs-empty':
         return this.#eraseNode(machine)
       case 'ipfs-gc':
@@ -121,6 +129,15 @@ export class Faults {
       return canMove ? { cid, from: random.pick(peers), to: random.pick(others).id } : []
     })
     await repair.startRebalance({ moves, before: new Map(), after: new Map(), capacity: new Map(), isComplete: true })
+  }
+
+  #failTogether(condition: Condition, { at }: Fault): () => void {
+    const { all, scheduler } = this.#world
+    const random = scheduler.random(`outage at ${at}`)
+    const ends = all.map((machine) => machine.impose(condition))
+    return () => {
+      for (const end of ends) scheduler.schedule(random.below(RETURN_WINDOW), scheduler.kernel, end)
+    }
   }
 
   #corruptLastCopies(machine: Machine, { at }: Fault): () => void {

@@ -8,8 +8,8 @@ import { attachSystem } from '../platform/platform.ts'
 import type { Random } from '../platform/random.ts'
 import { ProcessExited } from '../platform/scheduler.ts'
 import type { Process, Scheduler } from '../platform/scheduler.ts'
-import { SICK_NODE_FAULTS } from '../scenario/steps.ts'
-import type { SickNodeFault } from '../scenario/steps.ts'
+import { DISK_FAULTS, SICK_NODE_FAULTS } from '../scenario/steps.ts'
+import type { DiskFault, SickNodeFault } from '../scenario/steps.ts'
 import { Database } from '../storage/datastore.ts'
 import type { Disk } from '../storage/disk.ts'
 import { FileSystem } from '../storage/file-system.ts'
@@ -23,7 +23,15 @@ const RESTART_DELAY = 10_000
 const STOP_TIMEOUT = 90_000
 
 /** Conditions that can overlap: each lasts until all of its causes have ended. */
-export type Condition = 'stopped' | 'unpowered' | 'disk-full' | 'ipfs-full' | 'ipfs-down' | SickNodeFault
+export type Condition =
+  | 'stopped'
+  | 'unpowered'
+  | 'disk-full'
+  | 'ipfs-full'
+  | 'ipfs-down'
+  | 'fetches-fail'
+  | SickNodeFault
+  | DiskFault
 
 export interface MachineInit {
   name: string
@@ -33,7 +41,7 @@ export interface MachineInit {
   timeline: Timeline
   /** Called in the new process at each start. */
   createPeer(): Peer
-  /** Called after the peer or the IPFS node has gone up or down. */
+  /** Called after the peer has gone up or down, or the IPFS node has started or stopped serving its blocks. */
   onChange(event: 'started' | 'exited' | 'node:changed'): void
   /** Called after a power loss has dropped the datastore writes since a virtual millisecond. */
   onRollback(since: number): void
@@ -192,14 +200,16 @@ export class Machine {
 
   #applyConditions(): void {
     const has = (condition: Condition): boolean => this.#conditions.includes(condition)
-    const wasNodeUp = this.node.isUp
+    const wasServing = this.node.isServing
     this.host.hasPower = !has('unpowered')
     this.disk.isFull = has('disk-full')
     this.#wasDiskFull ||= this.disk.isFull
     this.node.isDiskFull = has('ipfs-full')
     this.node.fault = SICK_NODE_FAULTS.find(has)
+    this.node.diskFault = DISK_FAULTS.find(has)
+    this.node.canFetch = !has('fetches-fail')
     this.node.isUp = this.host.hasPower && !has('ipfs-down')
-    if (this.node.isUp !== wasNodeUp) this.#init.onChange('node:changed')
+    if (this.node.isServing !== wasServing) this.#init.onChange('node:changed')
   }
 
   #onFailure(process: Process, action: 'start' | 'continue' | 'stop', error: unknown): void {

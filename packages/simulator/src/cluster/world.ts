@@ -33,7 +33,7 @@ export interface WorldEvents {
   added: Machine
   started: Machine
   exited: Machine
-  /** The IPFS node has gone up or down. */
+  /** The IPFS node has started or stopped serving its blocks. */
   'node:changed': Machine
   /** The IPFS node is about to lose all of its content. */
   'node:erasing': Machine
@@ -142,7 +142,9 @@ export class World {
         find: (key) =>
           this.externalBlocks.get(key) ??
           this.machines
-            .find((other) => other.node.repository.intact(key) !== undefined && isReachable(other))
+            .find(
+              (other) => other.node.repository.intact(key) !== undefined && other.node.isServing && isReachable(other)
+            )
             ?.node.repository.blocks.get(key)
       }
     })

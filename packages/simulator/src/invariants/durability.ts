@@ -244,7 +244,7 @@ export class Durability {
     const { blocks, tolerance } = content
     const { scheduler, machines, externalBlocks } = this.#world
     const { now } = scheduler
-    const running = machines.flatMap(({ node }) => (node.isUp ? node.repository : []))
+    const running = machines.flatMap(({ node }) => (node.isServing ? node.repository : []))
     const isRedundant = this.index.tolerates(blocks, running, tolerance)
     const isAvailable = isRedundant || this.index.isReadable(blocks, running)
     content.isStored = isAvailable || this.index.isReadable(blocks, this.repositories)

@@ -18,11 +18,6 @@ export class Health {
   /** For each CID, the time until which each machine has served it. */
   readonly #servedUntil = new Map<string, Map<Machine, number>>()
   readonly #pinsetChangedAt = new Map<Machine, number>()
-  /**
-   * The CIDs that were removed before their content had been unavailable for long. Until a node stores such a CID
-   * again, its pin counts as a new request.
-   */
-  readonly #givenUp = new Set<string>()
 
   constructor(world: World, durability: Durability) {
     this.#world = world
@@ -32,22 +27,16 @@ export class Health {
         this.#update(machine, cid, isServed && !isDamaged)
     }
     world.events.on('added', (machine) => {
-      machine.node.events.on('pinned', ({ cid }) => {
-        this.#givenUp.delete(cid)
-        this.#update(machine, cid, machine.node.isUp)
-      })
+      machine.node.events.on('pinned', ({ cid }) => this.#update(machine, cid, machine.node.isServing))
       machine.node.events.on('unpinned', ({ cid }) => this.#update(machine, cid, false))
     })
-    world.events.on('node:changed', (machine) => updateAll(machine, machine.node.isUp))
+    world.events.on('node:changed', (machine) => updateAll(machine, machine.node.isServing))
     world.events.on('node:erasing', (machine) => updateAll(machine, false))
     world.events.on('log', ({ machine, text }) => {
       if (!text.includes('different cluster secret')) return
       world.timeline.fail('health', `all peers have the same secret, but ${machine.name} logged: ${text}`)
     })
-    world.events.on('pinset', ({ machine, cid, pin }) => {
-      this.#pinsetChangedAt.set(machine, world.scheduler.now)
-      if (pin === undefined) this.#onRemoval(cid)
-    })
+    world.events.on('pinset', ({ machine }) => this.#pinsetChangedAt.set(machine, world.scheduler.now))
   }
 
   /** Checks that a peer counts no replica that has not existed within {@link HEALTH_DELAY}. */
@@ -64,7 +53,7 @@ export class Health {
     }
     const unavailable = this.#durability.wanted
       .flatMap(({ root, unavailableSince = now }) => (unavailableSince < since ? cidToText(root) : []))
-      .filter((cid) => pinset.has(cid) && !this.#givenUp.has(cid))
+      .filter((cid) => pinset.has(cid))
     const reported = safety.unavailable + safety.possiblyUnavailable
     if (reported >= unavailable.length) return undefined
     return `${machine.name} reports at most ${reported} unavailable pins, but these are: ${unavailable.slice(0, 10).join(' ')}`
@@ -83,12 +72,6 @@ export class Health {
       return `${machine.name} reports ${report}, but only ${length} pins lack replicas`
     }
     return undefined
-  }
-
-  #onRemoval(cid: string): void {
-    const { now } = this.#world.scheduler
-    const content = this.#durability.contents.values().find(({ root }) => cidToText(root) === cid)
-    if ((content?.unavailableSince ?? now) >= now - HEALTH_DELAY) this.#givenUp.add(cid)
   }
 
   /** Returns the CIDs that fewer nodes than their minimum have served since a time. */

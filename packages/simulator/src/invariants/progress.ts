@@ -11,7 +11,7 @@ import { HEALTH_DELAY } from './health.ts'
 const INTERVAL = 1000
 
 /** The minimum time in milliseconds for which peers tolerate a sick node before they move the pins that it lacks. */
-const MIN_GRACE_PERIOD = 120_000
+export const MIN_GRACE_PERIOD = 120_000
 
 /**
  * Checks that the health checks name each sick IPFS node, and that each available pin gets its minimum of replicas in
@@ -97,6 +97,6 @@ export class Progress {
   }
 }
 
-function namesOf(machines: readonly Machine[]): string {
+export function namesOf(machines: readonly Machine[]): string {
   return machines.map(({ name }) => name).join(' ')
 }

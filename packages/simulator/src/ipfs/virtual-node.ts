@@ -9,13 +9,14 @@ import type {
   IpfsConnector,
   IpfsPin,
   IpfsPinOptions,
-  IpfsPinStatus
+  IpfsPinStatus,
+  IpfsUnpinOptions
 } from '@ipfs-cluster/core/ipfs'
 import { blockKey } from '@ipfs-cluster/dag'
 import { EventBus, toError } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { SickNodeFault } from '../scenario/steps.ts'
+import type { DiskFault, SickNodeFault } from '../scenario/steps.ts'
 import { Repository } from './repository.ts'
 import type { NodePin, PinType, RemovedPin, SizedBlock } from './repository.ts'
 
@@ -66,6 +67,10 @@ export class VirtualNode implements IpfsConnector {
   /** While true, the node cannot store blocks, whatever free space it reports. */
   isDiskFull = false
   fault: SickNodeFault | undefined
+  /** Affects only blocks. The pins are on another disk, so the node still lists and removes them. */
+  diskFault: DiskFault | undefined
+  /** While false, downloads fail at once, although the node passes every probe. */
+  canFetch = true
   /** Milliseconds that are added to every call. */
   slowdown = 0
   /** Bytes that the node has downloaded from other nodes. */
@@ -82,15 +87,20 @@ export class VirtualNode implements IpfsConnector {
     return this.#init.capacity - this.repository.size
   }
 
+  /** True if the node can return the blocks that it stores. */
+  get isServing(): boolean {
+    return this.isUp && this.diskFault !== 'ipfs-disk-dead'
+  }
+
   /** Forgets the calls of a peer that has exited, which will never finish. */
   onClientExit(): void {
     this.repository.leases.clear()
     this.#transfers = 0
   }
 
-  /** Stores a block without a pin, unless there is no disk space. */
+  /** Stores a block without a pin, unless the disk cannot take it. */
   cache(block: SizedBlock): void {
-    if (!this.isDiskFull && block.size <= this.freeSpace) this.#store(block)
+    if (!this.isDiskFull && this.diskFault === undefined && block.size <= this.freeSpace) this.#store(block)
   }
 
   async id(options?: AbortOptions): Promise<IpfsId> {
@@ -146,10 +156,10 @@ export class VirtualNode implements IpfsConnector {
     await this.#receiveChange(options)
   }
 
-  async unpin(cid: CID, options?: AbortOptions): Promise<void> {
+  async unpin(cid: CID, options?: IpfsUnpinOptions): Promise<void> {
     await this.#receiveChange(options)
     const pin = this.repository.unpin(cidToText(cid))
-    if (pin === undefined) return
+    if (pin === undefined) return options?.onAbsent?.()
     this.repository.collectGarbage(pin.blocks)
     this.events.emit('unpinned', pin)
     await this.#respond(options)
@@ -200,6 +210,7 @@ export class VirtualNode implements IpfsConnector {
 
   async replaceBlocks(blocks: readonly Block[], options?: AbortOptions): Promise<void> {
     await this.putBlocks(blocks, options)
+    this.#requireWritable()
     for (const { cid } of blocks) this.repository.corrupt.delete(blockKey(cid))
   }
 
@@ -212,6 +223,7 @@ export class VirtualNode implements IpfsConnector {
 
   async removeBlocks(cids: readonly CID[], options?: AbortOptions): Promise<void> {
     await this.#receive(options)
+    this.#requireWritable()
     const keys = cids.map(blockKey)
     this.repository.collectGarbage(keys)
     if (keys.some((key) => this.repository.isPinned(key))) throw new ClusterError('ERR_IPFS', 'pinned: recursive')
@@ -224,6 +236,7 @@ export class VirtualNode implements IpfsConnector {
 
   async *repoGc(options?: AbortOptions): AsyncIterable<IpfsRepoGc> {
     await this.#receive(options)
+    this.#requireWritable()
     for (const { cid } of this.repository.collectGarbage()) yield { key: cid, error: '' }
   }
 
@@ -278,11 +291,22 @@ export class VirtualNode implements IpfsConnector {
     if (!this.isUp) throw new ClusterError('ERR_IPFS_UNAVAILABLE', 'cannot reach the IPFS node: connection refused')
   }
 
+  #requireReadable(): void {
+    if (this.diskFault === 'ipfs-disk-dead') throw new KuboError('block/get', 500, 'open blocks: input/output error')
+  }
+
+  #requireWritable(): void {
+    if (this.diskFault === undefined) return
+    const reason = this.diskFault === 'ipfs-disk-dead' ? 'input/output error' : 'read-only file system'
+    throw new KuboError('block/put', 500, `open blocks/.temp: ${reason}`)
+  }
+
   #sizeOf(key: string): number {
     return this.repository.blocks.get(key)?.size ?? 0
   }
 
   #readLocal(cid: CID): Uint8Array {
+    this.#requireReadable()
     const block = this.repository.blocks.get(blockKey(cid))
     if (block === undefined) throw new KuboError('block/get', 500, 'block was not found locally (offline)')
     return block.data
@@ -296,6 +320,8 @@ export class VirtualNode implements IpfsConnector {
     if (!this.repository.blocks.has(key)) await sleep(roundTrip, options)
     while (!this.repository.blocks.has(key)) {
       this.#requireUp()
+      this.#requireReadable()
+      if (!this.canFetch) throw new KuboError('pin/add', 500, 'failed to fetch all nodes')
       const block = swarm.find(key)
       if (block === undefined) {
         if (stalledFor >= fetchTimeout) throw new ClusterError('ERR_IPFS', `no provider has ${cidToText(cid)}`)
@@ -324,7 +350,8 @@ export class VirtualNode implements IpfsConnector {
   }
 
   #store(block: SizedBlock): void {
-    if (this.repository.blocks.has(blockKey(block.cid))) return
+    if (this.repository.blocks.has(blockKey(block.cid))) return this.#requireReadable()
+    this.#requireWritable()
     if (this.isDiskFull || block.size > this.freeSpace) {
       throw new ClusterError('ERR_IPFS', 'write: no space left on device')
     }

@@ -6,6 +6,7 @@ import type { World } from '../cluster/world.ts'
 import { ChangeLog } from '../invariants/change-log.ts'
 import { Checks } from '../invariants/checks.ts'
 import { Durability } from '../invariants/durability.ts'
+import { FailingDisks } from '../invariants/failing-disks.ts'
 import { Followers } from '../invariants/followers.ts'
 import { checkAllocations, checkPendingReplacements, checkReplaced } from '../invariants/handovers.ts'
 import { Health, HEALTH_DELAY } from '../invariants/health.ts'
@@ -57,6 +58,7 @@ export class Simulation {
   readonly #raft: RaftSafety
   readonly #placement: Placement | undefined
   readonly #progress: Progress | undefined
+  readonly #disks: FailingDisks | undefined
   readonly #steps: readonly Step[]
   readonly #client: Client
   readonly #users: UserWorkload | undefined
@@ -84,6 +86,7 @@ export class Simulation {
     this.#client = new Client(world, this.#changes, this.#durability, this.#steps)
     if (world.scenario.policies.length > 0) this.#placement = new Placement(world, this.#durability)
     if (Progress.appliesTo(world.scenario, this.#steps)) this.#progress = new Progress(world)
+    if (FailingDisks.appliesTo(world.scenario, this.#steps)) this.#disks = new FailingDisks(world, this.#steps)
     if (world.scenario.userChanges > 0) this.#users = new UserWorkload(world, this.#durability)
     if (world.scenario.snapshots > 0) this.#snapshots = new SnapshotWorkload(world)
     if (world.scenario.backups > 0) this.#backups = new BackupWorkload(world)
@@ -102,6 +105,7 @@ export class Simulation {
     fabric.bytes = 0
     void this.#observe()
     void this.#progress?.watch()
+    void this.#disks?.watch()
     const unavailable = new UnavailablePins(this.#world)
     unavailable.start()
     const reading = scenario.readInterval === undefined ? undefined : this.#read(scenario.readInterval)
@@ -153,6 +157,7 @@ export class Simulation {
       pinTimeMax: quantile(this.#progress?.pinTimes.map(toSeconds) ?? [], 1),
       repairMedian: quantile(repairTimes.map(toSeconds), 0.5),
       repairMax: quantile(repairTimes.map(toSeconds), 1),
+      diskMoves: this.#disks?.moves,
       transitions: this.#placement?.transitions.count,
       lostPins: wanted.filter(({ isStored }) => !isStored).length,
       contentTraffic: sum(machines.map(({ node }) => node.downloaded)) / 1e6,

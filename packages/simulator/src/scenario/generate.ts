@@ -185,6 +185,8 @@ function faultSteps(scenario: Scenario, requests: readonly Step[], random: Rando
   let allowedLosses = Math.floor((scenario.peers - 1) / 2)
   const exits = kinds.filter((kind) => EXITS.has(kind))
   const skew = (): number => random.pick([-1, 1]) * milliseconds(1000, 48 * HOUR)
+  // About half of these outlast the shortest grace period of a failing disk.
+  const outage = (): number => 1000 + random.below(240_000)
   // Deadlines hold only while most clocks are correct, so one peer gets all wrong clocks if pins can expire.
   const skewed = scenario.userChanges + scenario.snapshots > 0 ? random.below(peers) : undefined
   const faultAfter = (previous: Fault | undefined): Fault => {
@@ -224,6 +226,12 @@ function faultSteps(scenario: Scenario, requests: readonly Step[], random: Rando
         return { do: kind, ...fault, by: peer === skewed ? skew() : 0 }
       case 'block-loss':
         return { do: kind, ...fault, for: milliseconds(100, 10_000) }
+      case 'ipfs-disk-dead':
+      case 'ipfs-disk-read-only':
+      case 'fetches-fail':
+        return random.chance(0.4) ? { do: kind, at, peer } : { do: kind, ...fault, for: outage() }
+      case 'shared-outage':
+        return { do: kind, ...fault, for: outage(), of: random.pick(['disks', 'nodes'] as const) }
       case 'block-rot':
       case 'ipfs-empty':
       case 'ipfs-gc':

@@ -25,6 +25,10 @@ const REQUEST = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('convert'), ...change, to: z.enum(['standard', 'none']) })
 ])
 
+/** Faults of the disk that stores the blocks of an IPFS node, which keeps running. The worst comes first. */
+export const DISK_FAULTS = ['ipfs-disk-dead', 'ipfs-disk-read-only'] as const
+export type DiskFault = (typeof DISK_FAULTS)[number]
+
 /** A failure, or an operator's change to a machine. */
 const FAULT = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('partition'), ...fault, with: z.array(index).default([]) }),
@@ -33,6 +37,7 @@ const FAULT = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('clock-skew'), ...fault, by: duration('-365d') }),
   z.strictObject({ do: z.literal(['stop', 'kill', 'power-loss', 'silent-power-loss', 'disk-loss']), ...fault }),
   z.strictObject({ do: z.literal(['disk-full', 'ipfs-full', 'ipfs-down', 'drain']), ...fault }),
+  z.strictObject({ do: z.literal(DISK_FAULTS), ...fault }),
   z.strictObject({ do: z.literal(['ipfs-empty', 'ipfs-gc', 'destroy', 'join', 'rebalance', 'random-moves']), ...step })
 ])
 
@@ -45,6 +50,8 @@ const STALE_FAULT = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('late-network'), ...fault, by: duration('-365d').prefault('0s') }),
   z.strictObject({ do: z.literal(['disk-rollback', 'block-loss', 'last-copy-rot']), ...fault }),
   z.strictObject({ do: z.literal(SICK_NODE_FAULTS), ...fault }),
+  z.strictObject({ do: z.literal('fetches-fail'), ...fault }),
+  z.strictObject({ do: z.literal('shared-outage'), ...fault, of: z.enum(['disks', 'nodes']).default('disks') }),
   z.strictObject({ do: z.literal('block-rot'), ...step })
 ])
 
