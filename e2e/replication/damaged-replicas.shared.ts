@@ -1,8 +1,9 @@
 /** The last replica of a directory loses one block. Whatever follows, its other blocks stay, and health shows the loss. */
-import { randomBytes } from 'node:crypto'
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { hash, randomBytes } from 'node:crypto'
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DeleteObjectCommand, GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3'
+import * as dagPb from '@ipld/dag-pb'
 import { expect, it } from '@jest/globals'
 import { base32upper } from 'multiformats/bases/base32'
 import { CID } from 'multiformats/cid'
@@ -35,6 +36,10 @@ export interface Cell {
 }
 
 const FILES = ['a', 'b', 'c']
+/** The nightly job of the README. */
+const JOB =
+  'add --archive --encrypt --alias photos --keep-daily 30 --keep-monthly 12 --keep-yearly 10 --quieter --wait --wait-timeout 1m'
+
 const BUCKET = { Bucket: 'blocks' }
 
 /** Milliseconds for one cell. */
@@ -107,8 +112,9 @@ export class DamageBed implements AsyncDisposable {
     const key = base32upper.baseEncode(cid.multihash.bytes)
     const flatfs = this.#flatfs.get(peer)
     const directory = flatfs === undefined ? join(peer.directory, 'peer/ipfs/blocks') : join(flatfs, key.slice(-3, -1))
-    const name = readdirSync(directory).find((each) => each === `${key}.data` || each.endsWith('.car'))!
-    const file = join(directory, name)
+    const hasBlock = (name: string): boolean =>
+      name === `${key}.data` || (name.endsWith('.car') && readFileSync(join(directory, name)).includes(data))
+    const file = join(directory, readdirSync(directory).find(hasBlock)!)
     if (isLost && flatfs !== undefined) rmSync(file)
     else writeFileSync(file, spoil(readFileSync(file), data, isLost), { flag: 'r+' })
   }
@@ -227,6 +233,40 @@ export async function acceptLoss(cell: Cell): Promise<void> {
   await until(async () => (await target.ctl('verify', text)).stderr.includes('no damage'))
 }
 
+/** Runs the nightly job with its cache after its snapshot is damaged, first before and then after the loss is accepted. */
+export async function keepSnapshots({ store, damage }: Cell): Promise<void> {
+  await using bed = await DamageBed.open(store)
+  const { path, isLost } = DAMAGES[damage]
+  const peer = await bed.addPeer(store)
+  await run(peer, 'key', 'add')
+  await upgrade(peer)
+  // Each file fills encrypted pieces that have several leaves.
+  for (const name of FILES) writeFileSync(join(bed.source, name), randomBytes(3 << 20))
+  const job = async (hasChange = true): Promise<CID> => {
+    if (hasChange) writeFileSync(join(bed.source, 'note'), randomBytes(100))
+    return CID.parse((await run(peer, ...JOB.split(' '), bed.source)).trim())
+  }
+
+  for (const isAccepted of [false, true]) {
+    const first = await job()
+    const root = await job()
+    const blocks = await largestBranch(peer, root)
+    const block = path.length === 0 ? root : blocks.at(path.length - 3)!
+    if (block !== root) expect((await largestBranch(peer, first)).map(String)).toContain(String(block))
+    // An encrypted block cannot be isolated, and a bucket that has lost an object of many blocks fails as a whole.
+    await bed.damage(peer, block, isLost && store !== 'bucket')
+    await until(async () => (await peer.ctl('verify', String(root))).stdout.includes(String(block)))
+    if (isAccepted) await run(peer, 'verify', '--accept-loss', String(root))
+
+    // Only an unchanged directory would reuse the root.
+    const newest = await job(block !== root)
+    expect(await storesIntact(peer, newest)).toBe(true)
+    const restored = join(bed.directory, String(newest))
+    await run(peer, 'get', '--output', restored, '@photos')
+    expect(describeFiles(restored)).toEqual(describeFiles(bed.source))
+  }
+}
+
 /** @returns also the damaged block, and the roots of the intact DAGs that are reachable without it */
 export async function damageLastReplica(
   bed: DamageBed,
@@ -265,6 +305,22 @@ async function restart(peer: Peer): Promise<void> {
 
 async function read(peer: Peer, cid: CID): Promise<Buffer<ArrayBuffer>> {
   return Buffer.from(await (await peer.callNode(`block/get?arg=${String(cid)}&offline=true`)).arrayBuffer())
+}
+
+/** Returns the blocks from a root to a leaf, along the links with the most content. */
+async function largestBranch(peer: Peer, cid: CID): Promise<CID[]> {
+  const links = cid.code === dagPb.code ? dagPb.decode(await read(peer, cid)).Links : []
+  const [largest] = links.toSorted((a, b) => b.Tsize! - a.Tsize!)
+  return [cid, ...(largest === undefined ? [] : await largestBranch(peer, largest.Hash))]
+}
+
+function describeFiles(directory: string): string[] {
+  return readdirSync(directory)
+    .sort()
+    .map((name) => {
+      const { mode, mtimeMs } = statSync(join(directory, name))
+      return `${name} ${mode} ${Math.round(mtimeMs / 1000)} ${hash('sha256', readFileSync(join(directory, name)))}`
+    })
 }
 
 /** Returns the bytes of a file in which a block is zeroed, as by a lost sector, or has one wrong bit. */

@@ -10,6 +10,7 @@ import {
   blockAt,
   DamageBed,
   damageLastReplica,
+  keepSnapshots,
   run,
   survive,
   testCell,
@@ -22,6 +23,7 @@ import {
 needs('kubo', 'garage').describe('a last replica with', () => {
   testCell({ store: 'kubo', damage: 'a corrupt leaf' }, 'survives every operation', survive)
   testCell({ store: 'bucket', damage: 'a lost block with links' }, 'survives every operation', survive)
+  testCell({ store: 'kubo', damage: 'a corrupt leaf' }, 'is not part of the next nightly snapshot', keepSnapshots)
 
   testCell(
     { store: 'kubo', damage: 'a lost block with links' },
