@@ -79,6 +79,7 @@ const PREREQUISITES = {
   zstd: debian('zstd'),
   rsync: debian('rsync'),
   bash: debian('bash'),
+  bindfs: { ...debian('bindfs'), implies: ['root'] },
   curl: debian('curl'),
   faketime: { ...debian('faketime'), isPossible: isLinux },
   garage: { ...programs(['garage'], condaForge('garage', 'garage=2.2.0')), implies: ['namespaces'] },
