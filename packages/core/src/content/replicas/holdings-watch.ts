@@ -287,6 +287,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     // The time is capped at its first report. Otherwise, a clock that is ahead would hide the pins that the peer lacks.
     watched.mergeFailedAt = mergeFailedAt > 0 ? Math.min(mergeFailedAt, watched.mergeFailedAt ?? Date.now()) : undefined
     if (watched.state.node === 'up') {
+      this.#discountDowntime(peer)
       watched.downSince = undefined
       this.#setFull(peer, watched.state.isFull || watched.mergeFailedAt !== undefined)
       const { retained, unverified, unlistedRetained, damaged = NONE } = watched.state
@@ -331,6 +332,13 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
     if (pinning === undefined) this.#notPinning.delete(peer)
     else if (this.#notPinning.get(peer)?.pinning !== pinning)
       this.#notPinning.set(peer, { pinning, since: performance.now() })
+  }
+
+  /** A node that returns keeps failing until its next probe. Its downtime must not use up the grace period for that. */
+  #discountDowntime(peer: PeerId): void {
+    const entry = this.#notPinning.get(peer)
+    if (entry === undefined) return
+    this.#notPinning.set(peer, { ...entry, since: Math.min(performance.now(), entry.since + this.nodeDownFor(peer)) })
   }
 
   #setFull(peer: PeerId, isFull: boolean): void {
