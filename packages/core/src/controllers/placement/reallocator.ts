@@ -114,7 +114,7 @@ export class Reallocator implements Controller {
     await this.#withinLimits(
       pin,
       1,
-      () => this.#allocate(pin, (stored) => withLeaving(stored, from, whole), options),
+      () => this.#allocate(pin, (stored) => withLeaving(stored, from, whole, rules.replicas(stored)), options),
       options
     )
   }
@@ -311,9 +311,11 @@ export class Reallocator implements Controller {
  * Adds a leaving peer to the move of a pin. A peer that has failed earlier, but is `whole` by now, takes its place.
  *
  * @param whole - see {@link RelocateOptions.whole}
+ * @param replicas - the number of replicas before the move. A failed peer that left without a successor would be chosen
+ *   again, to bring the pin back to its maximum
  */
-function withLeaving(pin: Pin, peer: PeerId, whole: readonly PeerId[] | undefined): Pin {
-  const { failed = [], replicas } = controlOf(pin)
+function withLeaving(pin: Pin, peer: PeerId, whole: readonly PeerId[] | undefined, replicas: number): Pin {
+  const { failed = [] } = controlOf(pin)
   if (whole === undefined) return withMove(pin, { leaving: [...leavingPeersOf(pin), peer], failed })
   const recovered = failed.find((each) => whole.includes(each))
   const leaving = [...leavingPeersOf(pin).filter((each) => each !== recovered), peer]
