@@ -38,6 +38,22 @@ export const PLANTED_FAULTS: PlantedFault[] = [
     workload: 'stuck-pins'
   },
   {
+    name: 'repair ignores a replica on a dead disk',
+    file: 'core/src/controllers/placement/failed-replicas.ts',
+    from: 'if (!rules.repairs(pin)) return []',
+    to: 'return []',
+    invariant: 'disks',
+    workload: 'failing-disks'
+  },
+  {
+    name: 'a failed replica moves without a grace period',
+    file: 'core/src/controllers/placement/failed-replicas.ts',
+    from: 'if (left > 0) return',
+    to: 'if (false) return',
+    invariant: 'moves',
+    workload: 'failing-disks'
+  },
+  {
     name: 'a request hides the concurrent claim of an operator',
     file: 'core/src/state/retention.ts',
     from: 'Math.max(a.claim, b.claim)',
@@ -65,7 +81,7 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   {
     name: 'a sample passes without the blocks',
     file: 'core/src/content/verify/sampler.ts',
-    from: "if (block === undefined || damaged.isAccepted(block)) return 'passed'",
+    from: "if (block === undefined || damaged.isAccepted(pin, block)) return 'passed'",
     to: "return 'passed'",
     invariant: 'health',
     workload: 'regressions/silent-block-loss'
