@@ -47,6 +47,11 @@ export const ERRORS = {
     status: 409,
     next: 'Use another alias, or download this one to the source with `ipfs-cluster-ctl get --output PATH @NAME`.'
   },
+  /** A snapshot or a dump is under a tenth of the size of the current version, as when its volume is not mounted. */
+  ERR_SHRUNKEN: {
+    status: 409,
+    next: 'Check the source. If it has shrunk on purpose, repeat `ipfs-cluster-ctl add` with `--allow-shrink`.'
+  },
   /** An upload would replace an edit, or the version of another user, that its source has not received. */
   ERR_UNSEEN_VERSION: {
     status: 409,

@@ -89,9 +89,20 @@ export function retentionChanges(valueOf: (rule: RetentionRule) => number | unde
 }
 
 /**
- * Why a version is kept: as the current one, by one of the retention rules, as a fork, or for a day after a restore.
+ * Why a version is kept: as the current one, by one of the retention rules, as a fork, as the oldest one while a
+ * calendar rule has unused periods, or for a day after a restore.
  */
-export const KEEP_REASONS = ['current', 'last', 'daily', 'weekly', 'monthly', 'yearly', 'fork', 'restored'] as const
+export const KEEP_REASONS = [
+  'current',
+  'last',
+  'daily',
+  'weekly',
+  'monthly',
+  'yearly',
+  'fork',
+  'oldest',
+  'restored'
+] as const
 export type KeepReason = (typeof KEEP_REASONS)[number]
 
 /** The reason that is reported for the versions that each rule keeps. */
@@ -161,6 +172,8 @@ export const AliasTag = storedStruct('AliasTag', {
   isEncrypted: optional('encrypted', boolean),
   /** True if the version changes one path of its parent. */
   isEdit: optional('edit', boolean),
+  /** See `AliasTarget.isIncomplete`. */
+  isIncomplete: optional('incomplete', boolean),
   /** See `AliasTarget.source`. A run with unchanged content replaces this value. */
   source: optional('source', text),
   /** IDs of the pin requests of the versions that this version has edited or replaced. */
@@ -223,6 +236,11 @@ export const AliasVersion = struct('AliasVersion', {
   author: optional('author', text),
   /** True if the version changes one path. Retention counts edits separately from other versions. */
   isEdit: optional('edit', absentable(boolean)),
+  /**
+   * True if the version lacks paths that its snapshot could not read, or is an edit of such a version. Retention counts
+   * incomplete versions separately, and none counts as a successful run.
+   */
+  isIncomplete: optional('incomplete', absentable(boolean)),
   /**
    * True if the newest version lacks the changes of this version, because of a concurrent edit or source. A fork is
    * kept until its owner removes it.
@@ -400,4 +418,13 @@ export interface AliasTarget extends RetentionChanges, Pick<NewAliasVersion, 'if
    * @default false
    */
   isEdit?: boolean | undefined
+  /** True if the content lacks paths that the client could not read. An edit inherits the mark. @default false */
+  isIncomplete?: boolean | undefined
+  /**
+   * Fails the upload if its content is under a tenth of the size of the current version, unless that version is under
+   * 100 kB.
+   *
+   * @default false
+   */
+  refusesShrink?: boolean | undefined
 }

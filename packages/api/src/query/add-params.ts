@@ -72,9 +72,13 @@ function readAlias(query: QueryParams): Pick<AddParams, 'alias'> {
   const ifCid = tryParseCid(getText(query, 'if-cid'))
   if (ifCid === undefined && optional('if-cid') !== undefined) throw invalidParameter('if-cid')
   const retention = retentionChanges((rule) => count(RETENTION_OPTIONS[rule]))
-  const edit = getBoolean(query, 'edit', false) ? { isEdit: true } : {}
+  const marks = {
+    ...(getBoolean(query, 'edit', false) && { isEdit: true }),
+    ...(getBoolean(query, 'incomplete', false) && { isIncomplete: true }),
+    ...(getBoolean(query, 'refuse-shrink', false) && { refusesShrink: true })
+  }
   const conditions = { ifCid, ifSeen: optional('if-seen'), source: optional('source'), takeOver: optional('take-over') }
-  return { alias: { name, ...retention, ...edit, ...conditions, run: optional('run') } }
+  return { alias: { name, ...retention, ...marks, ...conditions, run: optional('run') } }
 }
 
 function readHolders(query: QueryParams): Pick<AddParams, 'holders'> {

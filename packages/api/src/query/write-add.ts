@@ -54,6 +54,8 @@ function aliasToParams(alias: AliasTarget): (readonly [name: string, value: stri
     ['take-over', alias.takeOver],
     ['run', alias.run],
     ['edit', alias.isEdit === true ? 'true' : undefined],
+    ['incomplete', alias.isIncomplete === true ? 'true' : undefined],
+    ['refuse-shrink', alias.refusesShrink === true ? 'true' : undefined],
     ...RETENTION_RULES.map((rule) => [RETENTION_OPTIONS[rule], alias[rule]] as const)
   ]
 }

@@ -122,8 +122,10 @@ function tokenDeadlines(used: readonly UsedToken[], now: number): Deadline[] {
 function aliasDeadline({ name, maxAge, lastSuccess, versions }: Alias): Deadline | undefined {
   const since = lastSuccess.isZero ? versions.at(-1)?.created : lastSuccess
   if (maxAge === 0 || since === undefined) return undefined
-  const at = since.toMilliseconds() + 1000 * maxAge
-  return deadline('alias', name, at, at)
+  const isIncomplete = versions.some((version) => version.isIncomplete)
+  // Without a success, the age counts from the oldest version. Incomplete runs prune that one, so they get no grace.
+  const at = since.toMilliseconds() + (lastSuccess.isZero && isIncomplete ? 0 : 1000 * maxAge)
+  return deadline('alias', name, at, at, versions[0]?.isIncomplete ? 'its newest version is incomplete' : '')
 }
 
 function deadline(kind: string, name: string, at: number, warnAt: number, error = ''): Deadline {
@@ -168,7 +170,7 @@ function explain({ deadline: { kind, name, at, error }, peer }: ReportedDeadline
   const expiry = `${hasPassed ? 'expired' : 'expires'} at ${at.toString()}`
   if (kind === 'alias')
     return {
-      text: `the alias ${quote(name)} expected a successful run by ${at.toString()}`,
+      text: `the alias ${quote(name)} expected a successful run by ${at.toString()}${error && `, and ${plainLine(error)}`}`,
       advice: `check the job that updates it, or turn the rule off with "ipfs-cluster-ctl alias set ${plainLine(name)} --max-age 0"`
     }
   if (kind === 'token') {

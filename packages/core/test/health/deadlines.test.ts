@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { Alias, Time, TokenInfo } from '@ipfs-cluster/api'
+import { Alias, AliasVersion, Time, TokenInfo } from '@ipfs-cluster/api'
 import type { UsedToken } from '../../src/access/token-use.ts'
 import { Deadlines } from '../../src/health/deadlines.ts'
 
@@ -52,5 +52,11 @@ describe('the deadlines that are due', () => {
   ])('judge an alias with a maximum age of %d s, and a run %d ms ago', async (maxAge, age, isDue) => {
     const alias = { ...Alias.zero(), name: 'photos', maxAge, lastSuccess: at(-age) }
     expect(await deadlines([], [alias]).due(NOW)).toHaveLength(Number(isDue))
+  })
+
+  it('give no grace to an alias that has only incomplete versions, because each run prunes the oldest', async () => {
+    const versions = [{ ...AliasVersion.zero(), created: at(-1000), isIncomplete: true }]
+    const alias = { ...Alias.zero(), name: 'photos', maxAge: 26 * 3600, versions }
+    expect(await deadlines([], [alias]).due(NOW)).toMatchObject([{ error: 'its newest version is incomplete' }])
   })
 })

@@ -87,9 +87,9 @@ it('deploys, inherits settings, prunes, rolls back and removes', async () => {
 it('changes one rule at a time, and nothing in a dry run', async () => {
   for (const cid of [A, B, C]) await outputOf(`alias set --wait --keep-monthly 12 rules ${cid}`)
   expect(await outputOf('alias set --dry-run --keep 1 rules')).toMatch(
-    /current .* last,monthly .*\n.* no rule .*\n.* no rule [^]*would remove 2 of 3 versions/
+    /current .* last,monthly .*\n.* no rule .*\n.* oldest [^]*would remove 1 of 3 versions/
   )
-  expect(await outputOf(`alias set --dry-run --keep 3 rules ${A}`)).toContain('would remove 1 of 4 versions')
+  expect(await outputOf(`alias set --dry-run --keep 3 rules ${A}`)).toContain('would remove 0 of 4 versions')
   expect(await outputOf('alias set --keep-daily 7 rules')).toContain('last 5, 7 daily, 12 monthly removes 0 of 3')
   expect(await outputOf('alias set --keep-monthly 0 --keep 2 rules')).toContain('last 2, 7 daily removes 1 of 3')
 })

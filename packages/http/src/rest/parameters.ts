@@ -260,6 +260,20 @@ export const addParams: QueryGroup<AddParams> = {
       doc: 'The content changes one path of `if-cid`, which is then checked across the peers. Without that, the alias must be new'
     },
     {
+      name: 'incomplete',
+      type: 'boolean',
+      requires: 'alias',
+      default: false,
+      doc: 'Mark the version as lacking paths that the client could not read'
+    },
+    {
+      name: 'refuse-shrink',
+      type: 'boolean',
+      requires: 'alias',
+      default: false,
+      doc: 'Fail if the content is under a tenth of the size of the current version, unless that is under 100 kB'
+    },
+    {
       name: 'if-cid',
       type: 'string',
       requires: 'alias',

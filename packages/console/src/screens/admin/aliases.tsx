@@ -205,13 +205,15 @@ function keptByText({ state, keptBy = [] }: AliasVersion): string {
   return keptBy.filter((reason) => reason !== 'current' || keptBy.length === 1).join(', ')
 }
 
-function VersionName({ alias, version: { version, cid, name, author, isEdit, isFork } }: NamedVersion): JSX.Element {
+function VersionName({ alias, version: described }: NamedVersion): JSX.Element {
+  const { version, cid, name, author, isEdit, isFork, isIncomplete } = described
   // Sharing an alias does not grant access to its pins.
   const hasPin = accessTo(alias, caller.value) === 'own'
   return (
     <>
       {hasPin ? <a href={linkTo('pin', cidToText(cid))}>{version}</a> : version}{' '}
-      {isFork ? <State tone="warn">fork</State> : isEdit && <span class="badge">edit</span>}
+      {isFork ? <State tone="warn">fork</State> : isEdit && <span class="badge">edit</span>}{' '}
+      {isIncomplete && <State tone="warn">incomplete</State>}
       <Notes lines={[name, author === '' || author === caller.value?.name ? '' : `by ${author}`]} />
     </>
   )

@@ -57,9 +57,9 @@ export class Activation {
       if (problem !== undefined) return { ...stored, failure: problem }
       const now = Time.now()
       const readyAt = wasReady(stored) ? stored.alias.readyAt : now
-      // Neither a restore nor an edit advances `succeededAt`. Otherwise, they would hide that a job has stopped.
+      // No restore, edit or incomplete run advances `succeededAt`. Otherwise, they would hide that a job fails.
       const isRun = stored.alias.isRepeated || !(wasReady(stored) || stored.alias.isEdit)
-      const succeededAt = isRun ? now : stored.alias.succeededAt
+      const succeededAt = isRun && !stored.alias.isIncomplete ? now : stored.alias.succeededAt
       return withTag(stored, { readyAt, succeededAt, isRepeated: false, isRestored: false, isEncrypted })
     })
   }

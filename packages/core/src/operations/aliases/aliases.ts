@@ -44,14 +44,17 @@ import {
   checkConditions,
   checkKept,
   checkMaxAge,
+  checkNotCollapsed,
   checkOtherWork,
   checkRetention,
   checkSettings,
   conflict,
   givenRules,
   inheritPlacement,
+  isIncompleteIn,
   loweredBy,
   loweringNotice,
+  modelOf,
   optionsOf,
   takeOverNotice,
   unknownAlias,
@@ -259,11 +262,12 @@ export class Aliases {
    * is confirmed when the call resolves.
    *
    * @returns a warning if the result differs from the request
-   * @throws ClusterError `ERR_BAD_REQUEST` for an upload that a gateway cannot serve, `ERR_PLAINTEXT`, and the errors
-   *   of {@link prepare}
+   * @throws ClusterError `ERR_BAD_REQUEST` for an upload that a gateway cannot serve, `ERR_PLAINTEXT`,
+   *   `ERR_SHRUNKEN`, and the errors of {@link prepare}
    */
   async deploy(alias: AliasName, cid: CID, deployment: Deployment, put: DeployOptions): Promise<string | undefined> {
     const content = await this.#examine(alias, cid, deployment, put)
+    if (deployment.refusesShrink === true) await this.#checkSize(alias, content, put)
     const warning = await this.#changes.run(alias.owner, async () => {
       const options = await this.prepare(alias, deployment, put)
       const refusal = content.isEncrypted ? undefined : await this.plaintextRefusal(alias, deployment.author)
@@ -285,7 +289,7 @@ export class Aliases {
     const content = await this.#examine(alias, cid, deployment, abort)
     const history = this.#components.table.history(fullName(alias))
     const created = Time.now()
-    const repeated = repeatedBy(history, cid)
+    const repeated = repeatedBy(history, cid, deployment)
     const tag = { ...(await this.#newTag(alias, content, deployment)), order: history.nextOrder(Date.now()) }
     const added = {
       ...emptyPin(cid),
@@ -382,7 +386,8 @@ export class Aliases {
       throw conflict(alias, to === undefined ? 'has no previous version' : `has no replicated version ${quote(to)}`)
     const namesakes = history.named(to ?? '').filter((each) => isReady(each) && !each.cid.equals(target.cid))
     if (namesakes.length > 0) throw ambiguous(alias, [target, ...namesakes])
-    return { cid: target.cid, options: optionsOf(target), ifNewest: history.newest, isRollback: true }
+    const { isIncomplete } = target.alias
+    return { cid: target.cid, options: optionsOf(target), isIncomplete, ifNewest: history.newest, isRollback: true }
   }
 
   /**
@@ -514,10 +519,10 @@ export class Aliases {
    * Inspects and measures the content of a new version. An upload is checked before it is acknowledged. Other content
    * is checked when it has arrived, unless it must be encrypted.
    */
-  async #examine(alias: AliasName, cid: CID, { author }: Deployment, put: DeployOptions): Promise<Content> {
+  async #examine(alias: AliasName, cid: CID, deployment: Deployment, put: DeployOptions): Promise<Content> {
     const name = fullName(alias)
     const isUpload = put.allocations !== undefined
-    const refusal = await this.plaintextRefusal(alias, author)
+    const refusal = await this.plaintextRefusal(alias, deployment.author)
     const inspecting = isUpload || refusal !== undefined ? this.#activation.inspect(name, cid, put) : undefined
     const inspection = await inspecting?.catch((cause: unknown) => {
       if (refusal === undefined) return undefined
@@ -529,11 +534,21 @@ export class Aliases {
     if (refusal !== undefined && !isEncrypted) throw refusal
     if (problem !== undefined) throw new ClusterError('ERR_BAD_REQUEST', `the alias is unchanged: ${problem}`)
     const history = this.#components.table.history(name)
-    if (repeatedBy(history, cid) !== undefined) return { cid, isEncrypted, bytes: put.bytes }
+    if (repeatedBy(history, cid, deployment) !== undefined) return { cid, isEncrypted, bytes: put.bytes }
     // Without a quota, the result is only shown, so it must not delay a switch to stored content.
     const signal = isUpload || alias.owner !== CLUSTER_OWNER ? put.signal : withTimeout(CONFIRM_TIMEOUT, put.signal)
     const { base, bytes = put.bytes, margin } = await this.#costs.compare(history, cid, { ...put, signal })
     return { cid, isEncrypted, base, bytes, margin }
+  }
+
+  /** @throws ClusterError `ERR_SHRUNKEN`; `ERR_BLOCKS_MISSING` if the new content cannot be measured */
+  async #checkSize(alias: AliasName, { cid, bytes }: Content, put: DeployOptions): Promise<void> {
+    const { current, intended } = this.#components.table.history(fullName(alias))
+    const version = current ?? intended
+    if (version === undefined || cid.equals(intended?.cid)) return
+    // A version that has no recorded size, and that no peer stores, must not block its successors.
+    const replaced = await this.#costs.sizeOf(version.cid, { signal: put.signal }).catch(() => 0)
+    checkNotCollapsed(version, { added: bytes ?? (await this.#costs.sizeOf(cid, put)), replaced })
   }
 
   /** Writes the version of a checked deployment. @returns a warning if the result differs from the request */
@@ -570,7 +585,7 @@ export class Aliases {
       encrypt
     })
     await this.#pruning.cancelLowering(name, retention)
-    const repeats = repeatedBy(history, content.cid)
+    const repeats = repeatedBy(history, content.cid, deployment)
     const version = { repeats: repeats?.id, tagFor, related: rules }
     // After a failure, the rules stay, because a peer beyond a partition can store versions that rely on them.
     const { pin } = await requests.put(
@@ -605,10 +620,10 @@ export class Aliases {
     const { records, table } = this.#components
     const name = fullName(alias)
     const removed = (await records.get(VERSION_NUMBERS, name))?.value ?? 0
-    const { versions, intended, highestNumber } = table.history(name)
+    const history = table.history(name)
+    const { versions, highestNumber } = history
     const { author = '', isEdit = false } = deployment
-    const model = isEdit ? intended : versions.find((version) => version.cid.equals(cid))
-    const importOptions = deployment.importOptions ?? model?.alias.importOptions ?? ''
+    const importOptions = deployment.importOptions ?? modelOf(history, cid, deployment)?.alias.importOptions ?? ''
     const hasBase = versions.some((version) => version.id === base?.id && isLive(version))
     const number = Math.max(highestNumber, removed) + 1
     return {
@@ -618,6 +633,7 @@ export class Aliases {
       author,
       isEncrypted,
       isEdit,
+      isIncomplete: isIncompleteIn(history, cid, deployment),
       importOptions,
       base: hasBase ? base : undefined
     }
@@ -699,9 +715,11 @@ export class Aliases {
   }
 }
 
-/** The version that a run with this content repeats, instead of adding one. */
-function repeatedBy({ newest }: History, cid: CID): Version | undefined {
-  return newest !== undefined && isLive(newest) && newest.cid.equals(cid) ? newest : undefined
+/** The version that a run with this content repeats, instead of adding one. Its mark as incomplete never changes. */
+function repeatedBy(history: History, cid: CID, deployment: Deployment): Version | undefined {
+  const { newest } = history
+  if (newest === undefined || !isLive(newest) || !newest.cid.equals(cid)) return undefined
+  return newest.alias.isIncomplete === isIncompleteIn(history, cid, deployment) ? newest : undefined
 }
 
 /** A version never expires, because only the retention rules remove it. */

@@ -96,6 +96,14 @@ export class VersionCosts {
     return sizes
   }
 
+  /** Returns the recorded bytes of a DAG, or else measures it. @throws ClusterError if no peer stores it */
+  async sizeOf(root: CID, { allocations, signal }: MeasureOptions): Promise<number> {
+    const { records, holders, livePeers } = this.#components
+    const recorded = await records.get(SIZES, pinKey(root))
+    return (recorded ?? (await holders.measure({ root }, allocations?.length ? allocations : livePeers(), { signal })))
+      .bytes
+  }
+
   /** Returns a lower bound for the bytes that the smaller history `after` would free. */
   async freedBy(before: History, after: History): Promise<number> {
     const rebased = after.versions.map((each) => withTag(each, { base: estimateBase(each, before, after) }))

@@ -3,6 +3,7 @@ import {
   cidToText,
   ClusterError,
   defaultPinOptions,
+  readableSize,
   MAX_KEEP,
   quote,
   RETENTION_OPTIONS,
@@ -40,10 +41,13 @@ export const MAX_PENDING = 10
 const MAX_AGE = 3650 * 86_400
 
 /**
- * The maximum number of versions of one alias. It exceeds the number of uploads and edits that all rules together keep,
- * so an alias reaches it only while it cannot be pruned.
+ * The maximum number of versions of one alias. It exceeds the number that all rules together keep of each kind of
+ * version, so an alias reaches it only while it cannot be pruned.
  */
-const MAX_VERSIONS = 4500
+const MAX_VERSIONS = 8500
+
+/** A version has *collapsed* if it is under this fraction of a current version that has at least this many bytes. */
+const COLLAPSE = { fraction: 0.1, minBytes: 100_000 }
 
 /** The settings of a new version. */
 export interface Deployment {
@@ -74,6 +78,10 @@ export interface Deployment {
    * @default false
    */
   readonly isEdit?: boolean | undefined
+  /** See `AliasTarget.isIncomplete`. @default the mark of a version with the same content, or of the edited version */
+  readonly isIncomplete?: boolean | undefined
+  /** See `AliasTarget.refusesShrink`. @default false */
+  readonly refusesShrink?: boolean | undefined
   /** See `AliasTag.importOptions`. @default the options of a version with the same content, or of the edited version */
   readonly importOptions?: string | undefined
   /**
@@ -212,6 +220,30 @@ export function checkOtherWork(history: History, deployment: Deployment, isShare
   const isCopy = isShared || deployment.ifSeen !== 'none'
   const refusal = isCopy ? (unseen ?? otherSource) : (otherSource ?? unseen)
   if (refusal !== undefined) throw refusal
+}
+
+/**
+ * Refuses content that has collapsed. An unmounted volume with one stray file would otherwise push out all snapshots.
+ *
+ * @param bytes - the size of the new content, and of the version that it replaces
+ * @throws ClusterError `ERR_SHRUNKEN`
+ */
+export function checkNotCollapsed(replaced: Version, bytes: { added: number; replaced: number }): void {
+  if (bytes.replaced < COLLAPSE.minBytes || bytes.added >= COLLAPSE.fraction * bytes.replaced) return
+  throw new ClusterError(
+    'ERR_SHRUNKEN',
+    `the content has ${readableSize(bytes.added)}, under a tenth of the ${readableSize(bytes.replaced)} of version ${versionId(replaced)}, so the alias is unchanged`
+  )
+}
+
+/** Returns the version from which a new one inherits its import options and its mark as incomplete. */
+export function modelOf({ versions, intended }: History, cid: CID, { isEdit }: Deployment): Version | undefined {
+  return isEdit === true ? intended : versions.find((version) => version.cid.equals(cid))
+}
+
+/** True if a new version counts as incomplete. */
+export function isIncompleteIn(history: History, cid: CID, deployment: Deployment): boolean {
+  return deployment.isIncomplete ?? modelOf(history, cid, deployment)?.alias.isIncomplete ?? false
 }
 
 /** Warns that a forced upload has replaced the source of the alias. */

@@ -129,12 +129,13 @@ export class History {
     const { current, newest, rules } = this
     const successes = this.versions.map(({ alias }) => alias.succeededAt).filter((time) => !time.isZero)
     const forks = new Set(findForks(this.versions))
+    const isCompleteEdit = current?.alias.isEdit === true && !current.alias.isIncomplete
     return {
       ...rules,
       version: current && versionId(current),
       cid: current?.cid,
       // An alias that only gets edits has no runs, so the time of its current version counts as the last success.
-      lastSuccess: successes[0] ?? (current?.alias.isEdit === true ? current.alias.readyAt : Time.ZERO),
+      lastSuccess: successes[0] ?? (isCompleteEdit ? current.alias.readyAt : Time.ZERO),
       follow: newest?.alias.follow,
       versions: this.versions.map((version) => ({
         ...this.#describe(version),
@@ -150,8 +151,9 @@ export class History {
     const state = this.#stateOf(version)
     const described = { version: versionId(version), cid, state, created, author: alias.author, name, metadata, reason }
     const chunker = new URLSearchParams(alias.importOptions).get('chunker')
-    const { isEdit, source } = alias
-    return { ...described, ...(isEdit && { isEdit }), ...(source && { source }), ...(chunker && { chunker }) }
+    const { isEdit, isIncomplete, source } = alias
+    const kind = { ...(isEdit && { isEdit }), ...(isIncomplete && { isIncomplete }) }
+    return { ...described, ...kind, ...(source && { source }), ...(chunker && { chunker }) }
   }
 
   #stateOf(version: Version): AliasVersion['state'] {

@@ -4,7 +4,10 @@
  * Each rule divides the versions into periods, and keeps the newest version of the last N periods. Only ready versions
  * take up a period, and a restored one must be confirmed again. Any other version is kept for as long as it would be if
  * it were the only one to become ready. Seeing fewer versions therefore never makes a peer remove more. The rules apply
- * to edits and to other versions separately, so that edits push out no snapshot.
+ * to each *kind* of version separately, so that neither edits nor incomplete versions push out a complete snapshot.
+ *
+ * While a calendar rule has unused periods, the oldest version of a kind is kept too, as in restic. Otherwise, the runs
+ * of one month would remove everything that a new alias has from before a mishap.
  */
 import { RETENTION_RULES, RULE_REASONS } from '@ipfs-cluster/api'
 import type { KeepReason, RetentionRule, RetentionRules } from '@ipfs-cluster/api'
@@ -35,10 +38,13 @@ export function retain(versions: readonly Version[], rules: RetentionRules, now:
   const reasons = new Map(versions.map((version) => [version, [] as KeepReason[]]))
   const published = versions.find(wasReady)
   if (published !== undefined) reasons.get(published)?.push('current')
-  for (const group of Map.groupBy(versions, ({ alias }) => alias.isEdit).values())
+  const kinds = [...Map.groupBy(versions, ({ alias }) => `${alias.isEdit} ${alias.isIncomplete}`).values()]
+  for (const group of kinds)
     for (const rule of RETENTION_RULES)
       for (const version of keptBy(rule, rules[rule], group)) reasons.get(version)?.push(RULE_REASONS[rule])
   for (const version of findForks(versions)) reasons.get(version)?.push('fork')
+  for (const version of kinds.flatMap((group) => oldestOf(group, rules)))
+    if (reasons.get(version)?.length === 0) reasons.get(version)?.push('oldest')
   for (const [{ alias }, list] of reasons)
     if (list.length === 0 && !alias.sparedUntil.isZero && now < alias.sparedUntil.toMilliseconds())
       list.push('restored')
@@ -50,12 +56,29 @@ function keptBy(rule: RetentionRule, count: number, versions: readonly Version[]
   const taken = new Set<number>()
   const candidates: { version: Version; period: number }[] = []
   for (const [position, version] of versions.entries()) {
-    const period = PERIODS[rule](new Date(version.created.toMilliseconds()), position)
+    const period = periodOf(rule, version, position)
     if (taken.has(period)) continue
     candidates.push({ version, period })
-    if (isReady(version) && !version.alias.isRestored) taken.add(period)
+    if (isConfirmed(version)) taken.add(period)
   }
   // The periods are sorted independently of the versions, so that a wrong time displaces no more than one of them.
   const earliest = [...taken].sort((a, b) => b - a)[count - 1] ?? -Infinity
   return candidates.filter(({ period }) => period >= earliest).map(({ version }) => version)
+}
+
+/** Returns the oldest confirmed version, and the restored ones before it, unless all calendar rules are used up. */
+function oldestOf(versions: readonly Version[], rules: RetentionRules): Version[] {
+  const confirmed = versions.filter(isConfirmed)
+  const usedBy = (rule: RetentionRule): number => new Set(confirmed.map((each, i) => periodOf(rule, each, i))).size
+  if (!RETENTION_RULES.some((rule) => rule !== 'keep' && usedBy(rule) < rules[rule])) return []
+  const position = versions.findLastIndex(isConfirmed)
+  return versions.slice(Math.max(0, position)).filter(isReady)
+}
+
+function periodOf(rule: RetentionRule, { created }: Version, position: number): number {
+  return PERIODS[rule](new Date(created.toMilliseconds()), position)
+}
+
+function isConfirmed(version: Version): boolean {
+  return isReady(version) && !version.alias.isRestored
 }

@@ -113,14 +113,15 @@ export async function prepareUpload(
   params: AddParams,
   abort: AbortOptions
 ): Promise<{ alias: AliasName; deployment: Deployment; placed: AddParams }> {
-  const { name, ifCid, ifSeen, source, takeOver, run, isEdit } = target
+  const { name, ifCid, ifSeen, source, takeOver, run, isEdit, isIncomplete = false, refusesShrink } = target
   const alias = accessedAlias(aliasTable, gate, name, 'write')
   await gate.admit({ kind: 'set-alias', alias: fullName(alias) }, abort)
   checkAdd(params)
   const start = run === undefined ? await aliases.start(alias, abort) : parseRun(run)
   const retention = retentionChanges((rule) => target[rule])
   const settings = { options: params, retention, importOptions: formatImportOptions(params) }
-  const deployment = { ...settings, ifCid, ifSeen, source, takeOver, start, isEdit, ...callerOf(gate, alias) }
+  const conditions = { ifCid, ifSeen, takeOver, refusesShrink }
+  const deployment = { ...settings, ...conditions, source, start, isEdit, isIncomplete, ...callerOf(gate, alias) }
   const options = await aliases.prepare(alias, deployment, abort)
   const placed = withPolicyName({ ...params, ...options }, await requests.policyFor(alias.owner, options))
   return { alias, deployment, placed }

@@ -4,7 +4,7 @@ import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { History } from '../../../src/operations/aliases/history.ts'
 import { retain } from '../../../src/operations/aliases/retention.ts'
-import { isReady } from '../../../src/operations/aliases/version.ts'
+import { isReady, withTag } from '../../../src/operations/aliases/version.ts'
 import type { Version } from '../../../src/operations/aliases/version.ts'
 import { DAY, rules, version } from './versions.ts'
 
@@ -31,6 +31,8 @@ function model(all: readonly Version[], settings: AliasRules): string[] {
   ]
   const isKept = (subject: Version): boolean => {
     const ready = all.filter((each) => isReady(each) || each === subject)
+    const hasUnused = periods.slice(1).some(([count, nameOf]) => new Set(ready.map(nameOf)).size < count)
+    if (hasUnused && subject === all.find(isReady)) return true
     return periods.some(([count, nameOf]) => {
       const groups = Map.groupBy(ready, nameOf)
       const last = [...groups.keys()].sort().reverse().slice(0, count)
@@ -86,6 +88,23 @@ it('names the rules that keep each version', () => {
     'weekly',
     'yearly'
   ])
+})
+
+it('keeps the oldest replicated version until the calendar rules are used up', () => {
+  const all = [version('1?', DAY), version('2', DAY), version('3', DAY), version('4', 2 * DAY)].reverse()
+  const reasons = (keepDaily: number): string[] => [...retain(all, rules({ keepDaily }), 0).values()].map(String)
+  expect(reasons(3)).toEqual(['current,last,daily', 'daily', 'oldest', ''])
+  expect(reasons(2)).toEqual(['current,last,daily', 'daily', '', ''])
+})
+
+it('lets no incomplete version push out a complete one', () => {
+  fc.assert(
+    fc.property(anyVersions, anyRules, fc.infiniteStream(fc.boolean()), (versions, settings, marks) => {
+      const all = versions.map((each) => withTag(each, { isIncomplete: marks.next().value }))
+      const complete = all.filter(({ alias }) => !alias.isIncomplete)
+      expect(kept(all, settings)).toEqual(expect.arrayContaining(kept(complete, settings)))
+    })
+  )
 })
 
 it('keeps what the model keeps, at any time', () => {
@@ -168,13 +187,13 @@ it.each(restic.cases)('keeps the snapshots that restic keeps with $rules', (reco
     restic.times[alias.number - 1],
     list.filter((each) => each !== 'current').join()
   ])
-  // restic also gives the oldest snapshot to each rule that has periods left.
+  // restic names each rule that has periods left for the oldest snapshot, even if another rule keeps it.
   const theirs = Object.entries(recorded.kept).map(([time, list]) => [
     time,
     list
       .split(',')
       .filter((each) => !each.startsWith('oldest'))
-      .join()
+      .join() || 'oldest'
   ])
   expect(ours.filter(([, list]) => list !== '')).toEqual(theirs.filter(([, list]) => list !== ''))
 })
