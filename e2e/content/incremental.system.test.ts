@@ -131,17 +131,18 @@ needs('bash', 'rsync').describe('an incremental upload to embedded nodes', () =>
     expect(await run(script)).toBe('')
   })
 
-  it.each(['--archive', '--encrypt'])('skips special files, and refuses unreadable ones, with %s', async (flag) => {
-    const env = { D: flag.slice(2) }
-    const add = `$CTL add -r -Q --wait ${flag} --alias $D $D`
-    mkdirSync(join(cluster.at(0).directory, env.D))
-    expect(await run(`head -c 2M /dev/urandom > $D/file; mkfifo $D/pipe; ${add} 2>&1`, env)).toContain(
-      'warning: skipping'
-    )
-    await expect(run(`${TOO_DEEP}; ${add}`, env)).rejects.toThrow(/exited with 4:[^]*too long/)
-    expect(await run('$CTL --enc json alias show $D | grep -c \'"state"\'', env)).toBe('1')
-    await run(`echo new > $D/new; ${add.replace('-r', '-r --ignore deep')}`, env)
-    expect(await run('$CTL ls @$D@1', env)).toMatch(/^MODE.*\n-rw-r--r-- +2.1 MB .* file$/)
-    expect(await run('rm -r $D/deep; $CTL get -o - @$D/new', env)).toBe('new')
-  })
+  it.each(['--archive', '--encrypt'])(
+    'skips special files in silence, and unreadable ones aloud, with %s',
+    async (flag) => {
+      const env = { D: flag.slice(2) }
+      const add = `$CTL add -r -Q --wait ${flag} --alias $D $D`
+      mkdirSync(join(cluster.at(0).directory, env.D))
+      expect(await run(`head -c 2M /dev/urandom > $D/file; mkfifo $D/pipe; ${add} 2>&1 > /dev/null`, env)).toBe('')
+      await expect(run(`${TOO_DEEP}; ${add}`, env)).rejects.toThrow(/exited with 5:[^]*too long/)
+      expect(await run('$CTL --enc json alias show $D | grep -c \'"incomplete"\'', env)).toBe('1')
+      await run(`echo new > $D/new; ${add.replace('-r', '-r --ignore deep')}`, env)
+      expect(await run('$CTL ls @$D@1', env)).toMatch(/^MODE.*\n-rw-r--r-- +2.1 MB .* file$/)
+      expect(await run('rm -r $D/deep; $CTL get -o - @$D/new', env)).toBe('new')
+    }
+  )
 })

@@ -4,9 +4,9 @@ export const EXIT = {
   failed: 1,
   /** The peer returned an error, some of several changes failed, or content is not available. */
   refused: 2,
-  /** A snapshot or an edit was refused, because its input is empty, or some of its files are unreadable. */
+  /** A snapshot or an edit was refused, because its input is empty, has collapsed, or is unreadable. */
   unreadable: 4,
-  /** A restore has saved all files except the ones that it reported as failed. */
+  /** A snapshot or a restore has saved everything except what it reported. */
   incomplete: 5,
   /** A time limit has passed: the number of ETIME. */
   timedOut: 62,

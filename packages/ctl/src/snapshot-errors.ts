@@ -23,6 +23,10 @@ const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
     status: EXIT.unreadable,
     hints: ['Fix the paths in the warnings, or leave them out with --ignore.']
   },
+  ERR_INCOMPLETE_SNAPSHOT: {
+    status: EXIT.incomplete,
+    hints: ['Only the paths in the warnings are left out. Fix them, or name each with "--ignore PATH".']
+  },
   ERR_KEY_NOT_CREATED: {
     status: EXIT.failed,
     hints: ['Choose another path with --key-file. An existing key file is never overwritten.']
@@ -62,6 +66,10 @@ const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
   ERR_INCOMPLETE_RESTORE: {
     status: EXIT.incomplete,
     hints: ['All other files are restored. Repeat the command to retry these, or get them from an earlier version.']
+  },
+  ERR_INCOMPLETE_VERSION: {
+    status: EXIT.incomplete,
+    hints: ['All files of this version are restored.']
   },
   ERR_FAILED: { status: EXIT.failed }
 }

@@ -13,6 +13,8 @@ export type SnapshotErrorCode =
   | 'ERR_EMPTY_SOURCE'
   /** Some files of a source cannot be read, so nothing was pinned. */
   | 'ERR_UNREADABLE_SOURCE'
+  /** A snapshot was stored, but lacks the paths that could not be read. */
+  | 'ERR_INCOMPLETE_SNAPSHOT'
   /** A key file cannot be created. */
   | 'ERR_KEY_NOT_CREATED'
   /** A key file cannot be read, or contains an invalid line. */
@@ -45,6 +47,8 @@ export type SnapshotErrorCode =
   | 'ERR_RECIPIENTS'
   /** A name cannot be stored in a TAR archive. */
   | 'ERR_TAR_NAME'
+  /** A restore saved a version that lacks the paths that its writer could not read. */
+  | 'ERR_INCOMPLETE_VERSION'
   /** A restore saved all paths except the failures that it reported. */
   | 'ERR_INCOMPLETE_RESTORE'
   /** The operation cannot be done, for the reason in the message. */

@@ -21,6 +21,7 @@ import type { KeyFile } from './format/key-file.ts'
 import type { Recipient } from './format/pages.ts'
 import { restore } from './restorer/restore.ts'
 import type { RestoreOptions } from './restorer/restore.ts'
+import { incompleteVersion, listVersions } from './tree/incomplete.ts'
 import { openTree } from './tree/open.ts'
 import { chooseRecipients } from './trust/recipients.ts'
 import { NO_RECORD } from './trust/record.ts'
@@ -29,7 +30,7 @@ import { encryptedSource } from './writer/encrypted-source.ts'
 import { randomId } from './writer/objects.ts'
 import { findPrevious, ownerOf } from './writer/previous.ts'
 import type { Previous } from './writer/previous.ts'
-import { upload } from './writer/upload.ts'
+import { checkComplete, upload } from './writer/upload.ts'
 
 export interface WriteSnapshotInit {
   /** `NAME` or `OWNER:NAME`. */
@@ -49,9 +50,10 @@ export interface WriteSnapshotInit {
   /**
    * Retention rules and conditions.
    *
-   * @default the alias keeps its rules, and the peer refuses to replace an edit or another source
+   * @default the alias keeps its rules, and the peer refuses to replace an edit or another source, and a source that
+   *   has shrunk to under a tenth
    */
-  readonly target?: Omit<AliasTarget, 'name' | 'run'>
+  readonly target?: Omit<AliasTarget, 'name' | 'run' | 'isIncomplete'>
   /** Options of the pin, such as its replication factors. @default the cluster's defaults */
   readonly params?: Partial<AddParams>
   /** Returns true for a relative path to leave out. The path of a directory ends with a slash. @default none */
@@ -81,14 +83,15 @@ export interface RestoreSnapshotInit extends Omit<RestoreOptions, 'root' | 'copy
  * Adds an encrypted snapshot as a version of an alias. An unchanged source adds no version.
  *
  * @returns the root of the version, which becomes current once it is replicated
- * @throws SnapshotError for a source that is empty or not readable; `ERR_RECIPIENTS` if a recipient is invalid, or a
+ * @throws SnapshotError for a source that is empty or not readable; `ERR_INCOMPLETE_SNAPSHOT` after it has stored a
+ *   version without the paths that it could not read; `ERR_RECIPIENTS` if a recipient is invalid, or a
  *   previous recipient is neither listed nor dropped; and the errors of the client
  */
 export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotInit): Promise<CID> {
   const { alias: name, keyFile, onWarning: warn = () => {} } = init
   const sources = [isStream(init.source) ? init.source : await followedPath(init.source)]
   const cacheDirectory = init.cacheDirectory && resolve(init.cacheDirectory)
-  const live = new LiveFiles(warn)
+  const live = new LiveFiles(warn, { skipsUnreadable: true })
   const walk = { ...ARCHIVE_WALK, live, ignores: init.ignores, omitted: cacheDirectory, needsContent: true }
   checkNotEmpty(sources, walk)
   const run = await client.aliases.startRun(name)
@@ -107,23 +110,23 @@ export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotIn
     recipients: recipientsOf(init, previous)
   }
   const path = isStream(init.source) ? init.source.name : await realpath(init.source).catch(() => '')
-  const target = { ifSeen: 'none', source: sourceIdOf(path), ...init.target, name, run }
+  const target = { ifSeen: 'none', refusesShrink: true, source: sourceIdOf(path), ...init.target, name, run }
   const params = { ...defaultAddParams(), ...init.params, alias: target }
   const survey = surveyOf(sources, walk)
   const common = { sources, walk, params, survey, alias, cacheDirectory, wrap: false, cluster: '' }
   using source = await encryptedSource({ ...common, header, keyFile, previous, warn })
   let root: CID | null | undefined
   try {
-    for await (const output of upload(client, source, params, { onProgress() {}, warn })) {
+    for await (const output of upload(client, source, common, { onProgress() {}, warn })) {
       if (output.warning !== undefined) warn(output.warning)
       root = output.cid
     }
   } catch (error) {
-    live.check()
     throw causeOf(error) ?? error
   }
   if (!root) throw invalid('the peer has not confirmed the upload')
   await source.onAdded?.(root)
+  checkComplete(live)
   return root
 }
 
@@ -131,7 +134,7 @@ export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotIn
  * Restores a version that a key of the reader has authenticated for the alias.
  *
  * @throws SnapshotError `ERR_NOT_AUTHENTIC` for any other content, `ERR_INCOMPLETE_RESTORE` if some entries have
- *   failed, and the errors of the client
+ *   failed, `ERR_INCOMPLETE_VERSION` after restoring an incomplete version, and the errors of the client
  */
 export async function restoreSnapshot(client: ClusterClient, init: RestoreSnapshotInit): Promise<void> {
   const { alias, keyFile, signal, archive = false } = init
@@ -142,6 +145,8 @@ export async function restoreSnapshot(client: ClusterClient, init: RestoreSnapsh
   if (!acceptVersion({ typed, recorded: NO_RECORD, ...evidenceOf(await tree.protection()) }).isAccepted)
     throw new SnapshotError('ERR_NOT_AUTHENTIC', `no key in ${keyFile.path} has written this version of ${alias}`)
   await restore(await tree.select([], { archive }), { ...init, root: resolve(init.target) })
+  const incomplete = incompleteVersion(await listVersions(client, alias), root, typed.isCurrent)
+  if (incomplete !== undefined) throw incomplete
 }
 
 function recipientsOf(init: WriteSnapshotInit, previous: Previous): readonly Recipient[] {

@@ -123,6 +123,13 @@ export class CopyUpload implements Disposable {
         ...(newest ? [`If you have merged its changes yourself, run "add" with "--if ${cidToText(newest)}".`] : []),
         'To replace that version instead, run "add" with --force.'
       ])
+    if (hasCode(error, 'ERR_SHRUNKEN'))
+      return new ExitError(`error : ${shown(messageOf(error))}`, EXIT.unreadable, {
+        hints: [
+          'Check that the volume is mounted, and that the program which writes the input has succeeded.',
+          'If the content has shrunk on purpose, add --allow-shrink.'
+        ]
+      })
     if (!hasCode(error, 'ERR_OTHER_SOURCE')) return error
     const present = this.#init.described?.versions.find(({ source, state }) => source && state !== 'failed')?.source
     return refusal(messageOf(error), [

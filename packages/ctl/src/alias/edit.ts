@@ -83,7 +83,7 @@ export async function editAlias(client: ClusterClient, io: Context, request: Edi
       : edit
   const alias = await apply(client, checked, context, { ...request, io })
     .catch((error: unknown) => {
-      live.check()
+      live.checkReadable()
       throw refusalOf(error) ?? error
     })
     .finally(() => line.clear())

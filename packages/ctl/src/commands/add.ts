@@ -13,9 +13,17 @@ import type { AddedOutput, AddParams, Alias, AliasTarget, PeerId } from '@ipfs-c
 import { arg, bool, ExitError, helpGroup, int, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues, GoFlag } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { checkNotEmpty, followedPath, isStream, LiveFiles, surveyOf } from '@ipfs-cluster/snapshots/files'
+import {
+  checkNotEmpty,
+  followedPath,
+  isDirectoryPath,
+  isStream,
+  LiveFiles,
+  surveyOf
+} from '@ipfs-cluster/snapshots/files'
+import type { Source } from '@ipfs-cluster/snapshots/files'
 import { NO_RECORD } from '@ipfs-cluster/snapshots/trust'
-import { changedFiles, plainSource, upload } from '@ipfs-cluster/snapshots/writer'
+import { changedFiles, checkComplete, plainSource, upload } from '@ipfs-cluster/snapshots/writer'
 import type { SourceInit, UploadSource } from '@ipfs-cluster/snapshots/writer'
 import { ignoreRules } from '../add/ignore.ts'
 import { importFlags, readImportFlags } from '../add/import-flags.ts'
@@ -72,7 +80,7 @@ const flags = {
       summary: 'add a snapshot with dot files, modes and times, and skip special files. Implies --recursive'
     }),
     hidden: bool({ char: 'H', summary: 'include files whose names begin with a dot. Requires --recursive' }),
-    ignore: strings({ summary: 'rule for paths to leave out, in the format of .gitignore (repeatable)' }),
+    ignore: strings({ summary: 'rule in the format of .gitignore, or absolute path, to leave out (repeatable)' }),
     'ignore-rules-path': string({ summary: 'file with further rules for --ignore' }),
     'no-cache': bool({ summary: 'read every file, even if its size, times and inode are those of the last version' }),
     'wrap-with-directory': bool({ char: 'w', summary: 'wrap the content in a directory' }),
@@ -89,9 +97,10 @@ const flags = {
       summary:
         'name of the origin of a snapshot, for a job in a container. Defaults to a hash of the host name and the path'
     }),
+    'allow-shrink': bool({ summary: 'accept a snapshot or dump under a tenth of the size of the current version' }),
     force: bool({
       summary:
-        'accept empty input and a rollback, and replace changes that you have not downloaded. The versions of another source then age out'
+        'accept empty or shrunken input and a rollback, and replace changes that you have not downloaded. The versions of another source then age out'
     }),
     encrypt: bool({ summary: 'encrypt the content before uploading it. An administrator can require that' }),
     to: strings({ summary: 'user or public key that can also decrypt the content (repeatable). Requires --encrypt' }),
@@ -143,9 +152,10 @@ interrupted upload, run it again. Small and erasure-coded uploads send
 everything, as do those to a Go peer. So do those from a URL or from standard
 input, except to an encrypted alias.
 
-With --archive or --encrypt, special files and files that change or vanish
-cause a warning. If a file is unreadable, the command pins nothing and exits
-with status 4.
+With --archive or --encrypt, files that change or vanish cause a warning. If a
+path is unreadable, the command names it, stores the rest and exits with status
+5. The version is then marked as incomplete. If the source itself is
+unreadable, the command pins nothing and exits with status 4.
 
 To use erasure coding instead of replication, set --redundancy. The content
 then survives the loss of any two peers (standard), three peers (strong) or
@@ -156,8 +166,9 @@ tolerance is lower, and the command prints it.
 
 With --alias, the content stays pinned only as long as the alias keeps that
 version, and --wait waits until it has its replicas. Unchanged content adds no
-version, and empty input is refused (status 4). A run reads only the files that
-have changed since the last one. Of overlapping runs, the one that started later
+version. Empty input is refused (status 4), and so is a snapshot or dump under
+a tenth of the current version's size. A run reads only the files that have
+changed since the last one. Of overlapping runs, the one that started later
 becomes current. See "alias set". With --archive, a new alias that is not
 encrypted uses the buzhash chunker, unless you set --chunker or --profile.
 
@@ -212,18 +223,19 @@ of the pin are not encrypted.
       using source = flags.encrypt
         ? await (await import('../alias/encrypted-add.ts')).encryptedUpload(client, { ...encryption, ...init })
         : await plainSource(init)
-      if (init.isDryRun)
-        return await reportChanges(output, this.context.stderr, changedFiles(client, source, init.params)).catch(
-          explain
-        )
+      if (init.isDryRun) {
+        await reportChanges(output, this.context.stderr, changedFiles(client, source, init.params)).catch(explain)
+        return checkComplete(init.walk.live)
+      }
       const { root, hasWarning } = await this.#upload(client, source, init, { flags, output, line, warn }).catch(
         explain
       )
-      if (local === undefined) return flags.wait ? await waitUntilPinned(client, root, flags, line) : undefined
-      if (!flags.encrypt) await local.update(() => ({ isEncrypted: false }))
+      if (!flags.encrypt) await local?.update(() => ({ isEncrypted: false }))
       await copy?.commit(client, root?.cid)
       const wait = { timeout: flags['wait-timeout'], stderr: this.context.stderr, isLate: hasWarning }
-      if (flags.wait) await waitForAlias(client, local.name, root?.cid, wait)
+      if (flags.wait && local === undefined) await waitUntilPinned(client, root, flags, line)
+      if (flags.wait && local !== undefined) await waitForAlias(client, local.name, root?.cid, wait)
+      checkComplete(init.walk.live)
     })
   }
 
@@ -247,11 +259,12 @@ of the pin are not encrypted.
     const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
     if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
     const run = params.alias && (await startRun(client, params.alias, flags, given))
-    if (run !== undefined) params.alias = run.target
+    if (run !== undefined) params.alias = { ...run.target, refusesShrink: await refusesShrink(flags, sources) }
     if (run !== undefined && usesBuzhash(flags, given, run.described)) params.chunker = 'buzhash'
     const walk = {
       ...params,
-      live: isSnapshot ? new LiveFiles(warn) : undefined,
+      // Skipping a path can take a second pass, which a stream does not allow.
+      live: isSnapshot ? new LiveFiles(warn, { skipsUnreadable: !sources.some(isStream) }) : undefined,
       ignores: await ignoreRules(flags.ignore, flags['ignore-rules-path']),
       // The cache directory is omitted, because it changes during the scan.
       omitted: isSnapshot || local !== undefined ? cacheDirectory(io) : undefined,
@@ -265,7 +278,7 @@ of the pin are not encrypted.
     if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
     params.userAllocations = await this.#allocations(client, flags.allocations)
     const survey = surveyOf(sources, walk, run?.described !== undefined)
-    const defaultSizeHint = survey.isLarge ? survey.bytes : 0
+    const defaultSizeHint = survey.isLarge ? survey.allocatedBytes : 0
     params.sizeHint = flags['size-hint'] === '' ? defaultSizeHint : readSizeHint(flags['size-hint'])
     const alias = local && { id: local.id, described: run?.described }
     return {
@@ -303,12 +316,13 @@ of the pin are not encrypted.
   async #upload(
     client: ClusterClient,
     source: UploadSource,
-    { params, survey, walk: { live } }: SourceInit,
+    init: SourceInit,
     { flags, output, line, warn }: { flags: Flags; output: Output; line: LiveLine; warn: Warn }
   ): Promise<{ root: AddedOutput | undefined; hasWarning: boolean }> {
+    const { params, survey, walk } = init
     const report = new AddReport(output, { ...flags, noStream: flags['no-stream'] })
     const progress = new TransferLine(line, survey.isComplete ? survey.bytes : undefined)
-    const outputs = upload(client, source, params, { onProgress: (each) => progress.show(each), warn })
+    const outputs = upload(client, source, init, { onProgress: (each) => progress.show(each), warn })
     let redundancy: string | undefined
     let isComplete = false
     let hasWarning = false
@@ -330,13 +344,12 @@ of the pin are not encrypted.
       isComplete = true
       return { root: report.last, hasWarning }
     } catch (error) {
-      live?.check()
       throw refusalOf(error) ?? error
     } finally {
       line.clear()
       // After a failure, --quieter prints no CID. Otherwise, a script would mistake the last file for the snapshot or
       // the version.
-      if (isComplete || !flags.quieter || (live === undefined && !params.alias)) report.finish()
+      if (isComplete || !flags.quieter || (walk.live === undefined && !params.alias)) report.finish()
       output.end()
     }
   }
@@ -390,6 +403,14 @@ async function startRun(
   if (described?.encrypt === true && !flags.encrypt && !given.has('encrypt'))
     throw new ExitError(`error : the alias ${target.name} is encrypted. Add --encrypt.`)
   return { target: { ...target, run }, described }
+}
+
+/** True for a snapshot or a dump, unless the user has confirmed its size. A deployment of a directory can have any size. */
+async function refusesShrink(flags: Flags, [first = '', ...others]: readonly Source[]): Promise<boolean> {
+  if (flags.force || flags['allow-shrink']) return false
+  if (flags.archive || flags.encrypt) return true
+  if (others.length > 0 || flags.format !== 'unixfs') return false
+  return isStream(first) || !(await isDirectoryPath(first).catch(() => true))
 }
 
 /**
@@ -451,7 +472,9 @@ function readSizeHint(text: string): number {
 function readAlias(flags: Flags, given: ReadonlySet<string>): Pick<AddParams, 'alias'> {
   if (given.has('alias'))
     return { alias: { name: readAliasName(flags.alias), ...readRetention(flags, given), ifCid: readIf(flags, given) } }
-  const needless = [...Object.keys(retentionFlags), 'if', 'force', 'source', 'drop'].find((name) => given.has(name))
+  const needless = [...Object.keys(retentionFlags), 'if', 'allow-shrink', 'force', 'source', 'drop'].find((name) =>
+    given.has(name)
+  )
   if (needless !== undefined) throw new ExitError(`error : --${needless} needs --alias`)
   return {}
 }

@@ -3,15 +3,13 @@ import { lstat, opendir } from 'node:fs/promises'
 import { cidToText, escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import type { Alias, AliasVersion } from '@ipfs-cluster/api'
 import type { Io } from '@ipfs-cluster/cli-kit'
-import { ApiError } from '@ipfs-cluster/client'
-import type { ClusterClient } from '@ipfs-cluster/client'
 import { SnapshotError } from '@ipfs-cluster/snapshots/errors'
 import { sourceIdOf } from '@ipfs-cluster/snapshots/files'
 import { isConflict, restore } from '@ipfs-cluster/snapshots/restorer'
 import type { Change, RestoreOptions } from '@ipfs-cluster/snapshots/restorer'
 import type { Selection } from '@ipfs-cluster/snapshots/tree'
 import type { CID } from 'multiformats/cid'
-import { findAlias, versionNumber, versionWith } from '../find-alias.ts'
+import { versionNumber, versionWith } from '../find-alias.ts'
 import type { AcceptedVersion } from './locate.ts'
 import { findSeen, openManifests, recordSeen } from './seen.ts'
 
@@ -24,8 +22,11 @@ const LABELS: Readonly<Record<Change, string>> = {
 }
 
 export interface CopyDownload extends AcceptedVersion {
-  readonly client: ClusterClient
   readonly io: Io
+  /** The alias as the peer reports it. Undefined if the token cannot list its versions. */
+  readonly described: Alias | undefined
+  /** True if the version lacks paths that its snapshot could not read. */
+  readonly isIncomplete: boolean
   /** The root of the version. */
   readonly cid: CID
   /** Prints a line on standard error. */
@@ -34,9 +35,8 @@ export interface CopyDownload extends AcceptedVersion {
 
 /** Restores a whole version, and records that the local path matches that version. @throws like `restore` */
 export async function downloadCopy(download: CopyDownload, content: Selection, options: RestoreOptions): Promise<void> {
-  const { client, io, cid, isCurrent, doubt, print } = download
+  const { described: alias, io, cid, isCurrent, isIncomplete, doubt, print } = download
   const copy = { local: download.alias, path: options.root }
-  const alias = await findAlias(client, copy.local.name).catch(ignoreRefusal)
   const version = versionWith(alias, cid)
   if (alias === undefined || version === undefined) return restore(content, options)
 
@@ -64,6 +64,7 @@ export async function downloadCopy(download: CopyDownload, content: Selection, o
       copy: {
         manifest,
         isUpdate,
+        isIncomplete,
         draft,
         onChange(path, change) {
           hasLeftovers ||= change === 'removed there'
@@ -104,9 +105,4 @@ async function isEmpty(path: string): Promise<boolean> {
   if (stats?.isDirectory() !== true) return stats === undefined
   for await (const { name } of await opendir(path).catch(() => [{ name: '' }])) if (name !== 'lost+found') return false
   return true
-}
-
-/** Ignores status 403, because a token may be allowed to read content but not to list versions. */
-function ignoreRefusal(error: unknown): undefined {
-  if (!(error instanceof ApiError && error.status === 403)) throw error
 }

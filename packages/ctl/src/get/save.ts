@@ -4,11 +4,14 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
+import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { asArchive, assertExclusive, resolveLinks, restore } from '@ipfs-cluster/snapshots/restorer'
 import type { RestoreOptions } from '@ipfs-cluster/snapshots/restorer'
+import { incompleteVersion } from '@ipfs-cluster/snapshots/tree'
 import type { Selection, Sink } from '@ipfs-cluster/snapshots/tree'
 import { downloadCopy } from './copy-download.ts'
+import { findAlias } from '../find-alias.ts'
 import { explain } from '../snapshot-errors.ts'
 import { TransferLine } from '../transfer-line.ts'
 import { cacheDirectory } from '../user-defaults.ts'
@@ -30,11 +33,18 @@ export interface SaveOptions {
   readonly signal: AbortSignal
 }
 
-/** @throws ExitError if the content cannot be saved there, and like `restore` */
+/**
+ * @throws ExitError if the content cannot be saved there; SnapshotError after saving a directory of an incomplete
+ *   version; and like `restore`
+ */
 export async function save(client: ClusterClient, io: Io, location: Location, options: SaveOptions): Promise<void> {
   const { tree, steps, version } = location
   const name = options.tar ? `${options.name}.tar` : options.name
   const selection = await tree.select(steps, options)
+  // A single file below the root is whole in any version, and is no working copy.
+  const needsAlias = selection.type === 'directory' || steps.length === 0
+  const described = needsAlias ? await findAlias(client, version?.alias.name).catch(ignoreRefusal) : undefined
+  const incomplete = incompleteVersion(described, tree.root, version?.isCurrent === true)
   const content = options.tar ? await asArchive(selection, options.name) : selection
   const line = new LiveLine(io.stderr)
   const print = (text: string): void => {
@@ -49,7 +59,6 @@ export async function save(client: ClusterClient, io: Io, location: Location, op
   }
   try {
     const root = await findRoot(options.output, name, content.type)
-    if (root.isStream) return await content.restore(streamSink(io, root.path, onBytes))
     const restoreOptions: RestoreOptions = {
       ...options,
       root: root.path,
@@ -59,12 +68,23 @@ export async function save(client: ClusterClient, io: Io, location: Location, op
       onKept: (path) =>
         print(`Kept ${escapeControls(escapeBytes(path))}. To resume the download, run the command again.\n`)
     }
+    const copy = { described, isIncomplete: incomplete !== undefined, io, cid: tree.root, print }
+    if (root.isStream) await content.restore(streamSink(io, root.path, onBytes))
     // A part of a version or its ciphertext is not a working copy, so it cannot be the base of the next version.
-    if (version === undefined || steps.length > 0 || options.isRaw) await restore(content, restoreOptions)
-    else await downloadCopy({ ...version, client, io, cid: tree.root, print }, content, restoreOptions)
+    else if (version === undefined || steps.length > 0 || options.isRaw) await restore(content, restoreOptions)
+    else await downloadCopy({ ...version, ...copy }, content, restoreOptions)
+  } catch (error) {
+    if (incomplete !== undefined) print(`warning: ${escapeControls(`${incomplete.message}. ${incomplete.advice}`)}\n`)
+    throw error
   } finally {
     line.clear()
   }
+  if (incomplete !== undefined) throw incomplete
+}
+
+/** Ignores status 403, because a token may be allowed to read content but not to list versions. */
+function ignoreRefusal(error: unknown): undefined {
+  if (!(error instanceof ApiError && error.status === 403)) throw error
 }
 
 /** Writes one file to standard output or a device. */

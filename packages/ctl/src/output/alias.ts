@@ -19,6 +19,7 @@ const VERSION_COLUMNS: Columns = {
 
 const UNAVAILABLE = 'cannot be restored now: no peer that is up has its content'
 const ACCEPTED_LOSS = 'lacks blocks whose loss is accepted'
+const INCOMPLETE = 'incomplete: lacks paths that could not be read'
 const DAMAGED = 'has lost blocks: "get" restores the other files'
 
 /** Prints an alias and its current version as a row. */
@@ -35,6 +36,7 @@ export const aliasPrinter: Printer<Alias> = {
     const notes = joined(
       update,
       newest?.reason,
+      newest?.isIncomplete ? INCOMPLETE : '',
       alias.versions.some(({ isFork }) => isFork) ? 'has a fork: see "alias show"' : '',
       followNote(alias),
       alias.ipns && `/ipns/${alias.ipns.name}`,
@@ -55,6 +57,7 @@ export const aliasLogPrinter: Printer<Alias> = {
       const loss = each.isDamaged ? DAMAGED : UNAVAILABLE
       const notes = joined(
         each.isUnavailable ? loss : '',
+        each.isIncomplete ? INCOMPLETE : '',
         each.hasAcceptedLoss ? ACCEPTED_LOSS : '',
         reason,
         i === 0 ? followNote(alias) : ''

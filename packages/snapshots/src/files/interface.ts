@@ -10,9 +10,10 @@ export type LocalEntry = AddEntry & {
   /** The cached link of a file that is unchanged since it was cached. If it is set, reading `content` fails. */
   readonly cached?: CachedLink
   /**
-   * Set together with `cached`. Yields the current entry of the file with its content, unless the file has vanished.
+   * Set together with `cached`. Yields the current entry of the file with its content, unless the file has vanished
+   * or is unreadable. `isStarted` is true if the caller has used a part of the cached content.
    */
-  readonly reopen?: () => Iterable<LocalEntry>
+  readonly reopen?: (options?: { isStarted?: boolean }) => Iterable<LocalEntry>
   /** Set for a file that is not cached yet, but can be. */
   readonly origin?: FileOrigin
 }

@@ -1,108 +1,143 @@
-import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs'
+/**
+ * Reads files that are in use. A file that changes or vanishes causes a warning, and a special file is skipped.
+ *
+ * An upload cannot take back the start of a file, and tells the peer at its start whether its version is incomplete. A
+ * *pass* over the sources therefore fails before its root if a file has failed midway, or if that mark has proved wrong.
+ * The next pass skips every path that has failed, and finds the content of the others in the cache or on the peers.
+ */
+import { fstatSync } from 'node:fs'
 import type { BigIntStats } from 'node:fs'
-import { lstat } from 'node:fs/promises'
-import { explainSystemError } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { SnapshotError } from '../errors.ts'
-import { countOfPaths, systemPath } from '../system-path.ts'
+import { countOfPaths } from '../system-path.ts'
 import type { LocalEntry } from './interface.ts'
-
-/** Bytes that are read at once. */
-const CHUNK_SIZE = 256 * 1024
+import { CHUNK_SIZE, SourceGoneError } from './source-tree.ts'
+import type { OpenFile, SourceTree } from './source-tree.ts'
 
 /** Codes for an entry that was removed, or replaced by one of another type, after its directory was listed. */
-const VANISHED = ['ENOENT', 'ENOTDIR', 'ELOOP', 'EINVAL']
+const VANISHED = ['ENOENT', 'ENOTDIR', 'ELOOP', 'EINVAL', 'ENXIO']
 
-/** A link or a pipe that has replaced a file must neither be followed nor block the program. */
-const OPEN_FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK
+export interface LiveFilesInit {
+  /** Leaves out the paths below a source that cannot be read. If false, they fail the upload. @default false */
+  readonly skipsUnreadable?: boolean
+}
 
-/**
- * Reads files that are in use. Special files, and files that change or vanish, cause a warning. Unreadable files are
- * all reported, and then fail the upload before its root, so that an incomplete snapshot never replaces a complete one.
- */
 export class LiveFiles {
-  readonly #warn: (text: string) => void
-  #unreadable = 0
+  readonly #onWarning: (text: string) => void
+  readonly #skipsUnreadable: boolean
+  readonly #warnings = new Set<string>()
+  readonly #unreadable = new Set<string>()
+  /** The names of the entries whose content has ended early. */
+  readonly #truncated = new Set<string>()
+  #hasLostSource = false
+  #pass: { readonly isIncomplete: boolean | undefined; readonly truncated: number } | undefined
+  #hasRefusedPass = false
 
-  constructor(warn: (text: string) => void) {
-    this.#warn = warn
+  constructor(onWarning: (text: string) => void, { skipsUnreadable = false }: LiveFilesInit = {}) {
+    this.#onWarning = onWarning
+    this.#skipsUnreadable = skipsUnreadable
   }
 
   /** Number of paths that could not be read so far. */
   get unreadable(): number {
-    return this.#unreadable
+    return this.#unreadable.size
   }
 
-  /** @throws SnapshotError if a file was unreadable */
+  /** True if another pass can succeed where the current one has failed. */
+  get needsPass(): boolean {
+    return this.#hasRefusedPass || this.#hasTruncated
+  }
+
+  /** @param isIncomplete - the mark that the peer receives; undefined without an alias */
+  startPass(isIncomplete: boolean | undefined): void {
+    this.#pass = { isIncomplete, truncated: this.#truncated.size }
+    this.#hasRefusedPass = false
+  }
+
+  /** True for a path that has failed before. It stays out, so that the passes come to an end. */
+  hasFailed(path: string): boolean {
+    return this.#unreadable.size > 0 && this.#unreadable.has(path)
+  }
+
+  /** True if the content of an entry has ended early, so that no version will contain it. */
+  isTruncated(name: string): boolean {
+    return this.#truncated.has(name)
+  }
+
+  /** @throws SnapshotError if a source is unreadable, or any path unless such paths are skipped */
+  checkReadable(): void {
+    if (this.#hasLostSource || (this.unreadable > 0 && !this.#skipsUnreadable)) throw this.#error()
+  }
+
+  /** Call this before the root is sent. @throws like {@link checkReadable}, and also if the pass must be repeated */
   check(): void {
-    if (this.#unreadable === 0) return
-    const problem = `cannot read ${countOfPaths(this.#unreadable)}, so nothing was pinned`
-    throw new SnapshotError('ERR_UNREADABLE_SOURCE', problem)
+    this.checkReadable()
+    if (this.#pass === undefined) return
+    const lacksPaths = this.unreadable > 0
+    const { isIncomplete = lacksPaths } = this.#pass
+    this.#hasRefusedPass = isIncomplete !== lacksPaths || this.#hasTruncated
+    if (this.#hasRefusedPass) throw this.#error()
   }
 
-  /**
-   * Yields the entries of a source. A source that vanishes meanwhile, such as an unmounted volume, counts as
-   * unreadable.
-   */
-  async *ofRoot(path: string, before: BigIntStats, entries: AsyncIterable<LocalEntry>): AsyncGenerator<LocalEntry> {
+  /** Yields the entries of a source. Any error that the walk has not skipped makes the whole source unreadable. */
+  async *ofSource(tree: SourceTree, entries: AsyncIterable<LocalEntry>): AsyncGenerator<LocalEntry, void, void> {
     try {
       yield* entries
-      const after = before.isDirectory() ? await lstat(path, { bigint: true }).catch(() => undefined) : before
-      if (after?.ino !== before.ino || after.dev !== before.dev) throw new Error(`${path} was removed or unmounted`)
     } catch (error) {
-      this.#onUnreadable(error)
+      this.#hasLostSource = true
+      this.#onUnreadable(tree.path, error)
     }
   }
 
   /** Yields the entry of a file. Its content can be read repeatedly until the next entry is requested. */
-  *file(path: string, name: string): Generator<LocalEntry, void, void> {
-    const file = attempt('open', path, () => openSync(systemPath(path), OPEN_FLAGS))
-    try {
-      const before = fstatSync(file, { bigint: true })
-      if (!before.isFile()) return this.skipSpecial(path)
-      const size = Number(before.size)
-      const chunks = { [Symbol.asyncIterator]: () => this.#chunks(file, path, size) }
-      yield {
-        type: 'file',
-        name,
-        ...statMetadata(before),
-        content: size > CHUNK_SIZE ? chunks : read(file, path, 0, size)
-      }
-      const after = fstatSync(file, { bigint: true })
-      if (after.size !== before.size || after.mtimeNs !== before.mtimeNs)
-        this.#warn(`${path} changed while it was read`)
-    } finally {
-      closeSync(file)
+  *file(tree: SourceTree, below: string, name: string): Generator<LocalEntry, void, void> {
+    using file = tree.open(below)
+    const path = tree.pathOf(below)
+    const { stats } = file
+    const size = Number(stats.size)
+    const onError = (error: unknown): void => {
+      this.#hasLostSource ||= below === ''
+      this.onTruncated(name)
+      this.#onUnreadable(path, error)
     }
+    const content = size > CHUNK_SIZE ? chunksOf(file, onError) : file.read(Buffer.allocUnsafe(size), 0)
+    yield { type: 'file', name, ...statMetadata(stats), content }
+    const isShort = content instanceof Uint8Array && content.length < size
+    if (isShort || hasChanged(file)) this.#warn(`${path} changed while it was read`)
   }
 
-  skipSpecial(path: string): void {
-    this.#warn(`skipping ${path}: it is not a file, directory or symbolic link`)
+  /** Records that the start of an entry was passed on, but not its end. */
+  onTruncated(name: string): void {
+    this.#truncated.add(name)
   }
 
+  /** Handles an error of a path below a source. */
   skipFailed(path: string, error: unknown): void {
-    const { code = '' } = ((error as Error).cause ?? error) as NodeJS.ErrnoException
-    if (VANISHED.includes(code)) this.#warn(`skipping ${path}: it has vanished`)
-    else this.#onUnreadable(error)
+    const { code = '', syscall } = ((error as Error).cause ?? error) as NodeJS.ErrnoException
+    if (error instanceof SourceGoneError) this.#hasLostSource = true
+    // An open file cannot vanish, whatever the code of its error.
+    else if (VANISHED.includes(code) && syscall !== 'read') return this.#warn(`skipping ${path}: it has vanished`)
+    this.#onUnreadable(path, error)
   }
 
-  /** Ends at the size that the file had when it was opened, because a log can grow faster than it is uploaded. */
-  async *#chunks(file: number, path: string, size: number): AsyncGenerator<Uint8Array, void, void> {
-    try {
-      for (let position = 0; position < size;) {
-        const chunk = read(file, path, position, Math.min(CHUNK_SIZE, size - position))
-        if (chunk.length === 0) return
-        position += chunk.length
-        yield chunk
-      }
-    } catch (error) {
-      this.#onUnreadable(error)
-    }
+  get #hasTruncated(): boolean {
+    return this.#pass !== undefined && this.#pass.truncated < this.#truncated.size
   }
 
-  #onUnreadable(error: unknown): void {
-    this.#unreadable++
+  #error(): SnapshotError {
+    const problem = `cannot read ${countOfPaths(this.unreadable)}, so nothing was pinned`
+    return new SnapshotError('ERR_UNREADABLE_SOURCE', problem)
+  }
+
+  #onUnreadable(path: string, error: unknown): void {
+    this.#unreadable.add(path)
     this.#warn(messageOf(error))
+  }
+
+  /** Prints a warning once, however often the sources are read. */
+  #warn(text: string): void {
+    if (!this.#warnings.has(text)) this.#onWarning(text)
+    this.#warnings.add(text)
   }
 }
 
@@ -111,22 +146,30 @@ export function statMetadata(stats: BigIntStats): Pick<LocalEntry, 'mode' | 'mti
   return { mode: Number(mode), mtimeNs, size: Number(size), uid: Number(uid), gid: Number(gid) }
 }
 
-/** Returns fewer bytes only at the end of the file. */
-function read(file: number, path: string, position: number, length: number): Uint8Array {
-  const bytes = Buffer.allocUnsafe(length)
-  let end = 0
-  while (end < length) {
-    const count = attempt('read', path, () => readSync(file, bytes, end, length - end, position + end))
-    if (count === 0) break
-    end += count
+/** Ends at the size that the file had when it was opened, because a log can grow faster than it is uploaded. */
+function chunksOf(file: OpenFile, onError: (error: unknown) => void): AsyncIterable<Uint8Array> {
+  const size = Number(file.stats.size)
+  async function* chunks(): AsyncGenerator<Uint8Array, void, void> {
+    try {
+      for (let position = 0; position < size;) {
+        const chunk = file.read(Buffer.allocUnsafe(Math.min(CHUNK_SIZE, size - position)), position)
+        if (chunk.length === 0) return
+        position += chunk.length
+        yield chunk
+      }
+    } catch (error) {
+      onError(error)
+    }
   }
-  return bytes.subarray(0, end)
+  return { [Symbol.asyncIterator]: chunks }
 }
 
-function attempt(name: string, path: string, call: () => number): number {
+/** True unless a file is known to be as it was when it was opened. */
+function hasChanged({ descriptor, stats }: OpenFile): boolean {
   try {
-    return call()
-  } catch (error) {
-    throw explainSystemError(error, name, path)
+    const { size, mtimeNs } = fstatSync(descriptor, { bigint: true })
+    return size !== stats.size || mtimeNs !== stats.mtimeNs
+  } catch {
+    return true
   }
 }

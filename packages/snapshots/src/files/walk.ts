@@ -1,16 +1,17 @@
-import { createReadStream, lstatSync } from 'node:fs'
+import { createReadStream } from 'node:fs'
 import type { BigIntStats } from 'node:fs'
 import { lstat, realpath } from 'node:fs/promises'
-import { basename, normalize, resolve } from 'node:path'
+import { basename, normalize } from 'node:path'
 import { explainSystemError } from '@ipfs-cluster/api'
 import { isRacy, stampOf } from '../cache/stamp.ts'
 import type { UploadCache } from '../cache/upload-cache.ts'
 import { SnapshotError } from '../errors.ts'
-import { readNames, readTarget, systemPath } from '../system-path.ts'
+import { absolutePath } from '../system-path.ts'
 import type { FileOrigin, LocalEntry } from './interface.ts'
 import { statMetadata } from './live-files.ts'
 import type { LiveFiles } from './live-files.ts'
 import { SmallFiles } from './small-files.ts'
+import { CHUNK_SIZE, resolveSourceLinks, SourceTree } from './source-tree.ts'
 
 export interface WalkOptions {
   readonly recursive: boolean
@@ -19,11 +20,12 @@ export interface WalkOptions {
   readonly preserveMode?: boolean
   readonly preserveMtime?: boolean
   /**
-   * Returns true for a path to leave out. Paths are relative to the source, and end with a slash for directories.
+   * Returns true for a path to leave out. `path` is relative to the source, and ends with a slash for a directory.
+   * `source` is the absolute path of the source.
    *
    * @default none
    */
-  readonly ignores?: ((path: string) => boolean) | undefined
+  readonly ignores?: ((path: string, source: string) => boolean) | undefined
   /** Absolute path of a further directory to leave out. @default none */
   readonly omitted?: string | undefined
   /** Tolerates changes in a directory that is in use. If absent, any entry that cannot be added fails the upload. */
@@ -42,14 +44,10 @@ export type Filters = Pick<WalkOptions, 'hidden' | 'ignores' | 'omitted'>
 
 /** An entry below a source. */
 export interface Child {
-  readonly path: string
   /** The path relative to the source. Empty for the source itself. */
   readonly below: string
   readonly stats: BigIntStats
 }
-
-/** Size of the chunks of a large file in bytes: few system calls, and little memory with many files. */
-const CHUNK_SIZE = 256 * 1024
 
 const UNREAD: AsyncIterable<Uint8Array> = {
   [Symbol.asyncIterator]() {
@@ -64,25 +62,36 @@ const UNREAD: AsyncIterable<Uint8Array> = {
  */
 export async function localEntries(path: string, options: WalkOptions): Promise<AsyncIterable<LocalEntry>> {
   const cleaned = path === '.' ? await realpath('.') : clean(path)
-  const stats = await lstat(systemPath(cleaned), { bigint: true }).catch((error: unknown) => {
-    throw new SnapshotError('ERR_BAD_SOURCE', explainSystemError(error, 'lstat', cleaned).message, { cause: error })
-  })
+  const { live } = options
+  // The warnings of a snapshot name absolute paths, which mean the same in any mail and in any rule.
+  const tree = new SourceTree(live === undefined ? cleaned : absolutePath(cleaned), { checksLinks: live !== undefined })
+  const stats = tree.rootStats
   if (stats.isDirectory() && !options.recursive) {
     throw new SnapshotError('ERR_NOT_RECURSIVE', `${cleaned} is a directory, but Recursive option is not set`)
   }
   async function* entries(): AsyncGenerator<LocalEntry, void, void> {
-    const walk = new Walk(basename(cleaned), options)
-    const root = { path: cleaned, below: '', stats }
-    yield* walk.entry(root)
-    if (stats.isDirectory()) yield* walk.directory(root)
+    using _ = tree
+    const walk = new Walk(tree, basename(cleaned), options)
+    yield* walk.entry({ below: '', stats })
+    if (stats.isDirectory()) yield* walk.directory('')
+    if (live !== undefined) tree.checkPresent()
   }
-  return options.live?.ofRoot(cleaned, stats, entries()) ?? entries()
+  return live?.ofSource(tree, entries()) ?? entries()
 }
 
-/** Resolves `link/` and `link/.` to the directory behind the symbolic link, as rsync does. */
+/** Yields the entry of one file below a source, such as a file of a sample. */
+export async function* fileEntry(tree: SourceTree, below: string, options: WalkOptions): AsyncGenerator<LocalEntry> {
+  yield* new Walk(tree, 'file', { ...options, live: undefined }).entry({ below, stats: tree.stats(below) })
+}
+
+/**
+ * Resolves `link/` and `link/.` to the directory behind the symbolic link, as rsync does.
+ *
+ * @throws SnapshotError as root, for a link that another account can change
+ */
 export async function followedPath(path: string): Promise<string> {
   const stats = /\/\.?$/.test(path) ? await lstat(clean(path)).catch(() => undefined) : undefined
-  return stats?.isSymbolicLink() === true ? realpath(path).catch(() => path) : path
+  return stats?.isSymbolicLink() === true ? resolveSourceLinks(absolutePath(path)) : path
 }
 
 /**
@@ -91,7 +100,7 @@ export async function followedPath(path: string): Promise<string> {
  * @throws SnapshotError if the source is neither a file nor a directory
  */
 export async function isDirectoryPath(path: string): Promise<boolean> {
-  const stats = await lstat(clean(path))
+  const stats = new SourceTree(clean(path)).rootStats
   if (stats.isDirectory() || stats.isFile()) return stats.isDirectory()
   throw new SnapshotError(
     'ERR_BAD_SOURCE',
@@ -106,127 +115,133 @@ export async function isDirectoryPath(path: string): Promise<boolean> {
  * @throws Error if the directory cannot be listed
  */
 export function* childrenOf(
-  directory: Omit<Child, 'stats'>,
+  tree: SourceTree,
+  directory: string,
   { hidden, ignores, omitted }: Filters,
-  onError: (path: string, error: unknown) => void
+  onError: (below: string, error: unknown) => void
 ): Generator<Child, void, void> {
-  for (const name of attempt('open', directory.path, readNames)) {
+  const source = absolutePath(tree.path)
+  for (const name of tree.names(directory)) {
     if (name.startsWith('.') && !hidden) continue
-    const path = directory.path === '/' ? `/${name}` : `${directory.path}/${name}`
-    const below = directory.below === '' ? name : `${directory.below}/${name}`
+    const below = directory === '' ? name : `${directory}/${name}`
     let stats: BigIntStats
     try {
-      stats = statsOf(path)
+      stats = tree.stats(below)
     } catch (error) {
-      if (ignores?.(`${below}/`) !== true) onError(path, error)
+      if (ignores?.(`${below}/`, source) !== true) onError(below, error)
       continue
     }
     const isDirectory = stats.isDirectory()
-    if (ignores?.(isDirectory ? `${below}/` : below) === true || (isDirectory && resolve(path) === omitted)) continue
-    yield { path, below, stats }
+    if (ignores?.(isDirectory ? `${below}/` : below, source) === true) continue
+    if (!isDirectory || absolutePath(tree.pathOf(below)) !== omitted) yield { below, stats }
   }
 }
 
 /** Walks one source with synchronous calls, because the thread pool takes longer than a call for a cached inode. */
 class Walk {
+  readonly #tree: SourceTree
   readonly #root: string
   readonly #options: WalkOptions
   readonly #smallFiles = new SmallFiles()
 
   /** @param root - name of the source in the entries */
-  constructor(root: string, options: WalkOptions) {
+  constructor(tree: SourceTree, root: string, options: WalkOptions) {
+    this.#tree = tree
     this.#root = root
     this.#options = options
   }
 
-  *entry({ path, below, stats }: Child, { usesCache = true } = {}): Generator<LocalEntry, void, void> {
+  *entry({ below, stats }: Child, { usesCache = true } = {}): Generator<LocalEntry, void, void> {
     const { live, preserveMode = false, preserveMtime = false } = this.#options
-    const name = below === '' ? this.#root : `${this.#root}/${below}`
+    const path = this.#tree.pathOf(below)
+    const name = this.#nameOf(below)
     const metadata = preserveMode || preserveMtime ? statMetadata(stats) : {}
-    if (stats.isDirectory()) yield { type: 'directory', name, ...metadata }
-    else if (stats.isSymbolicLink())
-      yield { type: 'symlink', name, ...metadata, target: attempt('readlink', path, readTarget) }
+    if (stats.isDirectory()) return yield { type: 'directory', name, ...metadata }
+    if (live?.hasFailed(path) === true) return
+    if (stats.isSymbolicLink()) yield { type: 'symlink', name, ...metadata, target: this.#tree.target(below) }
     else if (stats.isFile()) {
       const cache = below === '' ? undefined : this.#options.cache
       const cached = usesCache ? cache?.file(path, stats) : undefined
       if (cached !== undefined) {
-        const reopen = (): Iterable<LocalEntry> => this.#guarded(path, this.#reopened({ path, below }))
+        const reopen: LocalEntry['reopen'] = (options) => this.#reopened(below, options)
         return yield { type: 'file', name, ...metadata, cached, content: UNREAD, reopen }
       }
-      const origin = cache && originOf(path, stats, live)
-      if (live !== undefined) for (const entry of live.file(path, name)) yield { ...entry, origin }
-      else yield { type: 'file', name, ...metadata, origin, content: this.#smallFiles.read(path) ?? readFile(path) }
-    } else if (live !== undefined) live.skipSpecial(path)
-    else throw new Error(`unrecognized file type for ${path}: it is not a file, directory or symbolic link`)
+      const origin = cache && this.#originOf(below, stats)
+      if (live !== undefined) for (const entry of live.file(this.#tree, below, name)) yield { ...entry, origin }
+      else yield { type: 'file', name, ...metadata, origin, content: this.#contentOf(below) }
+    } else if (live === undefined)
+      throw new Error(`unrecognized file type for ${path}: it is not a file, directory or symbolic link`)
   }
 
   /** Yields all entries below a directory. */
-  *directory(directory: Omit<Child, 'stats'>): Generator<LocalEntry, void, void> {
-    const postponed: Omit<Child, 'stats'>[] = []
-    for (const child of childrenOf(directory, this.#options, (path, error) => this.#skip(path, error))) {
-      const { path, below, stats } = child
-      yield* this.#guarded(path, this.entry(child))
+  *directory(directory: string): Generator<LocalEntry, void, void> {
+    if (this.#options.live?.hasFailed(this.#tree.pathOf(directory)) === true) return
+    const postponed: string[] = []
+    for (const child of childrenOf(this.#tree, directory, this.#options, (below, error) => this.#skip(below, error))) {
+      const { below, stats } = child
+      yield* this.#guarded(below, this.entry(child))
       if (!stats.isDirectory()) continue
-      if (this.#options.isByParent === true) postponed.push({ path, below })
-      else yield* this.#guarded(path, this.directory(child))
+      if (this.#options.isByParent === true) postponed.push(below)
+      else yield* this.#guarded(below, this.directory(below))
     }
-    for (const child of postponed) yield* this.#guarded(child.path, this.directory(child))
+    for (const below of postponed) yield* this.#guarded(below, this.directory(below))
   }
 
-  *#reopened({ path, below }: Omit<Child, 'stats'>): Generator<LocalEntry, void, void> {
-    yield* this.entry({ path, below, stats: statsOf(path) }, { usesCache: false })
+  *#reopened(below: string, { isStarted = false } = {}): Generator<LocalEntry, void, void> {
+    try {
+      yield* this.entry({ below, stats: this.#tree.stats(below) }, { usesCache: false })
+    } catch (error) {
+      if (isStarted) this.#options.live?.onTruncated(this.#nameOf(below))
+      this.#skip(below, error)
+    }
   }
 
-  *#guarded(path: string, entries: Iterable<LocalEntry>): Generator<LocalEntry, void, void> {
+  *#guarded(below: string, entries: Iterable<LocalEntry>): Generator<LocalEntry, void, void> {
     try {
       yield* entries
     } catch (error) {
-      this.#skip(path, error)
+      this.#skip(below, error)
     }
   }
 
-  #skip(path: string, error: unknown): void {
+  #skip(below: string, error: unknown): void {
     if (this.#options.live === undefined) throw error
-    this.#options.live.skipFailed(path, error)
+    this.#options.live.skipFailed(this.#tree.pathOf(below), error)
   }
-}
 
-function originOf(path: string, before: BigIntStats, live: LiveFiles | undefined): FileOrigin {
-  const readAt = Date.now()
-  const unreadableBefore = live?.unreadable
-  return {
-    path,
-    stamp() {
+  #nameOf(below: string): string {
+    return below === '' ? this.#root : `${this.#root}/${below}`
+  }
+
+  #originOf(below: string, before: BigIntStats): FileOrigin {
+    const path = this.#tree.pathOf(below)
+    const readAt = Date.now()
+    const stamp = (): string | undefined => {
       // After a read error, the content of a snapshot ends early, so the file gets no stamp.
-      if (live?.unreadable !== unreadableBefore || isRacy(before, readAt)) return undefined
+      if (this.#options.live?.hasFailed(path) === true || isRacy(before, readAt)) return undefined
       try {
-        return stampOf(statsOf(path)) === stampOf(before) ? stampOf(before) : undefined
+        return stampOf(this.#tree.stats(below)) === stampOf(before) ? stampOf(before) : undefined
       } catch {
         return undefined
       }
     }
+    return { path, stamp }
   }
-}
 
-function statsOf(path: string): BigIntStats {
-  return attempt('lstat', path, () => lstatSync(systemPath(path), { bigint: true }))
-}
-
-function attempt<T>(call: string, path: string, run: (path: string) => T): T {
-  try {
-    return run(path)
-  } catch (error) {
-    throw explainSystemError(error, call, path)
+  /** Reads a small file at once, and any other lazily. */
+  #contentOf(below: string): Uint8Array | AsyncIterable<Uint8Array> {
+    using file = this.#tree.open(below)
+    return this.#smallFiles.read(file) ?? this.#chunksOf(below)
   }
-}
 
-/** Reads a file lazily. */
-async function* readFile(path: string): AsyncGenerator<Uint8Array, void, void> {
-  try {
-    for await (const chunk of createReadStream(systemPath(path), { highWaterMark: CHUNK_SIZE }))
-      yield chunk as Uint8Array
-  } catch (error) {
-    throw explainSystemError(error, 'open', path)
+  async *#chunksOf(below: string): AsyncGenerator<Uint8Array, void, void> {
+    // The stream owns the descriptor, because only it can wait for its last read.
+    const { descriptor } = this.#tree.open(below)
+    try {
+      yield* createReadStream('', { fd: descriptor, highWaterMark: CHUNK_SIZE })
+    } catch (error) {
+      throw explainSystemError(error, 'open', this.#tree.pathOf(below))
+    }
   }
 }
 

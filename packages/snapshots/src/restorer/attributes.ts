@@ -20,8 +20,8 @@ import { SnapshotError } from '../errors.ts'
 import { FILE_ONLY } from '../files/local-content.ts'
 import { systemPath } from '../system-path.ts'
 import type { Item } from '../tree/sink.ts'
-import { DIRECTORY_ONLY, isSuperuser } from './directories.ts'
-import type { Directories } from './directories.ts'
+import { DIRECTORY_ONLY, isSuperuser } from '../files/directories.ts'
+import type { Directories } from '../files/directories.ts'
 import process from 'node:process'
 
 /** Permission bits to restore: all but setuid, setgid and the sticky bit. */

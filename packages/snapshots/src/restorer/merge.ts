@@ -27,6 +27,8 @@ export interface WorkingCopy {
   readonly manifest: Manifest | undefined
   /** True if the downloaded version is newer than the manifest. */
   readonly isUpdate: boolean
+  /** True if the version lacks paths that its writer could not read, so that it proves no removal. @default false */
+  readonly isIncomplete?: boolean
   /** Receives the entries of the next manifest. After a failure, each failed path keeps its former entry. */
   readonly draft: ManifestDraft
   readonly onChange: (path: string, change: Change) => void
@@ -91,6 +93,7 @@ export class Merge {
    * @returns the removed paths that have changed locally
    */
   listRemoved(): string[] {
+    if (this.#copy.isIncomplete === true) return []
     const removed = this.#known().filter(({ path }) => this.#stateOf(path) === undefined)
     const { unchanged, changed } = findLeftovers(this.#root, removed)
     for (const entry of unchanged) {
@@ -104,7 +107,7 @@ export class Merge {
     return changed.map(({ path }) => path).filter((path) => !listed.has(path))
   }
 
-  /** After a failure, keeps the former entries of the paths that the copy has not received. */
+  /** After a failure or an incomplete version, keeps the former entries of the paths that the copy has not received. */
   keepUnsettled(): void {
     for (const kind of ['matched', 'removed'] as const)
       for (const entry of this.#copy.manifest?.entries(kind) ?? [])

@@ -15,7 +15,7 @@ import { crc32 } from 'node:zlib'
 import { SnapshotError } from '../errors.ts'
 import { chunksOf, FILE_ONLY } from '../files/local-content.ts'
 import { systemPath } from '../system-path.ts'
-import type { Directories } from './directories.ts'
+import type { Directories } from '../files/directories.ts'
 import process from 'node:process'
 
 /** One typical file system block of zeros. Such a block is written as a hole. */

@@ -5,7 +5,7 @@ import type { CacheStore } from '../cache/store.ts'
 import { isFatal, SnapshotError } from '../errors.ts'
 import { countOfPaths } from '../system-path.ts'
 import type { Selection } from '../tree/interface.ts'
-import { Directories, resolveLinks } from './directories.ts'
+import { Directories, resolveLinks } from '../files/directories.ts'
 import { Journal } from './journal.ts'
 import { Merge } from './merge.ts'
 import type { WorkingCopy } from './merge.ts'
@@ -69,8 +69,8 @@ export async function restore(selection: Selection, options: RestoreOptions): Pr
   const changedAndRemoved = failures === 0 ? (merge?.listRemoved() ?? []) : []
   if (!force)
     for (const path of changedAndRemoved) onFailure(path, new SnapshotError('ERR_FILE_DIFFERS', REMOVED_BUT_CHANGED))
+  if (failures + conflicts > 0 || copy?.isIncomplete === true) merge?.keepUnsettled()
   if (failures + conflicts === 0) return
-  merge?.keepUnsettled()
   const problem = `the restore is incomplete: ${countOfPaths(failures + conflicts)} failed`
   throw new SnapshotError(failures === 0 ? 'ERR_CONFLICT' : 'ERR_INCOMPLETE_RESTORE', problem)
 }

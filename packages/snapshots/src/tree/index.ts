@@ -13,3 +13,4 @@ export type {
 } from './interface.ts'
 export { openTree } from './open.ts'
 export type { Sink } from './sink.ts'
+export { incompleteVersion } from './incomplete.ts'

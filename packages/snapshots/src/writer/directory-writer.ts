@@ -201,7 +201,7 @@ export class DirectoryWriter {
 
   /** Reads an unchanged file after all, because the cluster or the cache has lost one of its pieces. */
   async #resume(path: string, file: LocalFile, added: CachedFile & { offset: number }): Promise<void> {
-    for (const entry of file.reopen?.() ?? []) {
+    for (const entry of file.reopen?.({ isStarted: added.offset > 0 }) ?? []) {
       if (added.offset === 0) await this.addEntry(path, entry)
       // Leaving the loop closes the file.
       else if (entry.type === 'file') return await this.#cut(path, entry, added)

@@ -5,4 +5,4 @@
 export type { ChangedFile, Edit, EditSource, TransferProgress, UploadListeners, UploadSource } from './interface.ts'
 export { liveRoots, plainSource } from './source.ts'
 export type { SourceInit } from './source.ts'
-export { changedFiles, upload } from './upload.ts'
+export { changedFiles, checkComplete, upload } from './upload.ts'

@@ -7,7 +7,7 @@ import { collectEntries, isStream } from '../files/entries.ts'
 import type { EntryOptions } from '../files/entries.ts'
 import type { Source } from '../files/interface.ts'
 import type { Survey } from '../files/survey.ts'
-import { localEntries } from '../files/walk.ts'
+import { fileEntry } from '../files/walk.ts'
 import type { UploadSource } from './interface.ts'
 import { Listing } from './listing.ts'
 
@@ -52,7 +52,11 @@ export async function plainSource(init: SourceInit): Promise<UploadSource> {
     return { entries, [Symbol.dispose]() {} }
   const { PlainDag } = await import('./plain-dag.ts')
   const cache = alias && (await openCache(init, alias.id, hash('sha256', importQuery(params))))
-  const sample = survey.sample.map((path) => () => localEntries(path, { ...walk, live: undefined }))
+  const sample = survey.sample.map(
+    ({ tree, below }) =>
+      async () =>
+        fileEntry(tree, below, walk)
+  )
   return {
     entries,
     incremental: new PlainDag({

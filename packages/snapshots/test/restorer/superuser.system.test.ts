@@ -5,7 +5,7 @@ import { readContent } from '@ipfs-cluster/client'
 import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { needs } from '../../../../scripts/jest/needs.ts'
-import { Directories } from '../../src/restorer/directories.ts'
+import { Directories } from '../../src/files/directories.ts'
 import { restore } from '../../src/restorer/index.ts'
 import type { Sink } from '../../src/tree/index.ts'
 

@@ -186,8 +186,8 @@ it('fails only once if a file changes while its lost piece is sent again', async
   // As a write to a memory mapping does, this changes the content without the cache noticing.
   const original = LiveFiles.prototype.file
   const changed = randomBytes(5 << 20)
-  jest.spyOn(LiveFiles.prototype, 'file').mockImplementation(function* (this: LiveFiles, path, name) {
-    for (const entry of original.call(this, path, name)) yield { ...entry, content: changed }
+  jest.spyOn(LiveFiles.prototype, 'file').mockImplementation(function* (this: LiveFiles, ...args) {
+    for (const entry of original.call(this, ...args)) yield { ...entry, content: changed }
   })
   await expect(job.run()).rejects.toThrow('changed while')
   expect(await job.run()).toEqual({ large: hash('sha256', changed) })

@@ -12,10 +12,10 @@ import { SnapshotError } from '../errors.ts'
 import { parentOf, readTarget, systemPath } from '../system-path.ts'
 import process from 'node:process'
 
-const DESCRIPTORS = '/proc/self/fd'
+export const DESCRIPTORS = '/proc/self/fd'
 
 /** The maximum number of directories that stay open. */
-const MAX_OPEN = 64
+export const MAX_OPEN = 64
 
 /** The maximum number of symbolic links in one path, as in Linux. */
 const MAX_LINKS = 40
@@ -27,7 +27,12 @@ const WRITABLE_BY_OTHERS = 0o022
 export const DIRECTORY_ONLY: number = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW
 
 /** `O_PATH` of Linux, which can open a symbolic link. */
-const PATH_ONLY = 0o10000000
+export const PATH_ONLY = 0o10000000
+
+/** True if a path can lead through a descriptor. */
+export function hasDescriptors(): boolean {
+  return process.platform === 'linux' && existsSync(DESCRIPTORS)
+}
 
 export function isSuperuser(): boolean {
   return process.geteuid?.() === 0
@@ -42,8 +47,8 @@ export class Directories implements Disposable {
     dispose: ({ descriptor }) => closeSync(descriptor)
   })
 
-  constructor(hasDescriptors: boolean = process.platform === 'linux' && existsSync(DESCRIPTORS)) {
-    this.isAnchored = hasDescriptors && isSuperuser()
+  constructor(canAnchor: boolean = hasDescriptors()) {
+    this.isAnchored = canAnchor && isSuperuser()
   }
 
   /**
@@ -99,9 +104,10 @@ export class Directories implements Disposable {
 /**
  * Like `realpath`, for an absolute path whose end need not exist.
  *
+ * @param refusal - creates the error for an unsafe link
  * @throws SnapshotError as root, for a symbolic link that another account may have created
  */
-export function resolveLinks(path: string): string {
+export function resolveLinks(path: string, refusal: (reason: string) => SnapshotError = unsafe): string {
   const steps = path.split('/')
   let resolved = ''
   let links = 0
@@ -114,7 +120,7 @@ export function resolveLinks(path: string): string {
       continue
     }
     if (isSuperuser() && (stats.uid !== 0 || findShared(resolved) !== undefined))
-      throw unsafe(`${next} is a symbolic link that another account can change`)
+      throw refusal(`${next} is a symbolic link that another account can change`)
     links++
     if (links > MAX_LINKS) throw new SnapshotError('ERR_FAILED', `${path} has too many symbolic links`)
     const target = readTarget(next)
