@@ -23,9 +23,9 @@ export function parentOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf('/')))
 }
 
-/** The names in a directory, sorted by their bytes. */
+/** The names in a directory, sorted by their bytes. A name that the file system lists twice is returned once. */
 export function readNames(directory: string): string[] {
-  const names = readdirSync(systemPath(directory), 'latin1').sort()
+  const names = [...new Set(readdirSync(systemPath(directory), 'latin1'))].sort()
   return names.map((name) => (NON_ASCII.test(name) ? nameFromBytes(Buffer.from(name, 'latin1')) : name))
 }
 

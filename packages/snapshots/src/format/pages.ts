@@ -354,7 +354,13 @@ function parsePath(text: string): string {
 
 function checkOrder(places: readonly RowPlace[]): void {
   const keys = places.map(rowKey)
-  if (keys.some((key, i) => i > 0 && key <= (keys[i - 1] ?? ''))) throw malformed('its paths are not in order')
+  const misplaced = places.find((_, i) => i > 0 && (keys[i] ?? '') <= (keys[i - 1] ?? ''))
+  if (misplaced !== undefined) throw outOfOrder(misplaced)
+}
+
+/** The error for a row that repeats or precedes the row before it. */
+export function outOfOrder({ path }: RowPlace): SnapshotError {
+  return malformed(`its paths are not in order at ${JSON.stringify(path)}`)
 }
 
 function formatMetadata({ mode, uid, gid, mtimeNs }: Metadata): string {

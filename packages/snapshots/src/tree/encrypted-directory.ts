@@ -30,8 +30,8 @@ const PAGES = { kept: 8, ahead: 3 }
 
 /** A page, with the range of rows that it covers. */
 export interface PageRange extends Page {
-  /** The first row of the next page. */
-  readonly next?: RowPlace | undefined
+  /** The first row of the next page; undefined for the last page. */
+  readonly next: RowPlace | undefined
 }
 
 export interface LoadedPage {

@@ -7,8 +7,8 @@ import { SnapshotError } from '../errors.ts'
 import type { LocalEntry } from '../files/interface.ts'
 import { pageBoundaryAt } from '../format/boundaries.ts'
 import { keyRangeOf, placeOf, PRIVATE_ROOT, rowKey, subtreeKey } from '../format/pages.ts'
-import type { EntryRow, Index, Metadata, Page, RowPlace } from '../format/pages.ts'
-import type { EncryptedDirectory, PagedRow } from '../tree/encrypted-directory.ts'
+import type { EntryRow, Index, Metadata, RowPlace } from '../format/pages.ts'
+import type { EncryptedDirectory, PagedRow, PageRange } from '../tree/encrypted-directory.ts'
 import type { DirectoryWriter } from './directory-writer.ts'
 import type { Edit } from './interface.ts'
 import type { WrittenDirectory } from './page-writer.ts'
@@ -35,7 +35,7 @@ type Item = { readonly place: RowPlace } & ({ readonly entry: LocalEntry } | { r
 export class DirectoryEditor {
   readonly #base: Base | undefined
   readonly #edit: DirectoryEdit
-  readonly #pages: readonly Page[]
+  readonly #pages: readonly PageRange[]
   /** The `rowKey` of the first row of each page. */
   readonly #keys: readonly string[]
   readonly #root: Index['root']
@@ -50,7 +50,7 @@ export class DirectoryEditor {
   private constructor(base: Base | undefined, edit: DirectoryEdit) {
     this.#base = base
     this.#edit = edit
-    this.#pages = base?.index.pages ?? []
+    this.#pages = base?.directory.pages ?? []
     this.#keys = this.#pages.map(({ first }) => rowKey(first))
     this.#root = base?.index.root ?? { ...newMetadata(PRIVATE_ROOT), type: 'directory' }
   }
@@ -232,7 +232,7 @@ export class DirectoryEditor {
 
   async #rowsAt(position: number): Promise<readonly PagedRow[]> {
     const directory = this.#base?.directory
-    const page = directory?.pages[position]
+    const page = this.#pages[position]
     if (directory === undefined || page === undefined) return []
     return this.#searched.get(position) ?? (await directory.load(page)).rows
   }

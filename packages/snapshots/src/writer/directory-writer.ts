@@ -14,9 +14,9 @@ import { SnapshotError } from '../errors.ts'
 import type { LocalEntry } from '../files/interface.ts'
 import { Cutter, SHARED_PIECE, startsPiece } from '../format/boundaries.ts'
 import { placeOf, PRIVATE_ROOT } from '../format/pages.ts'
-import type { EntryRow, Index, Metadata, Page, RowPlace } from '../format/pages.ts'
+import type { EntryRow, Index, Metadata, RowPlace } from '../format/pages.ts'
 import { isFileName } from '../system-path.ts'
-import type { PagedRow } from '../tree/encrypted-directory.ts'
+import type { PagedRow, PageRange } from '../tree/encrypted-directory.ts'
 import { garbageCounter } from '../garbage.ts'
 import type { BuildContext, ChangedFile } from './interface.ts'
 import { cachedFileOf } from './object-cache.ts'
@@ -102,7 +102,7 @@ export class DirectoryWriter {
   }
 
   /** Links a stored page. The next row starts a new page. */
-  async addPage(page: Page): Promise<void> {
+  async addPage(page: PageRange): Promise<void> {
     await this.#endRun()
     await this.#pages.addPage(page)
   }

@@ -7,12 +7,13 @@ import { isFatal, reasonOf, SnapshotError } from '../errors.ts'
 import { PAGE_LIMITS, pageBoundaryAt } from '../format/boundaries.ts'
 import { escapeName, formatIndex, formatPage, formatRow, malformed, PAGE_NAME, placeOf } from '../format/pages.ts'
 import type { EntryRow, Index, Page, RowPlace, StoredRow } from '../format/pages.ts'
-import type { PagedRow } from '../tree/encrypted-directory.ts'
+import type { PagedRow, PageRange } from '../tree/encrypted-directory.ts'
 import type { PieceReader, StoredPiece } from '../tree/pieces.ts'
 import { contentsOf } from './object-cache.ts'
 import type { Digest, LinkedPiece, ObjectCache } from './object-cache.ts'
 import { randomId } from './objects.ts'
 import type { ObjectStore } from './objects.ts'
+import { checkIndex, checkPage, PageOrder } from './read-back.ts'
 
 export interface PageWriterInit {
   /** The header of the new index, except that `counter` is the counter of the previous version. */
@@ -49,11 +50,15 @@ interface OpenPage {
 
 type SmallFile = PagedRow<EntryRow> & { readonly stored: StoredPiece }
 
-/** Collects rows into pages, and writes the index. It keeps only one page in memory. */
+/**
+ * Collects rows into pages, and writes the index. It keeps only one page in memory. Instead of storing a page or an
+ * index that the reader would refuse, it throws a SnapshotError.
+ */
 export class PageWriter {
   readonly #init: PageWriterInit
   readonly #key: Uint8Array
   readonly #pages: Page[] = []
+  readonly #order = new PageOrder()
   #open: OpenPage | undefined
 
   constructor(init: PageWriterInit) {
@@ -104,8 +109,9 @@ export class PageWriter {
   }
 
   /** Links a stored page. The next row starts a new page. */
-  async addPage(page: Page): Promise<void> {
+  async addPage(page: PageRange): Promise<void> {
     await this.#endPage()
+    this.#order.addLinked(page)
     this.#pages.push(page)
   }
 
@@ -129,19 +135,27 @@ export class PageWriter {
   async #storeIndex(previous: Index): Promise<{ index: Index; link: Link }> {
     const { identities, store, cache } = this.#init
     const index = { ...previous, counter: previous.counter + 1, time: Math.max(0, Math.floor(Date.now() / 1000)) }
-    const link = await store.put(INDEX_NAME, Buffer.from(formatIndex(index, identities)))
+    const text = formatIndex(index, identities)
+    checkIndex(text)
+    const link = await store.put(INDEX_NAME, Buffer.from(text))
     cache.saveIndex(index, identities, link)
     return { index, link }
   }
 
   async #endPage(): Promise<void> {
     const first = this.#open?.rows[0]
-    if (first !== undefined) {
+    const last = this.#open?.rows.at(-1)
+    if (first !== undefined && last !== undefined) {
       const { name } = this.#current
+      const place = placeOf(first.row)
+      this.#order.addWritten(place, placeOf(last.row))
       const rows = await this.#withoutStrayBytes(this.#current.rows)
       const text = formatPage(rows.map(({ row }) => formatRow(row)))
-      const { cid, size } = this.#init.cache.page(text) ?? (await this.#storePage(name, text, rows))
-      this.#pages.push({ name, first: placeOf(first.row), cid, size, sha256: hash('sha256', text) })
+      const known = this.#init.cache.page(text)
+      // A cached page has passed the check when it was written or read.
+      if (known === undefined) checkPage(text, place)
+      const { cid, size } = known ?? (await this.#storePage(name, text, rows))
+      this.#pages.push({ name, first: place, cid, size, sha256: hash('sha256', text) })
       for (const { row } of rows) if (row.type !== 'part') this.#init.manifest?.add(manifestEntryOf(row))
     }
     this.#open = undefined
