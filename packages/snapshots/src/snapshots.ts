@@ -9,6 +9,7 @@ import type { AddParams, AliasTarget } from '@ipfs-cluster/api'
 import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
+import { cacheWarning } from './cache/warning.ts'
 import { causeOf, invalid, SnapshotError } from './errors.ts'
 import { checkNotEmpty } from './files/empty-source.ts'
 import { isStream } from './files/entries.ts'
@@ -114,7 +115,14 @@ export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotIn
   const params = { ...defaultAddParams(), ...init.params, alias: target }
   const survey = surveyOf(sources, walk)
   const common = { sources, walk, params, survey, alias, cacheDirectory, wrap: false, cluster: '' }
-  using source = await encryptedSource({ ...common, header, keyFile, previous, warn })
+  using source = await encryptedSource({
+    ...common,
+    header,
+    keyFile,
+    previous,
+    warn,
+    onCacheFailure: cacheWarning(warn)
+  })
   let root: CID | null | undefined
   try {
     for await (const output of upload(client, source, common, { onProgress() {}, warn })) {

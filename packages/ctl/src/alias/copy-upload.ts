@@ -10,7 +10,7 @@ import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { findLeftovers, Omissions, sourceIdOf } from '@ipfs-cluster/snapshots/files'
-import type { ManifestDraft, Manifests } from '@ipfs-cluster/snapshots/files'
+import type { CacheFailureListener, ManifestDraft, Manifests } from '@ipfs-cluster/snapshots/files'
 import type { CID } from 'multiformats/cid'
 import { EXIT } from '../exit-status.ts'
 import { findAlias, versionWith } from '../find-alias.ts'
@@ -40,6 +40,7 @@ export interface CopyUploadInit {
   }
   /** True if the user has passed `--if` to name the content that the upload replaces. */
   readonly hasCondition: boolean
+  readonly onCacheFailure: CacheFailureListener | undefined
 }
 
 export class CopyUpload implements Disposable {
@@ -75,7 +76,7 @@ export class CopyUpload implements Disposable {
     const path = paths.length > 1 ? dirname(first) : first
     const copy = { local, path: await realpath(path).catch(() => path) }
     const isWhole = paths.length > 1 ? paths.every((each) => dirname(resolve(each)) === resolve(path)) : !isWrapped
-    const manifests = isLocal && isWhole ? await openManifests(io, copy) : undefined
+    const manifests = isLocal && isWhole ? await openManifests(io, copy, init.onCacheFailure) : undefined
     return new CopyUpload(init, copy, await findSeen(io, copy, described), manifests)
   }
 

@@ -14,6 +14,7 @@ import { arg, bool, ExitError, helpGroup, int, LiveLine, string, strings } from 
 import type { FlagValues, GoFlag } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import {
+  cacheWarning,
   checkNotEmpty,
   followedPath,
   isDirectoryPath,
@@ -289,6 +290,7 @@ of the pin are not encrypted.
       alias,
       wrap: walk.wrap,
       cacheDirectory: cacheDirectory(io),
+      onCacheFailure: cacheWarning(warn),
       ignoresCache: flags['no-cache'],
       isDryRun: flags['dry-run'],
       needsOnlyRoot: flags.quieter
@@ -297,7 +299,7 @@ of the pin are not encrypted.
 
   #openCopy(
     paths: readonly string[],
-    { sources, params, alias, wrap }: SourceInit & { wrap: boolean },
+    { sources, params, alias, wrap, onCacheFailure }: SourceInit & { wrap: boolean },
     { flags, local }: { flags: Flags; local: LocalAlias }
   ): Promise<CopyUpload> {
     return CopyUpload.open({
@@ -308,7 +310,8 @@ of the pin are not encrypted.
       isLocal: params.format === 'unixfs' && !sources.some(isStream),
       isWrapped: wrap,
       flags,
-      hasCondition: params.alias?.ifCid !== undefined
+      hasCondition: params.alias?.ifCid !== undefined,
+      onCacheFailure
     })
   }
 

@@ -40,7 +40,7 @@ export async function downloadCopy(download: CopyDownload, content: Selection, o
   const version = versionWith(alias, cid)
   if (alias === undefined || version === undefined) return restore(content, options)
 
-  using manifests = await openManifests(io, copy)
+  using manifests = await openManifests(io, copy, options.onCacheFailure)
   // The manifests of an empty copy are stale, so they are cleared. Otherwise, retrying an interrupted restore would
   // treat the missing files as local deletions.
   if (await isEmpty(copy.path)) manifests.clear()

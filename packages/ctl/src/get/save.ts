@@ -6,6 +6,7 @@ import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { cacheWarning } from '@ipfs-cluster/snapshots/files'
 import { asArchive, assertExclusive, resolveLinks, restore } from '@ipfs-cluster/snapshots/restorer'
 import type { RestoreOptions } from '@ipfs-cluster/snapshots/restorer'
 import { incompleteVersion } from '@ipfs-cluster/snapshots/tree'
@@ -63,6 +64,7 @@ export async function save(client: ClusterClient, io: Io, location: Location, op
       ...options,
       root: root.path,
       cacheDirectory: cacheDirectory(io),
+      onCacheFailure: cacheWarning((text) => print(`warning: ${escapeControls(text)}\n`)),
       onBytes,
       onFailure: (path, error) => print(`failed: ${escapeControls(escapeBytes(`${path}: ${explain(error)}`))}\n`),
       onKept: (path) =>

@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs'
 import type { Alias } from '@ipfs-cluster/api'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { Manifests } from '@ipfs-cluster/snapshots/files'
+import type { CacheFailureListener } from '@ipfs-cluster/snapshots/files'
 import { splitAliasName } from '@ipfs-cluster/snapshots/trust'
 import { versionNumber } from '../find-alias.ts'
 import type { LocalAlias } from '../local-alias.ts'
@@ -90,6 +91,10 @@ function keysOf({ hosts }: LocalAlias, { name }: Alias): string[] {
  * Opens the manifests of a working copy. `NAME` and `USER:NAME` share them, because version IDs distinguish owners and
  * clusters.
  */
-export function openManifests(io: Io, { local, path }: Copy): Promise<Manifests> {
-  return Manifests.open(cacheDirectory(io), `${splitAliasName(local.name).name} ${path}`)
+export function openManifests(
+  io: Io,
+  { local, path }: Copy,
+  onFailure: CacheFailureListener | undefined
+): Promise<Manifests> {
+  return Manifests.open(cacheDirectory(io), `${splitAliasName(local.name).name} ${path}`, onFailure)
 }

@@ -126,15 +126,17 @@ describe.each([[[]], [['--encrypt']]])('a job with %j', (flags) => {
   it.each<[string, (file: string) => void]>([
     ['missing', (file) => rmSync(dirname(dirname(dirname(file))) + '/.cache', { recursive: true })],
     ['not a database', (file) => writeFileSync(file, randomBytes(9000))],
+    ['open to other accounts', (file) => chmodSync(dirname(file), 0o755)],
     ['unusable', (file) => (rmSync(dirname(file), { recursive: true }), writeFileSync(dirname(file), ''))]
-  ])('needs only the key if the cache is %s', async (_, damage) => {
+  ])('needs only the key if the cache is %s', async (state, damage) => {
     await createTree()
     const first = await outputOf(job(...flags))
     const [file = ''] = readdirSync(at(CACHE)).map((name) => at(`${CACHE}/${name}`))
     expect(statSync(file).mode & 0o077).toBe(0)
     damage(file)
     rmSync(at('.config/ipfs-cluster-ctl/aliases.json'), { force: true })
-    expect(await ctl(job(...flags))).toEqual({ status: 0, stdout: `${first}\n`, stderr: '' })
+    const stderr = state === 'missing' ? '' : expect.stringMatching(/^warning: cannot use the cache in .*\n$/)
+    expect(await ctl(job(...flags))).toEqual({ status: 0, stdout: `${first}\n`, stderr })
     expect(served.traffic.up).toBeLessThan(0.01 * 4 * SIZE)
   })
 

@@ -7,6 +7,7 @@
  */
 import { hash, randomUUID } from 'node:crypto'
 import type { CacheStore } from './store.ts'
+import type { CacheFailureListener } from './warning.ts'
 
 /** The number of entries in one row of the store. One row per entry would slow down every nightly run. */
 const BATCH_SIZE = 1000
@@ -77,9 +78,9 @@ export class Manifests implements Disposable {
    * @param directory - see `CacheStore`
    * @param name - identifies the alias and the path of the copy
    */
-  static async open(directory: string | undefined, name: string): Promise<Manifests> {
+  static async open(directory: string | undefined, name: string, onFailure?: CacheFailureListener): Promise<Manifests> {
     const { CacheStore } = await import('./store.ts')
-    return new Manifests(new CacheStore(directory, `manifest ${name}`))
+    return new Manifests(new CacheStore(directory, `manifest ${name}`, onFailure))
   }
 
   find(version: string): Manifest | undefined {

@@ -1,6 +1,6 @@
 /**
- * A key-value store in an SQLite file, for results that can be computed again. No method throws: after any error, the
- * store continues with an empty temporary database. Each write is a transaction, so it survives a kill, and processes
+ * A key-value store in an SQLite file, for results that can be computed again. No disk error is thrown: the store
+ * reports it, and continues with an empty database in a temporary file, or in memory if that fails too. Each write is a transaction, so it survives a kill, and processes
  * can share a file.
  */
 import { hash } from 'node:crypto'
@@ -11,6 +11,7 @@ import { DatabaseSync } from 'node:sqlite'
 import type { SQLInputValue, StatementSync } from 'node:sqlite'
 import { crc32 } from 'node:zlib'
 import { escapeBytes } from '@ipfs-cluster/api'
+import type { CacheFailureListener } from './warning.ts'
 
 /** The format version of the tables, keys and values of all caches. File names include it, so formats share no file. */
 const CACHE_FORMAT = 2
@@ -33,6 +34,9 @@ const PAGE_SIZE = 1000
  */
 const MAX_DEFERRED = 64
 
+/** The paths by which SQLite opens a temporary database, which stays in memory until it grows, and one without a file. */
+const FALLBACKS = ['', ':memory:']
+
 /** SQLite has no checksums of its own. A row is *flagged* until the caller has confirmed it. */
 const SCHEMA = `
   PRAGMA journal_mode = WAL;
@@ -46,7 +50,13 @@ interface Row {
 }
 
 export class CacheStore implements Disposable {
+  /** The number of times that the store has lost its rows. */
+  losses = 0
+  /** Undefined once the store is temporary. */
+  #directory: string | undefined
   #path: string | undefined
+  readonly #fallbacks = [...FALLBACKS]
+  readonly #onFailure: CacheFailureListener | undefined
   #database: DatabaseSync
   readonly #deferred = new Map<string, { value: string; isFlagged: boolean }>()
   readonly #statements = new Map<string, StatementSync>()
@@ -55,10 +65,12 @@ export class CacheStore implements Disposable {
    * @param directory - absolute path of the directory of all caches; undefined for a temporary store
    * @param name - any text that identifies the file
    */
-  constructor(directory: string | undefined, name: string) {
+  constructor(directory: string | undefined, name: string, onFailure?: CacheFailureListener) {
+    this.#directory = directory
+    this.#onFailure = onFailure
     try {
-      this.#path = prepareFile(directory, name)
-      this.#database = openDatabase(this.#path)
+      if (directory !== undefined) this.#path = prepareFile(directory, name)
+      this.#database = openDatabase(this.#path ?? this.#fallbacks.shift())
     } catch (error) {
       this.#database = this.#giveUp(error)
     }
@@ -175,13 +187,18 @@ export class CacheStore implements Disposable {
     }
   }
 
-  /** Removes the file, which may be damaged, unless it is only locked. @returns an empty temporary database */
+  /** Removes the file, which may be damaged, unless it is only locked. @returns the next fallback, which is empty */
   #giveUp(error: unknown): DatabaseSync {
     const isBusy = ((error as { errcode?: number }).errcode ?? 0) % 256 === SQLITE_BUSY
     if (this.#path !== undefined && !isBusy) removeDatabase(this.#path)
+    if (this.#directory !== undefined) this.#onFailure?.(this.#directory, error)
+    this.#directory = undefined
     this.#path = undefined
     this.#statements.clear()
-    return openDatabase('')
+    this.losses++
+    const fallback = this.#fallbacks.shift()
+    if (fallback === undefined) throw error
+    return openDatabase(fallback)
   }
 }
 
@@ -194,19 +211,23 @@ function isIntact({ key, value, checksum }: Row): boolean {
   return crc32(key + value) === checksum
 }
 
-/** @param path - empty for a temporary database, which SQLite keeps in memory until it grows */
-function openDatabase(path: string): DatabaseSync {
+function openDatabase(path = ''): DatabaseSync {
   const database = new DatabaseSync(path, { timeout: BUSY_TIMEOUT })
-  database.exec(SCHEMA)
-  return database
+  try {
+    database.exec(SCHEMA)
+    return database
+  } catch (error) {
+    close(database)
+    throw error
+  }
 }
 
 /** @throws if the directory is unusable, or another account could read it or write to it */
-function prepareFile(directory: string | undefined, name: string): string {
-  if (directory === undefined) throw new Error('there is no cache directory')
+function prepareFile(directory: string, name: string): string {
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   const { uid, mode } = lstatSync(directory)
-  if (uid !== process.geteuid?.() || (mode & 0o077) !== 0) throw new Error(`${directory} is not private`)
+  if (uid !== process.geteuid?.() || (mode & 0o077) !== 0)
+    throw new Error('the directory must belong to this account and have the mode 700')
   const path = join(directory, `${hash('sha256', name).slice(0, 32)}.v${CACHE_FORMAT}.db`)
   // Closing any descriptor of a database releases the locks of the process, so an existing file is not opened.
   if (lstatSync(path, { throwIfNoEntry: false }) === undefined) closeSync(openSync(path, 'a', 0o600))

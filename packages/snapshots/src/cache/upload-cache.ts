@@ -11,6 +11,7 @@ import { CID } from 'multiformats/cid'
 import { absolutePath } from '../system-path.ts'
 import { stampOf } from './stamp.ts'
 import { CacheStore, storedKey } from './store.ts'
+import type { CacheFailureListener } from './warning.ts'
 
 /** The root of a DAG, and the cumulative size of its blocks in bytes. */
 export interface Link {
@@ -63,6 +64,7 @@ export interface UploadCacheInit {
   readonly roots?: readonly string[]
   /** Drops all links. @default false */
   readonly isIgnored?: boolean
+  readonly onFailure?: CacheFailureListener | undefined
 }
 
 /** The prefix of the value of a setting. The value of a link is `STAMP LINK`, where STAMP is `-` except for files. */
@@ -74,9 +76,11 @@ export class UploadCache implements Disposable {
   readonly #store: CacheStore
   readonly #scope: string
   readonly #used = new FingerprintSet()
+  /** The function of {@link fill}, and the losses of the store before its last call. */
+  #filled: { readonly load: () => Promise<void>; readonly losses: number } | undefined
 
-  constructor({ directory, name, scope, roots, isIgnored = false }: UploadCacheInit) {
-    this.#store = new CacheStore(directory, `upload ${name}`)
+  constructor({ directory, name, scope, roots, isIgnored = false, onFailure }: UploadCacheInit) {
+    this.#store = new CacheStore(directory, `upload ${name}`, onFailure)
     // Each key includes the scope, so that a concurrent run with another scope cannot mix its links in.
     this.#scope = scope.slice(0, 16)
     if (isIgnored) this.#store.clear()
@@ -134,6 +138,23 @@ export class UploadCache implements Disposable {
     this.#store.batch(() =>
       links.forEach(([key, link]) => this.#store.set(this.#key('link', key), `- ${link.toString()}`))
     )
+  }
+
+  /** Calls a function that imports links. {@link withImports} calls it again if the store loses them. */
+  async fill(load: () => Promise<void>): Promise<void> {
+    this.#filled = { load, losses: this.#store.losses }
+    await load()
+  }
+
+  /** Returns the result of a lookup that has seen the links of {@link fill}, even if the store has failed since. */
+  async withImports<T>(lookUp: () => T): Promise<T> {
+    for (;;) {
+      const result = lookUp()
+      if (this.#filled === undefined || this.#filled.losses === this.#store.losses) return result
+      // A failure during an import leaves its second half, which could pass for a complete page.
+      this.#store.clear()
+      await this.fill(this.#filled.load)
+    }
   }
 
   /** Returns the roots of up to `count` random links. */

@@ -1,6 +1,8 @@
 /** Reads local files and streams. */
 export { Manifests } from '../cache/manifest.ts'
 export type { ManifestDraft } from '../cache/manifest.ts'
+export { cacheWarning } from '../cache/warning.ts'
+export type { CacheFailureListener } from '../cache/warning.ts'
 export { isFileName } from '../system-path.ts'
 export { checkNotEmpty } from './empty-source.ts'
 export { collectEntries, isStream } from './entries.ts'

@@ -2,6 +2,7 @@ import { basename, dirname, join } from 'node:path'
 import { explainSystemError } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CacheStore } from '../cache/store.ts'
+import type { CacheFailureListener } from '../cache/warning.ts'
 import { isFatal, SnapshotError } from '../errors.ts'
 import { countOfPaths } from '../system-path.ts'
 import type { Selection } from '../tree/interface.ts'
@@ -22,6 +23,8 @@ export interface RestoreOptions {
   readonly archive?: boolean | undefined
   /** Absolute path of a private directory for the journal, which resumes a download. @default no journal is kept */
   readonly cacheDirectory?: string | undefined
+  /** Is called if the journal fails. The download continues, but cannot be resumed. */
+  readonly onCacheFailure?: CacheFailureListener | undefined
   /** Makes the root a working copy. @default only `force` replaces an entry */
   readonly copy?: WorkingCopy | undefined
   readonly signal?: AbortSignal | undefined
@@ -44,9 +47,8 @@ export async function restore(selection: Selection, options: RestoreOptions): Pr
   using directories = new Directories()
   const root = prepareRoot(directories, options.root)
   // All downloads into one parent directory share a journal file, which keeps the number of such files small.
-  using store =
-    selection.needsJournal === true ? await openStore(options.cacheDirectory, `download ${dirname(root)}`) : undefined
-  using index = copy?.manifest === undefined ? undefined : await openStore(undefined, 'merge')
+  using store = selection.needsJournal === true ? await openStore(options, `download ${dirname(root)}`) : undefined
+  using index = copy?.manifest === undefined ? undefined : await openStore({}, 'merge')
   const merge = copy && new Merge(copy, root, index)
   let conflicts = 0
   let failures = 0
@@ -99,9 +101,12 @@ function explainWrite(error: unknown): never {
   throw new SnapshotError('ERR_FAILED', `writing output: ${messageOf(error)}`, { cause: error })
 }
 
-async function openStore(directory: string | undefined, name: string): Promise<CacheStore> {
+async function openStore(
+  { cacheDirectory, onCacheFailure }: Partial<RestoreOptions>,
+  name: string
+): Promise<CacheStore> {
   const { CacheStore } = await import('../cache/store.ts')
-  return new CacheStore(directory, name)
+  return new CacheStore(cacheDirectory, name, onCacheFailure)
 }
 
 /** Presents a selection as one file: its TAR archive. @param name - path of its root in the archive */

@@ -142,7 +142,7 @@ export class DirectoryWriter {
       this.#run = []
       this.#runBytes = 0
       const files = run.filter((item) => 'file' in item)
-      const known = this.#init.cache.piece(files)
+      const known = await this.#init.cache.piece(files)
       if (known === undefined && files.some(({ bytes }) => bytes === undefined)) await this.#readAgain(run)
       else this.#appendRun(run, known ?? (await this.#storeShared(files)), known !== undefined)
     }
@@ -222,7 +222,7 @@ export class DirectoryWriter {
       await this.#enter({ path, position: offset }, true)
       this.#countGarbage(bytes.length)
       const contents = [digestOf(bytes)]
-      const known = cache.piece(contents)
+      const known = await cache.piece(contents)
       const linked = known ?? (await this.#pages.storePiece(contents, bytes))
       this.#pages.reserve({ path })
       this.#pages.append({ row: { type: 'part', path, piece: linked.piece, offset }, link: linked.link })

@@ -118,7 +118,8 @@ class DirectorySource implements UploadSource, IncrementalSource {
   }
 
   async sample(): Promise<CID[]> {
-    return this.cache?.sample(SAMPLE_SIZE) ?? []
+    const { cache } = this
+    return cache?.withImports(() => cache.sample(SAMPLE_SIZE)) ?? []
   }
 
   async *build({ target, profile, signal, onEntry }: BuildContext): AsyncGenerator<AddedOutput, void, void> {
@@ -176,18 +177,21 @@ async function prepareCache(
   // Without an alias, the cache only resumes an interrupted upload, so it is named by the cluster and the sources.
   const name = alias?.id ?? JSON.stringify([cluster, sources.map((source) => isStream(source) || resolve(source))])
   const cache = await openCache(init, name, scopeOf(shared))
-  let reason = previous.index === undefined ? previous.reason : 'the cache is damaged'
-  if (previous.index !== undefined && scopeOf(previous.index) !== scopeOf(shared))
-    reason = differenceOf(previous.index, shared)
-  else if (previous.index !== undefined) {
-    const onError = (error: unknown): void => {
-      if (isFatal(error)) throw error
-      warn(`uploading some files again: ${reasonOf(error)}`)
-    }
-    const builder = new DagBuilder(profileOf(init.params))
-    await importVersion(cache, previous.directory, { builder, identities: init.keyFile?.privateKeys ?? [], onError })
+  if (previous.index === undefined || scopeOf(previous.index) !== scopeOf(shared)) {
+    const reason = previous.index === undefined ? previous.reason : differenceOf(previous.index, shared)
+    if (cache.isEmpty && liveRoots(alias?.described).length > 0) warn(`uploading all files again: ${reason}`)
+    return cache
   }
-  if (cache.isEmpty && liveRoots(alias?.described).length > 0) warn(`uploading all files again: ${reason}`)
+  const onError = (error: unknown): void => {
+    if (isFatal(error)) throw error
+    warn(`uploading some files again: ${reasonOf(error)}`)
+  }
+  const reader = {
+    builder: new DagBuilder(profileOf(init.params)),
+    identities: init.keyFile?.privateKeys ?? [],
+    onError
+  }
+  await cache.fill(() => importVersion(cache, previous.directory, reader))
   return cache
 }
 

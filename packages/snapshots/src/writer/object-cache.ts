@@ -46,8 +46,8 @@ export class ObjectCache {
     this.#written = isReadOnly ? undefined : cache
   }
 
-  piece(contents: readonly Digest[]): LinkedPiece | undefined {
-    return linkedPiece(this.#read?.link(KEYS.piece(contents)))
+  async piece(contents: readonly Digest[]): Promise<LinkedPiece | undefined> {
+    return linkedPiece(await this.#object(KEYS.piece(contents)))
   }
 
   savePiece(contents: readonly Digest[], linked: LinkedPiece): void {
@@ -79,8 +79,8 @@ export class ObjectCache {
   /**
    * Finds a page by its text. Rows refer to pieces by random names, so the same text implies the same page directory.
    */
-  page(text: string): Link | undefined {
-    const link = this.#read?.link(KEYS.text(text))
+  async page(text: string): Promise<Link | undefined> {
+    const link = await this.#object(KEYS.text(text))
     if (link !== undefined) this.#read?.touchLink(KEYS.page(link))
     return link
   }
@@ -90,13 +90,19 @@ export class ObjectCache {
   }
 
   /** Finds an index that differs at most in its time. */
-  index(index: Index, identities: readonly string[]): { index: Index; link: Link } | undefined {
-    const link = this.#read?.link(indexKey(index, identities))
+  async index(index: Index, identities: readonly string[]): Promise<{ index: Index; link: Link } | undefined> {
+    const link = await this.#object(indexKey(index, identities))
     return link && { index: { ...index, time: Number(link.details[0]) }, link }
   }
 
   saveIndex(index: Index, identities: readonly string[], link: Link): void {
     this.#written?.saveLink(indexKey(index, identities), CachedLink.of(link, String(index.time)))
+  }
+
+  /** Finds an object that the previous version may have. After a miss, the object is uploaded again. */
+  #object(key: string): Promise<CachedLink | undefined> | undefined {
+    const cache = this.#read
+    return cache?.withImports(() => cache.link(key))
   }
 }
 

@@ -120,7 +120,7 @@ export class PageWriter {
     const { header, identities, store, cache } = this.#init
     await this.#endPage()
     const unchanged = { ...header, time: 0, root, pages: this.#pages }
-    const repeated = canRepeat ? cache.index(unchanged, identities) : undefined
+    const repeated = canRepeat ? await cache.index(unchanged, identities) : undefined
     const { index, link } = repeated ?? (await this.#storeIndex(unchanged))
     const entries = new Map<string, Link>(this.#pages.map((page) => [page.name, page]))
     entries.set(INDEX_NAME, link)
@@ -151,7 +151,7 @@ export class PageWriter {
       this.#order.addWritten(place, placeOf(last.row))
       const rows = await this.#withoutStrayBytes(this.#current.rows)
       const text = formatPage(rows.map(({ row }) => formatRow(row)))
-      const known = this.#init.cache.page(text)
+      const known = await this.#init.cache.page(text)
       // A cached page has passed the check when it was written or read.
       if (known === undefined) checkPage(text, place)
       const { cid, size } = known ?? (await this.#storePage(name, text, rows))
@@ -218,7 +218,7 @@ export class PageWriter {
     const slices = rows.map(({ offset = 0, size }) => bytes.subarray(offset, offset + size))
     // The hashes in the rows of another writer prove nothing, so they must not become keys of the cache.
     const contents = slices.map(digestOf)
-    return cache.piece(contents) ?? this.storePiece(contents, Buffer.concat(slices))
+    return (await cache.piece(contents)) ?? this.storePiece(contents, Buffer.concat(slices))
   }
 }
 

@@ -3,6 +3,7 @@ import { cidToText, importOptionsToParams } from '@ipfs-cluster/api'
 import type { AddParams, Alias } from '@ipfs-cluster/api'
 import type { ManifestDraft } from '../cache/manifest.ts'
 import type { UploadCache } from '../cache/upload-cache.ts'
+import type { CacheFailureListener } from '../cache/warning.ts'
 import { collectEntries, isStream } from '../files/entries.ts'
 import type { EntryOptions } from '../files/entries.ts'
 import type { Source } from '../files/interface.ts'
@@ -23,6 +24,7 @@ export interface SourceInit {
   readonly alias?: { readonly id: string; readonly described: Alias | undefined } | undefined
   /** Absolute path of a private directory for the caches; undefined to keep none. */
   readonly cacheDirectory: string | undefined
+  readonly onCacheFailure?: CacheFailureListener | undefined
   /** Reads every file, even if it is cached. @default false */
   readonly ignoresCache?: boolean
   /** True if the source only has to list its changes. @default false */
@@ -73,14 +75,21 @@ export async function plainSource(init: SourceInit): Promise<UploadSource> {
 
 /** See `UploadCacheInit`. */
 export async function openCache(
-  { cacheDirectory, alias, ignoresCache = false, isDryRun = false }: SourceInit,
+  { cacheDirectory, onCacheFailure: onFailure, alias, ignoresCache = false, isDryRun = false }: SourceInit,
   name: string,
   scope: string
 ): Promise<UploadCache> {
   const { UploadCache } = await import('../cache/upload-cache.ts')
   // Ignoring the cache empties it, so such a dry run uses a temporary cache instead.
   const directory = ignoresCache && isDryRun ? undefined : cacheDirectory
-  return new UploadCache({ directory, name, scope, roots: liveRoots(alias?.described), isIgnored: ignoresCache })
+  return new UploadCache({
+    directory,
+    name,
+    scope,
+    roots: liveRoots(alias?.described),
+    isIgnored: ignoresCache,
+    onFailure
+  })
 }
 
 /** Returns the CIDs of the versions that have not failed, newest first. */
