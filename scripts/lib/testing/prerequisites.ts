@@ -81,7 +81,13 @@ const PREREQUISITES = {
   bash: debian('bash'),
   bindfs: { ...debian('bindfs'), implies: ['root'] },
   curl: debian('curl'),
+  exfat: {
+    ...programs(['mount.exfat-fuse', 'mkfs.exfat'], { packages: ['exfat-fuse', 'exfatprogs'] }),
+    implies: ['loop-devices']
+  },
   faketime: { ...debian('faketime'), isPossible: isLinux },
+  /** The Python of the system, with the bindings for FUSE. */
+  fusepy: { implies: ['namespaces'], locate: locateFusepy },
   garage: { ...programs(['garage'], condaForge('garage', 'garage=2.2.0')), implies: ['namespaces'] },
   helm: programs(['helm'], condaForge('helm', 'kubernetes-helm=4.2.0')),
   jq: debian('jq'),
@@ -115,6 +121,8 @@ const PREREQUISITES = {
   /** An emulator for arm64, and the shared libraries that its programs load. */
   'qemu-arm64': { implies: ['linux-amd64', 'namespaces'], locate: locateArmLibraries },
   rclone: debian('rclone'),
+  restic: debian('restic'),
+  samba: { ...programs(['smbd', 'smbnetfs'], { packages: ['samba', 'smbnetfs'] }), implies: ['namespaces'] },
   schemathesis: programs(['schemathesis'], pypi('schemathesis', '4.32.5')),
   strace: { ...debian('strace'), isPossible: isLinux },
   systemd: { ...debian('systemd', 'systemd-analyze', 'systemd-notify'), isPossible: isLinux },
@@ -272,6 +280,12 @@ function locateLoopDevices(): string | Missing {
     problem: 'loop devices are not available',
     advice: 'run "modprobe loop". If this is a container, start it with --privileged'
   }
+}
+
+function locateFusepy(): string | Missing {
+  const python = '/usr/bin/python3'
+  if (spawnSync(python, ['-c', 'import fusepy']).status === 0) return python
+  return { problem: `${python} cannot import fusepy`, packages: ['python3-fusepy'] }
 }
 
 function locateKubernetes(): string | Missing {
