@@ -78,11 +78,7 @@ export class Snapshots implements Workload {
         versions.map(({ version, state }) => `${version} ${state}`).join()
       if (others.some((versions) => summaryOf(versions) !== summaryOf(first))) return 'the aliases differ between peers'
       for (const run of model.runs) {
-        const problem = findProblem(
-          model,
-          run,
-          first.find(({ cid }) => cid.equals(run.cid))
-        )
+        const problem = findProblem(model, run, first)
         if (problem !== undefined) return `${run.name} ${problem}`
       }
       const { current } = model
@@ -147,7 +143,7 @@ export class Snapshots implements Workload {
     model.runs.push(run)
     readClock()
     const response = await history.attempt({ name: operationOf(job), host, subject: run.name }, async () =>
-      parseCid(await this.#ctl(host, 'add', '--archive', '--quieter', ...flags, job.name))
+      parseCid(await this.#ctl(host, 'add', '--archive', '--allow-shrink', '--quieter', ...flags, job.name))
     )
     readClock()
     run.cid = response?.result
@@ -208,13 +204,16 @@ export class Snapshots implements Workload {
 function findProblem(
   model: SnapshotModel<Snapshot>,
   run: Snapshot,
-  version: AliasVersion | undefined
+  versions: readonly AliasVersion[]
 ): string | undefined {
+  const versionOf = (each: Snapshot): AliasVersion | undefined => versions.find(({ cid }) => cid.equals(each.cid))
+  const version = versionOf(run)
   if (version === undefined) return model.isPromised(run) ? 'is not a version of its alias' : undefined
   if (run.isDoubtful === true) return undefined
   if (version.state === 'pending' || version.state === 'retrying') return `is ${version.state}`
   const isSpared = model.restored.size > 0 && version.keptBy?.includes('restored') === true
-  return model.isDisplaced(run) && !isSpared ? 'is still a version, although no rule keeps it' : undefined
+  const listed = model.runs.filter((each) => versionOf(each) !== undefined)
+  return model.isDisplaced(run, listed) && !isSpared ? 'is still a version, although no rule keeps it' : undefined
 }
 
 function end<T extends Step>(step: T, isAcknowledged: boolean): T {

@@ -62,8 +62,10 @@ export class SnapshotModel<R extends Run> {
 
   /**
    * True if no rule keeps a run under any possible order and outcome. Assumes that all content is eventually available.
+   *
+   * @param listed - the runs that the alias still has. Their oldest stays until the daily rule is used up
    */
-  isDisplaced(run: Run): boolean {
+  isDisplaced(run: Run, listed: readonly Run[]): boolean {
     const lasting = this.runs.filter(
       (other) => isBinding(other) && !this.removals.some((each) => this.#mayEnd(each, other))
     )
@@ -72,7 +74,10 @@ export class SnapshotModel<R extends Run> {
     const isDayTaken = (day: number): boolean =>
       exact(winners).includes(day) ||
       new Set(exact(lasting).filter((other) => other > day)).size >= this.#rules.keepDaily
-    return winners.length >= this.#rules.keep && [...run.days].every(isDayTaken)
+    const isUsedUp = new Set(exact(lasting.filter((other) => listed.includes(other)))).size >= this.#rules.keepDaily
+    const hasOlder =
+      !this.restored.has(run) && listed.some((other) => this.#beats(run, other) && !this.restored.has(other))
+    return (isUsedUp || hasOlder) && winners.length >= this.#rules.keep && [...run.days].every(isDayTaken)
   }
 
   /** True if a run was removed, and nothing can have brought it back. */

@@ -110,7 +110,7 @@ export class SnapshotWorkload {
       if (pin === undefined || pin.expireAt.seconds > 0 || holder === undefined)
         return `${run.name} is a version, but is not stored`
       const isRemoved = model.isRemoved(run)
-      if (!isRemoved && !this.#isDisplaced(model, run, pinset)) return undefined
+      if (!isRemoved && !this.#isDisplaced(model, run, alias, pinset)) return undefined
       const isDue = finalChecks.applies('history', {
         'spared-version': !isRemoved && model.restored.size > 0 && version.keptBy?.includes('restored') === true,
         'lost-change': alias?.keep !== RULES.keep && model.runs.some(({ isLost }) => isLost)
@@ -130,9 +130,11 @@ export class SnapshotWorkload {
   }
 
   /** Only versions with their replicas displace others, and too few peers may be left for that. */
-  #isDisplaced(model: Model, run: Snapshot, pinset: Pinset): boolean {
+  #isDisplaced(model: Model, run: Snapshot, alias: Alias | undefined, pinset: Pinset): boolean {
+    const versions = alias?.versions.filter(({ state }) => state !== 'failed') ?? []
+    const kept = model.runs.filter((each) => versions.some(({ cid }) => cid.equals(each.cid)))
     const listed = model.runs.filter(({ cid }) => pinset.has(cidToText(cid)))
-    return model.isDisplaced(run) && listed.every((each) => this.#isReplicated(each, pinset))
+    return model.isDisplaced(run, kept) && listed.every((each) => this.#isReplicated(each, pinset))
   }
 
   #isReplicated(run: Snapshot, pinset: Pinset): boolean {
