@@ -92,6 +92,7 @@ describe.each([
     expect(await marks()).toEqual([true, true, false])
     expect((await described()).lastSuccess).toEqual(lastSuccess)
     expect(await succeed('alias show NAME')).toContain('incomplete')
+    expect(await run(`alias diff NAME ${version}`)).toMatchObject(outcome(0, 'is incomplete'))
 
     const result = await run('get -o ~/copy @NAME')
     expect(result).toMatchObject(outcome(5, `@${alias}@${version}`))

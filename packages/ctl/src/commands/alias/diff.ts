@@ -33,13 +33,19 @@ with the one before it.
     const { args, flags } = this.input(AliasDiffCommand)
     const name = readAliasName(args.alias)
     const { locate } = await import('../../get/locate.ts')
+    const { incompleteVersion } = await import('@ipfs-cluster/snapshots/tree')
     return this.ask(async (client, output, hosts) => {
-      const from = args.from ?? previousOf(await client.aliases.get(name))
+      const alias = await client.aliases.get(name)
+      const from = args.from ?? previousOf(alias)
       const open = (version: string | undefined): ReturnType<typeof locate> =>
         locate(client, this.context, version === undefined ? `@${name}` : `@${name}@${version}`, { ...flags, hosts })
       const before = await open(from)
       const after = await open(args.to)
       await output.printEach(differencePrinter, after.tree.changesSince(before.tree))
+      for (const { tree, version } of [before, after]) {
+        const incomplete = incompleteVersion(alias, tree.root, version?.isCurrent === true)
+        if (incomplete !== undefined) this.context.stderr.write(`warning: ${escapeControls(incomplete.message)}\n`)
+      }
     })
   }
 }
