@@ -3,13 +3,12 @@
  * old version unnoticed (docs/concepts/security.md). Only the address of the peer and the name as the user has typed it
  * select a record, because the peer can report anything.
  */
-import { existsSync } from 'node:fs'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { NO_RECORD, RECIPIENT_STATES } from '@ipfs-cluster/snapshots/trust'
 import type { RecipientState, TrustRecord } from '@ipfs-cluster/snapshots/trust'
-import { openDefaults, userFile, withUserFile } from './user-defaults.ts'
+import { mayExist, openDefaults, userFile, withUserFile } from './user-defaults.ts'
 
 const FILE = 'aliases.json'
 
@@ -36,9 +35,10 @@ export class LocalAlias {
   /** @throws ExitError if the file is damaged or has a newer format, which must not look like a first use */
   async read(): Promise<TrustRecord> {
     const path = userFile(this.#io, FILE)
-    if (path === undefined || !existsSync(path)) return NO_RECORD
-    const saved = await withUserFile(path, openDefaults<unknown>)
-    const stored = this.#keys.map((key) => saved.get(key))
+    if (path === undefined || !mayExist(path)) return NO_RECORD
+    // conf reads the file again at each access.
+    const saved = await withUserFile(path, async () => (await openDefaults<unknown>(path)).store)
+    const stored = this.#keys.map((key) => saved[key])
     const records = stored.map((each) =>
       isObject(each) ? { typed: [], acceptsOtherKeys: false, ...each } : (each ?? NO_RECORD)
     )

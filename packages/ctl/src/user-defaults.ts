@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import type Conf from 'conf'
 import { ExitError } from '@ipfs-cluster/cli-kit'
@@ -34,6 +34,18 @@ export function cacheDirectory({ env }: Pick<Io, 'env'>): string | undefined {
 export function userFile({ env }: Pick<Io, 'env'>, name: string): string | undefined {
   const base = env.XDG_CONFIG_HOME || (env.HOME ? `${env.HOME}/.config` : undefined)
   return base === undefined ? undefined : `${base}/ipfs-cluster-ctl/${name}`
+}
+
+/**
+ * Like `existsSync`, but true after an I/O error, so that reading the file reports the error. A directory that this
+ * account cannot enter has no files of its own.
+ */
+export function mayExist(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) !== undefined
+  } catch (error) {
+    return !['EACCES', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')
+  }
 }
 
 /**

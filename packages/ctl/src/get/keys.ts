@@ -1,10 +1,9 @@
 /** Finds the key file of the user. Each `flag` is the value of `--key-file`, which is empty for the default path. */
-import { existsSync } from 'node:fs'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import type { KeyFile } from '@ipfs-cluster/snapshots/encryption'
 import { presented } from '../snapshot-errors.ts'
-import { userFile } from '../user-defaults.ts'
+import { mayExist, userFile } from '../user-defaults.ts'
 
 const DEFAULT_NAME = 'key.txt'
 
@@ -22,7 +21,7 @@ export async function readKeys(io: Io, flag: string): Promise<KeyFile> {
 
 /** Like {@link readKeys}. @returns undefined if no key file is selected, and none exists at the default path */
 export async function optionalKeys(io: Io, flag: string): Promise<KeyFile | undefined> {
-  return flag !== '' || existsSync(userFile(io, DEFAULT_NAME) ?? '') ? readKeys(io, flag) : undefined
+  return flag !== '' || mayExist(userFile(io, DEFAULT_NAME) ?? '') ? readKeys(io, flag) : undefined
 }
 
 /** Reads the key file for content that is known to be encrypted. @throws ExitError if there is no key file */

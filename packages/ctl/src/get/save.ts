@@ -1,7 +1,7 @@
 /** Saves content at the place that the user has chosen. Import this module dynamically. */
 import { lstat, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
+import { escapeBytes, escapeControls, explainSystemError } from '@ipfs-cluster/api'
 import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
@@ -59,7 +59,11 @@ export async function save(client: ClusterClient, io: Io, location: Location, op
     transfer.show({ name: path || name, bytes: total })
   }
   try {
-    const root = await findRoot(options.output, name, content.type)
+    const root = await findRoot(options.output, name, content.type).catch((error: unknown) => {
+      const { syscall } = error as NodeJS.ErrnoException
+      if (syscall === undefined) throw error
+      throw ExitError.during('checking the output path', explainSystemError(error, syscall, options.output || name))
+    })
     const restoreOptions: RestoreOptions = {
       ...options,
       root: root.path,
@@ -87,6 +91,11 @@ export async function save(client: ClusterClient, io: Io, location: Location, op
 /** Ignores status 403, because a token may be allowed to read content but not to list versions. */
 function ignoreRefusal(error: unknown): undefined {
   if (!(error instanceof ApiError && error.status === 403)) throw error
+}
+
+/** Ignores the errors of a path that leads nowhere. After any other error, the path may be a directory. */
+function ignoreAbsence(error: NodeJS.ErrnoException): undefined {
+  if (!['ENOENT', 'ENOTDIR', 'ELOOP'].includes(error.code ?? '')) throw error
 }
 
 /** Writes one file to standard output or a device. */
@@ -125,7 +134,7 @@ async function findRoot(
   if (output === STDOUT && type !== 'file')
     throw new ExitError(`error : ${name} is not a file. To write it to standard output, add --tar.`)
   if (output === STDOUT) return { path: STDOUT, isStream: true }
-  const named = output === '' ? undefined : await stat(output).catch(() => undefined)
+  const named = output === '' ? undefined : await stat(output).catch(ignoreAbsence)
   if (type === 'symlink' && output !== '' && named?.isDirectory() !== true)
     // This is refused, because the next `get` with the same --output would write through the link.
     throw new ExitError(`error : ${name} is a symbolic link. Omit --output, or set it to an existing directory.`)

@@ -3,7 +3,7 @@
  * so that `add` replaces neither an edit nor the work of another writer. An edit is never recorded, even one from this
  * machine, because it changes no local copy. Without a record, the peer still refuses to replace such a newest version.
  */
-import { existsSync } from 'node:fs'
+import { explainSystemError } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { Manifests } from '@ipfs-cluster/snapshots/files'
@@ -12,7 +12,7 @@ import { splitAliasName } from '@ipfs-cluster/snapshots/trust'
 import { versionNumber } from '../find-alias.ts'
 import type { LocalAlias } from '../local-alias.ts'
 import { NewerFormatError } from '../newer-format.ts'
-import { cacheDirectory, openDefaults, userFile } from '../user-defaults.ts'
+import { cacheDirectory, mayExist, openDefaults, userFile, withUserFile } from '../user-defaults.ts'
 
 /** The file that stores {@link Copies}, keyed by the address of the peer and the full name of the alias. */
 const FILE = 'seen-versions.json'
@@ -41,15 +41,15 @@ export interface Seen {
   readonly isDownload: boolean
 }
 
-/** @throws NewerFormatError if a newer version wrote the file of seen versions */
+/** @throws ExitError if the file of seen versions cannot be read, or a newer version wrote it */
 export async function findSeen(io: Io, { local, path }: Copy, alias: Alias | undefined): Promise<Seen | undefined> {
   const file = userFile(io, FILE)
-  if (alias === undefined || file === undefined || !existsSync(file)) return undefined
+  if (alias === undefined || file === undefined || !mayExist(file)) return undefined
   const keys = keysOf(local, alias)
   // Version IDs have a random part, so a version that was seen under another address counts if this alias lists it.
   const isListed = (seen: Seen): boolean => alias.versions.some(({ version }) => version === seen.version)
-  const saved = await openDefaults<Copies>(file).catch(ignoreDamage)
-  const found = [...saved]
+  const saved = await withUserFile(file, () => readCopies(file).catch(ignoreDamage))
+  const found = saved
     .filter(([key]) => key.endsWith(` ${alias.name}`))
     .flatMap(([key, { [path]: seen }]) => (isSeen(seen) && (keys.includes(key) || isListed(seen)) ? seen : []))
   return found.sort((a, b) => versionNumber(b.version) - versionNumber(a.version))[0]
@@ -69,17 +69,26 @@ export async function recordSeen(io: Io, { local, path }: Copy, alias: Alias, se
       const kept = Object.fromEntries(Object.entries(others).slice(1 - MAX_COPIES))
       if (JSON.stringify(before) !== JSON.stringify(seen)) saved.set(key, { ...kept, [path]: seen })
     }
-  } catch {
-    // A missing record is safe.
+  } catch (error) {
+    // After an upload, the peer still recognizes the source, so only a download needs the warning.
+    if (!seen.isDownload) return
+    const problem = `cannot record the download: ${explainSystemError(error, 'write', file).message}`
+    io.stderr.write(`warning: ${problem}. Before an "add" from this path, fix that and repeat the command.\n`)
   }
+}
+
+async function readCopies(file: string): Promise<[key: string, copies: Copies][]> {
+  return [...(await openDefaults<Copies>(file))]
 }
 
 function isSeen(value: Partial<Seen> | undefined): value is Seen {
   return typeof value?.version === 'string'
 }
 
+/** Treats a file as empty if it is damaged or belongs to another account. An I/O error says nothing of its content. */
 function ignoreDamage(error: unknown): [] {
-  if (error instanceof NewerFormatError) throw error
+  const { syscall, code } = error as NodeJS.ErrnoException
+  if (error instanceof NewerFormatError || (syscall !== undefined && code !== 'EACCES')) throw error
   return []
 }
 
