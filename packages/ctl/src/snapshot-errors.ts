@@ -71,6 +71,10 @@ const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
     status: EXIT.incomplete,
     hints: ['All files of this version are restored.']
   },
+  ERR_ATTRIBUTES: {
+    status: EXIT.incomplete,
+    hints: ['All content is restored. For exact attributes, run "get --archive" on a file system that supports them.']
+  },
   ERR_FAILED: { status: EXIT.failed }
 }
 

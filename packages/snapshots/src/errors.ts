@@ -51,6 +51,8 @@ export type SnapshotErrorCode =
   | 'ERR_INCOMPLETE_VERSION'
   /** A restore saved all paths except the failures that it reported. */
   | 'ERR_INCOMPLETE_RESTORE'
+  /** A restore saved all content, but could not set some modes, owners or times. */
+  | 'ERR_ATTRIBUTES'
   /** The operation cannot be done, for the reason in the message. */
   | 'ERR_FAILED'
 

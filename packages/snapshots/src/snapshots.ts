@@ -142,7 +142,8 @@ export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotIn
  * Restores a version that a key of the reader has authenticated for the alias.
  *
  * @throws SnapshotError `ERR_NOT_AUTHENTIC` for any other content, `ERR_INCOMPLETE_RESTORE` if some entries have
- *   failed, `ERR_INCOMPLETE_VERSION` after restoring an incomplete version, and the errors of the client
+ *   failed, `ERR_ATTRIBUTES` if only modes, owners or times are missing, `ERR_INCOMPLETE_VERSION` after restoring an
+ *   incomplete version, and the errors of the client
  */
 export async function restoreSnapshot(client: ClusterClient, init: RestoreSnapshotInit): Promise<void> {
   const { alias, keyFile, signal, archive = false } = init

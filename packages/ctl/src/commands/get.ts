@@ -21,9 +21,14 @@ If you have added an alias from the directory or downloaded it there, a newer
 version updates the files that have changed only in the alias. The command keeps
 your own changes and deletions, and lists both kinds.
 
-The command restores stored modes and times. It removes setuid, setgid and
-sticky bits. Without --archive, it applies your umask, and keeps directories
-writable. It creates symbolic links without checking their targets. However, it
+The command restores stored modes and times. If it cannot set one, it keeps the
+file, reports the count, and exits with status 5. Without --archive, it applies
+your umask, and keeps directories writable. With --archive, it also restores the
+sticky and setgid bits of directories. It restores no other special bits, and no
+ACLs. If the file system cannot tell two names apart, one of them fails, even
+with --force.
+
+The command creates symbolic links without checking their targets. However, it
 never writes through a symbolic link, except for one that you pass as --output.
 It does not limit the download size.
 

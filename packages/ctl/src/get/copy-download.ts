@@ -54,6 +54,7 @@ export async function downloadCopy(download: CopyDownload, content: Selection, o
   const draft = manifests.draft()
   let conflict: string | undefined
   let hasLeftovers = false
+  let unsetAttributes: SnapshotError | undefined
   try {
     await restore(content, {
       ...options,
@@ -71,6 +72,10 @@ export async function downloadCopy(download: CopyDownload, content: Selection, o
           print(`${LABELS[change]}: ${escapeControls(escapeBytes(path || copy.path))}\n`)
         }
       }
+    }).catch((error: unknown) => {
+      // All content is restored, so this counts as a download.
+      if (!(error instanceof SnapshotError && error.code === 'ERR_ATTRIBUTES')) throw error
+      unsetAttributes = error
     })
   } catch (error) {
     if (isConflict(error)) conflict = copy.path
@@ -83,6 +88,7 @@ export async function downloadCopy(download: CopyDownload, content: Selection, o
   await recordSeen(io, copy, alias, { version: version.version, source: sourceIdOf(copy.path), isDownload: true })
   if (hasLeftovers)
     print(`Before the next "add", delete the removed paths. To add them again, run it with "--if ${cidToText(cid)}".\n`)
+  if (unsetAttributes !== undefined) throw unsetAttributes
 }
 
 /** True if a version is newer than the base, and could have been built on that base. */
@@ -101,8 +107,11 @@ function supersedes(version: AliasVersion, baseId: string, { versions }: Alias):
 
 /** True if a path does not exist, or is a directory that contains at most `lost+found`. */
 async function isEmpty(path: string): Promise<boolean> {
-  const stats = await lstat(path).catch(() => undefined)
-  if (stats?.isDirectory() !== true) return stats === undefined
-  for await (const { name } of await opendir(path).catch(() => [{ name: '' }])) if (name !== 'lost+found') return false
-  return true
+  try {
+    if (!(await lstat(path)).isDirectory()) return false
+    for await (const { name } of await opendir(path)) if (name !== 'lost+found') return false
+    return true
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ENOENT'
+  }
 }

@@ -38,13 +38,22 @@ export function isSuperuser(): boolean {
   return process.geteuid?.() === 0
 }
 
+/** Closes a descriptor whose data does not matter. The system frees it even if the call fails. */
+export function release(descriptor: number): void {
+  try {
+    closeSync(descriptor)
+  } catch {
+    // This error would only hide the result of the work.
+  }
+}
+
 /** Converts absolute paths to paths for `node:fs`. When running as root, no parent may be a symbolic link. */
 export class Directories implements Disposable {
   /** True if paths lead through descriptors. */
   readonly isAnchored: boolean
   readonly #open = new LRUCache<string, { descriptor: number }>({
     max: MAX_OPEN,
-    dispose: ({ descriptor }) => closeSync(descriptor)
+    dispose: ({ descriptor }) => release(descriptor)
   })
 
   constructor(canAnchor: boolean = hasDescriptors()) {
@@ -82,7 +91,7 @@ export class Directories implements Disposable {
    */
   holdLink(path: string): { readonly address: string; readonly descriptor: number } & Disposable {
     const descriptor = openSync(systemPath(this.addressOf(path)), PATH_ONLY | constants.O_NOFOLLOW)
-    return { address: `${DESCRIPTORS}/${descriptor}`, descriptor, [Symbol.dispose]: () => closeSync(descriptor) }
+    return { address: `${DESCRIPTORS}/${descriptor}`, descriptor, [Symbol.dispose]: () => release(descriptor) }
   }
 
   [Symbol.dispose](): void {

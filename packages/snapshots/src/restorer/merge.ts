@@ -4,9 +4,13 @@
  */
 import type { Manifest, ManifestDraft, ManifestEntry } from '../cache/manifest.ts'
 import type { CacheStore } from '../cache/store.ts'
+import { SnapshotError } from '../errors.ts'
 import { findLeftovers } from '../files/local-content.ts'
 import { readNames } from '../system-path.ts'
 import { PARTIAL_PATH } from './partial-file.ts'
+
+/** The key of the first row of an index. A store that fails continues without any of its rows. */
+const INTACT = 'intact'
 
 /** The content of one path on each side, as in `ManifestEntry.content`; undefined where the path does not exist. */
 export interface Sides {
@@ -42,6 +46,15 @@ export function decide({ base, local, remote }: Sides, force: boolean): Action {
   return local === base || local === undefined ? 'write' : 'conflict'
 }
 
+/** Lists a directory for a report that is only informative, and therefore must not fail the download. */
+function namesIn(directory: string): string[] {
+  try {
+    return readNames(directory)
+  } catch {
+    return []
+  }
+}
+
 /** Tracks the paths of one download into a working copy. */
 export class Merge {
   readonly #copy: WorkingCopy
@@ -57,6 +70,7 @@ export class Merge {
     this.#copy = copy
     this.#root = root
     this.#index = index
+    index?.set(INTACT, 'true')
     if (copy.isUpdate) for (const entry of this.#known()) index?.setLater(`base ${entry.path}`, JSON.stringify(entry))
   }
 
@@ -80,7 +94,7 @@ export class Merge {
   /** Reports the local entries of a directory that are in neither version. */
   listAdded(directory: string): void {
     if (!this.#copy.isUpdate) return
-    for (const name of readNames(`${this.#root}/${directory}`)) {
+    for (const name of namesIn(`${this.#root}/${directory}`)) {
       const path = directory === '' ? name : `${directory}/${name}`
       const isKnown = this.#stateOf(path) !== undefined || this.baseOf(path) !== undefined
       if (!isKnown && !PARTIAL_PATH.test(`/${name}`)) this.#copy.onChange(path, 'added here')
@@ -91,10 +105,15 @@ export class Merge {
    * Reports the entries that the version has removed. Call it only if all of its paths are known.
    *
    * @returns the removed paths that have changed locally
+   * @throws SnapshotError if the index has failed, because each path would then seem removed
    */
   listRemoved(): string[] {
     if (this.#copy.isIncomplete === true) return []
-    const removed = this.#known().filter(({ path }) => this.#stateOf(path) === undefined)
+    const removed = [...this.#known().filter(({ path }) => this.#stateOf(path) === undefined)]
+    if (this.#index !== undefined && this.#index.get(INTACT) === undefined) {
+      const advice = 'Check the disk of the temporary directory, and repeat the command.'
+      throw new SnapshotError('ERR_FAILED', 'cannot compare the versions: a temporary database has failed', { advice })
+    }
     const { unchanged, changed } = findLeftovers(this.#root, removed)
     for (const entry of unchanged) {
       this.#copy.draft.add(entry, 'removed')

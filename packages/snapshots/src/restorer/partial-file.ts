@@ -15,6 +15,7 @@ import { crc32 } from 'node:zlib'
 import { SnapshotError } from '../errors.ts'
 import { chunksOf, FILE_ONLY } from '../files/local-content.ts'
 import { systemPath } from '../system-path.ts'
+import { release } from '../files/directories.ts'
 import type { Directories } from '../files/directories.ts'
 import process from 'node:process'
 
@@ -38,6 +39,7 @@ export class PartialFile implements Disposable {
   readonly descriptor: number
   checkpoint: Checkpoint
   readonly #directories: Directories
+  #isOpen = true
 
   private constructor(directories: Directories, path: string, descriptor: number, checkpoint: Checkpoint) {
     this.#directories = directories
@@ -110,13 +112,16 @@ export class PartialFile implements Disposable {
     this.checkpoint = { position: position + bytes.length, checksum: crc32(bytes, checksum) }
   }
 
-  /** @throws SnapshotError if another process has written the same file meanwhile */
+  /** Closes the file, and gives it its name. @throws SnapshotError if another process has written the same file meanwhile */
   commit(target: string): void {
     const { ino, size } = fstatSync(this.descriptor, { bigint: true })
     const address = systemPath(this.#directories.addressOf(this.path))
     const current = lstatSync(address, { bigint: true, throwIfNoEntry: false })
     if (current?.ino !== ino || size !== BigInt(this.checkpoint.position))
       throw new SnapshotError('ERR_FAILED', 'another process is writing the same file')
+    // A network file system can report a failed write only now, so the file is closed before it replaces anything.
+    this.#isOpen = false
+    closeSync(this.descriptor)
     renameSync(address, systemPath(this.#directories.addressOf(target)))
   }
 
@@ -125,7 +130,7 @@ export class PartialFile implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    closeSync(this.descriptor)
+    if (this.#isOpen) release(this.descriptor)
   }
 
   #writeAt(bytes: Uint8Array, position: number): void {

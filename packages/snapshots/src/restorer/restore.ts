@@ -1,11 +1,12 @@
 import { basename, dirname, join } from 'node:path'
-import { explainSystemError } from '@ipfs-cluster/api'
+import { escapeBytes, escapeControls, explainSystemError } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CacheStore } from '../cache/store.ts'
 import type { CacheFailureListener } from '../cache/warning.ts'
 import { isFatal, SnapshotError } from '../errors.ts'
 import { countOfPaths } from '../system-path.ts'
 import type { Selection } from '../tree/interface.ts'
+import type { Unset } from './attributes.ts'
 import { Directories, resolveLinks } from '../files/directories.ts'
 import { Journal } from './journal.ts'
 import { Merge } from './merge.ts'
@@ -19,7 +20,7 @@ export interface RestoreOptions {
   readonly root: string
   /** Replaces files and links that differ. @default false */
   readonly force?: boolean | undefined
-  /** Ignores the umask, and restores owners if the process can. @default false */
+  /** Ignores the umask, and restores the sticky and setgid bits of directories, and owners as root. @default false */
   readonly archive?: boolean | undefined
   /** Absolute path of a private directory for the journal, which resumes a download. @default no journal is kept */
   readonly cacheDirectory?: string | undefined
@@ -40,16 +41,35 @@ export interface RestoreOptions {
  * Writes a selection to the file system. If one entry fails, the restore continues with the others.
  *
  * @throws SnapshotError `ERR_CONFLICT` if only local files are in the way, `ERR_INCOMPLETE_RESTORE` if other entries
- *   have failed, or the error that ends the download
+ *   have failed, `ERR_ATTRIBUTES` if all content is restored but lacks modes, owners or times, or the error that ends the download
  */
 export async function restore(selection: Selection, options: RestoreOptions): Promise<void> {
-  const { force = false, archive = false, copy, signal, onBytes = () => {}, onKept = () => {} } = options
+  const { copy } = options
+  using index = copy?.manifest === undefined ? undefined : await openStore({}, 'merge')
+  const merge = copy && new Merge(copy, options.root, index)
+  const unset = new UnsetCount()
+  try {
+    await writeAll(selection, options, merge, unset)
+  } catch (error) {
+    merge?.keepUnsettled()
+    throw explained(error, options.root)
+  }
+  const lacking = unset.describe()
+  if (lacking !== undefined) throw new SnapshotError('ERR_ATTRIBUTES', lacking)
+}
+
+/** @throws unless all content is restored */
+async function writeAll(
+  selection: Selection,
+  options: RestoreOptions,
+  merge: Merge | undefined,
+  unset: UnsetCount
+): Promise<void> {
+  const { force = false, archive = false, signal, onBytes = () => {}, onKept = () => {} } = options
   using directories = new Directories()
   const root = prepareRoot(directories, options.root)
   // All downloads into one parent directory share a journal file, which keeps the number of such files small.
   using store = selection.needsJournal === true ? await openStore(options, `download ${dirname(root)}`) : undefined
-  using index = copy?.manifest === undefined ? undefined : await openStore({}, 'merge')
-  const merge = copy && new Merge(copy, root, index)
   let conflicts = 0
   let failures = 0
   const onFailure = (path: string, error: unknown): void => {
@@ -60,11 +80,9 @@ export async function restore(selection: Selection, options: RestoreOptions): Pr
     options.onFailure?.(path, error)
   }
   const journal = new Journal(store, archive)
-  const target = new Target({ root, force, archive, directories, journal, merge, onFailure, onBytes, onKept })
-  await selection.restore(target).catch((error: unknown) => {
-    merge?.keepUnsettled()
-    explainWrite(error)
-  })
+  const reports = { onFailure, onBytes, onKept, onUnset: unset.add }
+  const target = new Target({ root, force, archive, directories, journal, merge, ...reports })
+  await selection.restore(target)
   target.finish()
   // After a failure, a path that seems removed may only be in the lost part of a damaged version, so no removals are
   // listed.
@@ -74,7 +92,33 @@ export async function restore(selection: Selection, options: RestoreOptions): Pr
   if (failures + conflicts > 0 || copy?.isIncomplete === true) merge?.keepUnsettled()
   if (failures + conflicts === 0) return
   const problem = `the restore is incomplete: ${countOfPaths(failures + conflicts)} failed`
-  throw new SnapshotError(failures === 0 ? 'ERR_CONFLICT' : 'ERR_INCOMPLETE_RESTORE', problem)
+  const lacking = unset.describe()
+  const message = lacking === undefined ? problem : `${problem}, and it ${lacking}`
+  throw new SnapshotError(failures === 0 ? 'ERR_CONFLICT' : 'ERR_INCOMPLETE_RESTORE', message)
+}
+
+/** Counts the entries that lack attributes. A file system that refuses one usually refuses all, so none gets a line. */
+class UnsetCount {
+  #total = 0
+  #moreOpen = 0
+  #first: string | undefined
+
+  readonly add = (path: string, { error, isMoreOpen }: Unset): void => {
+    const { syscall } = error as NodeJS.ErrnoException
+    const name = escapeControls(escapeBytes(path || '.'))
+    this.#first ??=
+      syscall === undefined ? `${name}: ${messageOf(error)}` : explainSystemError(error, syscall, name).message
+    this.#total++
+    if (isMoreOpen) this.#moreOpen++
+  }
+
+  /** @returns undefined if no entry lacks an attribute */
+  describe(): string | undefined {
+    if (this.#first === undefined) return undefined
+    const problem = `cannot set the mode, owner or time of ${countOfPaths(this.#total)} (${this.#first})`
+    if (this.#moreOpen === 0) return problem
+    return `${problem}. ${countOfPaths(this.#moreOpen)} may be more open to other accounts than in the source`
+  }
 }
 
 /** True if a local entry is in the way of the download. */
@@ -95,10 +139,14 @@ function prepareRoot(directories: Directories, path: string): string {
   }
 }
 
-function explainWrite(error: unknown): never {
-  const isOfSystem = ((error as Error).cause as NodeJS.ErrnoException | undefined)?.syscall !== undefined
-  if (!isOfSystem || error?.constructor !== Error) throw error
-  throw new SnapshotError('ERR_FAILED', `writing output: ${messageOf(error)}`, { cause: error })
+/** Converts an error of the file system that has ended a restore. Returns any other error unchanged. */
+function explained(error: unknown, root: string): unknown {
+  if (!(error instanceof Error) || error.constructor !== Error) return error
+  const { syscall } = error as NodeJS.ErrnoException
+  const cause = syscall === undefined ? error : explainSystemError(error, syscall, root)
+  if ((cause.cause as NodeJS.ErrnoException | undefined)?.syscall === undefined) return error
+  const advice = 'Check the permissions and the disk of the output, and repeat the command.'
+  return new SnapshotError('ERR_FAILED', `writing output: ${cause.message}`, { cause, advice })
 }
 
 async function openStore(

@@ -17,12 +17,14 @@ import { contentAt, UNKNOWN } from '../files/local-content.ts'
 import { parentOf, systemPath } from '../system-path.ts'
 import type { Expected, FileItem, Item, Plan, Sink } from '../tree/sink.ts'
 import { Attributes, isUnfinished, OWNER_ALL, PERMISSIONS } from './attributes.ts'
+import type { Unset } from './attributes.ts'
 import { isSuperuser } from '../files/directories.ts'
 import type { Directories } from '../files/directories.ts'
 import { CHECKPOINT_BYTES } from './journal.ts'
 import type { Journal } from './journal.ts'
 import { decide } from './merge.ts'
 import type { Action, Merge } from './merge.ts'
+import { fold, Names, sameName } from './names.ts'
 import { PARTIAL_PATH, PartialFile } from './partial-file.ts'
 
 export interface TargetInit {
@@ -38,6 +40,8 @@ export interface TargetInit {
   readonly merge: Merge | undefined
   /** Reports an entry that is not restored. @throws the error to end the download */
   readonly onFailure: (path: string, error: unknown) => void
+  /** Reports an entry that is restored, but lacks a stored attribute. */
+  readonly onUnset: (path: string, unset: Unset) => void
   readonly onBytes: (path: string, bytes: number) => void
   /** Receives the path of a partial file that the next run can resume. */
   readonly onKept: (path: string) => void
@@ -53,6 +57,7 @@ interface Comparison {
 export class Target implements Sink {
   readonly #init: TargetInit
   readonly #attributes: Attributes
+  readonly #names = new Names()
   /** The verified directories, parents first, with the metadata to give them at the end. */
   readonly #directories = new Map<string, Item>()
   /**
@@ -62,7 +67,7 @@ export class Target implements Sink {
   readonly #deleted = new Map<string, Item>()
   /** The directories that could not be created, and whose entries need no error of their own. */
   readonly #failed = new Set<string>()
-  /** The paths of entries whose names look like partial files. No partial file may use them. */
+  /** The folded paths of entries whose names look like partial files. No partial file may use them. */
   readonly #reserved = new Set<string>()
 
   constructor(init: TargetInit) {
@@ -96,12 +101,13 @@ export class Target implements Sink {
   symlink(item: Item & { readonly target: string }): void {
     const comparison = this.#compare(entryOf(item, CONTENT.symlink(item.target)))
     const { action, existing } = comparison
+    const needsAttributes = action === 'none' && existing !== undefined && this.#lacksAttributes(existing, item)
     // An existing link is replaced rather than changed, because it can have other names, which must keep their owner.
-    if (action === 'write' || (action === 'none' && this.#init.archive)) {
+    if (action === 'write' || needsAttributes) {
       this.#reviveParents(item.path)
       if (existing !== undefined) unlinkSync(this.#addressOf(item.path))
       symlinkSync(systemPath(item.target), this.#addressOf(item.path))
-      this.#attributes.setSymlink(this.#pathOf(item.path), item)
+      this.#report(item.path, this.#attributes.setSymlink(this.#pathOf(item.path), item))
     }
     this.#settle(comparison)
   }
@@ -113,12 +119,14 @@ export class Target implements Sink {
     const sha256 = await this.#receive(file, item)
     try {
       // The download can take long, so the local file is compared only now.
-      const comparison = this.#compare({ ...entryOf(item, sha256), cid }, { size: item.size, canOverwrite: true })
+      const comparison = this.#compare({ ...entryOf(item, sha256), cid }, item.size)
       if (this.#keep(comparison, item)) file.remove()
       else this.#commit(file, item, comparison.existing)
       this.#settle(comparison)
       const stats = cid === undefined || comparison.action === 'keep' ? undefined : this.#statsOf(path)
-      if (cid !== undefined && stats !== undefined) this.#init.journal.saveHash(this.#pathOf(path), cid, stats, sha256)
+      if (cid === undefined || stats === undefined) return
+      // The next run skips a recorded file, and so would never set its missing attributes.
+      if (!this.#lacksAttributes(stats, item)) this.#init.journal.saveHash(this.#pathOf(path), cid, stats, sha256)
     } catch (error) {
       file.remove()
       throw error
@@ -138,12 +146,13 @@ export class Target implements Sink {
    */
   finish(): void {
     for (const [path, item] of [...this.#directories].reverse()) {
+      this.#init.merge?.listAdded(path)
       try {
-        this.#init.merge?.listAdded(path)
-        this.#attributes.setDirectory(this.#pathOf(path), item)
-      } catch (error) {
+        const unset = this.#attributes.setDirectory(this.#pathOf(path), item)
         // A prepared root can belong to another account.
-        if (path !== '' || item.mode !== undefined) this.fail(path || '.', error)
+        if (path !== '' || item.mode !== undefined) this.#report(path, unset)
+      } catch (error) {
+        this.fail(path || '.', error)
       }
     }
   }
@@ -168,7 +177,7 @@ export class Target implements Sink {
   }
 
   #planEncrypted(item: Item & { readonly size: number; readonly sha256: string }): Plan {
-    const comparison = this.#compare(entryOf(item, item.sha256), item)
+    const comparison = this.#compare(entryOf(item, item.sha256), item.size)
     if (!this.#keep(comparison, item))
       return item.size > CHECKPOINT_BYTES ? this.#resumePosition(item.path, item.sha256) : 0
     this.#settle(comparison)
@@ -178,18 +187,21 @@ export class Target implements Sink {
   /**
    * Compares by reading the local entry, because its size and its times cannot reveal bit rot.
    *
-   * @param remote - `canOverwrite` is true if the content is downloaded already, so that `force` needs no comparison
+   * @param size - the size of a file of the download, if it is known
    * @throws SnapshotError for a conflict
    */
-  #compare(entry: ManifestEntry, remote: { size?: number | undefined; canOverwrite?: boolean } = {}): Comparison {
-    const { merge, force, directories } = this.#init
+  #compare(entry: ManifestEntry, size?: number): Comparison {
+    const { merge, directories } = this.#init
     const existing = this.#find(entry.path)
+    // An entry that can belong to another name is replaced only if the base shows that it belongs to this one.
+    const isAmbiguous = existing !== undefined && this.#names.isAmbiguous(entry.path)
+    const force = this.#init.force && !isAmbiguous
     const base = merge?.baseOf(entry.path)?.content
-    const hasOtherSize = base === undefined && remote.size !== undefined && remote.size !== Number(existing?.size)
-    const isUnread = hasOtherSize || (force && remote.canOverwrite === true)
+    const isUnread = (base === undefined || force) && size !== undefined && size !== Number(existing?.size)
     const local =
       existing && (isUnread ? UNKNOWN : contentAt(directories.addressOf(this.#pathOf(entry.path)), existing))
     const action = decide({ base, local, remote: entry.content }, force)
+    if (isAmbiguous && action === 'conflict' && base === undefined) throw sameName()
     if (existing?.isDirectory() === true && (action === 'write' || action === 'conflict'))
       throw new SnapshotError('ERR_FILE_DIFFERS', 'a directory has that name')
     if (action === 'conflict') throw base === undefined ? differs() : changedOnBothSides()
@@ -201,13 +213,23 @@ export class Target implements Sink {
     const existing = this.#find(path)
     if (existing === undefined || this.#init.merge?.baseOf(path) !== undefined) return
     if (!existing.isFile() || (size !== undefined && size !== Number(existing.size)))
-      this.#compare({ path, content: CONTENT.emptyFile }, { size: size ?? -1 })
+      this.#compare({ path, content: CONTENT.emptyFile }, size ?? -1)
   }
 
   #settle({ entry, existing, action }: Comparison): void {
     const kept = existing === undefined ? 'deleted here' : 'changed here'
     const changes = { none: undefined, write: 'updated', keep: kept } as const
+    this.#names.take(entry.path, existing !== undefined)
     this.#init.merge?.settle(entry, changes[action])
+  }
+
+  #report(path: string, unset: Unset | undefined): void {
+    if (unset !== undefined) this.#init.onUnset(path, unset)
+  }
+
+  /** True if a file or a link with the right content needs a change. Only `archive` changes such an entry. */
+  #lacksAttributes(existing: BigIntStats, item: Item): boolean {
+    return this.#init.archive && !this.#attributes.matches(existing, item)
   }
 
   /**
@@ -216,14 +238,15 @@ export class Target implements Sink {
    * @returns false if the file must be written
    */
   #keep({ entry, existing, action }: Comparison, item: Item): boolean {
-    const { archive, force, merge } = this.#init
-    if (action !== 'none' || existing === undefined || !archive) return action !== 'write'
+    const { force, merge } = this.#init
+    if (action !== 'none' || existing === undefined) return action !== 'write'
+    if (!this.#lacksAttributes(existing, item)) return true
     // If the version and the base have the same mode, a different local mode is a local change, so it is kept.
     const base = force ? undefined : merge?.baseOf(entry.path)
     if (base?.content === entry.content && base.mode === entry.mode) return true
     // Other hard links to the file can be outside of the root, so it is replaced rather than changed.
     if (existing.nlink > 1n) return false
-    this.#attributes.setExistingFile(this.#pathOf(entry.path), existing, item)
+    this.#report(entry.path, this.#attributes.setExistingFile(this.#pathOf(entry.path), existing, item))
     return true
   }
 
@@ -281,14 +304,15 @@ export class Target implements Sink {
   /** @param replaced - the entry that was compared */
   #commit(file: PartialFile, item: Item, replaced: BigIntStats | undefined): void {
     this.#reviveParents(item.path)
-    this.#attributes.setFile(file.descriptor, item)
+    const unset = this.#attributes.setFile(file.descriptor, item)
     // Only the root and the files of the base get an fsync. In a new directory, an fsync per file would take longer
     // than the download, and the next run finds any damage from a power failure.
     if (item.path === '' || this.#init.merge?.baseOf(item.path) !== undefined) fsyncSync(file.descriptor)
     // Reading a large file takes long enough for a user to save it again, so its stamp is compared once more.
-    const current = replaced && !this.#init.force ? this.#statsOf(item.path) : undefined
-    if (replaced !== undefined && current !== undefined && stampOf(current) !== stampOf(replaced)) throw differs()
+    const current = this.#init.force ? undefined : this.#statsOf(item.path)
+    if (current !== undefined && stampOf(current) !== (replaced && stampOf(replaced))) throw differs()
     file.commit(this.#pathOf(item.path))
+    this.#report(item.path, unset)
   }
 
   #createDirectory(item: Item, existing: BigIntStats | undefined): void {
@@ -325,7 +349,12 @@ export class Target implements Sink {
     const isUnchanged = base !== undefined && base.mode === entryOf(item, CONTENT.directory).mode
     const mode = Number(existing.mode) & 0o7777
     const isLocked = path !== '' && item.mode !== undefined && (mode & OWNER_ALL) !== OWNER_ALL && !isSuperuser()
-    if (isLocked) chmodSync(this.#addressOf(path), mode | OWNER_ALL)
+    try {
+      if (isLocked) chmodSync(this.#addressOf(path), mode | OWNER_ALL)
+    } catch {
+      // The directory may need no change. Otherwise, each entry that cannot be written reports its own error.
+    }
+    this.#names.list(path, this.#init.directories.addressOf(`${this.#pathOf(path).replace(/\/$/, '')}/.`))
     const isKept = (path === '' || isUnchanged) && !isLocked && !isUnfinished(existing)
     this.#directories.set(path, isKept ? { path, mtimeNs } : item)
   }
@@ -334,6 +363,7 @@ export class Target implements Sink {
    * Looks up a local entry. First creates any parent that the download did not list, as after a damaged page.
    *
    * @returns undefined if the path does not exist
+   * @throws SnapshotError if the entry belongs to another path of the download
    */
   #find(path: string): BigIntStats | undefined {
     const parent = parentOf(path)
@@ -344,8 +374,11 @@ export class Target implements Sink {
       const stats = this.#directories.has(parent) ? this.#statsOf(parent) : undefined
       if (stats !== undefined && !isUnfinished(stats)) this.#directories.set(parent, { path: parent })
     }
-    if (PARTIAL_PATH.test(this.#pathOf(path))) this.#reserved.add(this.#pathOf(path))
-    return this.#statsOf(path)
+    const folded = fold(this.#pathOf(path))
+    if (PARTIAL_PATH.test(folded)) this.#reserved.add(folded)
+    const existing = this.#statsOf(path)
+    if (existing !== undefined) this.#names.assertOwn(path)
+    return existing
   }
 
   #statsOf(path: string): BigIntStats | undefined {

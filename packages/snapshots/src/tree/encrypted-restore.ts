@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto'
 import { INDEX_NAME } from '@ipfs-cluster/api'
 import { readContent } from '@ipfs-cluster/client'
+import { CONTENT } from '../cache/manifest.ts'
 import { invalid } from '../errors.ts'
 import type { EntryRow } from '../format/pages.ts'
 import type { EncryptedDirectory, PagedRow } from './encrypted-directory.ts'
@@ -109,7 +110,8 @@ export class EncryptedRestore {
       }
       if (type === 'directory') await sink.directory(item)
       else if (type === 'symlink') await sink.symlink({ ...item, target })
-      else await sink.file({ ...item, size, content: readContent([]) })
+      else if (sink.plan(item.path, { ...item, size, sha256: CONTENT.emptyFile }) !== 'skip')
+        await sink.file({ ...item, size, content: readContent([]) })
     } catch (error) {
       sink.fail(item.path, error)
     }

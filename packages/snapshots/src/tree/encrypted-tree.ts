@@ -5,6 +5,7 @@ import { incomparable, SnapshotError } from '../errors.ts'
 import { sortKey } from '../format/pages.ts'
 import type { EntryRow } from '../format/pages.ts'
 import type { EncryptedDirectory, PagedRow } from './encrypted-directory.ts'
+import { isSameTime } from '../times.ts'
 import { EncryptedRestore, verified } from './encrypted-restore.ts'
 import type {
   ByteRange,
@@ -59,7 +60,7 @@ export class EncryptedTree implements Tree {
     const found = await this.#require(steps)
     const { type, size, mode } = found.row
     const isPrivate = !archive && ((this.#directory.index?.root.mode ?? 0) & 0o077) === 0
-    const top = { ...found, row: { ...found.row, mode: mode & (isPrivate ? 0o700 : 0o777) } }
+    const top = { ...found, row: { ...found.row, mode: isPrivate ? mode & 0o700 : mode } }
     const restore = (sink: Sink): Promise<void> => new EncryptedRestore(this.#directory, top, sink).run()
     const needsJournal = type === 'directory' || size >= MIN_JOURNALED
     return { type, size: type === 'file' ? size : undefined, needsJournal, restore }
@@ -72,7 +73,7 @@ export class EncryptedTree implements Tree {
     const { row: newTop } = await this.#require([])
     if (oldTop.type === 'directory' && newTop.type === 'directory')
       yield* differences(before.#directory, this.#directory)
-    else if (summaryOf(oldTop) !== summaryOf(newTop)) yield { change: 'modified', path: '.' }
+    else if (isModified(oldTop, newTop)) yield { change: 'modified', path: '.' }
   }
 
   async #require(steps: readonly string[]): Promise<PagedRow<EntryRow>> {
@@ -129,8 +130,7 @@ async function* differences(
     const order = compareRows(a, b)
     if (a !== undefined && order < 0) yield { change: 'removed', path: pathOf(a) }
     else if (b !== undefined && order > 0) yield { change: 'added', path: pathOf(b) }
-    else if (a !== undefined && b !== undefined && summaryOf(a) !== summaryOf(b))
-      yield { change: 'modified', path: pathOf(b) }
+    else if (a !== undefined && b !== undefined && isModified(a, b)) yield { change: 'modified', path: pathOf(b) }
     if (order <= 0) a = await next(oldRows)
     if (order >= 0) b = await next(newRows)
   }
@@ -143,8 +143,12 @@ function compareRows(a: EntryRow | undefined, b: EntryRow | undefined): number {
   return compareText(sortKey(a.path), sortKey(b.path))
 }
 
-function summaryOf({ type, mode, uid, gid, mtimeNs, sha256, target }: EntryRow): string {
-  return [type, mode, uid, gid, type === 'directory' ? '' : mtimeNs, sha256, target].join(' ')
+function isModified(a: EntryRow, b: EntryRow): boolean {
+  return summaryOf(a) !== summaryOf(b) || (a.type !== 'directory' && !isSameTime(a.mtimeNs, b.mtimeNs))
+}
+
+function summaryOf({ type, mode, uid, gid, sha256, target }: EntryRow): string {
+  return [type, mode, uid, gid, sha256, target].join(' ')
 }
 
 function propertiesOf(row: EntryRow): Properties {

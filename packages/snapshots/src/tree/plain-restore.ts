@@ -6,6 +6,7 @@ import { cidToText } from '@ipfs-cluster/api'
 import type { UnixfsNode } from '@ipfs-cluster/dag/read'
 import { invalid, isFatal } from '../errors.ts'
 import { isFileName } from '../system-path.ts'
+import { nanosecondsOf } from '../times.ts'
 import type { BlockStream, Download, Entry, Place } from './download.ts'
 import type { Item, Plan, Sink } from './sink.ts'
 
@@ -156,8 +157,7 @@ export class PlainRestore {
       this.#hasModes = parentNode.mode !== undefined
     }
     this.#hasModes ||= mode !== undefined
-    const mtimeNs = mtime && mtime.secs * 1_000_000_000n + BigInt((mtime.nsecs ?? 0) % 1e9)
-    return { path, mode: isOmitted && this.#hasModes ? 0 : mode, mtimeNs }
+    return { path, mode: isOmitted && this.#hasModes ? 0 : mode, mtimeNs: nanosecondsOf(mtime) }
   }
 
   /** @returns undefined after reporting a name that no file can have */

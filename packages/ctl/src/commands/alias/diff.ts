@@ -18,8 +18,8 @@ export class AliasDiffCommand extends CtlCommand {
   static override summary = 'List the paths that differ between two versions'
   static override description = `
 Prints each path that was added (+), removed (-) or modified (M). A new mode or
-time also modifies a file. By default, the command compares the current version
-with the one before it.
+time also modifies a file, but the rounding of a time by "get" does not. By
+default, the command compares the current version with the one before it.
 `
   static override usage = '<alias> [<from> [<to>]]'
   static override flags = readerFlags
