@@ -11,7 +11,7 @@ import { parentOf, readNames, sortableName } from '../system-path.ts'
 
 /** Tracks the names of one restore. All paths are relative to its root. */
 export class Names {
-  /** The paths that existed before the restore. */
+  /** The paths that existed before the restore, or that it has created. */
   readonly #listed = new FingerprintSet()
   /** The errors of the directories that could not be listed. */
   readonly #unlisted = new Map<string, unknown>()
@@ -51,7 +51,8 @@ export class Names {
   /** Records a restored entry. @param hasExisted - true if the restore has found a local entry at the path */
   take(path: string, hasExisted: boolean): void {
     this.#taken.add(fold(path))
-    if (hasExisted && !this.#isListed(path)) this.#respelled.add(fold(path))
+    if (!hasExisted) this.#listed.add(sortableName(path))
+    else if (!this.#isListed(path)) this.#respelled.add(fold(path))
   }
 
   #isListed(path: string): boolean {
