@@ -413,7 +413,7 @@ async function refusesShrink(flags: Flags, [first = '', ...others]: readonly Sou
   if (flags.force || flags['allow-shrink']) return false
   if (flags.archive || flags.encrypt) return true
   if (others.length > 0 || flags.format !== 'unixfs') return false
-  return isStream(first) || !(await isDirectoryPath(first).catch(() => true))
+  return isStream(first) || !(await isDirectoryPath(first).catch(() => false))
 }
 
 /**

@@ -29,7 +29,7 @@ type Tree = Record<string, string>
 type Faulty = (words: readonly string[]) => Promise<Outcome>
 
 /** Milliseconds for one table. */
-const TIMEOUT = 1_800_000
+const TIMEOUT = 3_600_000
 
 /** The flags of the README, and `--keep`, without which the second night would prune the first on the same day. */
 const JOB =

@@ -109,6 +109,11 @@ describe.each([
     expect(readTree(at('out'), modeOf)).toMatchObject({ inbox: '1777', d: '2775', a: '755' })
     await get(healthy, [], 'masked')
     expect(Object.values(readTree(at('masked'), modeOf)).filter((mode) => mode.length > 3)).toEqual([])
+    // A later version that changes only such a bit updates the copy.
+    fs.chmodSync(at('tree/inbox'), 0o777)
+    await add()
+    await get(healthy)
+    expect(readTree(at('out'), modeOf)).toMatchObject({ inbox: '777' })
   })
 
   it.each([[[]], [['--force']]])('leaves matching entries untouched, with the flags %j', async (flags) => {

@@ -1,7 +1,7 @@
 /**
  * A key-value store in an SQLite file, for results that can be computed again. No disk error is thrown: the store
- * reports it, and continues with an empty database in a temporary file, or in memory if that fails too. Each write is a transaction, so it survives a kill, and processes
- * can share a file.
+ * reports it, and continues with an empty database in a temporary file, or in memory if that fails too. Each write is a
+ * transaction, so it survives a kill, and processes can share a file.
  */
 import { hash } from 'node:crypto'
 import { closeSync, lstatSync, mkdirSync, openSync, readdirSync, rmSync, utimesSync } from 'node:fs'
@@ -198,7 +198,11 @@ export class CacheStore implements Disposable {
     this.losses++
     const fallback = this.#fallbacks.shift()
     if (fallback === undefined) throw error
-    return openDatabase(fallback)
+    try {
+      return openDatabase(fallback)
+    } catch (cause) {
+      return this.#giveUp(cause)
+    }
   }
 }
 

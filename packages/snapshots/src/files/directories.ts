@@ -27,7 +27,10 @@ const WRITABLE_BY_OTHERS = 0o022
 export const DIRECTORY_ONLY: number = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW
 
 /** `O_PATH` of Linux, which can open a symbolic link. */
-export const PATH_ONLY = 0o10000000
+const PATH_ONLY = 0o10000000
+
+/** Opens a directory only to address its entries, which needs no permission to list it. Requires Linux. */
+export const DIRECTORY_HANDLE: number = PATH_ONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW
 
 /** True if a path can lead through a descriptor. */
 export function hasDescriptors(): boolean {
@@ -103,7 +106,8 @@ export class Directories implements Disposable {
     let open = this.#open.get(directory)
     if (open === undefined) {
       if (!this.isAnchored) assertExclusive(directory)
-      open = { descriptor: openSync(systemPath(this.addressOf(directory)), DIRECTORY_ONLY) }
+      const flags = this.isAnchored ? DIRECTORY_HANDLE : DIRECTORY_ONLY
+      open = { descriptor: openSync(systemPath(this.addressOf(directory)), flags) }
       this.#open.set(directory, open)
     }
     return this.isAnchored ? `${DESCRIPTORS}/${open.descriptor}` : directory

@@ -6,13 +6,21 @@
  * path are examined before and after each read. Moving a directory changes its ctime, so a swap shows even if it is
  * undone.
  */
-import { closeSync, constants, fstatSync, lstatSync, openSync, readSync } from 'node:fs'
+import { constants, fstatSync, lstatSync, openSync, readSync } from 'node:fs'
 import type { BigIntStats } from 'node:fs'
 import { explainSystemError } from '@ipfs-cluster/api'
 import { LRUCache } from 'lru-cache'
 import { SnapshotError } from '../errors.ts'
 import { absolutePath, parentOf, readNames, readTarget, systemPath } from '../system-path.ts'
-import { DESCRIPTORS, hasDescriptors, isSuperuser, MAX_OPEN, PATH_ONLY, resolveLinks } from './directories.ts'
+import {
+  DESCRIPTORS,
+  DIRECTORY_HANDLE,
+  hasDescriptors,
+  isSuperuser,
+  MAX_OPEN,
+  release,
+  resolveLinks
+} from './directories.ts'
 import { FILE_ONLY } from './local-content.ts'
 
 /** The longest path below a source, in bytes. Linux could not restore a longer one. */
@@ -23,8 +31,6 @@ const MAX_READS = 20
 
 /** Size of the chunks of a large file in bytes: few system calls, and little memory with many files. */
 export const CHUNK_SIZE: number = 256 * 1024
-
-const DIRECTORY_HANDLE = PATH_ONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW
 
 export interface SourceTreeInit {
   /** Refuses, as root, a symbolic link in the path of the source that another account can change. @default false */
@@ -59,7 +65,7 @@ export class SourceTree implements Disposable {
   readonly #resolved: string | undefined
   readonly #directories = new LRUCache<string, { descriptor: number }>({
     max: MAX_OPEN,
-    dispose: ({ descriptor }) => closeSync(descriptor)
+    dispose: ({ descriptor }) => release(descriptor)
   })
   #root: number | undefined
   #isDisposed = false
@@ -72,9 +78,7 @@ export class SourceTree implements Disposable {
       this.#resolved = checksLinks ? withTrustedParents(absolutePath(path)) : undefined
       this.rootStats = this.stats('')
     } catch (error) {
-      if (error instanceof SnapshotError) throw error
-      const cause = (error as Error).cause ?? error
-      throw new SnapshotError('ERR_BAD_SOURCE', explainSystemError(cause, 'lstat', path).message, { cause })
+      throw badSource(path, error)
     }
   }
 
@@ -104,14 +108,14 @@ export class SourceTree implements Disposable {
   /** Opens a file. Any other type of entry fails with the code `EINVAL` or `ELOOP`. */
   open(below: string): OpenFile {
     const open = (address: string): number => openSync(systemPath(address), constants.O_RDONLY | FILE_ONLY)
-    const descriptor = this.#call('open', below, () => this.#read(below, open, closeSync))
+    const descriptor = this.#call('open', below, () => this.#read(below, open, release))
     try {
       const stats = this.#call('stat', below, () => fileStats(descriptor))
       const read: OpenFile['read'] = (buffer, position) =>
         this.#call('read', below, () => fill(descriptor, buffer, position))
-      return { descriptor, stats, read, [Symbol.dispose]: () => closeSync(descriptor) }
+      return { descriptor, stats, read, [Symbol.dispose]: () => release(descriptor) }
     } catch (error) {
-      closeSync(descriptor)
+      release(descriptor)
       throw error
     }
   }
@@ -136,7 +140,7 @@ export class SourceTree implements Disposable {
     this.#directories.clear()
     const root = this.#root
     this.#root = undefined
-    if (root !== undefined) closeSync(root)
+    if (root !== undefined) release(root)
   }
 
   #call<T>(name: string, below: string, run: () => T): T {
@@ -159,7 +163,7 @@ export class SourceTree implements Disposable {
     try {
       return use(addressIn(parent, this.#resolved))
     } finally {
-      closeSync(parent)
+      release(parent)
     }
   }
 
@@ -240,6 +244,13 @@ export function resolveSourceLinks(path: string): string {
   })
 }
 
+/** Converts an error from examining the path of a source. */
+export function badSource(path: string, error: unknown): SnapshotError {
+  if (error instanceof SnapshotError) return error
+  const cause = (error as Error).cause ?? error
+  return new SnapshotError('ERR_BAD_SOURCE', explainSystemError(cause, 'lstat', path).message, { cause })
+}
+
 /** Resolves the parents of a source for root. A link below `/proc` can lead to a place that has no other path. */
 function withTrustedParents(path: string): string | undefined {
   if (!isSuperuser() || path.startsWith('/proc/')) return undefined
@@ -253,7 +264,7 @@ function openStepwise(directory: string): number {
   try {
     return openDirectory(addressIn(parent, directory))
   } finally {
-    closeSync(parent)
+    release(parent)
   }
 }
 

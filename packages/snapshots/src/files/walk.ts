@@ -11,7 +11,7 @@ import type { FileOrigin, LocalEntry } from './interface.ts'
 import { statMetadata } from './live-files.ts'
 import type { LiveFiles } from './live-files.ts'
 import { SmallFiles } from './small-files.ts'
-import { CHUNK_SIZE, resolveSourceLinks, SourceTree } from './source-tree.ts'
+import { badSource, CHUNK_SIZE, resolveSourceLinks, SourceTree } from './source-tree.ts'
 
 export interface WalkOptions {
   readonly recursive: boolean
@@ -91,7 +91,12 @@ export async function* fileEntry(tree: SourceTree, below: string, options: WalkO
  */
 export async function followedPath(path: string): Promise<string> {
   const stats = /\/\.?$/.test(path) ? await lstat(clean(path)).catch(() => undefined) : undefined
-  return stats?.isSymbolicLink() === true ? resolveSourceLinks(absolutePath(path)) : path
+  if (stats?.isSymbolicLink() !== true) return path
+  try {
+    return resolveSourceLinks(absolutePath(path))
+  } catch (error) {
+    throw badSource(path, error)
+  }
 }
 
 /**

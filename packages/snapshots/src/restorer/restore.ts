@@ -4,10 +4,10 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import type { CacheStore } from '../cache/store.ts'
 import type { CacheFailureListener } from '../cache/warning.ts'
 import { isFatal, SnapshotError } from '../errors.ts'
+import { Directories, resolveLinks } from '../files/directories.ts'
 import { countOfPaths } from '../system-path.ts'
 import type { Selection } from '../tree/interface.ts'
 import type { Unset } from './attributes.ts'
-import { Directories, resolveLinks } from '../files/directories.ts'
 import { Journal } from './journal.ts'
 import { Merge } from './merge.ts'
 import type { WorkingCopy } from './merge.ts'
@@ -41,7 +41,8 @@ export interface RestoreOptions {
  * Writes a selection to the file system. If one entry fails, the restore continues with the others.
  *
  * @throws SnapshotError `ERR_CONFLICT` if only local files are in the way, `ERR_INCOMPLETE_RESTORE` if other entries
- *   have failed, `ERR_ATTRIBUTES` if all content is restored but lacks modes, owners or times, or the error that ends the download
+ *   have failed, `ERR_ATTRIBUTES` if all content is restored but lacks modes, owners or times, or the error that
+ *   ends the download
  */
 export async function restore(selection: Selection, options: RestoreOptions): Promise<void> {
   const { copy } = options
@@ -54,6 +55,7 @@ export async function restore(selection: Selection, options: RestoreOptions): Pr
     merge?.keepUnsettled()
     throw explained(error, options.root)
   }
+  if (copy?.isIncomplete === true) merge?.keepUnsettled()
   const lacking = unset.describe()
   if (lacking !== undefined) throw new SnapshotError('ERR_ATTRIBUTES', lacking)
 }
@@ -89,7 +91,6 @@ async function writeAll(
   const changedAndRemoved = failures === 0 ? (merge?.listRemoved() ?? []) : []
   if (!force)
     for (const path of changedAndRemoved) onFailure(path, new SnapshotError('ERR_FILE_DIFFERS', REMOVED_BUT_CHANGED))
-  if (failures + conflicts > 0 || copy?.isIncomplete === true) merge?.keepUnsettled()
   if (failures + conflicts === 0) return
   const problem = `the restore is incomplete: ${countOfPaths(failures + conflicts)} failed`
   const lacking = unset.describe()

@@ -16,7 +16,7 @@ import { invalid, SnapshotError } from '../errors.ts'
 import { contentAt, UNKNOWN } from '../files/local-content.ts'
 import { parentOf, systemPath } from '../system-path.ts'
 import type { Expected, FileItem, Item, Plan, Sink } from '../tree/sink.ts'
-import { Attributes, isUnfinished, OWNER_ALL, PERMISSIONS } from './attributes.ts'
+import { Attributes, isUnfinished, OWNER_ALL } from './attributes.ts'
 import type { Unset } from './attributes.ts'
 import { isSuperuser } from '../files/directories.ts'
 import type { Directories } from '../files/directories.ts'
@@ -412,7 +412,7 @@ export class Target implements Sink {
 class ParentFailure extends Error {}
 
 function entryOf({ path, mode }: Item, content: string): ManifestEntry {
-  return { path, content, mode: mode === undefined ? undefined : mode & PERMISSIONS }
+  return { path, content, mode: mode && mode & 0o7777 }
 }
 
 function differs(): SnapshotError {

@@ -43,7 +43,7 @@ export class Listing {
     const { name, mode } = entry
     const path = this.#isWrapped ? name : name.slice(name.indexOf('/') + 1 || name.length)
     const content = contentOf(entry, sha256)
-    if (content !== undefined) this.#manifest.add({ path, content, mode: mode && mode & 0o777, cid })
+    if (content !== undefined) this.#manifest.add({ path, content, mode: mode && mode & 0o7777, cid })
   }
 }
 

@@ -224,7 +224,7 @@ export class PageWriter {
 
 function manifestEntryOf({ type, path, mode, sha256 = CONTENT.emptyFile, target = '' }: EntryRow): ManifestEntry {
   const contents = { file: sha256, directory: CONTENT.directory, symlink: CONTENT.symlink(target) }
-  return { path, content: contents[type], mode: mode & 0o777 }
+  return { path, content: contents[type], mode }
 }
 
 export function digestOf(bytes: Uint8Array): Digest {
