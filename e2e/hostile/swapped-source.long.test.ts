@@ -15,7 +15,7 @@ const USER = 4242
 /** The secret has the same names as the home directory, so that a swapped path always leads to an entry. */
 const SETUP = `
   fill() { for d in $1/{a,b,c}/{a,b,c}; do
-    mkdir -p $d; echo $2 > $d/small; yes $2 | head -c 300K > $d/large; ln -s $2 $d/link; touch $d/$2
+    mkdir -p $d; echo $2 > $d/small; seq -f $2%g 50000 > $d/large; ln -s $2 $d/link; touch $d/$2
   done; }
   fill secret SECRET; fill home public; head -c 2M /dev/urandom > home/movie
   chmod 700 secret; chown -R ${USER}:${USER} home; $CTL key add > /dev/null`
