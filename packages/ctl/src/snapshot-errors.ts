@@ -21,7 +21,7 @@ const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
   },
   ERR_UNREADABLE_SOURCE: {
     status: EXIT.unreadable,
-    hints: ['Fix the paths in the warnings, or leave them out with --ignore.']
+    hints: ['Fix the paths in the warnings, and check that their volume is mounted.']
   },
   ERR_INCOMPLETE_SNAPSHOT: {
     status: EXIT.incomplete,

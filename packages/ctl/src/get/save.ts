@@ -41,11 +41,14 @@ export interface SaveOptions {
 export async function save(client: ClusterClient, io: Io, location: Location, options: SaveOptions): Promise<void> {
   const { tree, steps, version } = location
   const name = options.tar ? `${options.name}.tar` : options.name
-  const selection = await tree.select(steps, options)
-  // A single file below the root is whole in any version, and is no working copy.
-  const needsAlias = selection.type === 'directory' || steps.length === 0
-  const described = needsAlias ? await findAlias(client, version?.alias.name).catch(ignoreRefusal) : undefined
+  const described = await findAlias(client, version?.alias.name).catch(ignoreRefusal)
   const incomplete = incompleteVersion(described, tree.root, version?.isCurrent === true)
+  const explainGaps = (error: unknown): never => {
+    if (incomplete !== undefined)
+      io.stderr.write(`warning: ${escapeControls(`${incomplete.message}. ${incomplete.advice}`)}\n`)
+    throw error
+  }
+  const selection = await tree.select(steps, options).catch(explainGaps)
   const content = options.tar ? await asArchive(selection, options.name) : selection
   const line = new LiveLine(io.stderr)
   const print = (text: string): void => {
@@ -80,12 +83,13 @@ export async function save(client: ClusterClient, io: Io, location: Location, op
     else if (version === undefined || steps.length > 0 || options.isRaw) await restore(content, restoreOptions)
     else await downloadCopy({ ...version, ...copy }, content, restoreOptions)
   } catch (error) {
-    if (incomplete !== undefined) print(`warning: ${escapeControls(`${incomplete.message}. ${incomplete.advice}`)}\n`)
-    throw error
+    line.clear()
+    explainGaps(error)
   } finally {
     line.clear()
   }
-  if (incomplete !== undefined) throw incomplete
+  // A single file is whole in any version.
+  if (incomplete !== undefined && selection.type === 'directory') throw incomplete
 }
 
 /** Ignores status 403, because a token may be allowed to read content but not to list versions. */

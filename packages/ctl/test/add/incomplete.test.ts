@@ -101,6 +101,7 @@ describe.each([
     await succeed(`get -o ~/before @NAME@${version}`)
     expect(await run('get --tar -o ~/all.tar @NAME')).toMatchObject({ status: 5 })
     await succeed('get -o ~/z @NAME/z')
+    expect(await run('get -o ~/bad @NAME/bad')).toMatchObject(outcome(2, `@${alias}@${version}`))
 
     // The download counts, so its directory can continue the history.
     jest.restoreAllMocks()
@@ -138,6 +139,17 @@ describe.each([
     rmSync(at('tree/log'))
     expect(await run(confirmed)).toMatchObject(outcome(4, 'has no files'))
   })
+})
+
+it('compares a complete snapshot with the last complete one too', async () => {
+  const job = 'add --archive --alias NAME --wait ~/tree'
+  write({ large: randomBytes(900_000), medium: randomBytes(200_000), log: randomBytes(30_000) })
+  await succeed(job)
+  write({ large: 'changed' })
+  breakFile('large')
+  expect(await run(job)).toMatchObject({ status: 5 })
+  for (const name of ['large', 'medium']) rmSync(at(`tree/${name}`))
+  expect(await run(job)).toMatchObject(outcome(4, 'of version 1-'))
 })
 
 it('reads a source once if it was incomplete the last time too', async () => {

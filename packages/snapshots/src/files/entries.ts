@@ -7,8 +7,6 @@ import type { WalkOptions } from './walk.ts'
 export interface EntryOptions extends WalkOptions {
   /** True if the content stays at its URL, so that only URLs are allowed. @default false */
   readonly noCopy?: boolean
-  /** Fails the upload of an empty stream. @default false */
-  readonly needsContent?: boolean
 }
 
 export function isStream(source: Source): source is Stream {

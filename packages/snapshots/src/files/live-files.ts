@@ -8,14 +8,15 @@
 import { fstatSync } from 'node:fs'
 import type { BigIntStats } from 'node:fs'
 import { messageOf } from '@ipfs-cluster/runtime'
+import { isRacy } from '../cache/stamp.ts'
 import { SnapshotError } from '../errors.ts'
-import { countOfPaths } from '../system-path.ts'
+import { absolutePath, countOfPaths } from '../system-path.ts'
 import type { LocalEntry } from './interface.ts'
-import { CHUNK_SIZE, SourceGoneError } from './source-tree.ts'
-import type { OpenFile, SourceTree } from './source-tree.ts'
+import { CHUNK_SIZE, SourceGoneError, SourceTree } from './source-tree.ts'
+import type { OpenFile } from './source-tree.ts'
 
 /** Codes for an entry that was removed, or replaced by one of another type, after its directory was listed. */
-const VANISHED = ['ENOENT', 'ENOTDIR', 'ELOOP', 'EINVAL', 'ENXIO']
+const VANISHED = ['ENOENT', 'ENOTDIR', 'ELOOP']
 
 export interface LiveFilesInit {
   /** Leaves out the paths below a source that cannot be read. If false, they fail the upload. @default false */
@@ -29,6 +30,8 @@ export class LiveFiles {
   readonly #unreadable = new Set<string>()
   /** The names of the entries whose content has ended early. */
   readonly #truncated = new Set<string>()
+  /** The state of each source when the run first saw it, by its absolute path. */
+  readonly #sources = new Map<string, BigIntStats>()
   #hasLostSource = false
   #pass: { readonly isIncomplete: boolean | undefined; readonly truncated: number } | undefined
   #hasRefusedPass = false
@@ -46,6 +49,19 @@ export class LiveFiles {
   /** True if another pass can succeed where the current one has failed. */
   get needsPass(): boolean {
     return this.#hasRefusedPass || this.#hasTruncated
+  }
+
+  /**
+   * Opens a source. Each tree of one run must be the same directory, or a pass could store a bare mount point. Its path
+   * is absolute, so that a warning means the same in any mail and in any rule.
+   *
+   * @throws SnapshotError if the source does not exist, or its path is not safe
+   */
+  open(path: string): SourceTree {
+    const absolute = absolutePath(path)
+    const tree = new SourceTree(absolute, { checksLinks: true, expected: this.#sources.get(absolute) })
+    if (!this.#sources.has(absolute)) this.#sources.set(absolute, tree.rootStats)
+    return tree
   }
 
   /** @param isIncomplete - the mark that the peer receives; undefined without an alias */
@@ -100,10 +116,9 @@ export class LiveFiles {
       this.onTruncated(name)
       this.#onUnreadable(path, error)
     }
-    const content = size > CHUNK_SIZE ? chunksOf(file, onError) : file.read(Buffer.allocUnsafe(size), 0)
+    const content = size > CHUNK_SIZE ? chunksOf(file, path, onError) : readPart(file, path, 0, size)
     yield { type: 'file', name, ...statMetadata(stats), content }
-    const isShort = content instanceof Uint8Array && content.length < size
-    if (isShort || hasChanged(file)) this.#warn(`${path} changed while it was read`)
+    if (!this.hasFailed(path) && hasChanged(file)) this.#warn(`${path} changed while it was read`)
   }
 
   /** Records that the start of an entry was passed on, but not its end. */
@@ -114,10 +129,12 @@ export class LiveFiles {
   /** Handles an error of a path below a source. */
   skipFailed(path: string, error: unknown): void {
     const { code = '', syscall } = ((error as Error).cause ?? error) as NodeJS.ErrnoException
-    if (error instanceof SourceGoneError) this.#hasLostSource = true
+    const isNoLongerLink = code === 'EINVAL' && syscall === 'readlink'
     // An open file cannot vanish, whatever the code of its error.
-    else if (VANISHED.includes(code) && syscall !== 'read') return this.#warn(`skipping ${path}: it has vanished`)
-    this.#onUnreadable(path, error)
+    const hasVanished = isNoLongerLink || (VANISHED.includes(code) && syscall !== 'read' && syscall !== 'fstat')
+    this.#hasLostSource ||= error instanceof SourceGoneError
+    if (hasVanished) this.#warn(`skipping ${path}: it has vanished`)
+    else this.#onUnreadable(path, error)
   }
 
   get #hasTruncated(): boolean {
@@ -147,12 +164,12 @@ export function statMetadata(stats: BigIntStats): Pick<LocalEntry, 'mode' | 'mti
 }
 
 /** Ends at the size that the file had when it was opened, because a log can grow faster than it is uploaded. */
-function chunksOf(file: OpenFile, onError: (error: unknown) => void): AsyncIterable<Uint8Array> {
+function chunksOf(file: OpenFile, path: string, onError: (error: unknown) => void): AsyncIterable<Uint8Array> {
   const size = Number(file.stats.size)
   async function* chunks(): AsyncGenerator<Uint8Array, void, void> {
     try {
       for (let position = 0; position < size;) {
-        const chunk = file.read(Buffer.allocUnsafe(Math.min(CHUNK_SIZE, size - position)), position)
+        const chunk = readPart(file, path, position, Math.min(CHUNK_SIZE, size - position))
         if (chunk.length === 0) return
         position += chunk.length
         yield chunk
@@ -162,6 +179,18 @@ function chunksOf(file: OpenFile, onError: (error: unknown) => void): AsyncItera
     }
   }
   return { [Symbol.asyncIterator]: chunks }
+}
+
+/** Returns fewer bytes only if a program has truncated the file. @throws Error if it ends early for any other reason */
+function readPart(file: OpenFile, path: string, position: number, length: number): Uint8Array {
+  const bytes = file.read(Buffer.allocUnsafe(length), position)
+  if (bytes.length === length) return bytes
+  const { size, mtimeNs, ctimeNs } = fstatSync(file.descriptor, { bigint: true })
+  const { stats } = file
+  // The size alone proves nothing, because the kernel also lowers it after a short read from a remote file system.
+  const wasWritten = mtimeNs !== stats.mtimeNs || ctimeNs !== stats.ctimeNs
+  if (wasWritten || (size < stats.size && isRacy(stats, file.openedAt))) return bytes
+  throw new Error(`read ${path}: it ends after ${position + bytes.length} of ${stats.size} bytes`)
 }
 
 /** True unless a file is known to be as it was when it was opened. */

@@ -35,6 +35,8 @@ export const CHUNK_SIZE: number = 256 * 1024
 export interface SourceTreeInit {
   /** Refuses, as root, a symbolic link in the path of the source that another account can change. @default false */
   readonly checksLinks?: boolean
+  /** An earlier state of the source, which must be of the same file system and directory. @default any */
+  readonly expected?: BigIntStats | undefined
   /** True to read through descriptors. @default true if the platform can */
   readonly isAnchored?: boolean
 }
@@ -44,6 +46,8 @@ export interface OpenFile extends Disposable {
   readonly descriptor: number
   /** The state of the file when it was opened. */
   readonly stats: BigIntStats
+  /** Unix milliseconds. */
+  readonly openedAt: number
   /** Fills a buffer from a position. @returns the part that was filled, which is shorter only at the end of the file */
   read(buffer: Uint8Array, position: number): Uint8Array
 }
@@ -67,11 +71,13 @@ export class SourceTree implements Disposable {
     max: MAX_OPEN,
     dispose: ({ descriptor }) => release(descriptor)
   })
+  readonly #expected: BigIntStats
   #root: number | undefined
   #isDisposed = false
 
   /** @throws SnapshotError if the source does not exist, or its path is not safe */
-  constructor(path: string, { checksLinks = false, isAnchored = hasDescriptors() }: SourceTreeInit = {}) {
+  constructor(path: string, init: SourceTreeInit = {}) {
+    const { checksLinks = false, isAnchored = hasDescriptors() } = init
     this.path = path
     this.#isAnchored = isAnchored
     try {
@@ -80,6 +86,7 @@ export class SourceTree implements Disposable {
     } catch (error) {
       throw badSource(path, error)
     }
+    this.#expected = init.expected ?? this.rootStats
   }
 
   /** Joins the path of the source and a relative path. */
@@ -105,7 +112,7 @@ export class SourceTree implements Disposable {
     return this.#call('readlink', below, () => this.#read(below, readTarget))
   }
 
-  /** Opens a file. Any other type of entry fails with the code `EINVAL` or `ELOOP`. */
+  /** Opens a file. Any other type of entry fails like an entry that does not exist. */
   open(below: string): OpenFile {
     const open = (address: string): number => openSync(systemPath(address), constants.O_RDONLY | FILE_ONLY)
     const descriptor = this.#call('open', below, () => this.#read(below, open, release))
@@ -113,7 +120,7 @@ export class SourceTree implements Disposable {
       const stats = this.#call('stat', below, () => fileStats(descriptor))
       const read: OpenFile['read'] = (buffer, position) =>
         this.#call('read', below, () => fill(descriptor, buffer, position))
-      return { descriptor, stats, read, [Symbol.dispose]: () => release(descriptor) }
+      return { descriptor, stats, openedAt: Date.now(), read, [Symbol.dispose]: () => release(descriptor) }
     } catch (error) {
       release(descriptor)
       throw error
@@ -121,18 +128,24 @@ export class SourceTree implements Disposable {
   }
 
   /**
-   * Checks that a directory source is still in its place. Another inode number alone proves nothing, because some file
+   * Checks that the source is still in its place. Another inode number alone proves nothing, because some file
    * systems renumber their inodes.
    *
    * @throws SourceGoneError if it was removed or unmounted
    */
   checkPresent(): void {
-    if (!this.rootStats.isDirectory()) return
+    const expected = this.#expected
+    if (!expected.isDirectory()) {
+      if (this.rootStats.dev !== expected.dev) throw this.#gone()
+      return
+    }
     const now = this.#whileGone(() => this.stats(''))
     const held = this.#whileGone(() => (this.#root === undefined ? now : fstatSync(this.#root, { bigint: true })))
-    const isUnlinked = held.nlink === 0n && this.rootStats.nlink > 0n
-    const isReplaced = now.ino !== held.ino && now.mtimeNs !== held.mtimeNs
-    if (!now.isDirectory() || now.dev !== this.rootStats.dev || isUnlinked || isReplaced) throw this.#gone()
+    const isUnlinked = held.nlink === 0n && expected.nlink > 0n
+    const isReplaced =
+      (now.ino !== held.ino && now.mtimeNs !== held.mtimeNs) ||
+      (now.ino !== expected.ino && now.birthtimeNs !== expected.birthtimeNs)
+    if (!now.isDirectory() || now.dev !== expected.dev || isUnlinked || isReplaced) throw this.#gone()
   }
 
   [Symbol.dispose](): void {
@@ -288,7 +301,7 @@ function statsAt(address: string): BigIntStats {
 
 function fileStats(descriptor: number): BigIntStats {
   const stats = fstatSync(descriptor, { bigint: true })
-  if (!stats.isFile()) throw systemError('EINVAL', 'it is no longer a file')
+  if (!stats.isFile()) throw systemError('ENOENT', 'it is no longer a file')
   return stats
 }
 

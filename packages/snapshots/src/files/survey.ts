@@ -70,7 +70,7 @@ export function* entriesOf(
 ): Generator<SourceEntry, undefined, void> {
   for (const path of paths) {
     try {
-      using tree = new SourceTree(path)
+      using tree = filters.live?.open(path) ?? new SourceTree(path)
       yield* entriesBelow(tree, filters, (below) => onError(tree.pathOf(below)))
     } catch {
       onError(path)

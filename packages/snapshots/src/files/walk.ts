@@ -32,6 +32,8 @@ export interface WalkOptions {
   readonly live?: LiveFiles | undefined
   /** The cache of the files that need not be read. A source that is itself a file is always read. @default none */
   readonly cache?: Pick<UploadCache, 'file'> | undefined
+  /** Fails the upload of an empty stream, and of a live source without a readable file. @default false */
+  readonly needsContent?: boolean
   /** Yields all entries of a directory before those of its subdirectories. @default false */
   readonly isByParent?: boolean
 }
@@ -39,8 +41,8 @@ export interface WalkOptions {
 /** The options for reading a whole tree with its metadata. */
 export const ARCHIVE_WALK = { recursive: true, hidden: true, preserveMode: true, preserveMtime: true } as const
 
-/** The options that leave entries out. */
-export type Filters = Pick<WalkOptions, 'hidden' | 'ignores' | 'omitted'>
+/** The options that select the entries of a source. */
+export type Filters = Pick<WalkOptions, 'hidden' | 'ignores' | 'omitted' | 'live'>
 
 /** An entry below a source. */
 export interface Child {
@@ -63,18 +65,21 @@ const UNREAD: AsyncIterable<Uint8Array> = {
 export async function localEntries(path: string, options: WalkOptions): Promise<AsyncIterable<LocalEntry>> {
   const cleaned = path === '.' ? await realpath('.') : clean(path)
   const { live } = options
-  // The warnings of a snapshot name absolute paths, which mean the same in any mail and in any rule.
-  const tree = new SourceTree(live === undefined ? cleaned : absolutePath(cleaned), { checksLinks: live !== undefined })
+  const tree = live?.open(cleaned) ?? new SourceTree(cleaned)
   const stats = tree.rootStats
   if (stats.isDirectory() && !options.recursive) {
     throw new SnapshotError('ERR_NOT_RECURSIVE', `${cleaned} is a directory, but Recursive option is not set`)
   }
   async function* entries(): AsyncGenerator<LocalEntry, void, void> {
     using _ = tree
-    const walk = new Walk(tree, basename(cleaned), options)
+    // The path of a snapshot is absolute, which gives "./" and ".." their real names.
+    const walk = new Walk(tree, tree.path.slice(tree.path.lastIndexOf('/') + 1) || basename(cleaned), options)
     yield* walk.entry({ below: '', stats })
     if (stats.isDirectory()) yield* walk.directory('')
-    if (live !== undefined) tree.checkPresent()
+    if (live === undefined) return
+    tree.checkPresent()
+    // The source was not empty at the start, but it may have been emptied since, or have only unreadable files.
+    if (options.needsContent === true && !walk.hasContent) throw new Error(`${tree.path} has no files that can be read`)
   }
   return live?.ofSource(tree, entries()) ?? entries()
 }
@@ -144,6 +149,8 @@ export function* childrenOf(
 
 /** Walks one source with synchronous calls, because the thread pool takes longer than a call for a cached inode. */
 class Walk {
+  /** True once a file or link was opened. */
+  hasContent = false
   readonly #tree: SourceTree
   readonly #root: string
   readonly #options: WalkOptions
@@ -163,16 +170,18 @@ class Walk {
     const metadata = preserveMode || preserveMtime ? statMetadata(stats) : {}
     if (stats.isDirectory()) return yield { type: 'directory', name, ...metadata }
     if (live?.hasFailed(path) === true) return
-    if (stats.isSymbolicLink()) yield { type: 'symlink', name, ...metadata, target: this.#tree.target(below) }
+    if (stats.isSymbolicLink())
+      yield this.#counted({ type: 'symlink', name, ...metadata, target: this.#tree.target(below) })
     else if (stats.isFile()) {
       const cache = below === '' ? undefined : this.#options.cache
       const cached = usesCache ? cache?.file(path, stats) : undefined
       if (cached !== undefined) {
         const reopen: LocalEntry['reopen'] = (options) => this.#reopened(below, options)
-        return yield { type: 'file', name, ...metadata, cached, content: UNREAD, reopen }
+        return yield this.#counted({ type: 'file', name, ...metadata, cached, content: UNREAD, reopen })
       }
       const origin = cache && this.#originOf(below, stats)
-      if (live !== undefined) for (const entry of live.file(this.#tree, below, name)) yield { ...entry, origin }
+      if (live !== undefined)
+        for (const entry of live.file(this.#tree, below, name)) yield this.#counted({ ...entry, origin })
       else yield { type: 'file', name, ...metadata, origin, content: this.#contentOf(below) }
     } else if (live === undefined)
       throw new Error(`unrecognized file type for ${path}: it is not a file, directory or symbolic link`)
@@ -212,6 +221,11 @@ class Walk {
   #skip(below: string, error: unknown): void {
     if (this.#options.live === undefined) throw error
     this.#options.live.skipFailed(this.#tree.pathOf(below), error)
+  }
+
+  #counted(entry: LocalEntry): LocalEntry {
+    this.hasContent = true
+    return entry
   }
 
   #nameOf(below: string): string {

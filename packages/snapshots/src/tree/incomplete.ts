@@ -27,7 +27,7 @@ export function incompleteVersion(alias: Alias | undefined, root: CID, isCurrent
   const advice =
     complete === undefined
       ? 'The alias has no complete version.'
-      : `The newest complete version is @${alias?.name}@${complete.version}.`
+      : `The newest complete version is @${alias?.name}@${complete.version}. To fill the gaps, get it into the same directory before the next "add".`
   const problem = `version ${version.version} is incomplete: it lacks the paths that its snapshot could not read`
   return new SnapshotError('ERR_INCOMPLETE_VERSION', problem, { advice })
 }

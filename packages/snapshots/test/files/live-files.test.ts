@@ -1,12 +1,23 @@
-import { appendFileSync, mkdirSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  mkdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync
+} from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { readContent } from '@ipfs-cluster/client'
-import { afterEach, beforeEach, expect, it } from '@jest/globals'
+import { until } from '@ipfs-cluster/testing/until'
+import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { collectEntries } from '../../src/files/entries.ts'
 import { LiveFiles } from '../../src/files/live-files.ts'
+import { SourceTree } from '../../src/files/source-tree.ts'
 
 const MIB = 1 << 20
 
@@ -63,4 +74,34 @@ it('refuses a symbolic link in place of the directory', async () => {
   renameSync(at(''), join(directory, 'moved'))
   symlinkSync('moved', at(''))
   await expect(read()).rejects.toThrow('add its target')
+})
+
+it('takes a file that ends early for unreadable, unless a program has changed it', async () => {
+  const { open } = SourceTree.prototype
+  using _ = jest.spyOn(SourceTree.prototype, 'open').mockImplementation(function (this: SourceTree, below) {
+    const file = open.call(this, below)
+    return below === 'b' ? { ...file, read: (bytes, position) => file.read(bytes.subarray(0, 5), position) } : file
+  })
+  await expect(read()).rejects.toThrow('cannot read 1 path')
+})
+
+it('fails if another directory takes the place of the source between two passes', async () => {
+  const options = { recursive: true, hidden: true, live: new LiveFiles(() => {}, { skipsUnreadable: true }) }
+  await Array.fromAsync(await collectEntries([at('')], options))
+  renameSync(at(''), join(directory, 'moved'))
+  // The time of birth has a resolution of a few milliseconds.
+  await until(() => Date.now() > statSync(join(directory, 'moved')).birthtimeMs + 20)
+  mkdirSync(at('stray'), { recursive: true })
+  await expect(Array.fromAsync(await collectEntries([at('')], options))).rejects.toThrow('nothing was pinned')
+})
+
+it('fails if a source that needs content has been emptied', async () => {
+  const entries = await collectEntries([at('c')], {
+    recursive: true,
+    hidden: true,
+    needsContent: true,
+    live: new LiveFiles(() => {}, { skipsUnreadable: true })
+  })
+  rmSync(at('c/d'))
+  await expect(Array.fromAsync(entries)).rejects.toThrow('nothing was pinned')
 })

@@ -267,7 +267,7 @@ export class Aliases {
    */
   async deploy(alias: AliasName, cid: CID, deployment: Deployment, put: DeployOptions): Promise<string | undefined> {
     const content = await this.#examine(alias, cid, deployment, put)
-    if (deployment.refusesShrink === true) await this.#checkSize(alias, content, put)
+    if (deployment.refusesShrink === true) await this.#checkSize(alias, content, deployment, put)
     const warning = await this.#changes.run(alias.owner, async () => {
       const options = await this.prepare(alias, deployment, put)
       const refusal = content.isEncrypted ? undefined : await this.plaintextRefusal(alias, deployment.author)
@@ -542,13 +542,23 @@ export class Aliases {
   }
 
   /** @throws ClusterError `ERR_SHRUNKEN`; `ERR_BLOCKS_MISSING` if the new content cannot be measured */
-  async #checkSize(alias: AliasName, { cid, bytes }: Content, put: DeployOptions): Promise<void> {
-    const { current, intended } = this.#components.table.history(fullName(alias))
-    const version = current ?? intended
-    if (version === undefined || cid.equals(intended?.cid)) return
-    // A version that has no recorded size, and that no peer stores, must not block its successors.
-    const replaced = await this.#costs.sizeOf(version.cid, { signal: put.signal }).catch(() => 0)
-    checkNotCollapsed(version, { added: bytes ?? (await this.#costs.sizeOf(cid, put)), replaced })
+  async #checkSize(
+    alias: AliasName,
+    { cid, bytes }: Content,
+    deployment: Deployment,
+    put: DeployOptions
+  ): Promise<void> {
+    const history = this.#components.table.history(fullName(alias))
+    if (repeatedBy(history, cid, deployment) !== undefined) return
+    // A complete version pushes out complete ones, however small the incomplete versions between them are.
+    const lastComplete = history.versions.find((each) => isReady(each) && !each.alias.isIncomplete)
+    const baselines = new Set([history.current ?? history.intended, deployment.isIncomplete ? undefined : lastComplete])
+    for (const version of baselines) {
+      if (version === undefined) continue
+      // A version that has no recorded size, and that no peer stores, must not block its successors.
+      const replaced = await this.#costs.sizeOf(version.cid, { signal: put.signal }).catch(() => 0)
+      checkNotCollapsed(version, { added: bytes ?? (await this.#costs.sizeOf(cid, put)), replaced })
+    }
   }
 
   /** Writes the version of a checked deployment. @returns a warning if the result differs from the request */
