@@ -51,10 +51,10 @@ const FILE_SYSTEMS: FileSystem[] = [
   { name: 'ext4', mount: ext4, holdsCache: true },
   { name: 'small tmpfs', mount: smallTmpfs, holdsCache: false, refuses: 'content' },
   { name: 'read-only tmpfs', mount: readOnlyTmpfs, holdsCache: false, refuses: 'content' },
-  { name: 'exFAT', mount: exfat, holdsCache: false, refuses: 'owners' },
+  { name: 'exFAT', mount: exfat, holdsCache: false, refuses: 'modes' },
   { name: 'user namespace', mount: userNamespace, holdsCache: true, refuses: 'owners' },
   { name: 'odd FUSE', mount: oddFuse, holdsCache: true, refuses: 'modes' },
-  { name: 'SMB', mount: smb, holdsCache: false }
+  { name: 'SMB', mount: smb, holdsCache: false, refuses: 'modes' }
 ]
 
 type Role = 'source' | 'cache' | 'target'
