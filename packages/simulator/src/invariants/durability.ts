@@ -35,6 +35,8 @@ export interface Content {
   degradedSince?: number | undefined
   /** The time since which the running nodes have been unable to serve the content, if they are. */
   unavailableSince?: number | undefined
+  /** True if the content became unavailable only after its removal, which is no loss. */
+  isDiscarded?: boolean
 }
 
 /** Tracks all content on the IPFS nodes, and checks that content is lost only when too many disks are lost. */
@@ -261,6 +263,7 @@ export class Durability {
       if (isAvailable) this.#downtime += now - (content.unavailableSince ?? now)
     }
     content.degradedSince = isRedundant || content.losses === undefined ? undefined : (content.degradedSince ?? now)
+    if (content.unavailableSince === undefined) content.isDiscarded = !this.#changes.isWanted(content.pin)
     content.unavailableSince =
       isAvailable || content.storedAt === undefined ? undefined : (content.unavailableSince ?? now)
   }

@@ -52,6 +52,7 @@ export class Health {
       return `${machine.name} reports ${unhealthyCount(safety)} unhealthy pins, but these lack replicas: ${deficient.slice(0, 10).join(' ')}`
     }
     const unavailable = this.#durability.wanted
+      .filter(({ isDiscarded }) => isDiscarded !== true)
       .flatMap(({ root, unavailableSince = now }) => (unavailableSince < since ? cidToText(root) : []))
       .filter((cid) => pinset.has(cid))
     const reported = safety.unavailable + safety.possiblyUnavailable
