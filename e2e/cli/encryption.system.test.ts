@@ -30,7 +30,7 @@ needs('linux', 'age', 'bash', 'zstd').describe('client-side encryption', () => {
 
     // An error in the middle of the directory must not leave a pin of its first half.
     const pins = await shell(peer, '$CTL pin ls')
-    await expect(shell(peer, `${TOO_DEEP}; $CTL add --encrypt -r data`)).rejects.toThrow('exited with 4')
+    await expect(shell(peer, `${TOO_DEEP}; $CTL add --encrypt -r data`)).rejects.toThrow('exited with 5')
     expect(await shell(peer, 'rm -r data/deep; $CTL pin ls')).toBe(pins)
   })
 

@@ -156,7 +156,7 @@ needs('root', 'bash', 'rsync').describe('a snapshot', () => {
     async (flag, compared) => {
       const property = fc.asyncProperty(fc.array(night, { minLength: 4, maxLength: 4 }), async (nights) => {
         const tree = `tree${trees++}`
-        const job = `$CTL add --archive ${flag} --alias ${tree} --keep 10 --wait -Q ${tree}`
+        const job = `$CTL add --archive ${flag} --alias ${tree} --keep 10 --allow-shrink --wait -Q ${tree}`
         // A small tree would not use the cache.
         await run(`mkdir -p ${tree}/edited; head -c 1M /dev/urandom > ${tree}/large`)
         const versions: string[] = []

@@ -45,7 +45,7 @@ needs('bash', 'bun', 'rclone').describe('rclone', () => {
       cp -a home old
       head -c 70000 /dev/urandom > home/large
       echo new > home/new
-      $CTL add --archive --encrypt --alias home --wait home`
+      $CTL add --archive --encrypt --alias home --allow-shrink --wait home`
     )
   })
 
