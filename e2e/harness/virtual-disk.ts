@@ -17,7 +17,9 @@ import { until } from './until.ts'
 /** Calls `EXT4_IOC_SHUTDOWN` with `EXT4_GOING_FLAGS_NOLOGFLUSH` (linux/ext4.h). Node has no `ioctl`. */
 const SHUT_DOWN = 'import fcntl, os, struct, sys; fcntl.ioctl(os.open(sys.argv[1], 0), 0x8004587D, struct.pack("I", 2))'
 
-/** An ext4 file system in an image, which can fail, or lose its unsynced writes. Tests declare the need `loop-devices`. */
+/**
+ * An ext4 file system in an image, which can fail, or lose its unsynced writes. Tests declare the need `loop-devices`.
+ */
 export class VirtualDisk implements Disposable {
   /** Mount point. */
   readonly path: string

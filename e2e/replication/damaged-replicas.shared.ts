@@ -233,7 +233,9 @@ export async function acceptLoss(cell: Cell): Promise<void> {
   await until(async () => (await target.ctl('verify', text)).stderr.includes('no damage'))
 }
 
-/** Runs the nightly job with its cache after its snapshot is damaged, first before and then after the loss is accepted. */
+/**
+ * Runs the nightly job with its cache after its snapshot is damaged, first before and then after the loss is accepted.
+ */
 export async function keepSnapshots({ store, damage }: Cell): Promise<void> {
   await using bed = await DamageBed.open(store)
   const { path, isLost } = DAMAGES[damage]

@@ -137,7 +137,9 @@ class DiskBed implements AsyncDisposable {
   }
 }
 
-/** Defines the tests of some cells, which share one cluster. They run in order, because the last ones end the faults. */
+/**
+ * Defines the tests of some cells, which share one cluster. They run in order, because the last ones end the faults.
+ */
 export function testFailingDisks(cells: readonly Cell[]): void {
   const bed = new DiskBed()
   const victims = new Map<Cell, Victim & Pins>()

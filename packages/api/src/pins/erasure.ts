@@ -99,8 +99,8 @@ export const DamagedBlockInfo = struct('DamagedBlock', {
   /** CID of the block. */
   cid: field('cid', cid),
   /**
-   * Type of damage. A block is `corrupt` if its content does not match its CID. It is `unreadable` if the storage of the
-   * IPFS node fails, so the block may still be intact.
+   * Type of damage. A block is `corrupt` if its content does not match its CID. It is `unreadable` if the storage of
+   * the IPFS node fails, so the block may still be intact.
    */
   state: field('state', word('missing', 'corrupt', 'unreadable'))
 })

@@ -408,7 +408,9 @@ async function startRun(
   return { target: { ...target, run }, described }
 }
 
-/** True for a snapshot or a dump, unless the user has confirmed its size. A deployment of a directory can have any size. */
+/**
+ * True for a snapshot or a dump, unless the user has confirmed its size. A deployment of a directory can have any size.
+ */
 async function refusesShrink(flags: Flags, [first = '', ...others]: readonly Source[]): Promise<boolean> {
   if (flags.force || flags['allow-shrink']) return false
   if (flags.archive || flags.encrypt) return true

@@ -16,7 +16,8 @@ export interface LossWatch extends Disposable {
 
 /**
  * The blocks whose loss the administrator of the cluster has accepted. Pins omit them on request, and garbage
- * collection continues without those that are missing. The peer supplies the list, and the node stores it, because a collection can run before the peer has started.
+ * collection continues without those that are missing. The peer supplies the list, and the node stores it, because a
+ * collection can run before the peer has started.
  */
 export class AcceptedLosses {
   readonly #database: Database

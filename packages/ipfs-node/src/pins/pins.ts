@@ -25,7 +25,10 @@ export interface PinEntry {
   mode: PinMode
   /** Name given by the user; empty for none. */
   name: string
-  /** True if blocks were lost or unreadable. The remaining ones are kept, and the pin is not listed until it is added again. */
+  /**
+   * True if blocks were lost or unreadable. The remaining ones are kept, and the pin is not listed until it is added
+   * again.
+   */
   isIncomplete: boolean
   /** True if the pin was added without blocks whose loss is accepted. */
   hasAcceptedLoss: boolean

@@ -269,8 +269,8 @@ export class BlockStore {
   }
 
   /**
-   * Batches of blocks that were found damaged or unreadable, and not {@link clearLost cleared} since. An empty multihash stands for an
-   * unknown number of blocks.
+   * Batches of blocks that were found damaged or unreadable, and not {@link clearLost cleared} since. An empty
+   * multihash stands for an unknown number of blocks.
    */
   async *lost(): AsyncGenerator<Uint8Array[]> {
     let batch: Uint8Array[] = []

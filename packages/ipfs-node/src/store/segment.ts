@@ -51,7 +51,9 @@ export class Segment {
   #handle: Promise<FileHandle> | undefined
   #users = 0
   #closing = false
-  /** True while writes await a sync. The file stays open, because only that descriptor is sure to report their failure. */
+  /**
+   * True while writes await a sync. The file stays open, because only that descriptor is sure to report their failure.
+   */
   #isDirty = false
   /** End of the data that this process has synced, in bytes. */
   #syncedSize = 0

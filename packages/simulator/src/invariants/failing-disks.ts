@@ -18,7 +18,9 @@ const MOVE_TIME = 60_000
 
 const FAULTS = new Set<Step['do']>([...DISK_FAULTS, 'fetches-fail', 'shared-outage'])
 
-/** The faults of one machine that follow each other too closely for a peer to tell them apart. Times are those of steps. */
+/**
+ * The faults of one machine that follow each other too closely for a peer to tell them apart. Times are those of steps.
+ */
 interface Episode {
   readonly start: number
   end: number

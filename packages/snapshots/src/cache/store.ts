@@ -34,7 +34,9 @@ const PAGE_SIZE = 1000
  */
 const MAX_DEFERRED = 64
 
-/** The paths by which SQLite opens a temporary database, which stays in memory until it grows, and one without a file. */
+/**
+ * The paths by which SQLite opens a temporary database, which stays in memory until it grows, and one without a file.
+ */
 const FALLBACKS = ['', ':memory:']
 
 /** SQLite has no checksums of its own. A row is *flagged* until the caller has confirmed it. */

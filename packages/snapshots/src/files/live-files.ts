@@ -2,8 +2,9 @@
  * Reads files that are in use. A file that changes or vanishes causes a warning, and a special file is skipped.
  *
  * An upload cannot take back the start of a file, and tells the peer at its start whether its version is incomplete. A
- * *pass* over the sources therefore fails before its root if a file has failed midway, or if that mark has proved wrong.
- * The next pass skips every path that has failed, and finds the content of the others in the cache or on the peers.
+ * *pass* over the sources therefore fails before its root if a file has failed midway, or if that mark has proved
+ * wrong. The next pass skips every path that has failed, and finds the content of the others in the cache or on the
+ * peers.
  */
 import { fstatSync } from 'node:fs'
 import type { BigIntStats } from 'node:fs'

@@ -57,7 +57,8 @@ export class SourceGoneError extends Error {}
 
 /**
  * Reads the entries of one source by their relative paths. The source itself has the empty path. Errors name the whole
- * path, and have the error of the system as their cause. After its disposal, the tree keeps no descriptor between calls.
+ * path, and have the error of the system as their cause. After its disposal, the tree keeps no descriptor between
+ * calls.
  */
 export class SourceTree implements Disposable {
   /** The path of the source. */

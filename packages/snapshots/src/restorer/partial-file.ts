@@ -112,7 +112,11 @@ export class PartialFile implements Disposable {
     this.checkpoint = { position: position + bytes.length, checksum: crc32(bytes, checksum) }
   }
 
-  /** Closes the file, and gives it its name. @throws SnapshotError if another process has written the same file meanwhile */
+  /**
+   * Closes the file, and gives it its name.
+   *
+   * @throws SnapshotError if another process has written the same file meanwhile
+   */
   commit(target: string): void {
     const { ino, size } = fstatSync(this.descriptor, { bigint: true })
     const address = systemPath(this.#directories.addressOf(this.path))

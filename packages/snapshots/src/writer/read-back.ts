@@ -1,4 +1,6 @@
-/** Applies the checks of the reader to the output of the writer, so that no version is stored that cannot be restored. */
+/**
+ * Applies the checks of the reader to the output of the writer, so that no version is stored that cannot be restored.
+ */
 import { reasonOf, SnapshotError } from '../errors.ts'
 import { malformed, MAX_TEXT, outOfOrder, parseIndex, parsePage, rowKey } from '../format/pages.ts'
 import type { RowPlace } from '../format/pages.ts'

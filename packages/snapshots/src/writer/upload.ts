@@ -9,7 +9,9 @@ import type { IncrementalUpload, Refusal } from './incremental.ts'
 import type { ChangedFile, UploadListeners, UploadSource } from './interface.ts'
 import type { SourceInit } from './source.ts'
 
-/** The maximum number of passes over the sources. Only a disk that keeps failing in new places needs more than three. */
+/**
+ * The maximum number of passes over the sources. Only a disk that keeps failing in new places needs more than three.
+ */
 const MAX_PASSES = 5
 
 /**

@@ -94,7 +94,9 @@ export interface ClusterHoldings {
   fullPeers(): readonly PeerId[]
   /** Peers whose IPFS nodes cannot change pins for this reason, as of the last poll. */
   peersThatAre(pinning: Exclude<NodePinning, 'ok'>): readonly PeerId[]
-  /** Milliseconds for which a peer has reported that its IPFS node is `failing`, without past downtime; 0 if it has not. */
+  /**
+   * Milliseconds for which a peer has reported that its IPFS node is `failing`, without past downtime; 0 if it has not.
+   */
   failingFor(peer: PeerId): number
   /** See {@link PeerHoldings.mergeFailedAt}, as of the last poll. Such a peer counts as full. */
   mergeFailedAt(peer: PeerId): number | undefined

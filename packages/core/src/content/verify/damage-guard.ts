@@ -94,8 +94,8 @@ export class DamageGuard {
   }
 
   /**
-   * True while the node may report a damaged block as stored. On its own disk, the embedded node reports such a block as
-   * missing.
+   * True while the node may report a damaged block as stored. On its own disk, the embedded node reports such a block
+   * as missing.
    */
   async #mayHideDamage(options: AbortOptions): Promise<boolean> {
     if (this.#damaged.isEmpty) return false

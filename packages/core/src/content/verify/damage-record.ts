@@ -283,8 +283,8 @@ export class DamageRecord {
   }
 
   /**
-   * Lists the times of the acceptances that no pin on this peer needs, in the pinset or in the trash. An acceptance ends
-   * once every peer lists it.
+   * Lists the times of the acceptances that no pin on this peer needs, in the pinset or in the trash. An acceptance
+   * ends once every peer lists it.
    */
   async unusedLosses(): Promise<number[]> {
     const { losses } = this.#components
