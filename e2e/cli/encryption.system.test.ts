@@ -28,10 +28,10 @@ needs('linux', 'age', 'bash', 'zstd').describe('client-side encryption', () => {
     const url = `${peer.rest}/version`
     expect(await shell(peer, `$CTL get -o - $($CTL add --encrypt -Q ${url})`)).toContain('"version"')
 
-    // An error in the middle of the directory must not leave a pin of its first half.
-    const pins = await shell(peer, '$CTL pin ls')
-    await expect(shell(peer, `${TOO_DEEP}; $CTL add --encrypt -r data`)).rejects.toThrow('exited with 5')
-    expect(await shell(peer, 'rm -r data/deep; $CTL pin ls')).toBe(pins)
+    // An error in the middle of the directory costs only its path.
+    await expect(shell(peer, `${TOO_DEEP}; $CTL add --encrypt -r -Q data > cid`)).rejects.toThrow('exited with 5')
+    const restore = 'rm -r data/deep; $CTL ls $(cat cid) > /dev/null; $CTL pin ls $(cat cid)'
+    expect(await shell(peer, restore)).toContain('PIN')
   })
 
   it('is restored by the script of the guide from several pages', async () => {
