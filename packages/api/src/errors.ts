@@ -50,7 +50,7 @@ export const ERRORS = {
   /** A snapshot or a dump is under a tenth of the size of the current version, as when its volume is not mounted. */
   ERR_SHRUNKEN: {
     status: 409,
-    next: 'Check the source. If it has shrunk on purpose, repeat `ipfs-cluster-ctl add` with `--allow-shrink`.'
+    next: 'Check the source. If it has shrunk on purpose, repeat the upload with `--allow-shrink`.'
   },
   /** An upload would replace an edit, or the version of another user, that its source has not received. */
   ERR_UNSEEN_VERSION: {

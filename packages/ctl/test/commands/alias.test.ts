@@ -91,7 +91,7 @@ it('changes one rule at a time, and nothing in a dry run', async () => {
   )
   expect(await outputOf(`alias set --dry-run --keep 3 rules ${A}`)).toContain('would remove 0 of 4 versions')
   expect(await outputOf('alias set --keep-daily 7 rules')).toContain('last 5, 7 daily, 12 monthly removes 0 of 3')
-  expect(await outputOf('alias set --keep-monthly 0 --keep 2 rules')).toContain('last 2, 7 daily removes 1 of 3')
+  expect(await outputOf('alias set --keep-monthly 0 --keep 1 rules')).toContain('last 1, 7 daily removes 1 of 3')
 })
 
 it('does not list the checks of features that are not in use', async () => {

@@ -55,6 +55,8 @@ export function sweepFileErrors(select: (calls: readonly string[]) => readonly F
         const hook: Hook = ({ name, args: [path] }) => {
           if (calls.push(name) - 1 !== fault?.position) return undefined
           mayLoseManifest = name === 'sqlite' || fault.code === 'ENOENT' || String(path).startsWith(at('.cache'))
+          // A removal that reports ENOENT has reached its goal, so the file must really be gone.
+          if (name === 'rm' && fault.code === 'ENOENT') fs.rmSync(String(path), { force: true })
           return fault.code
         }
         const outcome = await withHook(hook, () => ctl(words))
