@@ -35,7 +35,8 @@ export async function* upload(
     try {
       for await (const output of uploadOnce(client, source, marked, listeners)) {
         const isNew = reported.add(Buffer.concat([output.cid?.bytes ?? Buffer.of(), Buffer.from(output.name)]))
-        if (isNew && !live.isTruncated(output.name)) yield output
+        const isRepeat = pass > 1 && !isNew && output.warning === undefined
+        if (!isRepeat && !live.isTruncated(output.name)) yield output
       }
       return
     } catch (error) {
