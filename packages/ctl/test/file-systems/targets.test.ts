@@ -3,7 +3,6 @@ import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { beforeEach, describe, expect, it } from '@jest/globals'
-import { needs } from '../../../../scripts/jest/needs.ts'
 import { ServedContent } from '../served-content.ts'
 import { interpose, withHook } from './interposer.ts'
 import type { Hook } from './interposer.ts'
@@ -85,8 +84,9 @@ describe.each([
     expect(outcome).toMatchObject({ status: 5, stderr: expect.stringContaining('1 path may be more open') })
   })
 
-  if (encrypt.length > 0)
-    needs('root').it('reports a file that stays open to another group', async () => {
+  // Only root can give a file to another account.
+  if (encrypt.length > 0 && process.geteuid?.() === 0)
+    it('reports a file that stays open to another group', async () => {
       fs.chownSync(at('tree/a'), 4242, 4242)
       fs.chmodSync(at('tree/a'), 0o640)
       await add()
