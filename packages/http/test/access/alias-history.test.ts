@@ -1,4 +1,4 @@
-/** The table in docs/reference/aliases.md#operations: each operation against each state of a version, on a real peer. */
+/** The table in docs/dev/decisions/0070-aliases.md: each operation against each state of a version, on a real peer. */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { parseCid } from '@ipfs-cluster/api'
