@@ -63,6 +63,8 @@ export class SourceGoneError extends Error {}
 export class SourceTree implements Disposable {
   /** The path of the source. */
   readonly path: string
+  /** The absolute path of the source. */
+  readonly absolute: string
   /** The state of the source at the start. */
   readonly rootStats: BigIntStats
   readonly #isAnchored: boolean
@@ -82,7 +84,8 @@ export class SourceTree implements Disposable {
     this.path = path
     this.#isAnchored = isAnchored
     try {
-      this.#resolved = checksLinks ? withTrustedParents(absolutePath(path)) : undefined
+      this.absolute = absolutePath(path)
+      this.#resolved = checksLinks ? withTrustedParents(this.absolute) : undefined
       this.rootStats = this.stats('')
     } catch (error) {
       throw badSource(path, error)

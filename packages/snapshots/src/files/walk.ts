@@ -130,7 +130,8 @@ export function* childrenOf(
   { hidden, ignores, omitted }: Filters,
   onError: (below: string, error: unknown) => void
 ): Generator<Child, void, void> {
-  const source = absolutePath(tree.path)
+  const source = tree.absolute
+  const prefix = source === '/' ? source : `${source}/`
   for (const name of tree.names(directory)) {
     if (name.startsWith('.') && !hidden) continue
     const below = directory === '' ? name : `${directory}/${name}`
@@ -143,7 +144,7 @@ export function* childrenOf(
     }
     const isDirectory = stats.isDirectory()
     if (ignores?.(isDirectory ? `${below}/` : below, source) === true) continue
-    if (!isDirectory || absolutePath(tree.pathOf(below)) !== omitted) yield { below, stats }
+    if (!isDirectory || prefix + below !== omitted) yield { below, stats }
   }
 }
 
