@@ -20,7 +20,7 @@ export interface Fault {
 }
 
 type Outcome = Awaited<ReturnType<ServedContent['ctl']>> & {
-  /** True if the fault has hit the cache, or has claimed that a path is gone. Either can cost a copy its manifest. */
+  /** True if the fault has hit the cache, or has reported a path as missing. Either can cost a copy its manifest. */
   readonly mayLoseManifest: boolean
 }
 type Tree = Record<string, string>
@@ -55,7 +55,7 @@ export function sweepFileErrors(select: (calls: readonly string[]) => readonly F
         const hook: Hook = ({ name, args: [path] }) => {
           if (calls.push(name) - 1 !== fault?.position) return undefined
           mayLoseManifest = name === 'sqlite' || fault.code === 'ENOENT' || String(path).startsWith(at('.cache'))
-          // A removal that reports ENOENT has reached its goal, so the file must really be gone.
+          // A removal that reports ENOENT has reached its goal, so the file is really removed.
           if (name === 'rm' && fault.code === 'ENOENT') fs.rmSync(String(path), { force: true })
           return fault.code
         }

@@ -4,7 +4,7 @@ import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { SnapshotError } from '../errors.ts'
 
-/** Fetches an alias. Returns undefined if it is gone, or if the token can read content but not list versions. */
+/** Fetches an alias. Returns undefined if it does not exist, or if the token cannot list its versions. */
 export function listVersions(client: ClusterClient, name: string): Promise<Alias | undefined> {
   return client.aliases.get(name).catch((error: unknown) => {
     if (hasCode(error, 'ERR_UNKNOWN_ALIAS') || (error instanceof ApiError && error.status === 403)) return undefined

@@ -236,7 +236,7 @@ it.each([
   expect([record.has(FIRST), record.isAccepted(pin, LEAF), record.isPartial]).toEqual([isDamaged, !isDamaged, false])
 })
 
-it('needs an acceptance until its pin is gone, and while a search for further pins is due', async () => {
+it('needs an acceptance until its pin is removed, and while a search for further pins is due', async () => {
   const record = await withAcceptedLoss(LEAF)
   expect(await record.unusedLosses()).toEqual([])
   world.allocations = undefined
