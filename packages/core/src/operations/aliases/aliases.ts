@@ -553,11 +553,13 @@ export class Aliases {
     // A complete version pushes out complete ones, however small the incomplete versions between them are.
     const lastComplete = history.versions.find((each) => isReady(each) && !each.alias.isIncomplete)
     const baselines = new Set([history.current ?? history.intended, deployment.isIncomplete ? undefined : lastComplete])
+    let added = bytes
     for (const version of baselines) {
       if (version === undefined) continue
       // A version that has no recorded size, and that no peer stores, must not block its successors.
       const replaced = await this.#costs.sizeOf(version.cid, { signal: put.signal }).catch(() => 0)
-      checkNotCollapsed(version, { added: bytes ?? (await this.#costs.sizeOf(cid, put)), replaced })
+      added ??= await this.#costs.sizeOf(cid, put)
+      checkNotCollapsed(version, { added, replaced })
     }
   }
 
