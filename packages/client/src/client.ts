@@ -218,6 +218,11 @@ export class ClusterClient {
     return this.#requester.document('GET', '/version', Version, options)
   }
 
+  /** True if the peer supports the routes and parameters that the Go release lacks. */
+  async isExtended(options: AbortOptions = {}): Promise<boolean> {
+    return (await this.version(options)).version.includes('+ts.')
+  }
+
   /** Resolves if the API responds. Needs no credentials. */
   async health(options: AbortOptions = {}): Promise<void> {
     await this.#requester.document('GET', '/health', answers.nothing, options)
