@@ -17,7 +17,7 @@ const DIRECTORIES = {
     'peer'
   ],
   http: ['reply', 'routing', 'auth', 'server', 'pinset', 'rest', 'pinsvc', 'proxy'],
-  snapshots: ['cache', 'files', 'format', 'tree', 'trust', 'restorer', 'writer'],
+  snapshots: ['cache', 'files', 'format', 'tree', 'trust', 'restorer', 'writer', 'run'],
   ctl: ['output', 'connection', 'arguments', 'pin', 'import', 'add', 'get', 'alias', 'webdav', 'commands']
 }
 

@@ -54,7 +54,7 @@ export abstract class CtlCommand extends GoCommand<Globals> {
       const { globals } = this.context
       const hasPassword = globals['basic-auth'] !== '' && globals.token === ''
       const report = reportFailure(error, { encoding, isGoSyntax: !this.usesAddition, hasPassword })
-      if (report === undefined) throw presented(error)
+      if (report === undefined) throw presented(error, this.context)
       if (report.stdout !== '') stdout.write(report.stdout)
       if (report.stderr !== '') stderr.write(report.stderr)
       return report.status

@@ -1,8 +1,12 @@
 /** Maps the errors of the snapshot engine to exit statuses, and to advice that names flags and commands. */
+import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
+import type { CommandContext } from '@ipfs-cluster/cli-kit'
 import { reasonOf, SnapshotError } from '@ipfs-cluster/snapshots/errors'
 import type { SnapshotErrorCode } from '@ipfs-cluster/snapshots/errors'
 import { EXIT } from './exit-status.ts'
+import type { Globals } from './globals.ts'
+import { hintOf } from './remedies.ts'
 
 interface Presentation {
   readonly status: number
@@ -35,14 +39,21 @@ const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
     status: EXIT.failed,
     hints: ['Select a key with --key-file, or create one with "ipfs-cluster-ctl key add".']
   },
-  ERR_WRONG_KEY: {
-    status: EXIT.failed,
-    hints: [
-      'If the alias was shared with you, its owner must add a version first: earlier ones are not encrypted for you.',
-      'Otherwise, select another key with --key-file, or save the encrypted file with --no-decrypt.'
-    ]
-  },
+  ERR_NO_KEY: { status: EXIT.failed },
+  ERR_WRONG_KEY: { status: EXIT.failed },
   ERR_NOT_AUTHENTIC: { status: EXIT.failed },
+  ERR_ENCRYPTED_ALIAS: { status: EXIT.failed },
+  ERR_OTHER_KEY: { status: EXIT.failed },
+  ERR_OTHER_HISTORY: { status: EXIT.failed },
+  ERR_UNKNOWN_HISTORY: { status: EXIT.failed },
+  ERR_OTHER_OWNER: { status: EXIT.failed },
+  ERR_SHARE_ENDED: { status: EXIT.failed },
+  ERR_USER_KEY: { status: EXIT.failed },
+  ERR_UNSEEN_VERSION: { status: EXIT.refused },
+  ERR_OTHER_SOURCE: { status: EXIT.refused },
+  ERR_UNMERGED: { status: EXIT.refused },
+  ERR_SHRUNKEN: { status: EXIT.unreadable },
+  ERR_GO_PEER: { status: EXIT.failed, ending: 'Select another peer with --host.' },
   ERR_CORRUPT: {
     status: EXIT.failed,
     hints: ['Try another peer with --host, or save the encrypted file with --no-decrypt.']
@@ -57,7 +68,7 @@ const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
   ERR_CONFLICT: {
     status: EXIT.incomplete,
     hints: [
-      'All other files are restored, and yours are unchanged. After the repetition, merge the two files of each path.'
+      'All other files are restored, and yours are unchanged. Rename each of yours, repeat the command, and merge the two files.'
     ]
   },
   ERR_UNSAFE_PATH: { status: EXIT.failed },
@@ -78,13 +89,22 @@ const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
   ERR_FAILED: { status: EXIT.failed }
 }
 
-/** Converts an error of the engine. Returns any other error unchanged. */
-export function presented(error: unknown): unknown {
+/**
+ * Converts an error of the engine. Returns any other error unchanged.
+ *
+ * @param context - see `hintOf`
+ */
+export function presented(error: unknown, context?: CommandContext<Globals>): unknown {
   if (!(error instanceof SnapshotError)) return error
   const { status, ending, hints: [first, ...others] = [] } = PRESENTATIONS[error.code]
   const message = ending === undefined ? error.message : `${error.message}. ${ending}`
-  const hints = [[error.advice, first].join(' ').trim(), ...others].filter((hint) => hint !== '')
-  return new ExitError(`error : ${message}`, status, { hints, cause: error })
+  const remedies = error.remedies.map((remedy) => hintOf(remedy, context))
+  const hints = [...remedies, [error.advice, first].join(' ').trim(), ...others].filter((hint) => hint !== '')
+  return new ExitError(`error : ${shown(message)}`, status, { hints: hints.map(shown), cause: error })
+}
+
+function shown(text: string): string {
+  return escapeControls(escapeBytes(text))
 }
 
 /** The message of an error, for use in a warning or a response. */

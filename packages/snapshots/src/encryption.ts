@@ -1,12 +1,5 @@
-/** Keys, and the writers of encrypted content. This module loads the ciphers, so import it only where it is used. */
-export { isPublicKey } from './format/cipher.ts'
+/** Keys and edits. This module loads the ciphers, so import it only where it is used. */
 export { createKeyFile, readKeyFile } from './format/key-file.ts'
 export type { KeyFile } from './format/key-file.ts'
-export { olderFormat } from './format/pages.ts'
-export { randomId } from './writer/objects.ts'
-export type { Index, Recipient } from './format/pages.ts'
-export { EncryptedEdit, openBase } from './writer/encrypted-edit.ts'
-export type { EditBase } from './writer/encrypted-edit.ts'
-export { checkSources, encryptedSource } from './writer/encrypted-source.ts'
-export { findPrevious, ownerOf } from './writer/previous.ts'
-export type { Previous } from './writer/previous.ts'
+export { editEncrypted } from './run/edit.ts'
+export { trustKeys } from './run/recipients.ts'

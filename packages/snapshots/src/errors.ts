@@ -2,9 +2,90 @@ import { plainReason } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
 import { ApiError, TransportError } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
+
+/** The situations in which a write or a read is refused before it changes anything. Each has at least one remedy. */
+export const REFUSALS = [
+  /** The content must be encrypted or decrypted, but there is no key file. */
+  'ERR_NO_KEY',
+  /** No key of the reader decrypts the content. */
+  'ERR_WRONG_KEY',
+  /** No key of the reader has authenticated the version for its alias. */
+  'ERR_NOT_AUTHENTIC',
+  /** The alias is encrypted, but the new content is not. */
+  'ERR_ENCRYPTED_ALIAS',
+  /** The key of the writer has not written the newest version. */
+  'ERR_OTHER_KEY',
+  /** The newest version does not continue the recorded history, as after a rollback. */
+  'ERR_OTHER_HISTORY',
+  /** The writer has no record of the alias, and cannot read its versions. */
+  'ERR_UNKNOWN_HISTORY',
+  /** The record belongs to the alias of another user. */
+  'ERR_OTHER_OWNER',
+  /** The recipients would differ from those of the last version, but the writer has requested no such change. */
+  'ERR_RECIPIENTS',
+  /** A named recipient is a user whose share has ended. */
+  'ERR_SHARE_ENDED',
+  /** The public key of a user is missing or not trusted. */
+  'ERR_USER_KEY',
+  /** The working copy lacks an edit, or the version of another writer. */
+  'ERR_UNSEEN_VERSION',
+  /** The snapshots of the alias come from another machine or directory. */
+  'ERR_OTHER_SOURCE',
+  /** The last download into the working copy is unfinished, or has left a conflict or paths that the alias has removed. */
+  'ERR_UNMERGED',
+  /** The content has under a tenth of the size of the current version. */
+  'ERR_SHRUNKEN'
+] as const
+
+export type RefusalCode = (typeof REFUSALS)[number]
+
+/** The options of `writeSnapshot` and `restoreSnapshot` that can end a refusal. */
+export interface RemedyOptions {
+  readonly alias?: string
+  readonly version?: string
+  /** The path of a key file. Empty if it is unknown. */
+  readonly keyFile?: string
+  readonly encrypt?: true
+  readonly recipients?: readonly string[]
+  readonly droppedRecipients?: readonly string[]
+  readonly sourceName?: string
+  readonly ifCid?: CID
+  readonly force?: true
+  readonly allowsShrink?: true
+  readonly allowsUnauthenticated?: true
+  readonly isRaw?: true
+}
+
+/** The call of `restoreSnapshot` that updates a working copy. */
+export interface RemedyRestore {
+  readonly alias: string
+  /** Absent for the current version. */
+  readonly version?: string | undefined
+  readonly target: string
+  readonly archive: boolean
+  readonly encrypt: boolean
+  /** The path of the key file. Absent for the personal one. */
+  readonly keyFile?: string | undefined
+}
+
+/** A way to end a refusal or a warning. */
+export interface Remedy {
+  /** The aim or the condition, which begins a sentence. If no other field is set, it is the whole advice. */
+  readonly text: string
+  /** The options to repeat the call with. */
+  readonly add?: RemedyOptions
+  /** The options to repeat the call without. For `encrypt`, whose default is true, pass false. */
+  readonly omit?: RemedyOptions
+  /** The restore to run before the call is repeated. */
+  readonly restore?: RemedyRestore
+  /** The arguments of `ipfs-cluster-ctl` to run before the call is repeated. */
+  readonly command?: readonly string[]
+}
 
 /** The kinds of {@link SnapshotError}. */
 export type SnapshotErrorCode =
+  | RefusalCode
   /** A source does not exist, or cannot be added with these options. */
   | 'ERR_BAD_SOURCE'
   /** A source is a directory, but the walk is not recursive. */
@@ -19,10 +100,8 @@ export type SnapshotErrorCode =
   | 'ERR_KEY_NOT_CREATED'
   /** A key file cannot be read, or contains an invalid line. */
   | 'ERR_BAD_KEY_FILE'
-  /** No key of the reader decrypts the content. */
-  | 'ERR_WRONG_KEY'
-  /** No key of the reader has authenticated the version for its alias. */
-  | 'ERR_NOT_AUTHENTIC'
+  /** The peer runs the Go release, which lacks a feature. */
+  | 'ERR_GO_PEER'
   /** An age file is truncated or corrupt. */
   | 'ERR_CORRUPT'
   /** A block, an index, a page or a response is not valid. */
@@ -43,8 +122,6 @@ export type SnapshotErrorCode =
   | 'ERR_CONFLICT'
   /** The superuser would have to follow a path that another account can change. */
   | 'ERR_UNSAFE_PATH'
-  /** The recipients of a new version would differ from the previous recipients, but the caller requested no change. */
-  | 'ERR_RECIPIENTS'
   /** A name cannot be stored in a TAR archive. */
   | 'ERR_TAR_NAME'
   /** A restore saved a version that lacks the paths that its writer could not read. */
@@ -62,12 +139,33 @@ export class SnapshotError extends Error {
   readonly code: SnapshotErrorCode
   /** A next step, as a sentence. Absent if the message or the code is sufficient. */
   readonly advice: string | undefined
+  /** The ways to end a refusal. The first one loses no content. */
+  readonly remedies: readonly Remedy[]
 
-  constructor(code: SnapshotErrorCode, message: string, options?: ErrorOptions & { advice?: string }) {
+  constructor(
+    code: SnapshotErrorCode,
+    message: string,
+    options?: ErrorOptions & { advice?: string; remedies?: readonly Remedy[] }
+  ) {
     super(message, options)
     this.code = code
     this.advice = options?.advice
+    this.remedies = options?.remedies ?? []
   }
+}
+
+/** @param remedies - in the order of preference. Those that do not apply are false or undefined. */
+export function refusal(
+  code: RefusalCode,
+  message: string,
+  ...remedies: (Remedy | false | undefined)[]
+): SnapshotError {
+  return new SnapshotError(code, message, { remedies: remedies.filter((each) => each !== false && each !== undefined) })
+}
+
+/** True for a SnapshotError with the code. */
+export function isSnapshotError(error: unknown, code: SnapshotErrorCode): error is SnapshotError {
+  return error instanceof SnapshotError && error.code === code
 }
 
 /** Errors that would also occur for every further entry. */

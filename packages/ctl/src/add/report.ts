@@ -5,7 +5,7 @@ import type { Output } from '../output/output.ts'
 import { addedPrinter, quietAddedPrinter } from '../output/pin.ts'
 import type { Printer } from '../output/printer.ts'
 import { countOf, sizeOf } from '../output/text/humanize.ts'
-import type { ChangedFile } from '@ipfs-cluster/snapshots/writer'
+import type { ChangedFile } from '@ipfs-cluster/snapshots/run'
 
 export interface ReportOptions {
   /** Prints only CIDs. */

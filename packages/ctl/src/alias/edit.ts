@@ -1,6 +1,5 @@
 /** Edits one path of an alias. The peer applies the edit to a plain alias, and this machine to an encrypted one. */
 import { resolve } from 'node:path'
-import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
 import { bool, ExitError, LiveLine, strings } from '@ipfs-cluster/cli-kit'
 import type { CommandContext, FlagValues } from '@ipfs-cluster/cli-kit'
@@ -15,21 +14,19 @@ import {
   LiveFiles
 } from '@ipfs-cluster/snapshots/files'
 import type { EntryOptions } from '@ipfs-cluster/snapshots/files'
-import type { Edit, EditSource } from '@ipfs-cluster/snapshots/writer'
+import { findAlias, mustEncrypt } from '@ipfs-cluster/snapshots/run'
+import type { Edit, EditSource, SessionInit, TransferProgress } from '@ipfs-cluster/snapshots/run'
+import type { CID } from 'multiformats/cid'
 import { sourceOf } from '../add/sources.ts'
-import { readerFlags } from '../arguments/content.ts'
 import { requireExtended } from '../connection/extended.ts'
-import { findAlias } from '../find-alias.ts'
+import { sessionOf } from '../get/session.ts'
 import type { Globals } from '../globals.ts'
-import { LocalAlias } from '../local-alias.ts'
 import { aliasPrinter } from '../output/alias.ts'
 import type { Output } from '../output/output.ts'
 import { refusalOf } from '../snapshot-errors.ts'
 import { TransferLine } from '../transfer-line.ts'
 import { cacheDirectory } from '../user-defaults.ts'
 import { ifFlag, readIf, switchFlags } from './arguments.ts'
-import type { EditContext } from './encrypted-edit.ts'
-import { encryptsByDefault } from './encryption-default.ts'
 import { waitForAlias } from './wait.ts'
 
 export const editFlags = {
@@ -37,7 +34,6 @@ export const editFlags = {
   encrypt: bool({ summary: 'require an encrypted alias, or create one, whatever the peer reports' }),
   to: strings({ summary: 'user or public key that can also decrypt the alias (repeatable)' }),
   force: bool({ summary: 'accept an empty source, and an encrypted alias that was rolled back or removed' }),
-  'allow-unauthenticated': readerFlags['allow-unauthenticated'],
   ...switchFlags
 }
 
@@ -59,22 +55,25 @@ export interface EditRequest {
 
 type Context = CommandContext<Globals>
 
+interface EditContext extends SessionInit {
+  readonly alias: string
+  readonly ifCid: CID | undefined
+  readonly onProgress: (progress: TransferProgress) => void
+}
+
 /** Adds the version, and prints the alias. @throws ExitError, and the errors of the client */
 export async function editAlias(client: ClusterClient, io: Context, request: EditRequest): Promise<void> {
   const { name, flags, given, output, hosts } = request
   const line = new LiveLine(io.stderr)
-  const progress = new TransferLine(line, undefined)
-  const warn = (text: string): void => {
-    line.clear()
-    io.stderr.write(`warning: ${escapeControls(escapeBytes(text))}\n`)
-  }
+  const progress = new TransferLine(line)
+  const session = sessionOf(io, hosts, line)
+  const warn = session.onWarning
   const live = new LiveFiles(warn)
   const context: EditContext = {
-    io,
-    local: new LocalAlias(io, hosts, name),
+    ...session,
+    alias: name,
     ifCid: readIf(flags, given),
-    onProgress: (each) => progress.show(each),
-    warn
+    onProgress: (each) => progress.show(each)
   }
   const { edit } = request
   const checked =
@@ -101,13 +100,12 @@ async function apply(
   await requireExtended(client, 'edit an alias')
   // Only `put` creates an alias, so `move` and `remove` first check that it exists.
   if (edit.action === 'move' || edit.action === 'remove') await client.aliases.get(name)
-  const caller = client.hasUserToken ? await client.access.whoami() : undefined
   const isEncrypted = given.has('encrypt')
     ? flags.encrypt
-    : (await encryptsByDefault(client, context.local, caller)) || (await findAlias(client, name))?.encrypt === true
+    : (await mustEncrypt(client, context)) || (await findAlias(client, name))?.encrypt === true
   if (!isEncrypted) {
     // Ignoring these flags would publish content that the user meant to encrypt.
-    const needless = ['to', 'allow-unauthenticated', 'key-file'].find((flag) => given.has(flag) || io.given.has(flag))
+    const needless = ['to', 'key-file'].find((flag) => given.has(flag) || io.given.has(flag))
     if (needless !== undefined) throw new ExitError(`error : --${needless} needs --encrypt`)
     return editPlain(client, edit, context)
   }
@@ -115,24 +113,22 @@ async function apply(
     throw new ExitError(`error : cannot link a CID into the alias ${name}, because its content must be encrypted`, 1, {
       hints: ['Download the content with "ipfs-cluster-ctl get CID", and put the local copy.']
     })
-  const { editEncrypted } = await import('./encrypted-edit.ts')
-  const { to, force, 'allow-unauthenticated': allowsUnauthenticated } = flags
-  const keyFile = io.globals['key-file']
-  return editEncrypted(client, edit, { ...context, to, force, allowsUnauthenticated, caller, keyFile })
+  const { editEncrypted } = await import('@ipfs-cluster/snapshots/encryption')
+  return editEncrypted(client, edit, { ...context, recipients: flags.to, force: flags.force })
 }
 
 async function editPlain(
   client: ClusterClient,
   edit: AliasEdit,
-  { local, ifCid, onProgress }: EditContext
+  { alias, ifCid, onProgress }: EditContext
 ): Promise<Alias> {
   const path = edit.path.join('/')
   if (edit.action === 'put') {
     const entries = await collectEntries([edit.source.source], edit.source.walk)
-    return client.aliases.put(local.name, path, entries, { ifCid, onProgress })
+    return client.aliases.put(alias, path, entries, { ifCid, onProgress })
   }
   const source = edit.action === 'remove' ? undefined : [edit.source].flat().join('/')
-  return client.aliases.edit(local.name, { action: edit.action, path, source, ifCid })
+  return client.aliases.edit(alias, { action: edit.action, path, source, ifCid })
 }
 
 /**

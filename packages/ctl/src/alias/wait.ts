@@ -6,10 +6,10 @@ import type { TextSink } from '@ipfs-cluster/cli-kit'
 import { StallError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
+import { versionNumber } from '@ipfs-cluster/snapshots/run'
 import type { CID } from 'multiformats/cid'
 import { EXIT } from '../exit-status.ts'
 import { neverStoredHints } from '../wait.ts'
-import { versionNumber } from '../find-alias.ts'
 
 /** Milliseconds between two requests. */
 const DELAY = { first: 50, max: 1000 }

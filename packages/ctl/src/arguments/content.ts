@@ -10,6 +10,6 @@ export const readerFlags = {
   encrypt: bool({ summary: 'refuse plaintext, whatever the peer reports. Use it on a new machine' }),
   'allow-unauthenticated': bool({
     summary:
-      'accept a version that your key has not written, as with a recovery key or another writer. The peer can forge it'
+      'accept another key, another history or plaintext, as for an import or a recovery key. The peer can forge those'
   })
 }

@@ -3,7 +3,7 @@ import type { ReplicationState, GlobalPinInfo, PinCountsInfo, StatusFilter, Trac
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient, LocalOptions, Page, PageOptions } from '@ipfs-cluster/client'
-import { isExtended, requireExtended } from '../connection/extended.ts'
+import { requireExtended } from '../connection/extended.ts'
 import { selectionFlags } from './flags.ts'
 import { readMetadata } from './parse.ts'
 import { resolvePeer } from './peer-argument.ts'
@@ -91,7 +91,7 @@ export function selectStatuses(
 
 /** Counts the selected pins on the contacted peer by status. */
 export async function countStatuses(client: ClusterClient, filter: StatusFilter, name: string): Promise<PinCountsInfo> {
-  if (name === '' && (await isExtended(client))) {
+  if (name === '' && (await client.isExtended())) {
     const counts = await client.pinCounts()
     const wanted = Object.entries(counts.statuses).filter(([status]) => matchesFilter(status as TrackerStatus, filter))
     return { ...counts, statuses: Object.fromEntries(wanted) }

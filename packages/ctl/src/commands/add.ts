@@ -1,38 +1,17 @@
-import {
-  chooseRedundancy,
-  DEFAULT_SHARD_SIZE,
-  defaultAddParams,
-  escapeBytes,
-  escapeControls,
-  importOptionsToParams,
-  parseByteSize,
-  REDUNDANCIES,
-  REDUNDANCY_CODES
-} from '@ipfs-cluster/api'
-import type { AddedOutput, AddParams, Alias, AliasTarget, PeerId } from '@ipfs-cluster/api'
+import { chooseRedundancy, DEFAULT_SHARD_SIZE, parseByteSize, REDUNDANCIES, REDUNDANCY_CODES } from '@ipfs-cluster/api'
+import type { AddedOutput, AddParams, PeerId } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, helpGroup, int, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues, GoFlag } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import {
-  cacheWarning,
-  checkNotEmpty,
-  followedPath,
-  isDirectoryPath,
-  isStream,
-  LiveFiles,
-  surveyOf
-} from '@ipfs-cluster/snapshots/files'
-import type { Source } from '@ipfs-cluster/snapshots/files'
-import { NO_RECORD } from '@ipfs-cluster/snapshots/trust'
-import { changedFiles, checkComplete, plainSource, upload } from '@ipfs-cluster/snapshots/writer'
-import type { SourceInit, UploadSource } from '@ipfs-cluster/snapshots/writer'
+import { isSnapshotError } from '@ipfs-cluster/snapshots/errors'
+import type { SnapshotError } from '@ipfs-cluster/snapshots/errors'
+import { mustEncrypt, previewSnapshot, writeSnapshot } from '@ipfs-cluster/snapshots/run'
+import type { WriteSnapshotInit } from '@ipfs-cluster/snapshots/run'
 import { ignoreRules } from '../add/ignore.ts'
 import { importFlags, readImportFlags } from '../add/import-flags.ts'
 import { AddReport, reportChanges } from '../add/report.ts'
 import { sourceOf, STDIN } from '../add/sources.ts'
 import { ifFlag, readAliasName, readIf, readRetention, retentionFlags } from '../alias/arguments.ts'
-import { CopyUpload } from '../alias/copy-upload.ts'
-import { encryptsByDefault } from '../alias/encryption-default.ts'
 import { waitForAlias } from '../alias/wait.ts'
 import {
   allocationsFlag,
@@ -46,13 +25,10 @@ import { parseRedundancy, readExpiry, readMetadata } from '../arguments/parse.ts
 import { findPeers } from '../arguments/peer-argument.ts'
 import { policyFlag, withPolicy } from '../arguments/policy.ts'
 import { CtlCommand } from '../command.ts'
-import { requireExtended } from '../connection/extended.ts'
-import { findAlias } from '../find-alias.ts'
-import { LocalAlias } from '../local-alias.ts'
+import { sessionOf } from '../get/session.ts'
 import type { Output } from '../output/output.ts'
 import { refusalOf } from '../snapshot-errors.ts'
 import { TransferLine } from '../transfer-line.ts'
-import { cacheDirectory } from '../user-defaults.ts'
 import { replicasToAwait, waitFor } from '../wait.ts'
 
 /** Removes the short form of a flag. The Go release gives -r and -w other meanings in this command. */
@@ -101,7 +77,7 @@ const flags = {
     'allow-shrink': bool({ summary: 'accept a snapshot or dump under a tenth of the size of the current version' }),
     force: bool({
       summary:
-        'accept empty or shrunken input and a rollback, and replace changes that you have not downloaded. The versions of another source then age out'
+        'accept empty or shrunken input, a rollback and, as the owner, another key. Replace changes that you have not downloaded. The versions of another source then age out'
     }),
     encrypt: bool({ summary: 'encrypt the content before uploading it. An administrator can require that' }),
     to: strings({ summary: 'user or public key that can also decrypt the content (repeatable). Requires --encrypt' }),
@@ -139,7 +115,15 @@ const flags = {
 }
 
 type Flags = FlagValues<typeof flags>
-type Warn = (text: string) => void
+
+/** The result of an upload. */
+interface Added {
+  readonly root: AddedOutput | undefined
+  /** True if the peer has warned, as of a later run. */
+  readonly hasWarning: boolean
+  /** The error for a snapshot that is stored, but lacks paths. */
+  readonly incomplete: SnapshotError | undefined
+}
 
 export class AddCommand extends CtlCommand {
   static override summary = 'Add files or directories to IPFS and pin them in the cluster'
@@ -182,9 +166,9 @@ of an alias is stored in compressed pieces, and hides its file names. The
 recipients are you (see "key add"), those in --to, the
 USER in "--alias USER:NAME", and those that you have shared the alias with on
 this machine. The machine keeps the keys of --to until you name other keys, and
-likewise its users. If the last version has any further recipient, you must
-name it with --to or --drop. The alias stays encrypted. The name and metadata
-of the pin are not encrypted.
+likewise its users. If the last version has other recipients, you must name
+each with --to or --drop. The alias stays encrypted, and all its writers need
+the same key file. The name and metadata of the pin are not encrypted.
 `
   static override usage = '<path>'
   static override strict = false
@@ -198,190 +182,29 @@ of the pin are not encrypted.
       if (argv.length === 0) throw new ExitError('error : need at least one path')
       if (argv.length > 1 && argv.includes(STDIN))
         throw new ExitError('error : standard input cannot be combined with other paths')
-      const caller = client.hasUserToken ? await client.access.whoami() : undefined
-      const local = given.has('alias') ? new LocalAlias(this.context, hosts, readAliasName(typed.alias)) : undefined
-      const isDefault = !given.has('encrypt') && (await encryptsByDefault(client, local, caller))
-      const flags = withImplied(typed, given, isDefault)
-      if (!flags.encrypt && this.context.given.has('key-file'))
-        throw new ExitError('error : --key-file needs --encrypt')
-      const line = new LiveLine(this.context.stderr)
-      const warn = (text: string): void => {
-        line.clear()
-        this.context.stderr.write(`warning: ${escapeControls(escapeBytes(text))}\n`)
-      }
-      // The local record is read first, so that a record that cannot be updated fails the command before the upload.
-      const record = (await local?.read()) ?? NO_RECORD
-      const prepared = await this.#prepare(client, argv, { flags, given, local, warn })
-      using copy = local && (await this.#openCopy(argv, prepared, { flags, local }))
-      copy?.check()
-      const init = withCopy(prepared, copy)
-      const { to, drop, force } = flags
       const io = this.context
-      const encryption = { io, local, record, to, drop, force, hosts, warn, caller, keyFile: io.globals['key-file'] }
-      const explain = (error: unknown): never => {
-        throw copy?.explain(error) ?? error
+      const line = new LiveLine(io.stderr)
+      const alias = given.has('alias') ? readAliasName(typed.alias) : undefined
+      const session = { ...sessionOf(io, hosts, line), alias }
+      const flags = withImplied(typed, given, !given.has('encrypt') && (await mustEncrypt(client, session)))
+      if (!flags.encrypt && io.given.has('key-file')) throw new ExitError('error : --key-file needs --encrypt')
+      const init: WriteSnapshotInit = {
+        ...session,
+        ...readSnapshotFlags(flags, given),
+        source: argv.map((path) => sourceOf(io, path)),
+        params: {
+          ...(await withPolicy(client, readParams(flags, given, argv.length > 1), flags, given)),
+          userAllocations: await this.#allocations(client, flags.allocations)
+        },
+        ignores: await ignoreRules(flags.ignore, flags['ignore-rules-path'])
       }
-      using source = flags.encrypt
-        ? await (await import('../alias/encrypted-add.ts')).encryptedUpload(client, { ...encryption, ...init })
-        : await plainSource(init)
-      if (init.isDryRun) {
-        await reportChanges(output, this.context.stderr, changedFiles(client, source, init.params)).catch(explain)
-        return checkComplete(init.walk.live)
-      }
-      const { root, hasWarning } = await this.#upload(client, source, init, { flags, output, line, warn }).catch(
-        explain
-      )
-      if (!flags.encrypt) await local?.update(() => ({ isEncrypted: false }))
-      await copy?.commit(client, root?.cid)
-      const wait = { timeout: flags['wait-timeout'], stderr: this.context.stderr, isLate: hasWarning }
-      if (flags.wait && local === undefined) await waitUntilPinned(client, root, flags, line)
-      if (flags.wait && local !== undefined) await waitForAlias(client, local.name, root?.cid, wait)
-      checkComplete(init.walk.live)
+      if (flags['dry-run']) return reportChanges(output, io.stderr, previewSnapshot(client, init))
+      const { root, hasWarning, incomplete } = await upload(client, init, { flags, output, line })
+      const wait = { timeout: flags['wait-timeout'], stderr: io.stderr, isLate: hasWarning }
+      if (flags.wait && alias === undefined) await waitUntilPinned(client, root, flags, line)
+      if (flags.wait && alias !== undefined) await waitForAlias(client, alias, root?.cid, wait)
+      if (incomplete !== undefined) throw incomplete
     })
-  }
-
-  /**
-   * Checks the arguments, and starts the run of an alias. In the result, `wrap` is the value that the user requested.
-   */
-  async #prepare(
-    client: ClusterClient,
-    argv: readonly string[],
-    {
-      flags,
-      given,
-      local,
-      warn
-    }: { flags: Flags; given: ReadonlySet<string>; local: LocalAlias | undefined; warn: Warn }
-  ): Promise<SourceInit & { wrap: boolean }> {
-    const io = this.context
-    const isSnapshot = flags.archive || flags.encrypt
-    const paths = isSnapshot ? await Promise.all(argv.map(followedPath)) : argv
-    const sources = paths.map((path) => sourceOf(io, path))
-    const params = await withPolicy(client, this.#params(flags, given, paths.length > 1), flags, given)
-    if (params.redundancy !== 'none') await requireExtended(client, 'use erasure coding')
-    const run = params.alias && (await startRun(client, params.alias, flags, given))
-    if (run !== undefined) params.alias = { ...run.target, refusesShrink: await refusesShrink(flags, sources) }
-    if (run !== undefined && usesBuzhash(flags, given, run.described)) params.chunker = 'buzhash'
-    const walk = {
-      ...params,
-      // Skipping a path can take a second pass, which a stream does not allow.
-      live: isSnapshot ? new LiveFiles(warn, { skipsUnreadable: !sources.some(isStream) }) : undefined,
-      ignores: await ignoreRules(flags.ignore, flags['ignore-rules-path']),
-      // The cache directory is omitted, because it changes during the scan.
-      omitted: isSnapshot || local !== undefined ? cacheDirectory(io) : undefined,
-      needsContent: local !== undefined && !flags.force
-    }
-    if (walk.needsContent) checkNotEmpty(sources, walk)
-    // The encrypted pages store the wrapping directory, the modes and the times, so these import options are turned
-    // off.
-    if (flags.encrypt) Object.assign(params, { wrap: false, preserveMode: false, preserveMtime: false })
-    const extensions = importOptionsToParams(params).map(([name]) => name)
-    if (extensions.length > 0) await requireExtended(client, `import with ${extensions.join(', ')}`)
-    params.userAllocations = await this.#allocations(client, flags.allocations)
-    const survey = surveyOf(sources, walk, run?.described !== undefined)
-    const defaultSizeHint = survey.isLarge ? survey.allocatedBytes : 0
-    params.sizeHint = flags['size-hint'] === '' ? defaultSizeHint : readSizeHint(flags['size-hint'])
-    const alias = local && { id: local.id, described: run?.described }
-    return {
-      sources,
-      walk,
-      params,
-      survey,
-      alias,
-      wrap: walk.wrap,
-      cacheDirectory: cacheDirectory(io),
-      onCacheFailure: cacheWarning(warn),
-      ignoresCache: flags['no-cache'],
-      isDryRun: flags['dry-run'],
-      needsOnlyRoot: flags.quieter
-    }
-  }
-
-  #openCopy(
-    paths: readonly string[],
-    { sources, params, alias, wrap, onCacheFailure }: SourceInit & { wrap: boolean },
-    { flags, local }: { flags: Flags; local: LocalAlias }
-  ): Promise<CopyUpload> {
-    return CopyUpload.open({
-      io: this.context,
-      local,
-      described: alias?.described,
-      paths,
-      isLocal: params.format === 'unixfs' && !sources.some(isStream),
-      isWrapped: wrap,
-      flags,
-      hasCondition: params.alias?.ifCid !== undefined,
-      onCacheFailure
-    })
-  }
-
-  /** Uploads the content, and prints its outputs. */
-  async #upload(
-    client: ClusterClient,
-    source: UploadSource,
-    init: SourceInit,
-    { flags, output, line, warn }: { flags: Flags; output: Output; line: LiveLine; warn: Warn }
-  ): Promise<{ root: AddedOutput | undefined; hasWarning: boolean }> {
-    const { params, survey, walk } = init
-    const report = new AddReport(output, { ...flags, noStream: flags['no-stream'] })
-    const progress = new TransferLine(line, survey.isComplete ? survey.bytes : undefined)
-    const outputs = upload(client, source, init, { onProgress: (each) => progress.show(each), warn })
-    let redundancy: string | undefined
-    let isComplete = false
-    let hasWarning = false
-    try {
-      for await (const { warning, ...added } of outputs) {
-        // The age files of a directory mean nothing to the user, so they are not printed.
-        if (flags.encrypt && added.name.includes('/')) continue
-        if (!flags.quieter) line.clear()
-        if (warning !== undefined) warn(warning)
-        hasWarning ||= warning !== undefined
-        if (added.redundancy !== undefined && added.redundancy !== redundancy) {
-          line.clear()
-          redundancy = added.redundancy
-          this.context.stderr.write(`${escapeControls(redundancy)}\n`)
-        }
-        if (added.cid !== null) report.add(added)
-      }
-      if (report.last?.cid) await source.onAdded?.(report.last.cid)
-      isComplete = true
-      return { root: report.last, hasWarning }
-    } catch (error) {
-      throw refusalOf(error) ?? error
-    } finally {
-      line.clear()
-      // After a failure, --quieter prints no CID. Otherwise, a script would mistake the last file for the snapshot or
-      // the version.
-      if (isComplete || !flags.quieter || (walk.live === undefined && !params.alias)) report.finish()
-      output.end()
-    }
-  }
-
-  #params(values: Flags, given: ReadonlySet<string>, hasSeveralPaths: boolean): AddParams {
-    const params: AddParams = {
-      ...defaultAddParams(),
-      replicationFactorMin: values.replication || values['replication-min'],
-      replicationFactorMax: values.replication || values['replication-max'],
-      expireAt: readExpiry(values['expire-in']),
-      metadata: readMetadata(values.metadata),
-      name: values.name,
-      shardSize: values['shard-size'],
-      redundancy: readRedundancy(values, given),
-      noPin: values['no-pin'],
-      recursive: values.recursive,
-      local: values.local,
-      // The peer refuses unknown values, so they are not validated here.
-      format: values.format as AddParams['format'],
-      layout: values.layout as AddParams['layout'],
-      hidden: values.hidden,
-      wrap: values['wrap-with-directory'] || hasSeveralPaths,
-      ...readAlias(values, given),
-      ...readImportFlags(values, given)
-    }
-    if (params.wrap && values.format === 'car') {
-      throw new ExitError('error : only a single CAR file can be added and wrap-with-directory is not supported')
-    }
-    return params
   }
 
   /** As in the Go release, unknown peers are skipped. */
@@ -393,40 +216,75 @@ of the pin are not encrypted.
   }
 }
 
-/** Starts the run before any file is read, so that older content cannot replace the content of a later run. */
-async function startRun(
+/** Uploads the content, and prints its outputs. */
+async function upload(
   client: ClusterClient,
-  target: AliasTarget,
-  flags: Flags,
-  given: ReadonlySet<string>
-): Promise<{ target: AliasTarget; described: Alias | undefined }> {
-  await requireExtended(client, 'deploy to an alias')
-  const [run, described] = await Promise.all([client.aliases.startRun(target.name), findAlias(client, target.name)])
-  // The peer would refuse the plaintext, but only after it has received some, so the command fails first.
-  if (described?.encrypt === true && !flags.encrypt && !given.has('encrypt'))
-    throw new ExitError(`error : the alias ${target.name} is encrypted. Add --encrypt.`)
-  return { target: { ...target, run }, described }
+  init: WriteSnapshotInit,
+  { flags, output, line }: { flags: Flags; output: Output; line: LiveLine }
+): Promise<Added> {
+  const report = new AddReport(output, { ...flags, noStream: flags['no-stream'] })
+  const progress = new TransferLine(line)
+  let redundancy: string | undefined
+  let hasWarning = false
+  const onOutput = ({ warning, ...added }: AddedOutput): void => {
+    if (!flags.quieter) line.clear()
+    hasWarning ||= warning !== undefined
+    if (added.redundancy !== undefined && added.redundancy !== redundancy) init.onNotice?.(added.redundancy)
+    redundancy = added.redundancy ?? redundancy
+    if (added.cid !== null) report.add(added)
+  }
+  let incomplete: SnapshotError | undefined
+  let isStored = false
+  try {
+    await writeSnapshot(client, { ...init, onOutput, onProgress: (each) => progress.show(each) }).catch(
+      (error: unknown) => {
+        if (!isSnapshotError(error, 'ERR_INCOMPLETE_SNAPSHOT')) throw refusalOf(error) ?? error
+        incomplete = error
+      }
+    )
+    isStored = true
+    return { root: report.last, hasWarning, incomplete }
+  } finally {
+    line.clear()
+    // After a failure, --quieter prints no CID. Otherwise, a script would mistake the last file for the snapshot or
+    // the version.
+    const isSnapshot = flags.archive || flags.encrypt || init.alias !== undefined
+    if (isStored || !flags.quieter || !isSnapshot) report.finish()
+    output.end()
+  }
 }
 
-/**
- * True for a snapshot or a dump, unless the user has confirmed its size. A deployment of a directory can have any size.
- */
-async function refusesShrink(flags: Flags, [first = '', ...others]: readonly Source[]): Promise<boolean> {
-  if (flags.force || flags['allow-shrink']) return false
-  if (flags.archive || flags.encrypt) return true
-  if (others.length > 0 || flags.format !== 'unixfs') return false
-  return isStream(first) || !(await isDirectoryPath(first).catch(() => false))
-}
-
-/**
- * Adds the conditions of a working copy to an upload, and lets the upload record its entries in the manifest of that
- * copy.
- */
-function withCopy<T extends SourceInit>(init: T, copy: CopyUpload | undefined): T {
-  const { params, isDryRun } = init
-  if (copy === undefined || params.alias === undefined) return init
-  const alias = { ...params.alias, ...copy.conditions }
-  return { ...init, params: { ...params, alias }, manifest: isDryRun === true ? undefined : copy.draft }
+function readParams(
+  values: Flags,
+  given: ReadonlySet<string>,
+  hasSeveralPaths: boolean
+): Partial<AddParams> & Pick<AddParams, 'metadata' | 'replicationFactorMin' | 'replicationFactorMax'> {
+  const wrap = values['wrap-with-directory'] || hasSeveralPaths
+  if (wrap && values.format === 'car')
+    throw new ExitError('error : only a single CAR file can be added and wrap-with-directory is not supported')
+  const { chunker, ...importParams } = readImportFlags(values, given)
+  // A snapshot has a default chunker of its own.
+  const hasChunker = !values.archive || given.has('chunker') || given.has('profile')
+  return {
+    replicationFactorMin: values.replication || values['replication-min'],
+    replicationFactorMax: values.replication || values['replication-max'],
+    expireAt: readExpiry(values['expire-in']),
+    metadata: readMetadata(values.metadata),
+    name: values.name,
+    shardSize: values['shard-size'],
+    redundancy: readRedundancy(values, given),
+    noPin: values['no-pin'],
+    recursive: values.recursive,
+    local: values.local,
+    // The peer refuses unknown values, so they are not validated here.
+    format: values.format as AddParams['format'],
+    layout: values.layout as AddParams['layout'],
+    hidden: values.hidden,
+    wrap,
+    ...importParams,
+    ...(hasChunker && { chunker }),
+    ...(values['size-hint'] !== '' && { sizeHint: readSizeHint(values['size-hint']) })
+  }
 }
 
 /** Applies `--archive`, and the default of the user for `--encrypt`. @throws ExitError for flags that conflict */
@@ -436,7 +294,7 @@ function withImplied(typed: Flags, given: ReadonlySet<string>, isDefault: boolea
   // Ignoring these flags would publish content that the user meant to encrypt.
   const recipientFlag = ['to', 'drop'].find((name) => given.has(name))
   if (!encrypt && recipientFlag !== undefined) throw new ExitError(`error : --${recipientFlag} needs --encrypt`)
-  if (given.has('source') && !archive) throw new ExitError('error : --source needs --archive')
+  if (given.has('source') && !archive && !encrypt) throw new ExitError('error : --source needs --archive or --encrypt')
   if (given.has('source') && typed.source === '')
     throw new ExitError('error : --source is empty. Specify a name, or omit it.')
   if ((encrypt || archive) && (nocopy || format === 'car')) {
@@ -456,16 +314,6 @@ function withImplied(typed: Flags, given: ReadonlySet<string>, isDefault: boolea
   }
 }
 
-/**
- * True if the upload should use buzhash, whose chunks survive an insertion into a file, unlike fixed-size chunks. An
- * alias that uses another chunker keeps it, so that existing blocks are still reused.
- */
-function usesBuzhash({ archive, encrypt }: Flags, given: ReadonlySet<string>, alias: Alias | undefined): boolean {
-  if (!archive || encrypt || given.has('chunker') || given.has('profile')) return false
-  const newest = alias?.versions.find(({ state }) => state !== 'failed')
-  return newest === undefined || newest.chunker === 'buzhash'
-}
-
 function readSizeHint(text: string): number {
   try {
     return parseByteSize(text)
@@ -474,14 +322,25 @@ function readSizeHint(text: string): number {
   }
 }
 
-function readAlias(flags: Flags, given: ReadonlySet<string>): Pick<AddParams, 'alias'> {
-  if (given.has('alias'))
-    return { alias: { name: readAliasName(flags.alias), ...readRetention(flags, given), ifCid: readIf(flags, given) } }
-  const needless = [...Object.keys(retentionFlags), 'if', 'allow-shrink', 'force', 'source', 'drop'].find((name) =>
-    given.has(name)
-  )
+/** @throws ExitError for a flag that needs an alias */
+function readSnapshotFlags(flags: Flags, given: ReadonlySet<string>): Omit<WriteSnapshotInit, 'source'> {
+  const needsAlias = [...Object.keys(retentionFlags), 'if', 'allow-shrink', 'force', 'source', 'drop']
+  const needless = given.has('alias') ? undefined : needsAlias.find((name) => given.has(name))
   if (needless !== undefined) throw new ExitError(`error : --${needless} needs --alias`)
-  return {}
+  return {
+    archive: flags.archive,
+    encrypt: flags.encrypt,
+    allowsPlaintext: given.has('encrypt'),
+    recipients: flags.to,
+    droppedRecipients: flags.drop,
+    retention: readRetention(flags, given),
+    ifCid: readIf(flags, given),
+    sourceName: flags.source || undefined,
+    force: flags.force,
+    allowsShrink: flags['allow-shrink'],
+    ignoresCache: flags['no-cache'],
+    needsOnlyRoot: flags.quieter
+  }
 }
 
 function readRedundancy(values: Flags, given: ReadonlySet<string>): AddParams['redundancy'] {

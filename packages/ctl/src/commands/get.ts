@@ -19,7 +19,9 @@ Run it again to download only what is missing.
 
 If you have added an alias from the directory or downloaded it there, a newer
 version updates the files that have changed only in the alias. The command keeps
-your own changes and deletions, and lists both kinds.
+your own changes and deletions, and lists both kinds. In a directory that was
+replaced, it writes each missing file. It keeps the files of its own
+configuration directory.
 
 The command restores stored modes and times. If it cannot set one, it keeps the
 file, reports the count, and exits with status 5. Without --archive, it applies
@@ -32,11 +34,11 @@ The command creates symbolic links without checking their targets. However, it
 never writes through a symbolic link, except for one that you pass as --output.
 It does not limit the download size.
 
-The command decrypts an age file, an encrypted directory or a path inside it
+The command decrypts an encrypted directory, and by its CID a single age file,
 with your key. Only you can read the result, unless the directory was added
 with --archive. With "--output -", check the exit status, because standard
 output may be incomplete. The command refuses an encrypted version of an alias
-unless your key has written it.
+unless your key has written it for that alias.
 
 For erasure-coded content, the peer reconstructs missing shards during the
 download.
@@ -64,7 +66,7 @@ download.
       try {
         const options = { ...flags, hosts, isRaw: flags.tar || flags['no-decrypt'], signal: stop.signal }
         const location = await locate(client, this.context, path, options)
-        await save(client, this.context, location, { ...options, name: location.steps.at(-1) ?? rootName(path) })
+        await save(client, this.context, location, { ...options, name: location.path.at(-1) ?? rootName(path) })
       } catch (error) {
         // Ctrl-C takes precedence over the error that it causes.
         stop.signal.throwIfAborted()

@@ -1,8 +1,11 @@
 import { cidToText, FileInfo } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
+import { openSnapshot } from '@ipfs-cluster/snapshots/run'
 import { pathArg, readerFlags } from '../arguments/content.ts'
 import { readContentPath } from '../arguments/parse.ts'
 import { CtlCommand } from '../command.ts'
+import { locate } from '../get/locate.ts'
+import { sessionOf } from '../get/session.ts'
 import type { Columns, Printer } from '../output/printer.ts'
 import { shortTime, sizeOf } from '../output/text/humanize.ts'
 
@@ -35,10 +38,10 @@ To include CIDs, use "--enc wide". To list pins, use "pin ls".
     const { args, flags } = this.input(LsCommand)
     if (args.path === undefined) throw new ExitError('error : specify a CID or path')
     const path = readContentPath(args.path)
-    const { locate } = await import('../get/locate.ts')
     return this.ask(async (client, output, hosts) => {
-      const { tree, steps } = await locate(client, this.context, path, { ...flags, hosts })
-      await output.printEach(filePrinter, tree.list(steps))
+      const location = await locate(client, this.context, path, flags)
+      const tree = await openSnapshot(client, { ...sessionOf(this.context, hosts), ...location })
+      await output.printEach(filePrinter, tree.list(location.path))
     })
   }
 }

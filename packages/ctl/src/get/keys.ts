@@ -1,4 +1,5 @@
 /** Finds the key file of the user. Each `flag` is the value of `--key-file`, which is empty for the default path. */
+import { resolve } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import type { KeyFile } from '@ipfs-cluster/snapshots/encryption'
@@ -21,16 +22,15 @@ export async function readKeys(io: Io, flag: string): Promise<KeyFile> {
 
 /** Like {@link readKeys}. @returns undefined if no key file is selected, and none exists at the default path */
 export async function optionalKeys(io: Io, flag: string): Promise<KeyFile | undefined> {
-  return flag !== '' || mayExist(userFile(io, DEFAULT_NAME) ?? '') ? readKeys(io, flag) : undefined
+  if (flag === '' && !mayExist(userFile(io, DEFAULT_NAME) ?? '')) return undefined
+  const keyFile = await readKeys(io, flag)
+  return { ...keyFile, isPersonal: isPersonalKey(io, keyFile.path) }
 }
 
-/** Reads the key file for content that is known to be encrypted. @throws ExitError if there is no key file */
-export async function requireKeys(io: Io, flag: string, content: string): Promise<KeyFile> {
-  const keyFile = await optionalKeys(io, flag)
-  if (keyFile !== undefined) return keyFile
-  throw new ExitError(`error : ${content} is encrypted, but you have no key file`, 1, {
-    hints: ['Select a key with --key-file, or save the encrypted file with --no-decrypt.']
-  })
+/** True for the path of the default key file. */
+export function isPersonalKey(io: Io, path: string): boolean {
+  const personal = userFile(io, DEFAULT_NAME)
+  return personal !== undefined && resolve(path) === resolve(personal)
 }
 
 function pathOf(io: Io, flag: string): string {

@@ -1,25 +1,32 @@
 /** Saves content at the place that the user has chosen. Import this module dynamically. */
+import { realpathSync } from 'node:fs'
 import { lstat, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import { escapeBytes, escapeControls, explainSystemError } from '@ipfs-cluster/api'
+import { explainSystemError } from '@ipfs-cluster/api'
 import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
-import type { Io } from '@ipfs-cluster/cli-kit'
-import { ApiError } from '@ipfs-cluster/client'
+import type { CommandContext, Io } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { cacheWarning } from '@ipfs-cluster/snapshots/files'
-import { asArchive, assertExclusive, resolveLinks, restore } from '@ipfs-cluster/snapshots/restorer'
-import type { RestoreOptions } from '@ipfs-cluster/snapshots/restorer'
-import { incompleteVersion } from '@ipfs-cluster/snapshots/tree'
+import { assertExclusive, resolveLinks } from '@ipfs-cluster/snapshots/files'
+import { restoreSnapshot } from '@ipfs-cluster/snapshots/run'
+import type { Change } from '@ipfs-cluster/snapshots/run'
 import type { Selection, Sink } from '@ipfs-cluster/snapshots/tree'
-import { downloadCopy } from './copy-download.ts'
-import { findAlias } from '../find-alias.ts'
+import type { Globals } from '../globals.ts'
 import { explain } from '../snapshot-errors.ts'
 import { TransferLine } from '../transfer-line.ts'
-import { cacheDirectory } from '../user-defaults.ts'
+import { userFile } from '../user-defaults.ts'
 import { writeAtomically } from '../write-file.ts'
 import type { Location } from './locate.ts'
+import { sessionOf } from './session.ts'
 
 const STDOUT = '-'
+
+const LABELS: Readonly<Record<Change, string>> = {
+  updated: 'updated',
+  'changed here': 'kept your change',
+  'deleted here': 'kept your deletion',
+  'added here': 'kept your addition',
+  'removed there': 'removed from the alias'
+}
 
 export interface SaveOptions {
   /** The name of the content in an existing directory. */
@@ -31,70 +38,62 @@ export interface SaveOptions {
   readonly tar: boolean
   /** True if encrypted content is saved as it is stored. */
   readonly isRaw: boolean
+  /** The addresses of the peers. */
+  readonly hosts: readonly string[]
   readonly signal: AbortSignal
 }
 
-/**
- * @throws ExitError if the content cannot be saved there; SnapshotError after saving a directory of an incomplete
- *   version; and like `restore`
- */
-export async function save(client: ClusterClient, io: Io, location: Location, options: SaveOptions): Promise<void> {
-  const { tree, steps, version } = location
+/** @throws ExitError if the content cannot be saved there; and like `restoreSnapshot` */
+export async function save(
+  client: ClusterClient,
+  io: CommandContext<Globals>,
+  location: Location,
+  options: SaveOptions
+): Promise<void> {
+  const { output, force, archive, isRaw, signal } = options
   const name = options.tar ? `${options.name}.tar` : options.name
-  const described = await findAlias(client, version?.alias.name).catch(ignoreRefusal)
-  const incomplete = incompleteVersion(described, tree.root, version?.isCurrent === true)
-  const explainGaps = (error: unknown): never => {
-    if (incomplete !== undefined)
-      io.stderr.write(`warning: ${escapeControls(`${incomplete.message}. ${incomplete.advice}`)}\n`)
-    throw error
-  }
-  const selection = await tree.select(steps, options).catch(explainGaps)
-  const content = options.tar ? await asArchive(selection, options.name) : selection
   const line = new LiveLine(io.stderr)
-  const print = (text: string): void => {
-    line.clear()
-    io.stderr.write(text)
-  }
-  const transfer = new TransferLine(line, content.size)
-  let total = 0
-  const onBytes = (path: string, bytes: number): void => {
-    total += bytes
-    transfer.show({ name: path || name, bytes: total })
-  }
-  try {
-    const root = await findRoot(options.output, name, content.type).catch((error: unknown) => {
+  const session = sessionOf(io, options.hosts, line)
+  const print = session.onNotice
+  const transfer = new TransferLine(line)
+  async function redirect({ type, size }: Selection): Promise<string | Sink> {
+    const root = await findRoot(output, name, type).catch((error: unknown) => {
       const { syscall } = error as NodeJS.ErrnoException
       if (syscall === undefined) throw error
-      throw ExitError.during('checking the output path', explainSystemError(error, syscall, options.output || name))
+      throw ExitError.during('checking the output path', explainSystemError(error, syscall, output || name))
     })
-    const restoreOptions: RestoreOptions = {
-      ...options,
-      root: root.path,
-      cacheDirectory: cacheDirectory(io),
-      onCacheFailure: cacheWarning((text) => print(`warning: ${escapeControls(text)}\n`)),
-      onBytes,
-      onFailure: (path, error) => print(`failed: ${escapeControls(escapeBytes(`${path}: ${explain(error)}`))}\n`),
-      onKept: (path) =>
-        print(`Kept ${escapeControls(escapeBytes(path))}. To resume the download, run the command again.\n`)
-    }
-    const copy = { described, isIncomplete: incomplete !== undefined, io, cid: tree.root, print }
-    if (root.isStream) await content.restore(streamSink(io, root.path, onBytes))
-    // A part of a version or its ciphertext is not a working copy, so it cannot be the base of the next version.
-    else if (version === undefined || steps.length > 0 || options.isRaw) await restore(content, restoreOptions)
-    else await downloadCopy({ ...version, ...copy }, content, restoreOptions)
-  } catch (error) {
-    line.clear()
-    explainGaps(error)
-  } finally {
-    line.clear()
+    return root.isStream ? streamSink(io, root.path, (bytes) => transfer.show({ name, bytes, total: size })) : root.path
   }
-  // A single file is whole in any version.
-  if (incomplete !== undefined && selection.type === 'directory') throw incomplete
+  await restoreSnapshot(client, {
+    ...session,
+    ...location,
+    target: output || name,
+    redirect,
+    force,
+    archive,
+    isRaw,
+    signal,
+    tarName: options.tar ? options.name : undefined,
+    preserved: settingsDirectory(io),
+    onPreserved: (path) => print(`kept the settings of this machine: ${path}`),
+    onProgress: (progress) => transfer.show({ ...progress, name: progress.name || name }),
+    onChange: (path, change) => print(`${LABELS[change]}: ${path}`),
+    onFailure: (path, error) => print(`failed: ${path}: ${explain(error)}`),
+    onKept: (path) => print(`Kept ${path}. To resume the download, run the command again.`)
+  }).finally(() => line.clear())
 }
 
-/** Ignores status 403, because a token may be allowed to read content but not to list versions. */
-function ignoreRefusal(error: unknown): undefined {
-  if (!(error instanceof ApiError && error.status === 403)) throw error
+/** Returns the configuration directory without symbolic links, even if it does not exist yet. */
+function settingsDirectory(io: Io): string | undefined {
+  const withoutLinks = (path: string): string => {
+    try {
+      return realpathSync(path)
+    } catch {
+      return path === dirname(path) ? path : join(withoutLinks(dirname(path)), basename(path))
+    }
+  }
+  const directory = userFile(io, '')
+  return directory && withoutLinks(resolve(directory))
 }
 
 /** Ignores the errors of a path that leads nowhere. After any other error, the path may be a directory. */
@@ -102,11 +101,13 @@ function ignoreAbsence(error: NodeJS.ErrnoException): undefined {
   if (!['ENOENT', 'ENOTDIR', 'ELOOP'].includes(error.code ?? '')) throw error
 }
 
-/** Writes one file to standard output or a device. */
-function streamSink(io: Io, path: string, onBytes: (path: string, bytes: number) => void): Sink {
+/** Writes one file to standard output or a device. @param onProgress - receives the bytes so far */
+function streamSink(io: Io, path: string, onProgress: (bytes: number) => void): Sink {
   async function* counted(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
+    let count = 0
     for await (const bytes of content) {
-      onBytes('', bytes.length)
+      count += bytes.length
+      onProgress(count)
       yield bytes
     }
   }

@@ -4,7 +4,6 @@ import type { AddParams, BatchResult, GlobalPinInfo, PeerId, Pin, PinChanges } f
 import { hasCode, TransportError } from '@ipfs-cluster/client'
 import type { AbortOptions, ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
-import { isExtended } from '../connection/extended.ts'
 import { StallTimer } from './stall.ts'
 
 /** Milliseconds between two readiness probes. */
@@ -28,7 +27,7 @@ export class Destination {
 
   /** @param timeout - milliseconds without progress after which a request fails */
   static async open(client: ClusterClient, timeout: number): Promise<Destination> {
-    const abilities = Promise.all([isExtended(client), client.access.can('cluster:read')])
+    const abilities = Promise.all([client.isExtended(), client.access.can('cluster:read')])
     const [extended, isOperator] = await new StallTimer('the peer', timeout).wait(abilities)
     const destination = new Destination(client, timeout, extended, isOperator)
     if (destination.isExtended) await destination.#untilReady()

@@ -8,7 +8,6 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'
 import { EXIT } from '../exit-status.ts'
-import { isExtended } from '../connection/extended.ts'
 import { batchPrinter } from '../output/operator.ts'
 import type { Output } from '../output/output.ts'
 import { namesFor } from '../peer-names.ts'
@@ -66,7 +65,7 @@ export async function changeMany(
     else fail(line, error, badLineStatus)
   })
   const printer = batchPrinter(await namesFor(client, output))
-  const results = (await isExtended(client)) ? changeInBatches(client, changes) : changeEach(client, changes)
+  const results = (await client.isExtended()) ? changeInBatches(client, changes) : changeEach(client, changes)
   for await (const result of results) {
     const line = sent.shift() ?? { text: `item ${result.line}` }
     if (result.error !== undefined) fail(line, result.error.message, EXIT.refused)

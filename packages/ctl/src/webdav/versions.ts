@@ -3,13 +3,14 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { CommandContext } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { isFatal } from '@ipfs-cluster/snapshots/errors'
+import { findAlias, openSnapshot } from '@ipfs-cluster/snapshots/run'
 import type { Member, Resource } from '@ipfs-cluster/snapshots/tree'
 import { LRUCache } from 'lru-cache'
 import { isVersion } from '../alias/arguments.ts'
 import { EXIT } from '../exit-status.ts'
-import { findAlias } from '../find-alias.ts'
-import { locate } from '../get/locate.ts'
-import type { LocateOptions } from '../get/locate.ts'
+import { locateVersion } from '../get/locate.ts'
+import type { ReaderFlags } from '../get/locate.ts'
+import { sessionOf } from '../get/session.ts'
 import type { Globals } from '../globals.ts'
 import { explain, presented } from '../snapshot-errors.ts'
 import type { Served, Warn } from './interface.ts'
@@ -18,9 +19,11 @@ import type { Served, Warn } from './interface.ts'
 const MAX_OPEN = 16
 
 /** An alias, and how to read it. */
-export interface AliasSource extends LocateOptions {
+export interface AliasSource extends ReaderFlags {
   readonly client: ClusterClient
   readonly io: CommandContext<Globals>
+  /** The addresses of the peers. */
+  readonly hosts: readonly string[]
   /** The name of the alias, as the user typed it. */
   readonly name: string
   /** Aborts when the server stops. */
@@ -32,11 +35,12 @@ export interface AliasSource extends LocateOptions {
  * The content of one version. A single file is served under the name of the alias.
  *
  * @param version - a number or an ID. Defaults to the version that is current now
- * @throws like `locate`
+ * @throws like `openSnapshot`
  */
 export async function openVersion(source: AliasSource, version?: string): Promise<Served> {
-  const { client, io, name } = source
-  const { tree } = await locate(client, io, version === undefined ? `@${name}` : `@${name}@${version}`, source)
+  const { client, io, hosts, name, signal, onWarning } = source
+  const location = locateVersion(io, source, name, version)
+  const tree = await openSnapshot(client, { ...sessionOf(io, hosts), ...location, signal, onWarning })
   const listed = (await findAlias(client, name))?.versions.filter(({ cid }) => cid.equals(tree.root))
   const created = (listed?.find((each) => each.version === version) ?? listed?.[0])?.created
   return withDefaultTime(await asDirectory(tree, source), new Date(created?.toMilliseconds() ?? Date.now()))
@@ -82,7 +86,7 @@ export class AllVersions implements Served {
     this.#source = source
   }
 
-  /** @throws like `locate` for the current version, unless that is only damaged or absent */
+  /** @throws like `openSnapshot` for the current version, unless that is only damaged or absent */
   static async open(source: AliasSource): Promise<AllVersions> {
     const all = new AllVersions(source)
     await all.#refresh()

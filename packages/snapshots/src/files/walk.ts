@@ -1,4 +1,4 @@
-import { createReadStream } from 'node:fs'
+import { createReadStream, lstatSync } from 'node:fs'
 import type { BigIntStats } from 'node:fs'
 import { lstat, realpath } from 'node:fs/promises'
 import { basename, normalize } from 'node:path'
@@ -6,8 +6,8 @@ import { explainSystemError } from '@ipfs-cluster/api'
 import { isRacy, stampOf } from '../cache/stamp.ts'
 import type { UploadCache } from '../cache/upload-cache.ts'
 import { SnapshotError } from '../errors.ts'
-import { absolutePath } from '../system-path.ts'
-import type { FileOrigin, LocalEntry } from './interface.ts'
+import { absolutePath, systemPath } from '../system-path.ts'
+import type { FileOrigin, LocalEntry, Source } from './interface.ts'
 import { statMetadata } from './live-files.ts'
 import type { LiveFiles } from './live-files.ts'
 import { SmallFiles } from './small-files.ts'
@@ -87,6 +87,29 @@ export async function localEntries(path: string, options: WalkOptions): Promise<
 /** Yields the entry of one file below a source, such as a file of a sample. */
 export async function* fileEntry(tree: SourceTree, below: string, options: WalkOptions): AsyncGenerator<LocalEntry> {
   yield* new Walk(tree, 'file', { ...options, live: undefined }).entry({ below, stats: tree.stats(below) })
+}
+
+/**
+ * Refuses paths that lead through a symbolic link below their common directory. A pattern of the shell can match a link
+ * that another writer of the alias has created.
+ *
+ * @throws SnapshotError `ERR_BAD_SOURCE`
+ */
+export function checkNoLinks(sources: readonly Source[]): void {
+  const paths = sources.filter((each) => typeof each === 'string')
+  const split = paths.map((path) => absolutePath(path).split('/'))
+  const [first = []] = split
+  const common = first.findIndex((name, i) => split.some((names) => names[i] !== name))
+  for (const [i, names] of split.entries()) {
+    const end = /\/\.?$/.test(paths[i] ?? '') ? names.length : names.length - 1
+    for (let depth = common < 0 ? first.length : common; depth < end; depth++) {
+      const step = names.slice(0, depth + 1).join('/')
+      if (lstatSync(systemPath(step), { throwIfNoEntry: false })?.isSymbolicLink() !== true) continue
+      throw new SnapshotError('ERR_BAD_SOURCE', `${step} is a symbolic link, which another writer may have created`, {
+        advice: 'Add its parent directory instead, which stores the link and does not follow it.'
+      })
+    }
+  }
 }
 
 /**

@@ -1,6 +1,6 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import { Decrypter, Encrypter } from 'age-encryption'
-import { SnapshotError } from '../errors.ts'
+import { refusal, SnapshotError } from '../errors.ts'
 import { DecoderInput } from './decoder-input.ts'
 import type { KeyFile } from './key-file.ts'
 import { peek } from './signature.ts'
@@ -113,7 +113,10 @@ function decrypterOf(keyFile: KeyFile): Decrypter {
 }
 
 function wrongKey({ path }: KeyFile): SnapshotError {
-  return new SnapshotError('ERR_WRONG_KEY', `the content is not encrypted for any key in ${path}`)
+  return refusal('ERR_WRONG_KEY', `the content is not encrypted for any key in ${path}`, {
+    text: 'If you have another key',
+    add: { keyFile: '' }
+  })
 }
 
 export function corrupt(reason: string): SnapshotError {

@@ -1,9 +1,11 @@
 /**
- * Encodes the plaintext of an object: Zstandard data, padded to hide its exact size
- * (docs/dev/spec/encryption.md#1-layout). Pure.
+ * Encodes the plaintext of an object, padded to hide its exact size (docs/dev/spec/encryption.md#1-layout). Pure.
+ *
+ * Pages and pieces are Zstandard data. The index is not compressed: it has secrets beside a field that the peer
+ * supplies, so its size would confirm the guesses of that peer.
  */
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
-import { malformed } from './pages.ts'
+import { malformed, olderFormat } from './pages.ts'
 
 /** The magic number of a skippable frame, and the size of its header in bytes (RFC 8878, section 3.1.2). */
 const SKIPPABLE = { magic: 0x184d2a50, header: 8 }
@@ -13,6 +15,28 @@ const MAX_WINDOW_LOG = 23
 
 /** The maximum size of an output buffer in bytes. */
 const MAX_CHUNK = 512 << 10
+
+/** The first bytes of a Zstandard frame, with which the index began up to format 3. */
+const FRAME_MAGIC = Buffer.from('28b52ffd', 'hex')
+
+/** The minimum size of a padded index in bytes. Below it, Padmé would reveal the length of a path. */
+const MIN_INDEX_SIZE = 2048
+
+const LINE_FEED = 0x0a
+
+/** Appends line feeds to the text of an index. */
+export function padIndex(text: Uint8Array): Buffer {
+  const padded = Buffer.alloc(padme(Math.max(MIN_INDEX_SIZE, text.length)), LINE_FEED)
+  padded.set(text)
+  return padded
+}
+
+/** @throws SnapshotError if the index is compressed */
+export function unpadIndex(data: Uint8Array): string {
+  if (FRAME_MAGIC.equals(data.subarray(0, FRAME_MAGIC.length))) throw olderFormat(3)
+  const end = data.findLastIndex((byte) => byte !== LINE_FEED) + 2
+  return Buffer.from(data.subarray(0, end)).toString()
+}
 
 export function compress(content: Uint8Array): Buffer {
   const frame = zstdCompressSync(content, { chunkSize: chunkSizeFor(content.length) })

@@ -9,6 +9,8 @@ export interface KeyFile {
   readonly path: string
   readonly privateKeys: readonly string[]
   readonly publicKeys: readonly string[]
+  /** True for the default key file of the user, which must never be shared with another writer. @default false */
+  readonly isPersonal?: boolean
 }
 
 /**

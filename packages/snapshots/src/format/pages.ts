@@ -22,8 +22,14 @@ export const MAX_PIECE_SIZE: number = 2 << 20
  */
 export const MAX_TEXT = { index: 64 << 20, page: 2 << 20 }
 
+/** The maximum number of lines of an index. A parsed line takes far more memory than an empty one takes in the text. */
+const MAX_INDEX_LINES = 400_000
+
+/** The highest counter of an index. A writer who has reached it on purpose must not stop the other writers. */
+export const MAX_COUNTER = 999_999_999_999_999
+
 /** The only format of an index or page that this version writes and reads. Any new line or field needs a new format. */
-export const ENCRYPTION_FORMAT = 3
+export const ENCRYPTION_FORMAT = 4
 
 const HEADERS = { index: `ipfs-cluster-index ${ENCRYPTION_FORMAT}`, page: `ipfs-cluster-page ${ENCRYPTION_FORMAT}` }
 
@@ -42,6 +48,7 @@ const INDEX = new RegExp(
     String.raw`history\t(?<history>[0-9a-f]{32})`,
     String.raw`counter\t(?<counter>\d{1,15})`,
     String.raw`time\t(?<time>\d{1,12})`,
+    String.raw`incomplete\t(?<incomplete>[01])`,
     String.raw`key\t(?<key>[0-9a-f]{64})`,
     String.raw`options\t(?<options>[^\t\n]*)`,
     String.raw`root\t(?<type>file|directory)\t(?<metadata>${METADATA})\n`
@@ -145,6 +152,8 @@ export interface Index {
   readonly counter: number
   /** Unix seconds of the last change, on the clock of the writer. */
   readonly time: number
+  /** True if the tree lacks paths that its writer could not read. */
+  readonly isIncomplete: boolean
   /** The *page key* in hex. It determines the boundaries of pages and pieces, and the names of the pages. */
   readonly key: string
   /** The import options, as a query of `POST /add`. */
@@ -214,6 +223,7 @@ export function formatIndex(index: Index, identities: readonly string[]): string
     ['history', index.history],
     ['counter', index.counter],
     ['time', index.time],
+    ['incomplete', Number(index.isIncomplete)],
     ['key', index.key],
     ['options', index.options],
     ['root', index.root.type, formatMetadata(index.root)],
@@ -238,6 +248,7 @@ export function formatIndex(index: Index, identities: readonly string[]): string
  */
 export function parseIndex(text: string, identities: readonly string[]): { index: Index; isAuthentic: boolean } {
   refuseOtherFormat(text)
+  checkLineCount(text)
   const match = INDEX.exec(text)
   const head = match?.[0]
   const {
@@ -246,6 +257,7 @@ export function parseIndex(text: string, identities: readonly string[]): { index
     history = '',
     counter,
     time,
+    incomplete,
     key = '',
     options = '',
     type,
@@ -281,6 +293,7 @@ export function parseIndex(text: string, identities: readonly string[]): { index
     history,
     counter: Number(counter),
     time: Number(time),
+    isIncomplete: incomplete === '1',
     key,
     options,
     root: { ...parseMetadata(metadata.split('\t')), type: type as Index['root']['type'] },
@@ -305,6 +318,14 @@ export function olderFormat(format: number): SnapshotError {
   const problem = `the encrypted directory has format ${format}, which no release reads`
   const advice = 'Restore it with the build that has written it. Use another alias for new snapshots'
   return new SnapshotError('ERR_OLDER_FORMAT', `${problem}. ${advice}`)
+}
+
+function checkLineCount(text: string): void {
+  let count = 0
+  for (let end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', end + 1)) {
+    count++
+    if (count > MAX_INDEX_LINES) throw malformed('the index has too many lines')
+  }
 }
 
 function macOf(body: string, identity: string): Buffer {

@@ -31,6 +31,11 @@ export interface WorkingCopy {
   readonly manifest: Manifest | undefined
   /** True if the downloaded version is newer than the manifest. */
   readonly isUpdate: boolean
+  /**
+   * True if the directory is not the one that the manifest describes, as on a new disk. An entry that is missing or
+   * differs then proves no local change.
+   */
+  readonly isReplaced: boolean
   /** True if the version lacks paths that its writer could not read, so that it proves no removal. @default false */
   readonly isIncomplete?: boolean
   /** Receives the entries of the next manifest. After a failure, each failed path keeps its former entry. */
@@ -77,6 +82,12 @@ export class Merge {
   baseOf(path: string): ManifestEntry | undefined {
     const text = this.#copy.isUpdate ? this.#index?.get(`base ${path}`) : undefined
     return text === undefined ? undefined : (JSON.parse(text) as ManifestEntry)
+  }
+
+  /** Returns the content of a path in the base, unless a replaced directory makes that meaningless. */
+  baseContent(path: string, local: string | undefined): string | undefined {
+    const base = this.baseOf(path)?.content
+    return this.#copy.isReplaced && base !== local ? undefined : base
   }
 
   /** Records an entry of the version that the copy has received, or whose local change the copy keeps. */

@@ -26,6 +26,15 @@ export interface RestoreOptions {
   readonly cacheDirectory?: string | undefined
   /** Is called if the journal fails. The download continues, but cannot be resumed. */
   readonly onCacheFailure?: CacheFailureListener | undefined
+  /**
+   * The directory with the settings of the running program, as an absolute path without links. A restore of a parent
+   * keeps the files that exist in it, even with `force`, because they are in use.
+   *
+   * @default none
+   */
+  readonly preserved?: string | undefined
+  /** Receives each file in `preserved` that differs from the restored version. */
+  readonly onPreserved?: ((path: string) => void) | undefined
   /** Makes the root a working copy. @default only `force` replaces an entry */
   readonly copy?: WorkingCopy | undefined
   readonly signal?: AbortSignal | undefined
@@ -82,8 +91,9 @@ async function writeAll(
     options.onFailure?.(path, error)
   }
   const journal = new Journal(store, archive)
-  const reports = { onFailure, onBytes, onKept, onUnset: unset.add }
-  const target = new Target({ root, force, archive, directories, journal, merge, ...reports })
+  const { preserved, onPreserved = () => {} } = options
+  const reports = { onFailure, onBytes, onKept, onPreserved, onUnset: unset.add }
+  const target = new Target({ root, force, archive, preserved, directories, journal, merge, ...reports })
   await selection.restore(target)
   target.finish()
   // After a failure, a path that seems removed may only be in the lost part of a damaged version, so no removals are

@@ -34,6 +34,9 @@ export interface TargetInit {
   readonly force: boolean
   /** Ignores the umask, and restores owners if the process can. */
   readonly archive: boolean
+  /** See `RestoreOptions.preserved`. */
+  readonly preserved: string | undefined
+  readonly onPreserved: (path: string) => void
   readonly directories: Directories
   readonly journal: Journal
   /** Absent unless the root is a working copy. */
@@ -196,16 +199,27 @@ export class Target implements Sink {
     // An entry that can belong to another name is replaced only if the base shows that it belongs to this one.
     const isAmbiguous = existing !== undefined && this.#names.isAmbiguous(entry.path)
     const force = this.#init.force && !isAmbiguous
-    const base = merge?.baseOf(entry.path)?.content
-    const isUnread = (base === undefined || force) && size !== undefined && size !== Number(existing?.size)
+    const hasBase = merge?.baseOf(entry.path) !== undefined
+    const isUnread = (!hasBase || force) && size !== undefined && size !== Number(existing?.size)
     const local =
       existing && (isUnread ? UNKNOWN : contentAt(directories.addressOf(this.#pathOf(entry.path)), existing))
-    const action = decide({ base, local, remote: entry.content }, force)
+    const base = merge?.baseContent(entry.path, local)
+    const action =
+      existing?.isFile() && this.#isPreserved(entry.path)
+        ? keep(local, entry)
+        : decide({ base, local, remote: entry.content }, force)
     if (isAmbiguous && action === 'conflict' && base === undefined) throw sameName()
     if (existing?.isDirectory() === true && (action === 'write' || action === 'conflict'))
       throw new SnapshotError('ERR_FILE_DIFFERS', 'a directory has that name')
     if (action === 'conflict') throw base === undefined ? differs() : changedOnBothSides()
     return { entry, existing, action }
+  }
+
+  #isPreserved(path: string): boolean {
+    const { root, preserved } = this.#init
+    return (
+      preserved !== undefined && !`${root}/`.startsWith(`${preserved}/`) && parentOf(this.#pathOf(path)) === preserved
+    )
   }
 
   /** Avoids the download of a file whose size or type already shows a conflict. */
@@ -220,7 +234,9 @@ export class Target implements Sink {
     const kept = existing === undefined ? 'deleted here' : 'changed here'
     const changes = { none: undefined, write: 'updated', keep: kept } as const
     this.#names.take(entry.path, existing !== undefined)
-    this.#init.merge?.settle(entry, changes[action])
+    const isPreserved = action === 'keep' && this.#isPreserved(entry.path)
+    if (isPreserved) this.#init.onPreserved(entry.path)
+    this.#init.merge?.settle(entry, isPreserved ? undefined : changes[action])
   }
 
   #report(path: string, unset: Unset | undefined): void {
@@ -413,6 +429,10 @@ class ParentFailure extends Error {}
 
 function entryOf({ path, mode }: Item, content: string): ManifestEntry {
   return { path, content, mode: mode && mode & 0o7777 }
+}
+
+function keep(local: string | undefined, { content }: ManifestEntry): Action {
+  return local === content ? 'none' : 'keep'
 }
 
 function differs(): SnapshotError {

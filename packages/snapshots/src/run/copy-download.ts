@@ -1,56 +1,75 @@
 /** Downloads a version into a working copy (docs/reference/aliases.md#working-copies). */
+import { createHash } from 'node:crypto'
 import { lstat, opendir } from 'node:fs/promises'
-import { cidToText, escapeBytes, escapeControls } from '@ipfs-cluster/api'
+import { cidToText, tryParseCid } from '@ipfs-cluster/api'
 import type { Alias, AliasVersion } from '@ipfs-cluster/api'
-import type { Io } from '@ipfs-cluster/cli-kit'
-import { SnapshotError } from '@ipfs-cluster/snapshots/errors'
-import { sourceIdOf } from '@ipfs-cluster/snapshots/files'
-import { isConflict, restore } from '@ipfs-cluster/snapshots/restorer'
-import type { Change, RestoreOptions } from '@ipfs-cluster/snapshots/restorer'
-import type { Selection } from '@ipfs-cluster/snapshots/tree'
-import type { CID } from 'multiformats/cid'
-import { versionNumber, versionWith } from '../find-alias.ts'
-import type { AcceptedVersion } from './locate.ts'
-import { findSeen, openManifests, recordSeen } from './seen.ts'
+import { CONTENT } from '../cache/manifest.ts'
+import type { Manifest, ManifestDraft, Manifests } from '../cache/manifest.ts'
+import { isFatal, isSnapshotError } from '../errors.ts'
+import type { SnapshotError } from '../errors.ts'
+import { identityOf, isSameIdentity, sourceIdOf } from '../files/source-id.ts'
+import type { Change } from '../restorer/merge.ts'
+import { isConflict, restore } from '../restorer/restore.ts'
+import type { RestoreOptions } from '../restorer/restore.ts'
+import type { Selection } from '../tree/interface.ts'
+import { openTree } from '../tree/open.ts'
+import type { Item, Sink } from '../tree/sink.ts'
+import { liveVersions, versionNumber, versionWith } from './alias.ts'
+import type { Opened } from './open.ts'
+import type { Session } from './session.ts'
+import { WorkingCopy } from './working-copy.ts'
+import type { Seen } from './working-copy.ts'
 
-const LABELS: Readonly<Record<Change, string>> = {
-  updated: 'updated',
-  'changed here': 'kept your change',
-  'deleted here': 'kept your deletion',
-  'added here': 'kept your addition',
-  'removed there': 'removed from the alias'
-}
+const NO_DELETIONS = 'so each missing file is written, even if you have deleted it'
 
-export interface CopyDownload extends AcceptedVersion {
-  readonly io: Io
+export interface CopyDownload extends Opened {
+  /** The name of the alias, as the user has typed it. */
+  readonly name: string
   /** The alias as the peer reports it. Undefined if the token cannot list its versions. */
   readonly described: Alias | undefined
   /** True if the version lacks paths that its snapshot could not read. */
   readonly isIncomplete: boolean
-  /** The root of the version. */
-  readonly cid: CID
-  /** Prints a line on standard error. */
-  readonly print: (text: string) => void
+  readonly onChange: ((path: string, change: Change) => void) | undefined
 }
 
 /** Restores a whole version, and records that the local path matches that version. @throws like `restore` */
-export async function downloadCopy(download: CopyDownload, content: Selection, options: RestoreOptions): Promise<void> {
-  const { described: alias, io, cid, isCurrent, isIncomplete, doubt, print } = download
-  const copy = { local: download.alias, path: options.root }
-  const version = versionWith(alias, cid)
+export async function downloadCopy(
+  session: Session,
+  download: CopyDownload,
+  content: Selection,
+  options: RestoreOptions
+): Promise<void> {
+  const { described: alias, tree, isCurrent, isIncomplete, doubt } = download
+  const version = versionWith(alias, tree.root)
   if (alias === undefined || version === undefined) return restore(content, options)
 
-  using manifests = await openManifests(io, copy, options.onCacheFailure)
-  // The manifests of an empty copy are stale, so they are cleared. Otherwise, retrying an interrupted restore would
-  // treat the missing files as local deletions.
-  if (await isEmpty(copy.path)) manifests.clear()
-  const seen = await findSeen(io, copy, alias)
-  const manifest = seen && manifests.find(seen.version)
+  const copy = new WorkingCopy(session, options.root)
+  using manifests = await copy.openManifests(download.name)
+  const seen = await copy.find(alias)
+  const hasFiles = !(await isEmpty(copy.path))
+  if (!hasFiles) manifests.clear()
+  // A program that saves a single file can replace its inode, so only a directory has a lasting identity.
+  const isReplaced =
+    !hasFiles || (content.type === 'directory' && !isSameIdentity(seen?.identity, identityOf(copy.path)))
   const isReplay = doubt === 'older' || doubt === 'other-history'
-  const isUpdate = manifest !== undefined && !isReplay && supersedes(version, manifest.version, alias)
+  const isNewer = seen !== undefined && hasFiles && !isReplay && supersedes(version, seen.version, alias)
+  const [newest] = liveVersions(alias)
+  const isOlder = !isCurrent && version !== newest
   // The files of an earlier version count as local changes, so that the next upload needs no further download.
-  if (manifest !== undefined && !isUpdate && !isCurrent) return await restore(content, options)
+  if (isOlder && !isReplaced && seen?.version === newest?.version) return await restore(content, options)
 
+  // A replaced directory has no identity until the restore succeeds. Otherwise, a retry would treat the missing files as
+  // local deletions.
+  const isTracked = isReplaced && content.type === 'directory'
+  const interim = { ...seen, identity: undefined, unfinished: undefined }
+  if (isTracked)
+    await copy.record(alias, { ...interim, unfinished: { version: isOlder ? version.version : undefined } })
+  const cached = seen && manifests.find(seen.version)
+  const manifest = isNewer ? (cached ?? (await rebuildManifest(session, manifests, alias, seen))) : cached
+  const isUpdate = isNewer && manifest !== undefined
+  if (isNewer && manifest === undefined)
+    session.warn(`version ${seen.version}, which ${copy.path} has last matched, is not available, ${NO_DELETIONS}`)
+  if (isUpdate && isReplaced) session.notify(`${copy.path} was replaced, ${NO_DELETIONS}.`)
   const draft = manifests.draft()
   let conflict: string | undefined
   let hasLeftovers = false
@@ -65,30 +84,88 @@ export async function downloadCopy(download: CopyDownload, content: Selection, o
       copy: {
         manifest,
         isUpdate,
+        isReplaced,
         isIncomplete,
         draft,
         onChange(path, change) {
           hasLeftovers ||= change === 'removed there'
-          print(`${LABELS[change]}: ${escapeControls(escapeBytes(path || copy.path))}\n`)
+          download.onChange?.(path || copy.path, change)
         }
       }
     }).catch((error: unknown) => {
       // All content is restored, so this counts as a download.
-      if (!(error instanceof SnapshotError && error.code === 'ERR_ATTRIBUTES')) throw error
+      if (!isSnapshotError(error, 'ERR_ATTRIBUTES')) throw error
       unsetAttributes = error
     })
   } catch (error) {
     if (isConflict(error)) conflict = copy.path
-    const hasEnded = error instanceof SnapshotError && error.code === 'ERR_INCOMPLETE_RESTORE'
-    if (!hasEnded) conflict ??= manifest?.conflict
+    const isDamaged = isSnapshotError(error, 'ERR_INCOMPLETE_RESTORE')
+    // The restore has written all that it can, and has reported the rest, so the next upload can go on.
+    if (isTracked && (isDamaged || isSnapshotError(error, 'ERR_CONFLICT'))) await copy.record(alias, interim)
+    if (!isDamaged) conflict ??= manifest?.conflict
     if (isUpdate) draft.commit({ version: manifest.version, conflict }, manifest.version)
     throw error
   }
   draft.commit({ version: version.version }, seen?.version)
-  await recordSeen(io, copy, alias, { version: version.version, source: sourceIdOf(copy.path), isDownload: true })
-  if (hasLeftovers)
-    print(`Before the next "add", delete the removed paths. To add them again, run it with "--if ${cidToText(cid)}".\n`)
+  const received = {
+    version: version.version,
+    root: cidToText(tree.root),
+    source: sourceIdOf(copy.path),
+    identity: identityOf(copy.path)
+  }
+  await copy.record(alias, { ...received, isDownload: true, isOlder })
+  if (hasLeftovers) session.notify('Before the next upload, delete the removed paths.')
   if (unsetAttributes !== undefined) throw unsetAttributes
+}
+
+/**
+ * Lists the recorded version in place of a manifest that the cache has lost. The record has its CID, so the peer cannot
+ * choose the base of the merge.
+ *
+ * @returns undefined unless all of that version can be read
+ */
+async function rebuildManifest(
+  { client, signal, requireKeys }: Session,
+  manifests: Manifests,
+  alias: Alias,
+  { version, root = '' }: Seen
+): Promise<Manifest | undefined> {
+  const base = versionWith(alias, tryParseCid(root))
+  if (base === undefined) return undefined
+  const draft = manifests.draft()
+  try {
+    const tree = await openTree(client, base.cid, { keys: requireKeys, signal })
+    const selection = await tree.select([], { archive: true })
+    await selection.restore(listingSink(draft))
+  } catch (error) {
+    if (isFatal(error)) throw error
+    return undefined
+  }
+  draft.commit({ version }, undefined)
+  return manifests.find(version)
+}
+
+/** Adds each entry to a draft. A plain version stores no hashes of its files, so those are downloaded. */
+function listingSink(draft: ManifestDraft): Sink {
+  const add = ({ path, mode }: Item, content: string, cid?: string): void =>
+    draft.add({ path, content, mode: mode && mode & 0o7777, cid })
+  return {
+    plan(_path, expected) {
+      if ('cid' in expected) return 0
+      add(expected, expected.sha256)
+      return 'skip'
+    },
+    directory: (item) => add(item, CONTENT.directory),
+    symlink: (item) => add(item, CONTENT.symlink(item.target)),
+    async file(item) {
+      const hasher = createHash('sha256')
+      for await (const bytes of item.content) hasher.update(bytes)
+      add(item, hasher.digest('hex'), item.cid)
+    },
+    fail(_path, error) {
+      throw error
+    }
+  }
 }
 
 /** True if a version is newer than the base, and could have been built on that base. */

@@ -2,181 +2,262 @@
 import { readdirSync } from 'node:fs'
 import { realpath } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { cidToText, escapeBytes, escapeControls } from '@ipfs-cluster/api'
+import { cidToText } from '@ipfs-cluster/api'
 import type { Alias, AliasTarget } from '@ipfs-cluster/api'
-import { ExitError, shellWord } from '@ipfs-cluster/cli-kit'
-import type { Io } from '@ipfs-cluster/cli-kit'
 import { hasCode } from '@ipfs-cluster/client'
-import type { ClusterClient } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
-import { findLeftovers, Omissions, sourceIdOf } from '@ipfs-cluster/snapshots/files'
-import type { CacheFailureListener, ManifestDraft, Manifests } from '@ipfs-cluster/snapshots/files'
 import type { CID } from 'multiformats/cid'
-import { EXIT } from '../exit-status.ts'
-import { findAlias, versionWith } from '../find-alias.ts'
-import { findSeen, openManifests, recordSeen } from '../get/seen.ts'
-import type { Copy, Seen } from '../get/seen.ts'
-import type { LocalAlias } from '../local-alias.ts'
+import type { ManifestDraft, Manifests } from '../cache/manifest.ts'
+import { refusal } from '../errors.ts'
+import type { Remedy, RemedyRestore } from '../errors.ts'
+import { isStream } from '../files/entries.ts'
+import type { Source } from '../files/interface.ts'
+import { findLeftovers, Omissions } from '../files/local-content.ts'
+import { identityOf, isSameIdentity, sourceIdOf } from '../files/source-id.ts'
+import type { Identity } from '../files/source-id.ts'
+import type { KeyFile } from '../format/key-file.ts'
+import { splitAliasName } from '../trust/record.ts'
+import { findAlias, liveVersions, versionWith } from './alias.ts'
+import type { Session } from './session.ts'
+import { WorkingCopy } from './working-copy.ts'
+import type { Seen } from './working-copy.ts'
 
 /** Maximum number of paths that a message lists. */
 const MAX_LISTED = 20
 
+/** The length of the name of an alias that leaves space for a suffix. */
+const MAX_STEM = 58
+
 export interface CopyUploadInit {
-  readonly io: Io
-  readonly local: LocalAlias
+  /** The name of the alias, as the user has typed it. */
+  readonly name: string
   /** The alias as the peer reports it. Undefined before the first version. */
   readonly described: Alias | undefined
-  /** The arguments of `add`. */
-  readonly paths: readonly string[]
+  readonly sources: readonly Source[]
   /** False if the version is not a copy of local files, as with a stream or a CAR file. */
   readonly isLocal: boolean
-  /** True if the version wraps the arguments in an additional directory. */
-  readonly isWrapped: boolean
-  readonly flags: {
-    readonly archive: boolean
-    readonly encrypt: boolean
-    readonly force: boolean
-    readonly source: string
-  }
-  /** True if the user has passed `--if` to name the content that the upload replaces. */
-  readonly hasCondition: boolean
-  readonly onCacheFailure: CacheFailureListener | undefined
+  /** True if the version wraps the sources in an additional directory. */
+  readonly wrap: boolean
+  readonly archive: boolean
+  readonly encrypt: boolean
+  /** The key file of an encrypted upload. */
+  readonly keyFile: KeyFile | undefined
+  readonly force: boolean
+  readonly sourceName: string | undefined
+  /** The content that the user has chosen to replace. */
+  readonly ifCid: CID | undefined
 }
 
 export class CopyUpload implements Disposable {
-  /** Receives the entries of the upload. Absent if a download could not update the arguments. */
+  /** Receives the entries of the upload. Absent if a download could not update the sources. */
   readonly draft: ManifestDraft | undefined
+  readonly seen: Seen | undefined
+  readonly #session: Session
   readonly #init: CopyUploadInit
-  readonly #copy: Copy
-  readonly #seen: Seen | undefined
+  readonly #copy: WorkingCopy
+  /** The identity of the path before any file is read. */
+  readonly #identity: Identity | undefined
   readonly #manifests: Manifests | undefined
   /**
    * Detects downloaded paths that the upload excludes. Undefined unless the last operation on the copy was a download.
    */
   readonly #omissions: Omissions | undefined
 
-  private constructor(init: CopyUploadInit, copy: Copy, seen: Seen | undefined, manifests: Manifests | undefined) {
+  private constructor(
+    session: Session,
+    init: CopyUploadInit,
+    { copy, seen, manifests }: { copy: WorkingCopy; seen: Seen | undefined; manifests: Manifests | undefined }
+  ) {
+    this.#session = session
     this.#init = init
     this.#copy = copy
-    this.#seen = seen
+    this.#identity = init.isLocal ? identityOf(copy.path) : undefined
+    this.seen = seen
     this.#manifests = manifests
     const draft = manifests?.draft()
     this.#omissions = draft !== undefined && seen?.isDownload === true ? new Omissions(draft) : undefined
     this.draft = this.#omissions?.draft ?? draft
   }
 
-  /**
-   * Opens the working copy. Several paths stand for their parent directory, as in `add dir/*`.
-   *
-   * @throws NewerFormatError if a newer version wrote the saved state of the working copy
-   */
-  static async open(init: CopyUploadInit): Promise<CopyUpload> {
-    const { io, local, described, paths, isLocal, isWrapped } = init
+  /** Opens the working copy. Several paths stand for their parent directory, as in `add dir/*`. */
+  static async open(session: Session, init: CopyUploadInit): Promise<CopyUpload> {
+    const paths = pathsOf(init)
     const [first = ''] = paths
     const path = paths.length > 1 ? dirname(first) : first
-    const copy = { local, path: await realpath(path).catch(() => path) }
-    const isWhole = paths.length > 1 ? paths.every((each) => dirname(resolve(each)) === resolve(path)) : !isWrapped
-    const manifests = isLocal && isWhole ? await openManifests(io, copy, init.onCacheFailure) : undefined
-    return new CopyUpload(init, copy, await findSeen(io, copy, described), manifests)
+    const copy = new WorkingCopy(session, init.sources.some(isStream) ? path : await realpath(path).catch(() => path))
+    const isWhole = paths.length > 1 ? paths.every((each) => dirname(resolve(each)) === resolve(path)) : !init.wrap
+    const seen = await copy.find(init.described)
+    const manifests = init.isLocal && isWhole ? await copy.openManifests(init.name) : undefined
+    return new CopyUpload(session, init, { copy, seen, manifests })
   }
 
   /** The conditions under which the peer accepts the upload. */
   get conditions(): Pick<AliasTarget, 'ifSeen' | 'source' | 'takeOver'> {
-    const { flags, hasCondition } = this.#init
-    const ifSeen = flags.force || hasCondition ? undefined : (this.#seen?.version ?? 'none')
+    const { force, ifCid, described } = this.#init
+    const ifSeen = force || ifCid !== undefined ? undefined : (this.seen?.version ?? 'none')
     const source = this.#source
     if (source === undefined) return { ifSeen }
-    // A container gets a different host name in each run, and `get` has no --source, so after a download any explicit
-    // --source counts as this machine.
-    const isFromHere = this.#seen?.source === source || (this.#seen?.isDownload === true && flags.source !== '')
-    const received = isFromHere ? this.#seen?.version : undefined
-    return { ifSeen, source, takeOver: flags.force ? 'always' : received }
+    const replaced = versionWith(described, ifCid)?.version ?? this.seen?.version
+    const received = this.#isFromHere || this.#isRenamed ? replaced : undefined
+    return { ifSeen, source, takeOver: force ? 'always' : received }
   }
 
-  /** @throws ExitError if the last download has left a conflict, or paths that the alias has removed */
-  check(): void {
-    const { flags, hasCondition, described } = this.#init
-    const manifest = this.#seen && this.#manifests?.find(this.#seen.version)
-    if (manifest === undefined || flags.force) return
+  /** The source ID of the path on this machine. */
+  get defaultSource(): string {
+    return sourceIdOf(this.#copy.path)
+  }
+
+  /** The restore that updates the copy. */
+  get restore(): RemedyRestore {
+    const { name, archive, encrypt, keyFile } = this.#init
+    const path = keyFile === undefined || keyFile.isPersonal === true ? undefined : resolve(keyFile.path)
+    return { alias: name, target: this.#copy.path, archive, encrypt, keyFile: path }
+  }
+
+  /** The remedy for a directory that may be unrelated to the alias. */
+  get ownAlias(): Remedy {
+    const { name, described } = this.#init
+    // A teammate can create aliases only under their own name.
+    const stem = described?.writers.length ? splitAliasName(name).name : name
+    const alias = `${stem.slice(0, stem.indexOf(':') + 1 + MAX_STEM).replace(/\.$/, '')}-${this.defaultSource.slice(0, 4)}`
+    return { text: 'To give this source an alias of its own', add: { alias } }
+  }
+
+  /** @throws SnapshotError if the last download is unfinished, or has left a conflict or paths that the alias has removed */
+  async check(): Promise<void> {
+    const { force, ifCid, described } = this.#init
+    const unfinished = force ? undefined : await this.#copy.findUnfinished(described)
+    if (unfinished !== undefined)
+      throw refusal(
+        'ERR_UNMERGED',
+        `the restore to ${this.#copy.path} was interrupted, so this upload would lack files`,
+        { text: 'To finish it', restore: { ...this.restore, ...unfinished } },
+        { text: 'To upload the directory as it is', add: { force: true } }
+      )
+    const manifest = this.seen && this.#manifests?.find(this.seen.version)
+    if (manifest === undefined || force) return
     const { path: root } = this.#copy
     if (manifest.conflict !== undefined)
-      throw refusal(`the last download has left a conflict in ${resolve(root, manifest.conflict)}`, [
-        `Rename your file, and run "${this.#getCommand}". Then merge the two files, and repeat this command.`
-      ])
-    const removed = hasCondition ? [] : findLeftovers(root, manifest.entries('removed')).unchanged
+      throw refusal('ERR_UNMERGED', `the last download has left a conflict in ${resolve(root, manifest.conflict)}`, {
+        text: 'Rename your file. To receive the other one',
+        restore: this.restore
+      })
+    const removed = ifCid === undefined ? findLeftovers(root, manifest.entries('removed')).unchanged : []
     if (removed.length === 0) return
-    const listed = this.#list(removed.map(({ path }) => path))
     const cid = described?.versions.find(({ version }) => version === manifest.version)?.cid
-    throw refusal(`this upload would bring back paths that the alias has removed: ${listed}`, [
-      'Delete them, or move them out of the directory.',
-      ...(cid === undefined ? [] : [`To add them again, repeat this command with "--if ${cidToText(cid)}".`])
-    ])
+    throw refusal(
+      'ERR_UNMERGED',
+      `this upload would bring back paths that the alias has removed: ${this.#list(removed.map(({ path }) => path))}`,
+      { text: 'Delete them, or move them out of the directory.' },
+      cid && { text: 'To add them again', add: { ifCid: cid } }
+    )
   }
 
-  /** Adds the next steps to a refusal of the peer. Returns any other error unchanged. */
+  /** Converts a refusal of the peer. Returns any other error unchanged. */
   explain(error: unknown): unknown {
-    const download = `run "${this.#getCommand}", which keeps your changes. Then repeat this command.`
-    const canDownload = this.#manifests !== undefined && this.#coversCopy()
-    const newest = this.#init.described?.versions.find(({ state }) => state !== 'failed')?.cid
-    if (hasCode(error, 'ERR_UNSEEN_VERSION'))
-      return refusal(messageOf(error), [
-        ...(canDownload ? [`To receive it, ${download}`] : []),
-        ...(newest ? [`If you have merged its changes yourself, run "add" with "--if ${cidToText(newest)}".`] : []),
-        'To replace that version instead, run "add" with --force.'
-      ])
     if (hasCode(error, 'ERR_SHRUNKEN'))
-      return new ExitError(`error : ${shown(messageOf(error))}`, EXIT.unreadable, {
-        hints: [
-          'Check that the volume is mounted, and that the program which writes the input has succeeded.',
-          'If the content has shrunk on purpose, add --allow-shrink.'
-        ]
-      })
+      return refusal(
+        'ERR_SHRUNKEN',
+        messageOf(error),
+        { text: 'Check that the volume is mounted, and that the program which writes the input has succeeded.' },
+        { text: 'If the content has shrunk on purpose', add: { allowsShrink: true } }
+      )
+    const { seen } = this
+    const versions = liveVersions(this.#init.described)
+    const [newest] = versions
+    const replace = (text: string): Remedy | undefined => newest && { text, add: { ifCid: newest.cid } }
+    // A download would replace the files that the user has chosen to restore.
+    const isRestored = seen?.isOlder === true && (this.#isFromHere || this.#isRenamed || this.#source === undefined)
+    const keep = isRestored && replace('To make the files that you have restored the next version')
+    const download = !isRestored && this.#canDownload() && { text: this.#downloadText(), restore: this.restore }
+    if (hasCode(error, 'ERR_UNSEEN_VERSION'))
+      return refusal(
+        'ERR_UNSEEN_VERSION',
+        messageOf(error),
+        keep || download,
+        !isRestored && replace('If you have merged its changes yourself'),
+        { text: 'To replace that version in any case', add: { force: true } }
+      )
     if (!hasCode(error, 'ERR_OTHER_SOURCE')) return error
-    const present = this.#init.described?.versions.find(({ source, state }) => source && state !== 'failed')?.source
-    return refusal(messageOf(error), [
-      'Give each machine and each directory an alias of its own.',
-      ...(canDownload ? [`If this is a copy of the alias, ${download}`] : []),
-      ...(present === undefined
-        ? []
-        : [`If only the host name or the path has changed, add "--source ${shellWord(present)}" to the job.`])
-    ])
+    const isBehind = seen !== undefined && seen.version !== newest?.version
+    const sourceName = versions.find(({ source }) => source)?.source
+    return refusal(
+      'ERR_OTHER_SOURCE',
+      messageOf(error),
+      keep || (isBehind && download),
+      this.ownAlias,
+      sourceName !== undefined && { text: 'If this source has replaced that one', add: { sourceName } }
+    )
   }
 
   /** Records that the copy matches a new version. Never rejects: the upload has succeeded. */
-  async commit(client: ClusterClient, root: CID | null | undefined): Promise<void> {
-    const alias = await findAlias(client, this.#copy.local.name).catch(() => undefined)
+  async commit(root: CID): Promise<void> {
+    const { client, notify } = this.#session
+    const alias = await findAlias(client, this.#init.name).catch(() => undefined)
     const version = versionWith(alias, root)?.version
     if (alias === undefined || version === undefined) return
     this.#warnOfOmissions()
-    this.draft?.commit({ version }, this.#seen?.version)
-    await recordSeen(this.#init.io, this.#copy, alias, { version, source: this.#source, isDownload: false })
+    if (this.#isRenamed)
+      notify(`${this.#copy.path} continues the alias ${this.#init.name} under a new host name or path.`)
+    this.draft?.commit({ version }, this.seen?.version)
+    const seen = { version, root: this.draft && cidToText(root), source: this.#source, identity: this.#identity }
+    await this.#copy.record(alias, { ...seen, isDownload: false })
   }
 
   [Symbol.dispose](): void {
     this.#manifests?.[Symbol.dispose]()
   }
 
+  /** The source ID of a snapshot. Undefined for a deployment, which can come from anywhere. */
+  get #source(): string | undefined {
+    const { archive, sourceName } = this.#init
+    return sourceName ?? (archive ? this.defaultSource : undefined)
+  }
+
+  /**
+   * True if this source has made the record. A container gets a different host name in each run, and a download has no
+   * source name, so after a download any explicit name counts.
+   */
+  get #isFromHere(): boolean {
+    const { seen } = this
+    return (
+      seen !== undefined && (seen.source === this.#source || (seen.isDownload && this.#init.sourceName !== undefined))
+    )
+  }
+
+  /** True if the very directory of the record has another source ID, because its host or its path was renamed. */
+  get #isRenamed(): boolean {
+    const { seen } = this
+    const hasSources = seen?.source !== undefined && this.#source !== undefined
+    return hasSources && !this.#isFromHere && this.#copy.isProvenBy(seen)
+  }
+
   /**
    * False if the paths are only some entries of their directory, such as a home directory, in which a download must not
    * create files.
    */
-  #coversCopy(): boolean {
-    const { paths } = this.#init
+  #canDownload(): boolean {
+    if (this.#manifests === undefined) return false
+    const paths = new Set(pathsOf(this.#init).map((each) => resolve(each)))
     try {
-      return (
-        paths.length === 1 || readdirSync(this.#copy.path).length <= new Set(paths.map((each) => resolve(each))).size
-      )
+      return this.#init.sources.length === 1 || readdirSync(this.#copy.path).length <= paths.size
     } catch {
       return false
     }
   }
 
+  #downloadText(): string {
+    return isSameIdentity(this.seen?.identity, this.#identity)
+      ? 'To receive that version and keep your changes'
+      : 'To receive that version, with any file that is missing here'
+  }
+
   #warnOfOmissions(): void {
-    const manifest = this.#seen && this.#manifests?.find(this.#seen.version)
+    const manifest = this.seen && this.#manifests?.find(this.seen.version)
     const omitted = manifest && this.#omissions?.among(this.#copy.path, manifest.entries('matched'))
     if (omitted === undefined || omitted.length === 0) return
     const problem = `the new version lacks paths that you have received from the alias: ${this.#list(omitted)}`
-    this.#init.io.stderr.write(`warning: ${shown(problem)}. To keep them, include them in this command.\n`)
+    this.#session.warn(`${problem}. To keep them, include them in the upload.`)
   }
 
   /** Formats paths for a message. @param paths - relative to the working copy */
@@ -185,24 +266,8 @@ export class CopyUpload implements Disposable {
     const more = paths.length > MAX_LISTED ? ` and ${paths.length - MAX_LISTED} more` : ''
     return listed.join(', ') + more
   }
-
-  /** The source ID of a snapshot. Undefined for a deployment, which can come from anywhere. */
-  get #source(): string | undefined {
-    const { archive, source } = this.#init.flags
-    return archive ? source || sourceIdOf(this.#copy.path) : undefined
-  }
-
-  get #getCommand(): string {
-    const { flags, local } = this.#init
-    const options = [flags.archive && '--archive', flags.encrypt && '--encrypt'].filter(Boolean)
-    return ['ipfs-cluster-ctl get', ...options, '--output', shellWord(this.#copy.path), `@${local.name}`].join(' ')
-  }
 }
 
-function refusal(problem: string, hints: readonly string[]): ExitError {
-  return new ExitError(`error : ${shown(problem)}`, EXIT.refused, { hints: hints.map(shown) })
-}
-
-function shown(text: string): string {
-  return escapeControls(escapeBytes(text))
+function pathsOf({ sources }: CopyUploadInit): string[] {
+  return sources.map((source) => (isStream(source) ? source.name : source))
 }

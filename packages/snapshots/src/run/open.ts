@@ -1,133 +1,198 @@
-import { escapeControls, tryParseCid } from '@ipfs-cluster/api'
-import { ExitError } from '@ipfs-cluster/cli-kit'
-import type { CommandContext, FlagValues } from '@ipfs-cluster/cli-kit'
-import { ApiError } from '@ipfs-cluster/client'
+/** Opens content for reading. Each reader of an alias uses this module, so that none skips `acceptVersion`. */
+import { resolve } from 'node:path'
+import { cidToText } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { SnapshotError } from '@ipfs-cluster/snapshots/errors'
-import { openTree } from '@ipfs-cluster/snapshots/tree'
-import type { Protection, Tree } from '@ipfs-cluster/snapshots/tree'
-import { acceptVersion, evidenceOf } from '@ipfs-cluster/snapshots/trust'
-import type { Doubt } from '@ipfs-cluster/snapshots/trust'
 import type { CID } from 'multiformats/cid'
-import { describeDoubt, refusedVersion } from './doubts.ts'
-import type { readerFlags } from '../arguments/content.ts'
-import { EXIT } from '../exit-status.ts'
-import type { Globals } from '../globals.ts'
-import { LocalAlias } from '../local-alias.ts'
-import { requireKeys } from './keys.ts'
+import { invalid, isSnapshotError, refusal, SnapshotError } from '../errors.ts'
+import type { Remedy } from '../errors.ts'
+import type { Tree } from '../tree/interface.ts'
+import { openTree } from '../tree/open.ts'
+import { splitAliasName } from '../trust/record.ts'
+import type { TrustRecord } from '../trust/record.ts'
+import { acceptVersion, canOverride, DOUBTS, evidenceOf } from '../trust/versions.ts'
+import type { Doubt, VersionInputs } from '../trust/versions.ts'
+import { callerOf, isOfOtherUser, listVersions } from './alias.ts'
+import { aliasKey } from './continuity.ts'
+import { Session } from './session.ts'
+import type { SessionInit } from './session.ts'
+import { WorkingCopy } from './working-copy.ts'
 
-type Context = CommandContext<Globals>
-
-/** A path whose name is resolved, so that further requests get the same content. */
-export interface Location {
-  readonly tree: Tree
-  /** The path below the root. */
-  readonly steps: readonly string[]
-  /** Set if the path begins with an alias. */
-  readonly version?: AcceptedVersion | undefined
+/** For each doubt that the user can override, the only situation in which that is right. */
+const EXPECTED: Partial<Record<Doubt, string>> = {
+  plaintext: 'you have added it without encryption',
+  'other-key': 'it is an import, was shared for reading, or your key is a recovery key',
+  'other-history': 'you have started the alias again'
 }
 
-export interface AcceptedVersion {
-  readonly alias: LocalAlias
-  /** False if the path names a version. */
-  readonly isCurrent: boolean
-  readonly doubt: Doubt | undefined
-}
-
-export interface LocateOptions extends FlagValues<typeof readerFlags> {
-  /** The addresses of the peers. */
-  readonly hosts: readonly string[]
+export interface OpenSnapshotInit extends SessionInit {
+  /** `NAME` or `OWNER:NAME`. @default the content is read by `cid`, and its writer is not verified */
+  readonly alias?: string | undefined
+  /** The number or the ID of a version. @default the current version */
+  readonly version?: string | undefined
+  /** The root of the content. With `alias`, it selects a version. */
+  readonly cid?: CID | undefined
+  /** Refuses plaintext. False still refuses it for an alias that is recorded as encrypted. @default true */
+  readonly encrypt?: boolean | undefined
+  /** Accepts a version of another key or history, or plaintext. The peer can forge those. @default false */
+  readonly allowsUnauthenticated?: boolean | undefined
   /** Treats encrypted content as plain content, after verifying its writer. @default false */
-  readonly isRaw?: boolean
-  /** Receives warnings. By default, they are printed on standard error. */
-  readonly onWarning?: (text: string) => void
-  readonly signal?: AbortSignal
+  readonly isRaw?: boolean | undefined
 }
+
+export interface Opened {
+  readonly tree: Tree
+  /** False if the reader has named a version. */
+  readonly isCurrent: boolean
+  /** The doubt about an accepted version. */
+  readonly doubt?: Doubt | undefined
+}
+
+type Evidence = Pick<VersionInputs, 'authenticated' | 'reported'>
 
 /**
- * Resolves a path to its content. Each command that reads an alias uses this function, so that none skips
- * `acceptVersion`.
+ * Opens a version of an alias that a key of the reader has written, or any content by its CID.
  *
- * @param path - see `readContentPath`
- * @throws ExitError if no key can decrypt the content, or the version is not accepted
+ * @throws SnapshotError with `remedies` for a refusal; and the errors of the client
  */
-export async function locate(
-  client: ClusterClient,
-  io: Context,
-  path: string,
-  options: LocateOptions
-): Promise<Location> {
-  const { hosts, isRaw = false, signal } = options
-  const all = path.split('/')
-  const name = all.splice(0, all[0] === 'ipns' ? 2 : 1).join('/')
-  const steps = all.filter((step) => step !== '' && step !== '.')
-  if (options.encrypt && name.startsWith('ipns/'))
-    throw new ExitError('error : --encrypt cannot verify an IPNS name. Read the content by its alias or its CID.')
-  const root = tryParseCid(name) ?? (await client.contentStat(name, { signal })).cid
-  if (root === undefined) throw new ExitError(`error : the peer has not resolved ${name}`, EXIT.refused)
-  // A denylist can block the path below the IPNS name, so the peer is asked for the whole path too.
-  if (name.startsWith('ipns/') && steps.length > 0) await client.contentStat(path, { signal }).catch(onlyDenial)
-  const onWarning = options.onWarning ?? ((text) => void io.stderr.write(`warning: ${escapeControls(text)}\n`))
-  const tree = await openTree(client, root, { keys: isRaw ? undefined : keysOf(io), onWarning, signal })
-  const inspect = (): Promise<Protection> => (isRaw ? inspectStored(client, io, root, signal) : tree.protection())
-  const [, aliasName, version] = /^@(.+?)(?:@([^@:]+))?$/.exec(name) ?? []
-  if (aliasName === undefined) {
-    if (options.encrypt && (await inspect()).type === 'plain')
-      throw new ExitError(`error : ${name} is not encrypted. To read it, omit --encrypt.`)
-    return { tree, steps }
-  }
-  const selected = { alias: new LocalAlias(io, hosts, aliasName), isCurrent: version === undefined }
-  const doubt = await checkVersion(io, selected, await inspect(), { ...options, onWarning })
-  return { tree, steps, version: { ...selected, doubt } }
+export async function openSnapshot(client: ClusterClient, init: OpenSnapshotInit): Promise<Tree> {
+  return (await open(new Session(client, init), init)).tree
 }
 
-/** @throws ExitError unless the version is accepted */
-async function checkVersion(
-  io: Context,
-  { alias, isCurrent }: Omit<AcceptedVersion, 'doubt'>,
-  protection: Protection,
-  options: LocateOptions & Required<Pick<LocateOptions, 'onWarning'>>
-): Promise<Doubt | undefined> {
+/** @param target - the local path that the content is meant for, if that is known */
+export async function open(session: Session, init: OpenSnapshotInit, target?: string): Promise<Opened> {
+  const { client, signal } = session
+  const { alias, version, isRaw = false, encrypt = true } = init
+  const name = version === undefined ? `@${alias}` : `@${alias}@${version}`
+  const root = init.cid ?? (alias === undefined ? undefined : (await client.contentStat(name, { signal })).cid)
+  if (root === undefined)
+    throw invalid(alias === undefined ? 'specify an alias or a CID' : `the peer has not resolved ${name}`)
+  const isCurrent = version === undefined && init.cid === undefined
+  const keys = { keys: session.requireKeys, fileKeys: alias === undefined ? session.requireKeys : refuseAgeFile }
+  const options = { ...(!isRaw && keys), onWarning: session.warn, signal }
+  const tree = await openTree(client, root, options).catch((error: unknown) => explainKey(session, alias, error))
+  const inspect = async (): Promise<Evidence> =>
+    isRaw ? inspectStored(session, root) : evidenceOf(await tree.protection())
+  if (alias !== undefined)
+    return {
+      tree,
+      isCurrent,
+      doubt: await checkVersion(session, { ...init, alias, isCurrent, root, target }, await inspect())
+    }
+  if (encrypt && (await inspect()).reported.type === 'plain')
+    throw refusal('ERR_NOT_AUTHENTIC', `${cidToText(root)} is not encrypted`, {
+      text: 'To read it',
+      omit: { encrypt: true }
+    })
+  return { tree, isCurrent }
+}
+
+interface Selected extends OpenSnapshotInit {
+  readonly alias: string
+  readonly isCurrent: boolean
+  readonly root: CID
+  readonly target: string | undefined
+}
+
+/** @throws SnapshotError unless the version is accepted */
+async function checkVersion(session: Session, selected: Selected, evidence: Evidence): Promise<Doubt | undefined> {
+  const { alias, isCurrent, encrypt = true, allowsUnauthenticated = false } = selected
+  const isForeign = evidence.authenticated === undefined && evidence.reported.type !== 'plain'
+  const needsCaller = isForeign && splitAliasName(alias).owner !== undefined
+  const caller = needsCaller ? await callerOf(session.client, session.signal) : undefined
   const typed = {
-    alias: alias.name,
+    alias,
+    isOfOtherUser: isOfOtherUser(alias, caller),
     isCurrent,
-    requiresEncryption: options.encrypt || io.given.has('key-file'),
-    allowsUnauthenticated: options['allow-unauthenticated']
+    requiresEncryption: encrypt,
+    allowsUnauthenticated
   }
-  const inputs = { typed, ...evidenceOf(protection) }
-  const recorded = await alias.read()
-  const { isAccepted, isOwn, doubt } = acceptVersion({ ...inputs, recorded })
-  if (doubt !== undefined && !isAccepted)
-    throw refusedVersion(isCurrent ? 'the current version' : 'that version', alias.name, doubt)
-  if (doubt !== undefined) options.onWarning(`this version ${describeDoubt(doubt)}`)
-  // The time is printed, because only the user can notice that the peer withholds a later version from a new machine.
-  const time = recorded.history === undefined ? inputs.reported.index?.time : undefined
+  const local = session.recordOf(alias)
+  const recorded = await local.read()
+  const { isAccepted, isOwn, doubt } = acceptVersion({ typed, recorded, ...evidence })
+  if (doubt !== undefined && !isAccepted) throw await refusedVersion(session, selected, recorded, doubt)
+  if (doubt !== undefined) session.warn(`this version ${DOUBTS[doubt]}`)
+  // The time is reported, because only the user can notice that the peer withholds a later version from a new machine.
+  const time = recorded.history === undefined ? evidence.reported.index?.time : undefined
   if (time !== undefined) {
     const date = new Date(1000 * time).toISOString().replace('.000', '')
-    io.stderr.write(`This snapshot ${isOwn ? 'is' : 'claims to be'} from ${date}.\n`)
+    session.notify(`This snapshot ${isOwn ? 'is' : 'claims to be'} from ${date}.`)
   }
-  await alias.update((current) => acceptVersion({ ...inputs, recorded: current }).record)
+  const keyFile = isOwn && isCurrent && doubt === undefined ? await session.keys() : undefined
+  await local.update((current) => ({
+    ...acceptVersion({ typed, recorded: current, ...evidence }).record,
+    ...(keyFile && { keyFile: resolve(keyFile.path) })
+  }))
   return doubt
+}
+
+/** Builds the refusal of a version. No remedy decrypts content of another alias into a directory. */
+async function refusedVersion(
+  session: Session,
+  selected: Selected,
+  record: TrustRecord,
+  doubt: Doubt
+): Promise<SnapshotError> {
+  const { alias, isCurrent, root, target } = selected
+  const { findPrevious } = await import('./previous.ts')
+  const described = await listVersions(session.client, alias, session.signal)
+  const keyFile = await session.keys()
+  // The refused version can have an authentic index, if it has further entries.
+  const others = described && { ...described, versions: described.versions.filter(({ cid }) => !cid.equals(root)) }
+  // The search only improves the advice, so its failure must not hide the refusal.
+  const search = await findPrevious(session, { name: alias, described: others, keyFile, record }).catch(() => undefined)
+  const version = search?.version?.version
+  const isCopy = target !== undefined && (await new WorkingCopy(session, target).find(described)) !== undefined
+  const useKey = aliasKey(record, keyFile)
+  const expected: Remedy = canOverride(doubt)
+    ? { text: `The peer can forge such a version. Only if ${EXPECTED[doubt]}`, add: { allowsUnauthenticated: true } }
+    : {
+        text: `It can be read only by its CID, ${cidToText(root)}. Download that to a new directory, which no job uploads.`
+      }
+  return refusal(
+    'ERR_NOT_AUTHENTIC',
+    `${isCurrent ? 'the current version' : 'that version'} of ${alias} ${DOUBTS[doubt]}`,
+    doubt === 'other-key' && useKey.add?.keyFile !== '' && useKey,
+    // A working copy has that version already, and its job needs an alias that ends with it.
+    version !== undefined &&
+      isCurrent &&
+      isCopy && {
+        text: 'To return to the last version that your key has written',
+        command: ['alias', 'rollback', '--wait', alias, version]
+      },
+    version !== undefined && { text: 'To read the last version that your key has written', add: { alias, version } },
+    expected
+  )
+}
+
+/** Any writer of a plain alias could link a private age file of the reader, so no such file is decrypted. */
+async function refuseAgeFile(name: string): Promise<never> {
+  throw refusal(
+    'ERR_NOT_AUTHENTIC',
+    `${name} ${DOUBTS['age-file']}`,
+    { text: 'To save it as it is stored', add: { isRaw: true } },
+    { text: 'It can be decrypted only by its CID. Keep the result out of each directory that you share.' }
+  )
+}
+
+/** Names the key file of the alias in the refusal for a missing or wrong key. */
+async function explainKey(session: Session, alias: string | undefined, error: unknown): Promise<never> {
+  const isWrong = isSnapshotError(error, 'ERR_WRONG_KEY')
+  if (alias === undefined || !(isWrong || isSnapshotError(error, 'ERR_NO_KEY'))) throw error
+  const useKey = aliasKey(await session.recordOf(alias).read(), await session.keys())
+  const wait = { text: 'If the alias was shared with you for reading, its owner must add a version first.' }
+  throw refusal(isWrong ? 'ERR_WRONG_KEY' : 'ERR_NO_KEY', (error as Error).message, useKey, isWrong && wait)
 }
 
 /**
  * Determines the protection of content that is saved without decryption. That needs no key, but without one the writer
  * is unknown.
  */
-async function inspectStored(client: ClusterClient, io: Context, root: CID, signal?: AbortSignal): Promise<Protection> {
+async function inspectStored({ client, signal, requireKeys }: Session, root: CID): Promise<Evidence> {
   try {
-    const tree = await openTree(client, root, { keys: keysOf(io), isExact: true, signal })
-    return await tree.protection()
+    const tree = await openTree(client, root, { keys: requireKeys, isExact: true, signal })
+    return evidenceOf(await tree.protection())
   } catch (error) {
-    if (!(error instanceof SnapshotError || error instanceof ExitError) || signal?.aborted === true) throw error
-    return { type: 'snapshot', index: undefined, isAuthentic: false }
+    if (!(error instanceof SnapshotError)) throw error
+    return { authenticated: undefined, reported: { type: 'ciphertext' } }
   }
-}
-
-function keysOf(io: Context): (subject: string) => ReturnType<typeof requireKeys> {
-  return (subject) => requireKeys(io, io.globals['key-file'], subject)
-}
-
-function onlyDenial(error: unknown): void {
-  if (!(error instanceof ApiError) || error.code === 'ERR_DENIED') throw error
 }

@@ -1,30 +1,24 @@
+import { reasonOf, SnapshotError } from '../errors.ts'
+import { NO_RECORD, RECIPIENT_STATES, splitAliasName, withStates } from '../trust/record.ts'
+import type { RecipientState, TrustRecord } from '../trust/record.ts'
+import type { Entries, RecordStore } from './record-store.ts'
+
 /**
- * The local record of an encrypted alias, so that a peer cannot turn its encryption off, add a recipient, or replay an
- * old version unnoticed (docs/concepts/security.md). Only the address of the peer and the name as the user has typed it
- * select a record, because the peer can report anything.
+ * The trust record of one alias. Only the hosts of the store and the name as the user has typed it select a record,
+ * because the peer can report anything.
  */
-import { ExitError } from '@ipfs-cluster/cli-kit'
-import type { Io } from '@ipfs-cluster/cli-kit'
-import { messageOf } from '@ipfs-cluster/runtime'
-import { NO_RECORD, RECIPIENT_STATES } from '@ipfs-cluster/snapshots/trust'
-import type { RecipientState, TrustRecord } from '@ipfs-cluster/snapshots/trust'
-import { mayExist, openDefaults, userFile, withUserFile } from './user-defaults.ts'
-
-const FILE = 'aliases.json'
-
-export class LocalAlias {
+export class AliasRecord {
   readonly name: string
-  /** The addresses of the peers. */
-  readonly hosts: readonly string[]
-  readonly #io: Io
+  readonly #store: RecordStore
+  readonly #warn: (text: string) => void
   /** One key per host. The record is stored once for each peer of a failover. */
   readonly #keys: readonly string[]
 
-  constructor(io: Io, hosts: readonly string[], name: string) {
+  constructor(store: RecordStore, name: string, warn: (text: string) => void) {
     this.name = name
-    this.hosts = hosts
-    this.#io = io
-    this.#keys = hosts.map((host) => `${host} ${name}`)
+    this.#store = store
+    this.#warn = warn
+    this.#keys = store.hosts.map((host) => `${host} ${name}`)
   }
 
   /** Identifies the cluster and the alias. */
@@ -32,48 +26,24 @@ export class LocalAlias {
     return this.#keys.toSorted()[0] ?? this.name
   }
 
-  /** @throws ExitError if the file is damaged or has a newer format, which must not look like a first use */
+  /** @throws SnapshotError if the record is damaged, which must not look like a first use; and the errors of the store */
   async read(): Promise<TrustRecord> {
-    const path = userFile(this.#io, FILE)
-    if (path === undefined || !mayExist(path)) return NO_RECORD
-    // conf reads the file again at each access.
-    const saved = await withUserFile(path, async () => (await openDefaults<unknown>(path)).store)
-    const stored = this.#keys.map((key) => saved[key])
-    const records = stored.map((each) =>
-      isObject(each) ? { typed: [], acceptsOtherKeys: false, ...each } : (each ?? NO_RECORD)
-    )
-    if (!records.every(isRecord))
-      throw new ExitError(`error : ${path} has an invalid record for ${this.name}. Correct or remove it.`)
-    const [newest = NO_RECORD] = records.toSorted(
-      (a, b) => b.counter - a.counter || Number(a === NO_RECORD) - Number(b === NO_RECORD)
-    )
-    return { ...newest, isEncrypted: records.some(({ isEncrypted }) => isEncrypted) }
+    return this.#recordIn(await this.#store.read('aliases'))
   }
 
-  /**
-   * Updates the record. Only warns if the file cannot be written, because a container may mount nothing but its key.
-   */
+  /** Updates the record. Only warns if it cannot be saved, because a container may mount nothing but its key. */
   async update(change: (record: TrustRecord) => Partial<TrustRecord>): Promise<void> {
-    const path = userFile(this.#io, FILE)
+    const changed = (record: TrustRecord): TrustRecord => ({ ...record, ...change(record) })
     const before = await this.read()
-    const after = { ...before, ...change(before) }
-    if (path === undefined || JSON.stringify(after) === JSON.stringify(before)) return
+    if (JSON.stringify(changed(before)) === JSON.stringify(before)) return
     try {
-      await withUserFile(path, async () => {
-        const saved = await openDefaults<object>(path)
-        // Each copy keeps the fields of later versions.
-        const merge = (stored: object | undefined): object => ({
-          ...stored,
-          ...after,
-          // Another run can have started the history since the record was read, so the stored history is kept.
-          ...(before.history === undefined && after.counter === 0 && historyOf(stored))
-        })
-        saved.set(Object.fromEntries(this.#keys.map((key) => [key, merge(saved.get(key))])))
+      await this.#store.update('aliases', (entries) => {
+        const after = changed(this.#recordIn(entries))
+        // Each entry keeps the fields of later versions.
+        return Object.fromEntries(this.#keys.map((key) => [key, { ...(entries[key] as object), ...after }]))
       })
     } catch (error) {
-      this.#io.stderr.write(
-        `warning: cannot save the state of the alias: ${messageOf(error).replace(/^error : /, '')}\n`
-      )
+      this.#warn(`cannot save the state of the alias: ${reasonOf(error)}`)
     }
   }
 
@@ -86,19 +56,44 @@ export class LocalAlias {
     await this.update((record) => ({ history: record.history ?? history }))
     return (await this.read()).history ?? history
   }
+
+  /**
+   * Records that the user has shared the alias, or has canceled a share. A writer gets the key file of the alias, and
+   * so does not become a recipient.
+   *
+   * @param reportedName - the full name of the alias, as the peer has reported it
+   */
+  async share(user: string, access: 'read' | 'write' | 'none', reportedName: string): Promise<void> {
+    if (access === 'read') return this.update((record) => withStates(record, [[user, 'reader']]))
+    if (access === 'write') return this.update(({ typed }) => ({ typed: typed.map(withoutCancellation(user)) }))
+    // A job can use either form of the name. The reported name is untrusted, so it can only lose a recipient.
+    for (const name of new Set([this.name, splitAliasName(this.name).name, reportedName]))
+      await new AliasRecord(this.#store, name, this.#warn).update((record) => withStates(record, [[user, 'canceled']]))
+  }
+
+  #recordIn(entries: Entries): TrustRecord {
+    const records = this.#keys.map((key) => entries[key] ?? NO_RECORD)
+    if (!records.every(isRecord))
+      throw new SnapshotError(
+        'ERR_FAILED',
+        `aliases.json has an invalid record for ${this.name}. Correct or remove it.`
+      )
+    const [newest = NO_RECORD] = records.toSorted(
+      (a, b) => b.counter - a.counter || Number(a === NO_RECORD) - Number(b === NO_RECORD)
+    )
+    return { ...newest, isEncrypted: records.some(({ isEncrypted }) => isEncrypted) }
+  }
 }
 
-function historyOf(stored: object | undefined): object | undefined {
-  const { history } = (stored ?? {}) as Partial<TrustRecord>
-  return history === undefined ? undefined : { history }
-}
+type Typed = TrustRecord['typed'][number]
 
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null
+function withoutCancellation(user: string): (entry: Typed) => Typed {
+  return ([name, state]) => [name, name === user && state === 'canceled' ? 'dropped' : state]
 }
 
 function isRecord(value: unknown): value is TrustRecord {
-  const { isEncrypted, counter, history, recipients, typed, acceptsOtherKeys } = value as Partial<TrustRecord>
+  const { isEncrypted, counter, history, recipients, typed, omitted, retired, acceptsOtherKeys } =
+    value as Partial<TrustRecord>
   const isState = (entry: unknown): boolean =>
     Array.isArray(entry) && typeof entry[0] === 'string' && RECIPIENT_STATES.includes(entry[1] as RecipientState)
   return (
@@ -107,6 +102,8 @@ function isRecord(value: unknown): value is TrustRecord {
     Number.isSafeInteger(counter) &&
     /^[0-9a-f]{32}$/.test(history ?? '0'.repeat(32)) &&
     Array.isArray(recipients) &&
+    Array.isArray(omitted) &&
+    Array.isArray(retired) &&
     Array.isArray(typed) &&
     typed.every(isState)
   )

@@ -98,7 +98,7 @@ export class EncryptedDirectory {
     if (ciphertext === undefined) return undefined
     const keyFile = await requireKey()
     const pieces = new PieceReader(download, keyFile)
-    const text = await pieces.text(ciphertext, MAX_TEXT.index)
+    const text = await pieces.indexText(ciphertext)
     const { index, isAuthentic } = parseIndex(text, keyFile.privateKeys)
     return new EncryptedDirectory(download, pieces, { index, isAuthentic, ciphertext }, index.pages)
   }
@@ -273,7 +273,7 @@ async function fetchPage(download: Download, pieces: PieceReader, { name, cid }:
     return link
   }
   const ciphertext = download.read({ steps: [name, PAGE_NAME], cid: linkOf(PAGE_NAME).cid })
-  const text = await pieces.text(await readObject(ciphertext, MAX_TEXT.page), MAX_TEXT.page)
+  const text = await pieces.pageText(await readObject(ciphertext, MAX_TEXT.page))
   const rows = parsePage(text).map((row): PagedRow => {
     if (row.piece === undefined) return { row }
     const link = linkOf(row.piece.name)

@@ -29,10 +29,12 @@ const TIME_RANGE = { min: -62_135_596_800n, max: 253_402_300_799n }
 /** The plaintext of an encrypted directory. */
 export class EncryptedTree implements Tree {
   readonly root: CID
+  readonly isIncomplete: boolean | undefined
   readonly #directory: EncryptedDirectory
 
   constructor(root: CID, directory: EncryptedDirectory) {
     this.root = root
+    this.isIncomplete = directory.index?.isIncomplete
     this.#directory = directory
   }
 

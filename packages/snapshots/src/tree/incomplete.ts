@@ -1,16 +1,6 @@
 import type { Alias } from '@ipfs-cluster/api'
-import { ApiError, hasCode } from '@ipfs-cluster/client'
-import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { SnapshotError } from '../errors.ts'
-
-/** Fetches an alias. Returns undefined if it does not exist, or if the token cannot list its versions. */
-export function listVersions(client: ClusterClient, name: string): Promise<Alias | undefined> {
-  return client.aliases.get(name).catch((error: unknown) => {
-    if (hasCode(error, 'ERR_UNKNOWN_ALIAS') || (error instanceof ApiError && error.status === 403)) return undefined
-    throw error
-  })
-}
 
 /**
  * Returns the error that ends the download of an incomplete version, or undefined for a complete one.

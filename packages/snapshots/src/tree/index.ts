@@ -11,6 +11,5 @@ export type {
   Selection,
   Tree
 } from './interface.ts'
-export { openTree } from './open.ts'
 export type { Sink } from './sink.ts'
 export { incompleteVersion } from './incomplete.ts'

@@ -75,6 +75,8 @@ export type Protection =
  */
 export interface Tree {
   readonly root: CID
+  /** True if an encrypted snapshot declares that it lacks paths that its writer could not read. */
+  readonly isIncomplete?: boolean | undefined
   /**
    * Returns how the root is stored. This reads the start of the root, except for a snapshot that was opened with keys.
    */
@@ -98,8 +100,10 @@ export interface Tree {
 }
 
 export interface TreeOptions {
-  /** Supplies the keys once they are needed. Without it, encrypted content is read as it is stored. */
+  /** Supplies the keys of an encrypted directory. Without it, that is read as it is stored. */
   readonly keys?: ((subject: string) => Promise<KeyFile>) | undefined
+  /** Like `keys`, for a single age file that the reader selects in plain content. */
+  readonly fileKeys?: TreeOptions['keys']
   /**
    * Refuses an encrypted snapshot with entries that its index does not list. A copy of the ciphertext would include
    * them.

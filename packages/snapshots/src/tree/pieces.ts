@@ -4,9 +4,9 @@ import type { CID } from 'multiformats/cid'
 import { pMapIterable, pMapSkip } from 'p-map'
 import { invalid, isFatal } from '../errors.ts'
 import { bytesDecrypter, MAX_HEADER_SIZE } from '../format/cipher.ts'
-import { decompress } from '../format/compression.ts'
+import { decompress, unpadIndex } from '../format/compression.ts'
 import type { KeyFile } from '../format/key-file.ts'
-import { malformed, refuseOtherFormat } from '../format/pages.ts'
+import { malformed, MAX_TEXT, refuseOtherFormat } from '../format/pages.ts'
 import type { Piece } from '../format/pages.ts'
 import { garbageCounter } from '../garbage.ts'
 import type { Download } from './download.ts'
@@ -62,10 +62,13 @@ export class PieceReader {
   readonly #download: Download
   readonly #countGarbage = garbageCounter(COLLECT_INTERVAL)
   readonly #decrypt: ReturnType<typeof bytesDecrypter>
+  /** With several keys, the holder of one can authenticate an index that links the pieces of another. */
+  readonly #hasOneKey: boolean
 
   constructor(download: Download, keyFile: KeyFile) {
     this.#download = download
     this.#decrypt = bytesDecrypter(keyFile)
+    this.#hasOneKey = keyFile.privateKeys.length === 1
   }
 
   /** Yields pieces in the wanted order. Requests many at once, and decodes them while the next ones download. */
@@ -87,12 +90,15 @@ export class PieceReader {
     return bytesOf(await this.#decode(await downloadOne(this.#download, { purpose: undefined, piece })))
   }
 
-  /** Decodes an index or a page. @param limit - the maximum size of the text in bytes */
-  async text(ciphertext: Buffer, limit: number): Promise<string> {
+  async indexText(ciphertext: Buffer): Promise<string> {
+    return unpadIndex(await this.#decrypt(ciphertext))
+  }
+
+  async pageText(ciphertext: Buffer): Promise<string> {
     const data = await this.#decrypt(ciphertext)
-    // The format is checked before decompression, because format 1 was not compressed, and a later one need not be.
+    // The format is checked before decompression, because another format need not be compressed.
     refuseOtherFormat(Buffer.from(data.subarray(0, 64)).toString('latin1'))
-    return decompress(data, limit).toString()
+    return decompress(data, MAX_TEXT.page).toString()
   }
 
   /**
@@ -105,7 +111,8 @@ export class PieceReader {
     this.#countGarbage(piece.size + ciphertext.length)
     try {
       const bytes = decompress(await this.#decrypt(ciphertext), piece.size)
-      const isRight = bytes.length === piece.size && (isAuthentic || hash('sha256', bytes) === piece.sha256)
+      const isVouched = isAuthentic && this.#hasOneKey
+      const isRight = bytes.length === piece.size && (isVouched || hash('sha256', bytes) === piece.sha256)
       if (isRight) return { purpose, bytes }
       return { purpose, error: invalid('a piece does not match the hash in its page') }
     } catch (error) {

@@ -55,7 +55,7 @@ export class PlainTree implements Tree {
   }
 
   async find(steps: readonly string[], signal: AbortSignal): Promise<Resource | undefined> {
-    const { keys, onWarning } = this.#options
+    const { fileKeys: keys, onWarning } = this.#options
     const download = new Download(this.#client, this.root, signal)
     const place = await download.find(steps)
     if (place === undefined) return undefined
@@ -77,7 +77,7 @@ export class PlainTree implements Tree {
   }
 
   async select(steps: readonly string[]): Promise<Selection> {
-    const { keys } = this.#options
+    const { fileKeys: keys } = this.#options
     const place = await this.#download.resolve(steps)
     const node = await this.#download.node(place)
     const size = node.type === 'file' ? node.size : undefined

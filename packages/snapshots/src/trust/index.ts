@@ -10,8 +10,8 @@
  * - `reported` comes from the peer, which may have forged it.
  */
 export { chooseRecipients, isKey, usersToLookUp } from './recipients.ts'
-export type { RecipientChoice, RecipientInputs, RecipientNotice, RecipientRefusal } from './recipients.ts'
+export type { RecipientInputs } from './recipients.ts'
 export { NO_RECORD, RECIPIENT_STATES, splitAliasName, withIndex, withStates } from './record.ts'
 export type { RecipientState, TrustRecord } from './record.ts'
-export { acceptVersion, evidenceOf } from './versions.ts'
+export { acceptVersion, canOverride, DOUBTS, evidenceOf } from './versions.ts'
 export type { Doubt, Verdict, VersionInputs } from './versions.ts'

@@ -1,3 +1,4 @@
+import { MAX_COUNTER } from '../format/pages.ts'
 import type { Index, Recipient } from '../format/pages.ts'
 
 /**
@@ -6,12 +7,15 @@ import type { Index, Recipient } from '../format/pages.ts'
  * - `named`: the key or the user is a recipient.
  * - `member`: the user is a recipient, and the alias was shared with them at the time. The end of that share drops
  *   them.
- * - `reader`, `writer`: like `member`, but this machine has shared the alias.
+ * - `reader`: like `member`, but this machine has shared the alias.
  * - `canceled`: this machine has canceled the share. Only sharing the alias again makes the user a recipient.
  * - `dropped`: the key or the user is no longer a recipient, whatever a version lists.
  */
-export const RECIPIENT_STATES = ['named', 'member', 'reader', 'writer', 'canceled', 'dropped'] as const
+export const RECIPIENT_STATES = ['named', 'member', 'reader', 'canceled', 'dropped'] as const
 export type RecipientState = (typeof RECIPIENT_STATES)[number]
+
+/** The values of `Recipient.role`. The role of a user is `user:` followed by the name. */
+export const ROLES = { writer: 'writer', named: 'named', user: 'user:' }
 
 /** The data that a machine saves about one alias. */
 export interface TrustRecord {
@@ -26,7 +30,13 @@ export interface TrustRecord {
   readonly recipients: readonly Recipient[]
   /** The public keys and the users that were typed on this machine. */
   readonly typed: readonly (readonly [name: string, state: RecipientState])[]
-  /** True if the user has permanently accepted versions that other keys write. */
+  /** The typed names that the version with that counter lacks, unless they were typed after it was recorded. */
+  readonly omitted: readonly string[]
+  /** The public keys that have written an earlier version, but not the one with that counter. */
+  readonly retired: readonly string[]
+  /** The path of the key file that has last written or authenticated a version. */
+  readonly keyFile?: string | undefined
+  /** True if the user reads the alias of another user, and has permanently accepted the versions of other keys. */
   readonly acceptsOtherKeys: boolean
 }
 
@@ -35,6 +45,8 @@ export const NO_RECORD: TrustRecord = {
   counter: 0,
   recipients: [],
   typed: [],
+  omitted: [],
+  retired: [],
   acceptsOtherKeys: false
 }
 
@@ -47,25 +59,45 @@ export function splitAliasName(alias: string): { owner: string | undefined; name
 /**
  * Records an index that this machine has written or authenticated, unless the recorded index is newer or from another
  * history.
+ *
+ * @param origin - `written` if this machine has chosen the recipients, so that no other writer has dropped one
  */
 export function withIndex(
   record: TrustRecord,
-  index: Pick<Index, 'history' | 'counter' | 'recipients'> & Partial<Pick<Index, 'owner'>>
+  index: Pick<Index, 'history' | 'counter' | 'recipients'> & Partial<Pick<Index, 'owner'>>,
+  origin: 'written' | 'read'
 ): TrustRecord {
   const { history, counter, owner, recipients } = index
-  const isNewer = record.counter === 0 || (!isOtherHistory(record, index) && counter > record.counter)
-  return { ...record, isEncrypted: true, ...(isNewer && { history, counter, owner, recipients }) }
+  const isHigher = counter > record.counter || counter === MAX_COUNTER
+  const isNewer = record.counter === 0 || (!isOtherHistory(record, index) && isHigher)
+  if (!isNewer) return { ...record, isEncrypted: true }
+  const isOmitted = (name: string): boolean =>
+    !recipients.some(({ key, role }) => key === name || role === ROLES.user + name)
+  const candidates = origin === 'read' ? record.typed.map(([name]) => name) : record.omitted
+  const omitted = candidates.filter(isOmitted)
+  const current = writerKeys(recipients)
+  const retired = [...writerKeys(record.recipients).union(new Set(record.retired)).difference(current)]
+  return {
+    ...record,
+    isEncrypted: true,
+    history,
+    counter,
+    owner,
+    recipients,
+    omitted,
+    retired,
+    acceptsOtherKeys: false
+  }
 }
 
-export function withStates(record: TrustRecord, changes: Iterable<readonly [string, RecipientState]>): TrustRecord {
-  const changed = { ...record, typed: [...new Map([...record.typed, ...changes])] }
-  // The user accepted other keys only because of the writers, so that consent ends with the last writer.
-  return hasWriter(record) && !hasWriter(changed) ? { ...changed, acceptsOtherKeys: false } : changed
+function writerKeys(recipients: readonly Recipient[]): Set<string> {
+  return new Set(recipients.filter(({ role }) => role === ROLES.writer).map(({ key }) => key))
 }
 
-/** True if this machine has shared the alias for writing. */
-export function hasWriter({ typed }: TrustRecord): boolean {
-  return typed.some(([, state]) => state === 'writer')
+/** Records typed input. */
+export function withStates(record: TrustRecord, changes: readonly (readonly [string, RecipientState])[]): TrustRecord {
+  const omitted = record.omitted.filter((name) => changes.every(([changed]) => changed !== name))
+  return { ...record, typed: [...new Map([...record.typed, ...changes])], omitted }
 }
 
 /** True if this machine has written or authenticated a version whose history differs from the history of an index. */

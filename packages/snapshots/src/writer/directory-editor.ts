@@ -76,7 +76,7 @@ export class DirectoryEditor {
       await added.return()
     }
     await this.#release(writer, undefined)
-    return writer.finish(this.#root)
+    return writer.finish(this.#root, { isIncomplete: this.#base?.index.isIncomplete })
   }
 
   async #merge(writer: DirectoryWriter, added: AsyncIterator<Item, void>): Promise<void> {

@@ -12,6 +12,7 @@ import { yieldIfDue } from '@ipfs-cluster/runtime'
 import type { Link } from '../cache/upload-cache.ts'
 import { SnapshotError } from '../errors.ts'
 import type { LocalEntry } from '../files/interface.ts'
+import type { LiveFiles } from '../files/live-files.ts'
 import { Cutter, SHARED_PIECE, startsPiece } from '../format/boundaries.ts'
 import { placeOf, PRIVATE_ROOT } from '../format/pages.ts'
 import type { EntryRow, Index, Metadata, RowPlace } from '../format/pages.ts'
@@ -23,7 +24,7 @@ import { cachedFileOf } from './object-cache.ts'
 import type { CachedFile, Digest, LinkedPiece } from './object-cache.ts'
 import { randomId } from './objects.ts'
 import { digestOf, PageWriter } from './page-writer.ts'
-import type { PageWriterInit, WrittenDirectory } from './page-writer.ts'
+import type { FinishOptions, PageWriterInit, WrittenDirectory } from './page-writer.ts'
 
 /** The mode of a file from a stream. */
 export const PRIVATE_FILE = 0o600
@@ -35,8 +36,6 @@ export const PRIVATE_FILE = 0o600
 const COLLECT_INTERVAL = 32 << 20
 
 export interface WriterInit extends PageWriterInit {
-  /** The key that determines the boundaries of pieces, in hex. @default the page key */
-  readonly pieceKey?: string | undefined
   /** Records the mode of the root. If false, the root is private. @default false */
   readonly keepsRootMode?: boolean
   readonly onEntry?: BuildContext['onEntry']
@@ -67,12 +66,17 @@ export class DirectoryWriter {
   constructor(init: WriterInit) {
     this.#init = init
     this.#pages = new PageWriter(init)
-    this.#pieceKey = Buffer.from(init.pieceKey ?? init.header.key, 'hex')
+    this.#pieceKey = Buffer.from(init.header.key, 'hex')
     this.#cutter = new Cutter(this.#pieceKey)
   }
 
-  /** Adds a whole tree. @param tree - one file, or the root and then all entries */
-  async write(tree: AsyncIterable<LocalEntry>): Promise<WrittenDirectory> {
+  /**
+   * Adds a whole tree.
+   *
+   * @param tree - one file, or the root and then all entries
+   * @param live - counts the paths that the tree lacks
+   */
+  async write(tree: AsyncIterable<LocalEntry>, live?: Pick<LiveFiles, 'unreadable'>): Promise<WrittenDirectory> {
     let top: LocalEntry | undefined
     for await (const entry of tree) {
       if (top !== undefined) await this.addEntry(entry.name.slice(top.name.length + 1), entry)
@@ -82,7 +86,7 @@ export class DirectoryWriter {
     }
     const type = top?.type === 'file' ? 'file' : 'directory'
     const root = { ...metadataOf(top ?? { type }), ...(this.#init.keepsRootMode !== true && { mode: PRIVATE_ROOT }) }
-    return this.finish({ ...root, type }, { canRepeat: true })
+    return this.finish({ ...root, type }, { canRepeat: true, isIncomplete: (live?.unreadable ?? 0) > 0 })
   }
 
   async addEntry(path: string, entry: LocalEntry): Promise<void> {
@@ -113,7 +117,7 @@ export class DirectoryWriter {
   }
 
   /** See {@link PageWriter.finish}. */
-  async finish(root: Index['root'], options?: { canRepeat: boolean }): Promise<WrittenDirectory> {
+  async finish(root: Index['root'], options?: FinishOptions): Promise<WrittenDirectory> {
     await this.#endRun()
     return this.#pages.finish(root, options)
   }

@@ -1,19 +1,16 @@
 /** Uploads the change of one path of an encrypted alias (docs/dev/spec/encryption.md#8-edits). */
 import { randomBytes } from 'node:crypto'
-import { addParamsFromQuery, INDEX_NAME, parseQuery } from '@ipfs-cluster/api'
+import { addParamsFromQuery, parseQuery } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
 import { readContent } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { DAG_PB } from '@ipfs-cluster/dag'
 import type { CID } from 'multiformats/cid'
 import { UploadCache } from '../cache/upload-cache.ts'
 import { invalid } from '../errors.ts'
 import { collectEntries, isStream } from '../files/entries.ts'
 import { StreamSpool } from '../files/spool.ts'
-import type { KeyFile } from '../format/key-file.ts'
 import type { Index } from '../format/pages.ts'
-import { Download } from '../tree/download.ts'
-import { EncryptedDirectory } from '../tree/encrypted-directory.ts'
+import type { EncryptedDirectory } from '../tree/encrypted-directory.ts'
 import { DagBuilder } from './dag-builder.ts'
 import { DirectoryEditor, newMetadata } from './directory-editor.ts'
 import type { DirectoryEdit, LocalTree } from './directory-editor.ts'
@@ -26,7 +23,7 @@ import { encryptingStore } from './objects.ts'
 import type { WrittenDirectory } from './page-writer.ts'
 import { importQuery } from './source.ts'
 
-/** A version that an edit can build on. */
+/** A version that an edit can build on. A key of the user must have authenticated it. */
 export interface EditBase {
   readonly root: CID
   readonly directory: EncryptedDirectory
@@ -38,8 +35,6 @@ export interface EditAttempt extends UploadListeners {
   readonly header: Pick<Index, 'alias' | 'owner' | 'history' | 'counter' | 'recipients'>
   /** The private keys that authenticate the new version. */
   readonly identities: readonly string[]
-  /** True if a key of the user has authenticated the base for this alias, or if there is no base. */
-  readonly isOwn: boolean
 }
 
 /**
@@ -48,21 +43,6 @@ export interface EditAttempt extends UploadListeners {
  * @throws ApiError `ERR_ALIAS_CONFLICT` if not
  */
 export type EditUpload = (attempt: EditAttempt) => Promise<{ output: AddedOutput; index: Index }>
-
-/** @returns the base for an edit, or the reason why the version cannot be edited */
-export async function openBase(
-  client: ClusterClient,
-  root: CID,
-  keys: () => Promise<KeyFile>
-): Promise<EditBase | { readonly problem: string }> {
-  const download = new Download(client, root)
-  const place = root.code === DAG_PB ? await download.find([INDEX_NAME]) : undefined
-  const directory = place && (await EncryptedDirectory.open(download, place, keys))
-  if (directory === undefined) return { problem: 'is not an encrypted directory' }
-  if (directory.index === undefined) return { problem: 'has lost its index' }
-  if (directory.index.root.type === 'file') return { problem: 'is a single file' }
-  return { root, directory, index: directory.index }
-}
 
 /**
  * One edit. After a conflict, apply it to the new base: the edit then reuses the objects that earlier attempts stored.
@@ -73,7 +53,7 @@ export class EncryptedEdit implements AsyncDisposable {
   /** The cache is temporary, because an acknowledged edit would empty the cache that whole uploads use. */
   readonly #cache = new UploadCache({ directory: undefined, name: 'edit', scope: '' })
   readonly #spool = new StreamSpool()
-  /** The page key of a new alias. It also cuts the new content if a forger may have chosen the key of the base. */
+  /** The page key of a new alias. */
   readonly #freshKey = randomBytes(32).toString('hex')
   #prepared: DirectoryEdit | undefined
   /** The import options of the cached objects. */
@@ -122,8 +102,6 @@ export class EncryptedEdit implements AsyncDisposable {
     const writer = {
       header,
       identities: attempt.identities,
-      hasForeignKey: !attempt.isOwn,
-      pieceKey: attempt.isOwn ? header.key : this.#freshKey,
       cache: new ObjectCache(cache),
       base: base?.directory.pieces
     }

@@ -17,6 +17,7 @@ import { encrypt } from '../format/cipher.ts'
 import type { KeyFile } from '../format/key-file.ts'
 import type { Index } from '../format/pages.ts'
 import { sortableName } from '../system-path.ts'
+import type { EncryptedDirectory } from '../tree/encrypted-directory.ts'
 import { DagBuilder } from './dag-builder.ts'
 import { DirectoryWriter } from './directory-writer.ts'
 import type { WriterInit } from './directory-writer.ts'
@@ -25,13 +26,17 @@ import type { BuildContext, ChangedFile, IncrementalSource, UploadSource } from 
 import { importVersion, ObjectCache } from './object-cache.ts'
 import { encryptingStore, scopeOf } from './objects.ts'
 import type { WrittenDirectory } from './page-writer.ts'
-import type { Previous } from './previous.ts'
 import { importQuery, liveRoots, openCache } from './source.ts'
 import type { SourceInit } from './source.ts'
 
 /** Names that the peer receives instead of the real ones. */
 const FILE_NAME = 'encrypted.age'
 const DIRECTORY_NAME = 'encrypted'
+
+/** The newest version that a key of the user has written for the alias in the recorded history, or why there is none. */
+export type Previous =
+  | { readonly directory: EncryptedDirectory; readonly index: Index }
+  | { readonly index?: undefined; readonly reason: string }
 
 export interface EncryptionInit extends SourceInit {
   /** Wraps the sources in a directory. Required for several of them. */
@@ -159,7 +164,7 @@ class DirectorySource implements UploadSource, IncrementalSource {
     const manifest = await manifestOf(this.#init)
     manifest?.reset()
     const writer = new DirectoryWriter({ ...this.#settings, ...init, manifest })
-    const written = await writer.write(await filesOf(this.#init, unchanged))
+    const written = await writer.write(await filesOf(this.#init, unchanged), this.#init.walk.live)
     // Writing the last piece may have read files after the end of the walk, so the check is repeated.
     this.#init.walk.live?.check()
     this.#written = written

@@ -108,11 +108,11 @@ export class IncrementalUpload {
 
   async *#attempt(
     holders: readonly PeerId[],
-    { onProgress, warn }: UploadListeners
+    { onProgress, warn, signal: stop }: UploadListeners
   ): AsyncGenerator<AddedOutput, void, void> {
     const source = this.#source
     const ended = new AbortController()
-    const { signal } = ended
+    const signal = AbortSignal.any([ended.signal, stop ?? ended.signal])
     let hasFailed = false
     const onFailure = (error: unknown): void => {
       // A stall ends the upload. Otherwise, each further batch would wait for the frozen peer again.

@@ -63,11 +63,14 @@ export interface TransferProgress {
   readonly skipped?: number
   /** Bytes that compression has saved. @default 0 */
   readonly compressed?: number
+  /** Bytes of all files. Absent if that is unknown. */
+  readonly total?: number | undefined
 }
 
 export interface UploadListeners {
   readonly onProgress: (progress: TransferProgress) => void
   readonly warn: (text: string) => void
+  readonly signal?: AbortSignal | undefined
 }
 
 export interface ChangedFile {

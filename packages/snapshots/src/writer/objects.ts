@@ -1,7 +1,8 @@
 import { hash, randomBytes } from 'node:crypto'
+import { INDEX_NAME } from '@ipfs-cluster/api'
 import type { Link } from '../cache/upload-cache.ts'
 import { bytesEncrypter } from '../format/cipher.ts'
-import { compress } from '../format/compression.ts'
+import { compress, padIndex } from '../format/compression.ts'
 import type { Index, Recipient } from '../format/pages.ts'
 import type { DagBuilder } from './dag-builder.ts'
 
@@ -16,7 +17,7 @@ export interface ObjectStore {
 }
 
 /**
- * Compresses and encrypts each object, and builds its blocks.
+ * Encodes and encrypts each object, and builds its blocks.
  *
  * @param onFile - receives each age file before its blocks are built. It can throw to end the upload.
  */
@@ -28,7 +29,7 @@ export function encryptingStore(
   const encrypt = bytesEncrypter(new Set(recipients.map(({ key }) => key)))
   return {
     async put(path, content) {
-      const ciphertext = await encrypt(compress(content))
+      const ciphertext = await encrypt(path === INDEX_NAME ? padIndex(content) : compress(content))
       await onFile(path, ciphertext)
       return builder.file(ciphertext)
     },

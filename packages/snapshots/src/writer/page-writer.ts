@@ -5,7 +5,16 @@ import type { ManifestDraft, ManifestEntry } from '../cache/manifest.ts'
 import type { Link } from '../cache/upload-cache.ts'
 import { isFatal, reasonOf, SnapshotError } from '../errors.ts'
 import { PAGE_LIMITS, pageBoundaryAt } from '../format/boundaries.ts'
-import { escapeName, formatIndex, formatPage, formatRow, malformed, PAGE_NAME, placeOf } from '../format/pages.ts'
+import {
+  escapeName,
+  formatIndex,
+  formatPage,
+  formatRow,
+  malformed,
+  MAX_COUNTER,
+  PAGE_NAME,
+  placeOf
+} from '../format/pages.ts'
 import type { EntryRow, Index, Page, RowPlace, StoredRow } from '../format/pages.ts'
 import type { PagedRow, PageRange } from '../tree/encrypted-directory.ts'
 import type { PieceReader, StoredPiece } from '../tree/pieces.ts'
@@ -17,15 +26,9 @@ import { checkIndex, checkPage, PageOrder } from './read-back.ts'
 
 export interface PageWriterInit {
   /** The header of the new index, except that `counter` is the counter of the previous version. */
-  readonly header: Omit<Index, 'time' | 'root' | 'pages'>
+  readonly header: Omit<Index, 'time' | 'isIncomplete' | 'root' | 'pages'>
   /** The private keys that authenticate the index. */
   readonly identities: readonly string[]
-  /**
-   * True if a forger may have chosen the page key, and could then confirm paths by the names of their pages.
-   *
-   * @default false
-   */
-  readonly hasForeignKey?: boolean
   readonly store: ObjectStore
   readonly cache: ObjectCache
   /** Receives the entries of all pages that are written. */
@@ -38,6 +41,13 @@ export interface PageWriterInit {
 export interface WrittenDirectory {
   readonly root: Link
   readonly index: Index
+}
+
+export interface FinishOptions {
+  /** Lets an unchanged tree keep the index of the previous version, and so its CID. @default false */
+  readonly canRepeat?: boolean
+  /** See `Index.isIncomplete`. @default false */
+  readonly isIncomplete?: boolean | undefined
 }
 
 interface OpenPage {
@@ -77,7 +87,7 @@ export class PageWriter {
   /** Ends the open page, and starts one for a row. */
   async begin(first: RowPlace): Promise<void> {
     await this.#endPage()
-    const name = this.#init.hasForeignKey === true ? randomId() : pageBoundaryAt(this.#key, first).name
+    const { name } = pageBoundaryAt(this.#key, first)
     this.#open = { name, rows: [], used: { rows: 0, bytes: 0 } }
   }
 
@@ -115,11 +125,13 @@ export class PageWriter {
     this.#pages.push(page)
   }
 
-  /** @param options - with `canRepeat`, an unchanged tree keeps the index of the previous version, and so its CID */
-  async finish(root: Index['root'], { canRepeat = false } = {}): Promise<WrittenDirectory> {
+  async finish(
+    root: Index['root'],
+    { canRepeat = false, isIncomplete = false }: FinishOptions = {}
+  ): Promise<WrittenDirectory> {
     const { header, identities, store, cache } = this.#init
     await this.#endPage()
-    const unchanged = { ...header, time: 0, root, pages: this.#pages }
+    const unchanged = { ...header, time: 0, isIncomplete, root, pages: this.#pages }
     const repeated = canRepeat ? await cache.index(unchanged, identities) : undefined
     const { index, link } = repeated ?? (await this.#storeIndex(unchanged))
     const entries = new Map<string, Link>(this.#pages.map((page) => [page.name, page]))
@@ -134,7 +146,8 @@ export class PageWriter {
 
   async #storeIndex(previous: Index): Promise<{ index: Index; link: Link }> {
     const { identities, store, cache } = this.#init
-    const index = { ...previous, counter: previous.counter + 1, time: Math.max(0, Math.floor(Date.now() / 1000)) }
+    const counter = Math.min(previous.counter + 1, MAX_COUNTER)
+    const index = { ...previous, counter, time: Math.max(0, Math.floor(Date.now() / 1000)) }
     const text = formatIndex(index, identities)
     checkIndex(text)
     const link = await store.put(INDEX_NAME, Buffer.from(text))

@@ -40,6 +40,7 @@ export async function* upload(
       }
       return
     } catch (error) {
+      listeners.signal?.throwIfAborted()
       live.checkReadable()
       if (!live.needsPass || pass === MAX_PASSES) throw error
     }

@@ -1,10 +1,14 @@
 import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
 import { arg, ExitError } from '@ipfs-cluster/cli-kit'
+import { openSnapshot } from '@ipfs-cluster/snapshots/run'
+import { incompleteVersion } from '@ipfs-cluster/snapshots/tree'
+import type { Difference, Tree } from '@ipfs-cluster/snapshots/tree'
 import { aliasArg, readAliasName } from '../../alias/arguments.ts'
-import type { Difference } from '@ipfs-cluster/snapshots/tree'
 import { readerFlags } from '../../arguments/content.ts'
 import { CtlCommand } from '../../command.ts'
+import { locateVersion } from '../../get/locate.ts'
+import { sessionOf } from '../../get/session.ts'
 import type { Printer } from '../../output/printer.ts'
 
 const MARKS = { added: '+', removed: '-', modified: 'M' }
@@ -32,19 +36,18 @@ default, the command compares the current version with the one before it.
   async run(): Promise<number> {
     const { args, flags } = this.input(AliasDiffCommand)
     const name = readAliasName(args.alias)
-    const { locate } = await import('../../get/locate.ts')
-    const { incompleteVersion } = await import('@ipfs-cluster/snapshots/tree')
     return this.ask(async (client, output, hosts) => {
       const alias = await client.aliases.get(name)
       const from = args.from ?? previousOf(alias)
-      const open = (version: string | undefined): ReturnType<typeof locate> =>
-        locate(client, this.context, version === undefined ? `@${name}` : `@${name}@${version}`, { ...flags, hosts })
+      const session = sessionOf(this.context, hosts)
+      const open = (version: string | undefined): Promise<Tree> =>
+        openSnapshot(client, { ...session, ...locateVersion(this.context, flags, name, version) })
       const before = await open(from)
       const after = await open(args.to)
-      await output.printEach(differencePrinter, after.tree.changesSince(before.tree))
-      for (const { tree, version } of [before, after]) {
-        const incomplete = incompleteVersion(alias, tree.root, version?.isCurrent === true)
-        if (incomplete !== undefined) this.context.stderr.write(`warning: ${escapeControls(incomplete.message)}\n`)
+      await output.printEach(differencePrinter, after.changesSince(before))
+      for (const tree of [before, after]) {
+        const incomplete = incompleteVersion(alias, tree.root, tree === after && args.to === undefined)
+        if (incomplete !== undefined) session.onWarning(incomplete.message)
       }
     })
   }

@@ -11,7 +11,7 @@ import {
   retentionFlags,
   switchFlags
 } from '../../alias/arguments.ts'
-import { LocalAlias } from '../../local-alias.ts'
+import { aliasRecord } from '../../get/session.ts'
 import { aliasLogPrinter, aliasPrinter, maxAgeText } from '../../output/alias.ts'
 import { waitForAlias } from '../../alias/wait.ts'
 import { replicationFlags } from '../../arguments/flags.ts'
@@ -112,7 +112,7 @@ A version inherits the replication factors or the policy of the previous one.
       throw new ExitError('error : specify the CID or the path of the content, or a rule such as --keep-daily')
     return this.ask(async (client, output, hosts) => {
       const dryRun = values['dry-run']
-      const local = given.has('encrypt') && !dryRun ? new LocalAlias(this.context, hosts, name) : undefined
+      const local = given.has('encrypt') && !dryRun ? aliasRecord(this.context, hosts, name) : undefined
       // The local record is read first, so that a record that cannot be updated fails the command before the change.
       await local?.read()
       const alias = await client.aliases.change(name, settings, { dryRun })

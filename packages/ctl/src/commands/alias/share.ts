@@ -1,10 +1,12 @@
 import { bool, ExitError } from '@ipfs-cluster/cli-kit'
-import { isKey, splitAliasName, withStates } from '@ipfs-cluster/snapshots/trust'
+import { findAlias } from '@ipfs-cluster/snapshots/run'
+import { isKey, splitAliasName } from '@ipfs-cluster/snapshots/trust'
 import { aliasArg, readAliasName } from '../../alias/arguments.ts'
 import { readUser, userArg } from '../../arguments/access.ts'
 import { refuseTogether } from '../../arguments/flags.ts'
 import { CtlCommand } from '../../command.ts'
-import { LocalAlias } from '../../local-alias.ts'
+import { isPersonalKey } from '../../get/keys.ts'
+import { aliasRecord } from '../../get/session.ts'
 import { aliasPrinter } from '../../output/alias.ts'
 
 export class AliasShareCommand extends CtlCommand {
@@ -14,14 +16,15 @@ Lets another user read all versions of your alias, as OWNER:NAME. With --write,
 they can also add versions, which count toward your quota. Writers can use --if
 to avoid overwriting each other.
 
-From now on, "add --encrypt" on this machine also encrypts the alias for that
-user. They cannot decrypt earlier versions, so add a new one. A change of
-recipients uploads all files again, which needs quota for their full size.
+For a reader, "add --encrypt" on this machine also encrypts the alias for their
+key from now on. They cannot decrypt earlier versions, so add a new one. A change
+of recipients uploads all files again, which needs quota for their full size.
 
-Your key cannot authenticate the versions of another writer. To read them, pass
---allow-unauthenticated once. This machine remembers that until --cancel.
+The writers of an encrypted alias share a key file instead, which is made for
+that alias alone. Never give away your personal key. To exclude a writer, cancel
+the share, and move to a new key file.
 
-After --cancel, new versions are not encrypted for the user, even if you have
+After --cancel, new versions are not encrypted for a reader, even if you have
 named them with --to. They can still pin and decrypt the earlier versions whose
 CIDs they have.
 `
@@ -39,18 +42,29 @@ CIDs they have.
       throw new ExitError('error : that is a key, not a user. To encrypt for it, pass it to "add --to".')
     refuseTogether(given, 'cancel', ['write'])
     return this.ask(async (client, output, hosts) => {
+      const before = flags.write ? undefined : await findAlias(client, name)
       const alias = flags.cancel
         ? await client.aliases.unshare(name, user)
         : await client.aliases.share(name, user, { write: flags.write })
-      // A job can use either form of the name. The name that the peer reports is untrusted, so it must not gain a
-      // recipient.
-      const names = flags.cancel ? [name, splitAliasName(name).name, alias.name] : [name]
-      const access = flags.write ? 'writer' : 'reader'
-      for (const each of new Set(names))
-        await new LocalAlias(this.context, hosts, each).update((record) =>
-          withStates(record, [[user, flags.cancel ? 'canceled' : access]])
-        )
+      const access = flags.write ? 'write' : 'read'
+      const record = aliasRecord(this.context, hosts, name)
+      await record.share(user, flags.cancel ? 'none' : access, alias.name)
       output.print(aliasPrinter, alias)
+      output.end()
+      const wasWriter = before?.writers.includes(user) === true
+      if (alias.encrypt !== true || !(flags.write || wasWriter)) return
+      const { keyFile } = await record.read()
+      if (flags.write && keyFile !== undefined && !isPersonalKey(this.context, keyFile))
+        return void this.context.stderr.write(
+          `Give ${user} a copy of ${keyFile}, if you use it only for this alias. They pass it to --key-file.\n`
+        )
+      const file = `${splitAliasName(name).name}-${flags.write ? 'shared' : 'new'}.key`
+      const steps = `After a successful "add", run "ipfs-cluster-ctl key add --key-file ${file}". Then run "add" with "--key-file ${file}" from now on, and once with --force.`
+      this.context.stderr.write(
+        flags.write
+          ? `${user} needs a key file that is made for this alias, never your personal one. ${steps} Give that file to ${user}.\n`
+          : `${user} can decrypt new versions until you move to a new key file. ${steps} Give that file to the other writers.\n`
+      )
     })
   }
 }

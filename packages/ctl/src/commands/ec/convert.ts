@@ -36,7 +36,7 @@ is replicated instead, with the same fault tolerance.
       const redundancy = parseRedundancy(flags.redundancy)
       await requireExtended(client, 'convert pins')
       const line = new LiveLine(stderr)
-      const transfer = new TransferLine(line, undefined)
+      const transfer = new TransferLine(line)
       let converted: AddedOutput | undefined
       try {
         for await (const output of client.convert(cid, redundancy)) {

@@ -1,5 +1,7 @@
 import { arg, ExitError, GoCommand } from '@ipfs-cluster/cli-kit'
 import type { Globals } from '../../globals.ts'
+import { userRecords } from '../../record-store.ts'
+import { presented } from '../../snapshot-errors.ts'
 
 export class KeyTrustCommand extends GoCommand<Globals> {
   static override summary = 'Set the public keys that you trust for a user'
@@ -23,7 +25,9 @@ or ~/.config. They apply to that user name in every cluster.
     const [user, ...keys] = this.input(KeyTrustCommand).argv
     if (user === undefined || keys.length === 0)
       throw new ExitError('error : specify a user and at least one public key')
-    const { trustKeys } = await import('../../alias/trusted-keys.ts')
-    await trustKeys(this.context, user, keys)
+    const { trustKeys } = await import('@ipfs-cluster/snapshots/encryption')
+    await trustKeys(userRecords(this.context, []), user, keys).catch((error: unknown) => {
+      throw presented(error)
+    })
   }
 }

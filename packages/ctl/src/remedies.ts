@@ -1,0 +1,83 @@
+/** Words the remedies of the snapshot engine as flags and commands. */
+import { resolve } from 'node:path'
+import { cidToText } from '@ipfs-cluster/api'
+import { shellWord } from '@ipfs-cluster/cli-kit'
+import type { CommandContext } from '@ipfs-cluster/cli-kit'
+import type { Remedy, RemedyOptions, RemedyRestore } from '@ipfs-cluster/snapshots/errors'
+import type { Globals } from './globals.ts'
+
+type Context = CommandContext<Globals>
+
+const FLAGS: Readonly<Record<Exclude<keyof RemedyOptions, 'version'>, string>> = {
+  alias: 'alias',
+  keyFile: 'key-file',
+  encrypt: 'encrypt',
+  recipients: 'to',
+  droppedRecipients: 'drop',
+  sourceName: 'source',
+  ifCid: 'if',
+  force: 'force',
+  allowsShrink: 'allow-shrink',
+  allowsUnauthenticated: 'allow-unauthenticated',
+  isRaw: 'no-decrypt'
+}
+
+/** The options that a job needs in every run. One run with any other option is enough. */
+const LASTING: readonly string[] = ['alias', 'keyFile', 'encrypt', 'sourceName'] satisfies (keyof RemedyOptions)[]
+
+/** @param context - the command that has failed. Another command in the hint reaches the same peer. */
+export function hintOf({ text, add = {}, omit = {}, restore, command }: Remedy, context?: Context): string {
+  const words = restore === undefined ? command : getCommand(restore)
+  if (words !== undefined) {
+    const line = [...words, ...(context === undefined ? [] : repeatedFlags(words, context))].map(shellWord).join(' ')
+    return `${text}, run "ipfs-cluster-ctl ${line}". Then repeat this command.`
+  }
+  if (add.version !== undefined) return `${text}, use "@${add.alias}@${add.version}".`
+  const changes = [
+    ...(flagsOf(omit) === '' ? [] : [`without "${flagsOf(omit)}"`]),
+    ...(flagsOf(add) === '' ? [] : [`with "${flagsOf(add)}"`])
+  ].join(' and ')
+  if (changes === '') return text
+  const isLasting = flagsOf(omit) !== '' || Object.keys(add).some((option) => LASTING.includes(option))
+  return isLasting
+    ? `${text}, run this command ${changes} from now on.`
+    : `${text}, repeat this command once ${changes}.`
+}
+
+function flagsOf(options: RemedyOptions): string {
+  const wordsOf = ([option, flag]: [string, string]): string[] => {
+    const value = options[option as keyof typeof FLAGS]
+    if (value === undefined) return []
+    if (value === true) return [`--${flag}`]
+    const values = [value].flat().map((each) => (typeof each === 'string' ? each : cidToText(each)))
+    return values.map((each) => `--${flag} ${shellWord(each || 'FILE')}`)
+  }
+  return Object.entries(FLAGS).flatMap(wordsOf).join(' ')
+}
+
+function getCommand({ alias, version, target, archive, encrypt, keyFile }: RemedyRestore): string[] {
+  const flags = [...(archive ? ['--archive'] : []), ...(encrypt ? ['--encrypt'] : [])]
+  return [
+    'get',
+    ...flags,
+    ...(keyFile === undefined ? [] : ['--key-file', keyFile]),
+    '--output',
+    target,
+    version === undefined ? `@${alias}` : `@${alias}@${version}`
+  ]
+}
+
+/** Returns the global flags that select the peer, and for `ls` the key. Credentials must not reach the mail of cron. */
+function repeatedFlags([name]: readonly string[], { globals, given, env }: Context): string[] {
+  if (name === 'key') return []
+  const hasContext = given.has('context') || (env.CLUSTER_CONTEXT !== undefined && !given.has('host'))
+  const switches = (['https', 'force-http', 'no-check-certificate'] as const).filter(
+    (flag) => given.has(flag) && globals[flag]
+  )
+  return [
+    ...(name === 'ls' && globals['key-file'] !== '' ? ['--key-file', resolve(globals['key-file'])] : []),
+    ...(hasContext && globals.context !== '' ? ['--context', globals.context] : []),
+    ...(given.has('host') ? ['--host', globals.host] : []),
+    ...switches.map((flag) => `--${flag}`)
+  ]
+}

@@ -1,0 +1,13 @@
+/** The operations that `ipfs-cluster-ctl` calls. Unlike the main entry point, this one loads no cipher until it is used. */
+export { findAlias, versionNumber } from './alias.ts'
+export { openSnapshot } from './open.ts'
+export type { OpenSnapshotInit } from './open.ts'
+export type { Entries, RecordKind, RecordStore } from './record-store.ts'
+export { AliasRecord } from './records.ts'
+export { restoreSnapshot } from './restore.ts'
+export type { RestoreSnapshotInit } from './restore.ts'
+export type { SessionInit } from './session.ts'
+export { mustEncrypt, previewSnapshot, writeSnapshot } from './write.ts'
+export type { WriteSnapshotInit } from './write.ts'
+export type { Change } from '../restorer/merge.ts'
+export type { ChangedFile, Edit, EditSource, TransferProgress } from '../writer/interface.ts'

@@ -1,0 +1,108 @@
+import { basename, dirname, join, resolve } from 'node:path'
+import type { ClusterClient } from '@ipfs-cluster/client'
+import { SnapshotError } from '../errors.ts'
+import { resolveLinks } from '../files/directories.ts'
+import type { Change } from '../restorer/merge.ts'
+import { asArchive, restore } from '../restorer/restore.ts'
+import type { RestoreOptions } from '../restorer/restore.ts'
+import { incompleteVersion } from '../tree/incomplete.ts'
+import type { Selection, Tree } from '../tree/interface.ts'
+import type { Sink } from '../tree/sink.ts'
+import type { TransferProgress } from '../writer/interface.ts'
+import { listVersions } from './alias.ts'
+import { downloadCopy } from './copy-download.ts'
+import { open } from './open.ts'
+import type { OpenSnapshotInit } from './open.ts'
+import { Session } from './session.ts'
+
+export interface RestoreSnapshotInit
+  extends
+    OpenSnapshotInit,
+    Pick<RestoreOptions, 'force' | 'archive' | 'preserved' | 'onPreserved' | 'onFailure' | 'onKept'> {
+  /** The path to write to. If it gets a whole version of an alias, it becomes a working copy. */
+  readonly target: string
+  /** Chooses another destination, once the type of the content is known. @default `target` */
+  readonly redirect?: ((content: Selection) => Promise<string | Sink>) | undefined
+  /** The names of the path to restore, below the root. @default the root */
+  readonly path?: readonly string[] | undefined
+  /** Writes one TAR archive, in which the content has this name. It implies `isRaw`. @default no archive */
+  readonly tarName?: string | undefined
+  readonly onProgress?: ((progress: TransferProgress) => void) | undefined
+  /** Receives each path that differs between a working copy and a newer version. */
+  readonly onChange?: ((path: string, change: Change) => void) | undefined
+}
+
+/**
+ * Restores a version that a key of the reader has written for the alias, or any content by its CID. It deletes nothing,
+ * and keeps the changes in a working copy.
+ *
+ * @throws SnapshotError with `remedies` for a refusal; `ERR_CONFLICT` if local files are in the way;
+ *   `ERR_INCOMPLETE_RESTORE` if other entries have failed; `ERR_ATTRIBUTES` if only modes, owners or times are missing;
+ *   `ERR_INCOMPLETE_VERSION` after restoring a directory of an incomplete version; and the errors of the client
+ */
+export async function restoreSnapshot(client: ClusterClient, init: RestoreSnapshotInit): Promise<void> {
+  const session = new Session(client, init)
+  const { alias, path = [], tarName, archive = false } = init
+  const isRaw = init.isRaw === true || tarName !== undefined
+  // A part of a version or its ciphertext is not a working copy, so it cannot be the base of the next version.
+  const isWhole = path.length === 0 && !isRaw
+  const [opened, described] = await Promise.all([
+    open(session, { ...init, isRaw }, isWhole ? resolve(init.target) : undefined),
+    alias === undefined ? undefined : listVersions(client, alias, session.signal)
+  ])
+  const { tree, isCurrent } = opened
+  const incomplete = incompleteVersion(described, tree.root, isCurrent) ?? incompleteIndex(tree)
+  let type: Selection['type']
+  try {
+    const selection = await tree.select(path, { archive })
+    type = selection.type
+    const content = tarName === undefined ? selection : await asArchive(selection, tarName)
+    const destination = (await init.redirect?.(content)) ?? withoutLinks(init.target)
+    if (typeof destination !== 'string') await content.restore(destination)
+    else if (alias === undefined || !isWhole) await restore(content, optionsOf(session, init, destination, content))
+    else {
+      const download = {
+        ...opened,
+        name: alias,
+        described,
+        isIncomplete: incomplete !== undefined,
+        onChange: init.onChange
+      }
+      await downloadCopy(session, download, content, optionsOf(session, init, destination, content))
+    }
+  } catch (error) {
+    session.signal?.throwIfAborted()
+    if (incomplete !== undefined) session.warn(`${incomplete.message}. ${incomplete.advice ?? ''}`.trim())
+    throw error
+  }
+  // A single file is whole in any version.
+  if (incomplete !== undefined && type === 'directory') throw incomplete
+}
+
+function optionsOf(
+  { cacheDirectory, onCacheFailure }: Session,
+  init: RestoreSnapshotInit,
+  root: string,
+  content: Selection
+): RestoreOptions {
+  let bytes = 0
+  const onBytes = (name: string, count: number): void => {
+    bytes += count
+    init.onProgress?.({ name, bytes, total: content.size })
+  }
+  return { ...init, root, cacheDirectory, onCacheFailure, onBytes }
+}
+
+/** Returns the error for an index that declares its tree incomplete. Unlike the list of versions, no peer can edit it. */
+function incompleteIndex(tree: Tree): SnapshotError | undefined {
+  if (tree.isIncomplete !== true) return undefined
+  return new SnapshotError(
+    'ERR_INCOMPLETE_VERSION',
+    'the snapshot is incomplete: it lacks the paths that its writer could not read'
+  )
+}
+
+function withoutLinks(path: string): string {
+  const absolute = resolve(path)
+  return join(resolveLinks(dirname(absolute)), basename(absolute))
+}
