@@ -86,14 +86,15 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
   it('do not replace the unseen version of another writer', async () => {
     const dave = await addUser('dave')
     const erin = await addUser('erin')
-    const add = 'echo $RANDOM > team/file; $CTL add -r -Q --wait --to dave --alias dave:team team'
+    const key = await dave.run('$CTL key add --key-file team.key > /dev/null; cat team.key')
+    await erin.run(`cat > team.key <<'END'\n${key}\nEND`)
+    const add = 'echo $RANDOM > team/file; $CTL add -r -Q --wait --key-file team.key --alias dave:team team'
+    const get = '$CTL get --key-file team.key'
     await dave.run(`mkdir team; ${add}; $CTL alias share dave:team erin --write; ${add}`)
     await expect(erin.run(add)).rejects.toThrow(/get .*--force/s)
     // A copy elsewhere does not update the directory that is added.
-    await expect(erin.run(`$CTL get --allow-unauthenticated -o team2 @dave:team; ${add}`)).rejects.toThrow(
-      /get .*--force/s
-    )
-    await erin.run(`$CTL get --force -o team @dave:team; ${add}; ${add}`)
+    await expect(erin.run(`${get} -o team2 @dave:team; ${add}`)).rejects.toThrow(/get .*--force/s)
+    await erin.run(`${get} --force -o team @dave:team; ${add}; ${add}`)
     await expect(dave.run(add)).rejects.toThrow('erin')
     await dave.run(`${add} --force; ${add}`)
     expect((await dave.client.aliases.get('team')).versions.map(({ author }) => author).join()).toBe(
@@ -114,12 +115,17 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     await expect(carol.run(add('bob:docs'))).rejects.toThrow('only for reading')
 
     await bob.run('$CTL alias share docs carol --write')
-    const { cid: before } = await bob.client.aliases.get('docs')
-    const cid = await carol.run(add('bob:docs --to bob --force'))
-    await bob.run('$CTL get --allow-unauthenticated -o - @docs/file | cmp - docs/file')
-    expect([(await carol.usage()).pins, (await bob.usage()).pins]).toEqual([0, 3])
-    await expect(bob.run(add(`docs --if ${String(before)}`))).rejects.toThrow('but the request expects')
-    await expect(carol.run(add('bob:docs --keep 1'))).rejects.toThrow('cannot lower keep from 5 to 1')
+    await expect(carol.run(add('bob:docs --force'))).rejects.toThrow('share one key file')
+    const key = await bob.run('$CTL key add --key-file docs.key > /dev/null; cat docs.key')
+    await carol.run(`cat > docs.key <<'END'\n${key}\nEND`)
+    const before = await bob.run(add('docs --key-file docs.key --force'))
+    const cid = await carol.run(add('bob:docs --key-file docs.key --to carol --force'))
+    await bob.run('$CTL get --key-file docs.key -o - @docs/file | cmp - docs/file')
+    expect([(await carol.usage()).pins, (await bob.usage()).pins]).toEqual([0, 4])
+    await expect(bob.run(add(`docs --key-file docs.key --if ${before}`))).rejects.toThrow('but the request expects')
+    await expect(carol.run(add('bob:docs --key-file docs.key --keep 1'))).rejects.toThrow(
+      'cannot lower keep from 5 to 1'
+    )
     for (const command of ['$CTL alias rm --force bob:docs', '$CTL alias share bob:docs ann'])
       await expect(carol.run(command)).rejects.toThrow('only the owner of the alias can do that')
     await clientOf(peer).access.changeUser('carol', { encrypt: false })

@@ -228,6 +228,7 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   for (const name of ['kept', 'ignored']) writeFileSync(join(peer.directory, 'tree', name), Buffer.alloc(2 << 20))
   await viaLauncher('add --archive --ignore ignored --alias alice:tree --wait tree')
   expect(await viaLauncher('ls @alice:tree')).toMatch(/^MODE.*\n.* kept\n$/)
+  expect((await run('ls --encrypt @alice:tree')).stderr).toContain('is plaintext')
   await viaLauncher('add -r --encrypt --alias alice:secret --wait tree')
   await viaLauncher('user add bob')
   for (const flag of ['--write', '--cancel']) await viaLauncher(`alias share alice:secret bob ${flag}`)

@@ -109,6 +109,8 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
     },
     'Import a directory': () =>
       machines.run('node1', 'mkdir -p /srv/home/bob/notes; echo Buy milk > /srv/home/bob/notes/todo.txt'),
+    'Write to a shared directory': async () =>
+      machines.write('node5', 'notes.key', await machines.run('node4', 'cat notes.key')),
     'Remove a workstation': checkPrivacy
   },
   'how-to/users': {
@@ -339,7 +341,8 @@ async function checkPrivacy(): Promise<void> {
     ipfs-cluster-ctl pin add --wait ${cid}
     ipfs-cluster-ctl get -o - ${cid}/todo.txt || true`
   const asDana = 'export CLUSTER_TOKEN=$(cat dana.token) CLUSTER_KEY_FILE=dana.key; ipfs-cluster-ctl key add'
-  for (const output of [await machines.run('node5', attempts), await machines.run('node1', `(${asDana}${attempts})`)])
+  const asCarol = await machines.run('node5', `(export CLUSTER_KEY_FILE=notes.key${attempts})`)
+  for (const output of [asCarol, await machines.run('node1', `(${asDana}${attempts})`)])
     expect(output).toMatch(/can access only its own aliases[^]*not encrypted for any key/)
   const served = await machines.run(
     'node1',

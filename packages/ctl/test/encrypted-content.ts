@@ -33,7 +33,7 @@ export interface Forgery {
   readonly pageHash?: string
   /** Authenticates the index with the key of the user, instead of another one. */
   readonly isAuthentic?: boolean
-  /** These turn the texts into the plaintext of their age files. @default compression */
+  /** These turn the texts into the plaintext of their age files. @default none for the index, and compression */
   readonly encodeIndex?: (text: string) => Uint8Array | string
   readonly encodePage?: (text: string) => Uint8Array | string
 }
@@ -72,7 +72,8 @@ export class EncryptedContent {
   async plaintext(path: string): Promise<Buffer> {
     const decrypter = new Decrypter()
     decrypter.addIdentity(this.identity)
-    return zstdDecompressSync(await decrypter.decrypt(await this.ciphertext(path)))
+    const data = Buffer.from(await decrypter.decrypt(await this.ciphertext(path)))
+    return path.endsWith(INDEX_NAME) ? Buffer.from(`${String(data).trimEnd()}\n`) : zstdDecompressSync(data)
   }
 
   async index(root: string): Promise<ReturnType<typeof parseIndex>> {
@@ -101,7 +102,7 @@ export class EncryptedContent {
 
   /** Adds an encrypted directory of one page, as anyone can who has the public key. @returns its root */
   async forge(forgery: Forgery): Promise<string> {
-    const { rows, pieces = {}, first = 'a', encodeIndex = compressed, encodePage = compressed } = forgery
+    const { rows, pieces = {}, first = 'a', encodeIndex = (text) => text, encodePage = compressed } = forgery
     const { at, outputOf } = this.#served
     const encrypter = new Encrypter()
     encrypter.addRecipient(await identityToRecipient(this.identity))
@@ -123,6 +124,7 @@ export class EncryptedContent {
       history: PAGE,
       counter: 99,
       time: 0,
+      isIncomplete: false,
       key: PAGE + PAGE,
       options: '',
       root: { ...METADATA, type: 'directory' },

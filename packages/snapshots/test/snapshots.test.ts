@@ -6,7 +6,8 @@ import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
-import { createKeyFile, restoreSnapshot, writeSnapshot } from '../src/index.ts'
+import { Encrypter } from 'age-encryption'
+import { createKeyFile, openSnapshot, restoreSnapshot, writeSnapshot } from '../src/index.ts'
 import type { KeyFile } from '../src/index.ts'
 
 const peer = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
@@ -85,4 +86,20 @@ it('gives the errors of its source their codes', async () => {
     [at('absent'), 'ERR_BAD_SOURCE']
   ] as const)
     await expect(writeSnapshot(client, { alias: 'failed', source, keyFile })).rejects.toMatchObject({ code })
+})
+
+it('reads ranges of an age file, but refuses one whose last chunk is empty, as the stream reader does', async () => {
+  const encrypter = new Encrypter()
+  encrypter.addRecipient(keyFile.publicKeys[0]!)
+  const ciphertext = await encrypter.encrypt(Buffer.alloc(64 * 1024, 'abc'))
+  async function find(bytes: Uint8Array) {
+    writeFileSync(at('file.age'), bytes)
+    const cid = await writeSnapshot(client, { source: at('file.age'), encrypt: false, archive: false })
+    return (await openSnapshot(client, { cid, keyFile })).find([], new AbortController().signal)
+  }
+  const file = await find(ciphertext)
+  expect(file?.type === 'file' && String(Buffer.concat(await Array.fromAsync(file.read({ first: 1, last: 3 }))))).toBe(
+    'bca'
+  )
+  await expect(find(Buffer.concat([ciphertext, Buffer.alloc(16)]))).rejects.toThrow('the last chunk is empty')
 })

@@ -67,6 +67,9 @@ describe.each([
     expect(await marks()).toEqual([true])
     expect((await described()).lastSuccess.isZero).toBe(true)
     expect(await run('get -o ~/out @NAME')).toMatchObject(outcome(5, 'no complete version'))
+    // Only an encrypted version has the mark in its content.
+    const byCid = await run(`get -o ~/by-cid ${String((await described()).cid)}`)
+    expect(byCid.status).toBe(flags.includes('--encrypt') ? 5 : 0)
     expect(readdirSync(at('out/a'))).toEqual([])
     expect(readFileSync(at('out/z')).equals(kept)).toBe(true)
 

@@ -219,7 +219,7 @@ describe('an encrypted alias', () => {
       ['rm NAME/secret', {}],
       ['put --encrypt NAME/secret ~/tree/a', machine('new')]
     ] as const) {
-      expect(await run(`alias ${line}`, env)).toMatchObject(outcome(1, 'not an encrypted directory'))
+      expect(await run(`alias ${line}`, env)).toMatchObject(outcome(1, 'is plaintext'))
       expect(served.traffic.up).toBe(0)
     }
   })
@@ -237,28 +237,24 @@ describe('an encrypted alias', () => {
     }
   })
 
-  it('gets neither a recipient nor authentication from the version of another key', async () => {
+  it('is not edited if another key has written it', async () => {
     write('tree', { a: 'a' })
     const foreign = { HOME: at('foreign') }
     const other = await succeed('key add', foreign)
     await succeed(`${job} --to ${publicKey} ~/tree`, foreign)
-    const put = 'alias put --allow-unauthenticated'
-    expect(await run(`${put} NAME/b ~/tree/a`)).toMatchObject(outcome(1, `would remove ${other}`))
-    expect(await run(`${put} --to ${other} NAME/b ~/tree/a`)).toMatchObject(outcome(0, 'does not authenticate'))
-    await succeed('alias mv --allow-unauthenticated --wait NAME/b c')
-    expect((await newestIndex()).isAuthentic).toBe(false)
-    expect(await restore(foreign, ' --allow-unauthenticated')).toEqual({ a: 'a', c: 'a' })
+    for (const line of [`put --force --to ${other} NAME/b ~/tree/a`, 'mv NAME/a b', 'rm NAME/a'])
+      expect(await run(`alias ${line}`)).toMatchObject(outcome(1, 'share one key file'))
+    expect(await restore(foreign)).toEqual({ a: 'a' })
   })
 
-  it('gets no authentication from a version of another alias, and no further recipient', async () => {
+  it('is not edited if it was written for another alias, and gets no further recipient', async () => {
     write('tree', { a: 'a' })
     const root = await succeed(`${job} ~/tree`)
     const other = await succeed('key add', { HOME: at('foreign') })
     expect(await run(`alias rm --to ${other} NAME/a`)).toMatchObject(outcome(1, `would add ${other}`))
     alias = `b${randomUUID()}`
     await succeed(`alias set --wait NAME ${root}`)
-    await succeed('alias rm --allow-unauthenticated NAME/a')
-    expect((await newestIndex()).isAuthentic).toBe(false)
+    expect(await run('alias rm --force NAME/a')).toMatchObject(outcome(1, 'was written for another alias'))
   })
 
   const path = fc

@@ -144,17 +144,6 @@ describe('small files', () => {
     expect((await succeed(`${job} --dry-run --no-cache ~/tree`, keyless)).split('\n')).toHaveLength(4)
     expect((await run(`${job} ~/tree`, keyless)).stderr).not.toContain('uploading all files')
   })
-
-  it('never share a piece with the content of another writer after an edit', async () => {
-    await write({ a: 'theirs', c: 'also theirs' })
-    const foreign = { HOME: at('foreign') }
-    const other = await succeed('key add', foreign)
-    await succeed(`${JOB} --to ${await succeed('key show')} ~/tree`, foreign)
-    await succeed(`alias put --allow-unauthenticated --wait --to ${other} NAME/b -`, {}, 'mine')
-    expect((await encrypted.objects(await newest())).map(String)).toContain('mine')
-    await succeed('get --allow-unauthenticated -o ~/out @NAME')
-    expect(differing('out', { a: 'theirs', b: 'mine', c: 'also theirs' })).toEqual([])
-  })
 })
 
 describe('a large file', () => {
@@ -243,7 +232,9 @@ describe('a large file', () => {
       expect([status, stderr.match(/(?<=^failed: )[^:]+/gm), differing('out', files)]).toEqual([5, ['big'], ['big']])
     }
     await loseObject(`${root}/${INDEX_NAME}`)
-    expect([(await run('get --allow-unauthenticated -o ~/out @NAME')).status, differing('out', files)]).toEqual([5, []])
+    const byAlias = await run('get --allow-unauthenticated -o ~/out @NAME')
+    expect([byAlias.status, byAlias.stderr]).toEqual([1, expect.stringContaining(`only by its CID, ${root}`)])
+    expect([(await run(`get -o ~/out ${root}`)).status, differing('out', files)]).toEqual([5, []])
 
     served.tamper = (body) => body
     await succeed('alias mv NAME/big moved/big')

@@ -242,7 +242,8 @@ describe('an encrypted alias', () => {
       expect(await ctl([...command, `@${alias}`])).toMatchObject(outcome(1, 'is plaintext'))
       expect(await ctl([...command, '--allow-unauthenticated', `@${alias}`])).toMatchObject(outcome(0, 'is plaintext'))
     }
-    expect((await indexOf(await outputOf(job()))).counter).toBe(1)
+    expect(await ctl(job())).toMatchObject(outcome(1, 'is plaintext'))
+    expect((await indexOf(await outputOf(job('--force')))).counter).toBe(1)
   })
 
   it('warns of an older version, and is edited only with --force', async () => {
@@ -259,6 +260,53 @@ describe('an encrypted alias', () => {
     expect((await indexOf(await outputOf(job('--encrypt', '--force')))).counter).toBe(3)
   })
 
+  it('is the only way to have a file decrypted through an alias', async () => {
+    await write({ secret: 'private' })
+    const cid = await outputOf(['add', '--encrypt', '-Q', at('tree/secret')])
+    await outputOf(['alias', 'put', '--wait', '--cid', cid, `${alias}/notes.txt`])
+    for (const flags of [[], ['--allow-unauthenticated']])
+      expect(await ctl(['get', ...flags, '-o', '-', `@${alias}/notes.txt`])).toMatchObject({
+        ...outcome(1, 'age file'),
+        stdout: ''
+      })
+    expect(await outputOf(['get', '--no-decrypt', '-o', '-', `@${alias}/notes.txt`])).toMatch(/^age-encryption/)
+    expect(await outputOf(['get', '-o', '-', cid])).toBe('private')
+  })
+
+  it('tells the peer only a rounded size', async () => {
+    const hints = new Set<string | null>()
+    for (const size of [2_000_003, 2_034_570]) {
+      await write({ a: 'a'.repeat(size) })
+      await outputOf(job('--encrypt'))
+      const url = served.traffic.requests.find((each) => each.includes('size-hint='))
+      hints.add(new URLSearchParams(url).get('size-hint'))
+    }
+    expect([...hints]).toEqual(['1835008'])
+  })
+
+  it('has an index whose size does not depend on how well the text compresses', async () => {
+    const sizes = new Set<number>()
+    for (const name of ['a'.repeat(64), randomBytes(32).toString('hex'), 'b']) {
+      rmSync(at('tree'), { recursive: true, force: true })
+      await write({ [name]: 'a' })
+      sizes.add((await encrypted.ciphertext(`${await outputOf(job('--encrypt'))}/${INDEX_NAME}`)).length)
+    }
+    expect(sizes.size).toBe(1)
+  })
+
+  it('is never saved as ciphertext, whichever request for blocks is cut short', async () => {
+    await write({ a: 'a' })
+    const root = await outputOf(job('--encrypt'))
+    for (let failing = 0, count = Infinity; failing < count; failing++) {
+      count = 0
+      served.tamper = (body, url) => (url.includes('format=car') && count++ === failing ? body.subarray(0, 9) : body)
+      const { status, stderr } = await ctl(['get', '--encrypt', '-o', at(`out${failing}`), root])
+      const names = existsSync(at(`out${failing}`)) ? readdirSync(at(`out${failing}`)) : []
+      expect(names).toEqual(status === 0 ? ['a'] : names.filter((name) => name === 'a'))
+      expect(stderr).not.toContain('not encrypted')
+    }
+  })
+
   it('takes no recipient from a version of another alias', async () => {
     await write({ a: 'a' })
     const other = await identityToRecipient(await generateIdentity())
@@ -266,7 +314,8 @@ describe('an encrypted alias', () => {
     alias = `b${randomUUID()}`
     await outputOf(['alias', 'set', '--wait', alias, shared])
     expect(await ctl(['ls', `@${alias}`])).toMatchObject(outcome(1, 'was written for another alias'))
-    expect((await indexOf(await outputOf(job('--encrypt')))).recipients).toHaveLength(1)
+    expect(await ctl(job('--encrypt'))).toMatchObject(outcome(1, 'was written for another alias'))
+    expect((await indexOf(await outputOf(job('--encrypt', '--force')))).recipients).toHaveLength(1)
   })
 
   it('links no object of a forged version that has guessed a file', async () => {
@@ -284,7 +333,7 @@ describe('an encrypted alias', () => {
     expect(accepted).toMatchObject(outcome(5, 'written by another key'))
     for (const cache of ['kept', 'lost']) {
       if (cache === 'lost') rmSync(at(CACHE), { recursive: true })
-      const root = await outputOf(job('--encrypt'))
+      const root = await outputOf(job('--encrypt', '--force'))
       const [page] = (await indexOf(root)).pages
       expect(Buffer.from(await bytesOf(`${root}/${page?.name}`)).toString()).not.toContain(piece.name)
       await expectRestorable()

@@ -106,14 +106,17 @@ describe('an encrypted directory of another version', () => {
     ctl(line.replaceAll('NAME', alias).replaceAll('~', served.home).split(' '))
 
   /** Adds a version with the empty file `a`. The functions change the text of its index and of its page. */
-  async function publish({ index = same, page = same, options = '', encode = compressed }): Promise<void> {
+  async function publish({
+    index = same as (text: string) => string | Buffer,
+    page = same,
+    options = ''
+  }): Promise<void> {
     const root = await encrypted.forge({
       rows: [{ path: 'a' }],
       header: { alias, counter: 1, options, recipients: [{ key: publicKey, role: 'writer' }] },
       isAuthentic: true,
-      encodeIndex: (text) => encode(index(text)),
-      editPage: page,
-      encodePage: encode
+      encodeIndex: index,
+      editPage: page
     })
     await outputOf(['alias', 'set', '--wait', alias, root])
   }
@@ -133,8 +136,7 @@ describe('an encrypted directory of another version', () => {
     expect(await versionsOf(alias)).toHaveLength(1)
   })
 
-  const publishOlder = (): Promise<void> =>
-    publish({ index: (text) => text.replace(/ \d+\n/, ' 1\n'), encode: (text) => Buffer.from(text) })
+  const publishOlder = (): Promise<void> => publish({ index: (text) => text.replace(/ \d+\n/, ' 1\n') })
   const refusedAsOlder = { status: 1, stderr: expect.stringContaining('has format 1') }
 
   it('is refused by name if it has format 1, and gets no version that would prune it', async () => {
@@ -146,20 +148,9 @@ describe('an encrypted directory of another version', () => {
     expect(await versionsOf(alias)).toHaveLength(2)
   })
 
-  it('is refused by name if it has format 2', async () => {
-    await publish({ index: (text) => text.replace(/ \d+\n/, ' 2\n') })
-    expect(await run(READS[0]!)).toMatchObject({ status: 1, stderr: expect.stringContaining('has format 2') })
-  })
-
-  it('gets no version from a job that has written format 1 with only a public key', async () => {
-    await publishOlder()
-    const record = { isEncrypted: true, counter: 1, recipients: [], shared: [], canceled: [] }
-    const job = ['add', '-r', '--to', publicKey, '--alias', alias, at('tree')]
-    await outputOf([...job, '--encrypt', '--force'].with(5, `other-${alias}`), { HOME: at('job') })
-    const file = at('job/.config/ipfs-cluster-ctl/aliases.json')
-    const [key = ''] = Object.keys(JSON.parse(fs.readFileSync(file, 'utf8')) as object)
-    fs.writeFileSync(file, JSON.stringify({ [key.replace('other-', '')]: record }))
-    expect(await ctl(job, { HOME: at('job') })).toMatchObject(refusedAsOlder)
+  it('is refused by name if its index is compressed', async () => {
+    await publish({ index: (text) => compressed(text.replace(/ \d+\n/, ' 3\n')) })
+    expect(await run(READS[0]!)).toMatchObject({ status: 1, stderr: expect.stringContaining('has format 3') })
   })
 
   it('does not prevent an upload once it is no longer the newest version', async () => {

@@ -7,12 +7,13 @@ import { NO_RECORD, RECIPIENT_STATES } from '@ipfs-cluster/snapshots/trust'
 import type { TrustRecord } from '@ipfs-cluster/snapshots/trust'
 import { testReleaseFixtures } from '@ipfs-cluster/testing/release-fixtures'
 import { describe, expect, it } from '@jest/globals'
-import { LocalAlias } from '../../src/local-alias.ts'
-import { findSeen, recordSeen } from '../../src/get/seen.ts'
+import { resolveRecipients } from '../../../snapshots/src/run/recipients.ts'
+import { Session } from '../../../snapshots/src/run/session.ts'
+import { WorkingCopy } from '../../../snapshots/src/run/working-copy.ts'
 import { CacheStore } from '../../../snapshots/src/cache/store.ts'
 import { SavedContexts } from '../../src/connection/contexts.ts'
 import { SavedLogin } from '../../src/connection/logins.ts'
-import { resolveRecipients } from '../../src/alias/recipients.ts'
+import { userRecords } from '../../src/record-store.ts'
 import { USER_FILE_FORMAT } from '../../src/user-defaults.ts'
 import { rowsOf, run } from '../run.ts'
 import { ServedContent } from '../served-content.ts'
@@ -33,7 +34,14 @@ const ALIAS: Alias = {
   versions: [{ ...AliasVersion.zero(), version: '7-3f9a1c', cid: parseCid('bafkqaalb') }]
 }
 
-const SEEN = { version: '7-3f9a1c', source: 'laptop', isDownload: true }
+const SEEN = {
+  version: '7-3f9a1c',
+  root: 'bafkqaalb',
+  source: 'laptop',
+  identity: { inode: '7', created: '1' },
+  isDownload: true,
+  isOlder: true
+}
 
 const RECORD: TrustRecord = {
   isEncrypted: true,
@@ -41,36 +49,31 @@ const RECORD: TrustRecord = {
   counter: 7,
   recipients: [{ key: KEYS.trusted, role: 'user:bob' }],
   typed: RECIPIENT_STATES.map((state) => [`${state}-user`, state]),
+  omitted: ['named-user'],
+  retired: [KEYS.other],
+  keyFile: '/nonexistent/key.txt',
   acceptsOtherKeys: true
 }
 
 /** The files of a user. */
 function machineAt(HOME: string) {
   const io = { env: { HOME }, stderr: { write() {} } } as unknown as Io
-  const copy = { local: new LocalAlias(io, [HOST], 'home'), path: '/nonexistent/home' }
-  const peerWith = (key: string): ClusterClient =>
-    ({
-      version: async () => ({ version: VERSION }),
-      access: { publicKeys: async () => [key] }
-    }) as unknown as ClusterClient
+  /** @param key - the one that the peer reports for each user */
+  const sessionWith = (key: string, hosts = [HOST]): Session => {
+    const client = { isExtended: async () => true, access: { publicKeys: async () => [key] } }
+    return new Session(client as unknown as ClusterClient, { records: userRecords(io, hosts) })
+  }
+  const session = sessionWith(KEYS.trusted)
+  const copy = new WorkingCopy(session, '/nonexistent/home')
+  const upload = { to: ['bob'], drop: [], record: NO_RECORD, local: undefined, described: undefined, caller: undefined }
   return {
     io,
-    local: copy.local,
+    sessionWith,
+    local: session.recordOf('home'),
     login: new SavedLogin(io, [{ address: HOST }]),
-    findSeen: () => findSeen(io, copy, ALIAS),
-    recordSeen: () => recordSeen(io, copy, ALIAS, SEEN),
-    /** @param key - the one that the peer reports */
-    encryptForBob: (key: string) =>
-      resolveRecipients(peerWith(key), {
-        io,
-        to: ['bob'],
-        record: NO_RECORD,
-        local: undefined,
-        described: undefined,
-        keyFile: undefined,
-        caller: undefined,
-        warn() {}
-      }),
+    findSeen: () => copy.find(ALIAS),
+    recordSeen: () => copy.record(ALIAS, SEEN),
+    encryptForBob: (key: string) => resolveRecipients(sessionWith(key), upload),
     async ctl(line: string): Promise<string> {
       const { status, stdout, stderr } = await run(line.split(' '), { HOME })
       if (status !== 0) throw new Error(stderr)
@@ -181,7 +184,10 @@ it('keeps the unknown keys of each file, and the unknown fields of the records t
   for (const [name, document] of Object.entries(files)) write(name, document)
   await use(served.home)
   await machine.ctl('context set old --token new')
-  await new LocalAlias(machine.io, [HOST, 'other'], 'home').update(() => ({ counter: 8 }))
+  await machine
+    .sessionWith(KEYS.other, [HOST, 'other'])
+    .recordOf('home')
+    .update(() => ({ counter: 8 }))
   expect(await machine.findSeen()).toEqual(SEEN)
   const expected = {
     ...files,

@@ -48,19 +48,19 @@ describe('LiveLine', () => {
 describe('TransferLine', () => {
   it('shows the sent part if the total size is known', () => {
     const terminal = sink(true)
-    new TransferLine(new LiveLine(terminal), 2_000_000).show({ name: 'a.bin', bytes: 1_000_000 })
+    new TransferLine(new LiveLine(terminal)).show({ name: 'a.bin', bytes: 1_000_000, total: 2_000_000 })
     expect(terminal.text).toMatch(/^\r\S+\[={10} {10}\] 50% 1\.0 MB of 2\.0 MB \d\S* \w+\/s a\.bin$/)
   })
 
   it('shows the sent size if the total size is unknown', () => {
     const terminal = sink(true)
-    new TransferLine(new LiveLine(terminal), undefined).show({ name: 'a.bin', bytes: 14_000 })
+    new TransferLine(new LiveLine(terminal)).show({ name: 'a.bin', bytes: 14_000 })
     expect(terminal.text).toMatch(/K14 kB \d\S* \w+\/s a\.bin$/)
   })
 
   it('shows sent and skipped bytes', () => {
     const terminal = sink(true)
-    new TransferLine(new LiveLine(terminal), 2_000_000).show({ name: 'a', bytes: 100_000, skipped: 900_000 })
+    new TransferLine(new LiveLine(terminal)).show({ name: 'a', bytes: 100_000, total: 2_000_000, skipped: 900_000 })
     expect(terminal.text).toContain('50% 1.0 MB of 2.0 MB (100 kB sent, 900 kB skipped)')
   })
 

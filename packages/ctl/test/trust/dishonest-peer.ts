@@ -18,7 +18,6 @@ import { Machine } from './machine.ts'
 export const EXCEPTIONS = [
   'a key substituted on first use',
   'an override',
-  'a remembered override',
   'plaintext without a record or a flag',
   'another cluster without a record',
   'another cluster in a named version',
@@ -72,8 +71,6 @@ interface Model {
   readonly typed: Set<string>
   /** The key that the machine has announced for Carol. */
   firstUse?: string | undefined
-  isSharing: boolean
-  hasOverridden: boolean
   lastError: string
 }
 
@@ -109,8 +106,6 @@ class Scenario {
     const models = ['first', 'second'].map((name): Model => ({
       machine: machine(name),
       typed: new Set(),
-      isSharing: false,
-      hasOverridden: false,
       lastError: ''
     }))
     await this.#apply(models[0]!, { machine: 0, command: 'add', replay: null, lies: [], isSubstituting: false })
@@ -173,13 +168,9 @@ class Scenario {
   async #change(model: Model, command: string): Promise<number> {
     const { machine, typed } = model
     if (command === 'share' || command === 'cancel') {
-      const { status } = await machine.run(
-        `alias share ${command === 'share' ? '--write' : '--cancel'} NAME ${this.#carol}`
-      )
+      const { status } = await machine.run(`alias share ${command === 'share' ? '' : '--cancel'} NAME ${this.#carol}`)
       if (status !== 0) return status
-      model.isSharing = command === 'share'
-      model.hasOverridden &&= model.isSharing
-      if (model.isSharing) typed.add('carol')
+      if (command === 'share') typed.add('carol')
       else typed.delete('carol')
       return status
     }
@@ -188,7 +179,9 @@ class Scenario {
     machine.write({ file: content })
     // A careful user drops each recipient that an error names.
     const flags =
-      command === 'follow advice' ? (/with: (--drop .*)/.exec(model.lastError)?.[1] ?? '') : command.slice('add'.length)
+      command === 'follow advice'
+        ? (/with "(--drop [^"]*)"/.exec(model.lastError)?.[1] ?? '')
+        : command.slice('add'.length)
     const typedFlags = flags
       .replace(/recovery|spare/, (holder) => this.#keys[holder as Holder])
       .replace('carol', this.#carol)
@@ -216,15 +209,14 @@ class Scenario {
       `${isNamed ? 'get' : command} -o ~/out @NAME${isNamed ? `@${versions[0]?.version}` : ''}`
     )
     const isOverride = command.includes('--allow')
-    model.hasOverridden ||= isOverride && model.isSharing && stderr.includes('another key')
     const { file: content = '', ...others } = machine.files('out')
     if (status !== 0) return status
     expect(others).toEqual({})
     const isOtherCluster = content.startsWith('other cluster')
     const exceptions: Record<string, boolean> = {
       'an older version': this.#written.includes(content),
-      'an override': isOverride,
-      'a remembered override': content === 'forged' && model.hasOverridden && stderr.includes('another key'),
+      // No override accepts a version of another alias.
+      'an override': isOverride && content !== 'other alias',
       'plaintext without a record or a flag':
         content === 'plaintext' && !record.isEncrypted && !command.includes('--encrypt'),
       // The check of the history shows that a machine adopts this one only without a record, or with an override.

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { expect } from '@jest/globals'
 import type { ServedContent } from '../served-content.ts'
@@ -56,7 +56,7 @@ export class Machine {
   files(directory = 'tree'): Record<string, string> {
     const isAbsent = statSync(this.at(directory), { throwIfNoEntry: false }) === undefined
     const names = isAbsent ? [] : readdirSync(this.at(directory), { recursive: true, encoding: 'utf8' })
-    const files = names.filter((name) => statSync(this.at(`${directory}/${name}`)).isFile())
+    const files = names.filter((name) => lstatSync(this.at(`${directory}/${name}`)).isFile())
     return Object.fromEntries(files.map((name) => [name, readFileSync(this.at(`${directory}/${name}`), 'utf8')]))
   }
 

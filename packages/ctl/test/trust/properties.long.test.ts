@@ -1,7 +1,8 @@
 import { expect, it } from '@jest/globals'
 import { ServedContent } from '../served-content.ts'
 import { checkDishonestPeer } from './dishonest-peer.ts'
-import { checkTwoWriters } from './two-writers.ts'
+import { checkDishonestTeammate } from './dishonest-teammate.ts'
+import { checkTwoWriters, SETUPS } from './two-writers.ts'
 
 const served = new ServedContent()
 
@@ -18,8 +19,19 @@ it(
   TIMEOUT
 )
 
-it.each([false, true])(
-  'loses no work of two writers who follow the advice. Encrypted: %s',
-  (isEncrypted) => checkTwoWriters(served, isEncrypted, 40),
+it.each(SETUPS)(
+  'loses no work of two writers who follow the advice: %s',
+  (setup) => checkTwoWriters(served, setup, 40),
+  TIMEOUT
+)
+
+it(
+  'gives a dishonest teammate no byte of an alias that was not shared',
+  async () => {
+    const counts = await checkDishonestTeammate(served, 40)
+    process.stdout.write(`${JSON.stringify(counts)}\n`)
+    // An owner who follows no hint, or whose versions the teammate cannot decrypt, would pass too.
+    expect(Math.min(counts.followed, counts.decrypted)).toBeGreaterThan(40)
+  },
   TIMEOUT
 )

@@ -1,4 +1,4 @@
-/** The stories of docs/how-to/snapshots.md, and the refusals of docs/concepts/security.md#encrypted-snapshots. */
+/** The attacks of docs/concepts/security.md#encrypted-snapshots, on each command of `ctl` that reads an alias. */
 import { randomUUID } from 'node:crypto'
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { beforeEach, describe, expect, it } from '@jest/globals'
@@ -32,62 +32,11 @@ beforeEach(async () => {
   laptop.write({ thesis: 'one' })
 })
 
-describe('after the loss of a laptop', () => {
+describe('an alias with a recovery key', () => {
   let history = ''
 
   beforeEach(async () => {
     history = (await encrypted.index(await laptop.succeed(`${job} --to ${recovery}`))).index.history
-  })
-
-  /** Runs the job for two nights. @returns the index of the last version */
-  async function continueJob(machine: Machine, flags: string) {
-    let root = ''
-    for (const [night, line] of [`${job} ${flags}`, job].entries()) {
-      machine.write({ [`night${night}`]: 'work' })
-      root = await machine.succeed(line)
-    }
-    expect((await served.peer.cluster.aliases.get(alias)).versions).toHaveLength(3)
-    expect(await machine.run('get -o - @NAME/thesis')).toEqual({ status: 0, stdout: 'one', stderr: '' })
-    return { root, index: await indexWith(laptop.at('recovery.txt'), root) }
-  }
-
-  const indexWith = async (keyFile: string, root: string) =>
-    (await new EncryptedContent(served, keyFile).index(root)).index
-
-  it('an empty machine shows the date, and continues once the recovery key is named', async () => {
-    const machine = withKey('new')
-    expect(await machine.run(RESTORE)).toMatchObject({
-      status: 0,
-      stderr: expect.stringMatching(/^This snapshot is from 20/)
-    })
-    const { status, stderr } = await machine.run(job)
-    expect([status, stderr]).toEqual([1, expect.stringMatching(`--to ${recovery}\n.*--drop ${recovery}\n`)])
-    expect((await continueJob(machine, `--to ${recovery}`)).index).toMatchObject({ history, counter: 3 })
-  })
-
-  it('a new key continues the history, which the stolen key cannot read', async () => {
-    const machine = new Machine(served, 'new', alias)
-    await machine.succeed(`--key-file ${laptop.keyFile} ${RESTORE}`)
-    await machine.succeed('key add')
-    expect(await machine.run(job)).toMatchObject(outcome(1, `--to ${recovery}`))
-    const { root, index } = await continueJob(machine, `--to ${recovery}`)
-    expect([index.history, await canRead(laptop.keyFile, root)]).toEqual([history, false])
-  })
-
-  it('the recovery key restores with the override, and a new key continues the history', async () => {
-    const machine = new Machine(served, 'new', alias)
-    const restore = `--key-file ${laptop.at('recovery.txt')} ${RESTORE}`
-    expect(await machine.run(restore)).toMatchObject(outcome(1, 'recovery key, add --allow-unauthenticated'))
-    expect(await machine.run(`${restore} --allow-unauthenticated`)).toMatchObject(outcome(0, 'claims to be from'))
-    await machine.succeed('key add')
-    expect((await continueJob(machine, `--to ${recovery}`)).index.history).toBe(history)
-  })
-
-  it('a new key warns that it has not kept the recovery key', async () => {
-    const machine = new Machine(served, 'new', alias)
-    await machine.succeed(`--key-file ${laptop.at('recovery.txt')} ${RESTORE} --allow-unauthenticated`)
-    await machine.succeed('key add')
-    expect(await machine.run(job)).toMatchObject(outcome(0, 'Name each further one with --to'))
   })
 
   it('containers without state continue the history under the name of its source', async () => {
@@ -118,12 +67,12 @@ describe('after the loss of a laptop', () => {
     expect(await canRead(laptop.at('recovery.txt'), await laptop.succeed(job))).toBe(false)
   })
 
-  it('a job warns of an alias that has vanished or hides a rollback, and continues its history', async () => {
+  it('a job refuses a forgery that hides a rollback, and continues the history of an alias that has vanished', async () => {
     laptop.write({ thesis: 'two' })
     await laptop.succeed(job)
     await laptop.succeed('alias rollback --wait NAME')
     await laptop.succeed(`alias set --wait NAME ${await encrypted.forge({ rows: [{ path: 'a' }], header: { alias } })}`)
-    expect(await laptop.run(job)).toMatchObject(outcome(0, 'was written by another key'))
+    expect(await laptop.run(job)).toMatchObject(outcome(1, 'your key has not written the newest version'))
     await laptop.succeed('alias rm --force NAME')
     const { status, stdout, stderr } = await laptop.run(job)
     expect([status, stderr]).toEqual([0, expect.stringContaining('has vanished')])
@@ -144,7 +93,11 @@ describe('a version that the key of the user has not written', () => {
     ],
     ls: ['@NAME'],
     'alias diff': ['NAME', 'NAME 2 1'],
-    'alias serve': ['NAME', 'NAME --all-versions', 'NAME@2'],
+    'alias serve': ['NAME', 'NAME --all-versions', 'NAME@2']
+  }
+
+  /** An edit has no override. */
+  const EDITS: Record<string, string[]> = {
     'alias put': ['--force NAME/b -'],
     'alias mv': ['NAME/a b'],
     'alias rm': ['NAME/a']
@@ -168,7 +121,7 @@ describe('a version that the key of the user has not written', () => {
     await laptop.succeed(job)
     await withKey('operator').succeed('alias set --encrypt=false NAME')
     await laptop.succeed(`alias set --wait NAME ${await FORGERIES[forgery]!()}`)
-    for (const [command, lines] of Object.entries(READERS))
+    for (const [command, lines] of Object.entries({ ...READERS, ...EDITS }))
       for (const [i, rest] of lines.entries())
         for (const [machine, flag] of [
           [laptop, ''],
@@ -201,11 +154,14 @@ describe('a version that the key of the user has not written', () => {
     await withKey('operator').succeed('alias set --encrypt=false NAME')
     await laptop.succeed(`alias set --wait NAME ${await laptop.succeed('add -r -H -Q ~/raw')}`)
     rmSync(laptop.at('raw'), { recursive: true })
-    expect(await laptop.run('get --no-decrypt -o ~/raw @NAME')).toMatchObject(outcome(1, 'its writer is unknown'))
+    const refused = await laptop.run('get --no-decrypt -o ~/raw @NAME')
+    expect(refused).toMatchObject(outcome(1, 'was written by another key, or forged'))
+    await laptop.succeed(`get --no-decrypt -o ~/raw ${/^hint: .*use "(.+)"/m.exec(refused.stderr)![1]}`)
+    expect(existsSync(laptop.at('raw/.profile'))).toBe(false)
   })
 })
 
-it.each(['get -o ~/out @NAME', 'get -o - @NAME/a', 'ls @NAME', 'alias rm NAME/a', 'alias put NAME/b -'])(
+it.each(['get -o ~/out @NAME', 'get -o - @NAME/a', 'ls @NAME'])(
   'a forged index cannot link a page whose text its writer does not know: %s',
   async (line) => {
     const { index } = await encrypted.index(await laptop.succeed(job))
@@ -225,31 +181,6 @@ describe('a shared alias', () => {
     for (const verb of ['add', 'publish']) await machine.succeed(`key ${verb}`)
     return machine
   }
-
-  it('needs the override once on each side, until the share is canceled', async () => {
-    const bob = await addUser()
-    const carol = await addUser()
-    const theirs = (line: string): string => line.replace('NAME', `${bob.name}:NAME`)
-    bob.write({ todo: 'bob' })
-    await bob.succeed(job)
-    await bob.succeed(`alias share --write NAME ${carol.name}`)
-    await bob.succeed(job)
-    for (const round of [0, 1]) {
-      for (const [machine, get, add] of [
-        [carol, theirs(RESTORE), `${theirs(job)} --to ${bob.name}`],
-        [bob, RESTORE, job]
-      ] as const) {
-        if (round === 0) expect(await machine.run(get)).toMatchObject(outcome(1, 'add --allow-unauthenticated'))
-        const flag = round === 0 ? '--allow-unauthenticated' : ''
-        expect(await machine.run(`${get} ${flag}`)).toMatchObject(outcome(0, 'written by another key'))
-        machine.write({ todo: `${machine.name} ${round}` })
-        await machine.succeed(add)
-      }
-    }
-    expect(await bob.run(job)).toMatchObject({ status: 0, stderr: '' })
-    await bob.succeed(`alias share --cancel NAME ${carol.name}`)
-    expect(await bob.run('ls @NAME@5')).toMatchObject(outcome(1, 'written by another key'))
-  })
 
   it.each(['name', 'key'])(
     'drops a canceled user who was typed by their %s, even from a job with fixed flags',

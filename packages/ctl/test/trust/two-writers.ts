@@ -1,4 +1,4 @@
-/** Two machines change one alias at random, and do only what their errors advise. */
+/** Two machines, or two users, change one alias at random, and do only what their errors advise. */
 import { randomUUID } from 'node:crypto'
 import { existsSync, renameSync, rmSync } from 'node:fs'
 import { expect } from '@jest/globals'
@@ -34,25 +34,44 @@ const step = fc.record({
 
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never
 
+/** In a team, two users share one key file. Otherwise, the administrator has two machines. */
+export const SETUPS = ['plain', 'encrypted', 'team'] as const
+type Setup = (typeof SETUPS)[number]
+
+interface Member {
+  readonly name: string
+  readonly token: string
+}
+
 class Writers {
   readonly #machines: readonly [Machine, Machine]
   readonly #reader: Machine
   readonly #flag: string
+  readonly #keyFlag: string
+  readonly #team: readonly Member[]
   /** The contents that no user has replaced or deleted. Each is unique. */
   readonly #wanted = new Set<string>()
 
-  constructor(served: ServedContent, keyFile: string, isEncrypted: boolean) {
+  constructor(served: ServedContent, keyFile: string, setup: Setup, team: readonly Member[]) {
     const alias = `a${randomUUID()}`
-    const machine = (name: string): Machine => new Machine(served, alias + name, alias, { CLUSTER_KEY_FILE: keyFile })
-    this.#machines = [machine('first'), machine('second')]
-    this.#reader = machine('reader')
-    this.#flag = isEncrypted ? '--encrypt' : ''
+    const [owner, mate] = team
+    const machine = (name: string, member: Member | undefined): Machine => {
+      const env: Record<string, string> = member ? { CLUSTER_TOKEN: member.token } : { CLUSTER_KEY_FILE: keyFile }
+      return new Machine(served, alias + name, member === owner ? alias : `${owner?.name}:${alias}`, env)
+    }
+    this.#machines = [machine('first', owner), machine('second', mate)]
+    this.#reader = machine('reader', owner)
+    this.#team = team
+    this.#flag = setup === 'plain' ? '' : '--encrypt'
+    // A team types the key file, so each advised command must repeat it.
+    this.#keyFlag = setup === 'team' ? `--key-file ${keyFile}` : ''
   }
 
   async run(steps: readonly Step[]): Promise<void> {
     const [first, second] = this.#machines
     first.write({ base: this.#newContent(), a: this.#newContent(), 'd/a': this.#newContent() })
     await this.#job(first)
+    for (const { name } of this.#team.slice(1)) await first.succeed(`alias share --write NAME ${name}`)
     await this.#get(second)
     for (const each of steps) {
       await this.#apply(each)
@@ -78,15 +97,17 @@ class Writers {
     const before = await this.#current()
     const content = randomUUID()
     const argument = { put: '-', mv: target, rm: '' }[action]
-    const { status } = await machine.run(`alias ${action} --wait NAME/${path} ${argument}`, content)
+    const { status } = await machine.run(`alias ${action} ${this.#keyFlag} --wait NAME/${path} ${argument}`, content)
     if (status !== 0 || action === 'mv') return
     this.#discard(before, path)
     if (action === 'put') this.#wanted.add(content)
   }
 
   async #job(machine: Machine): Promise<void> {
+    // Only the owner can set the retention.
+    const retention = this.#team.length === 0 || machine === this.#machines[0] ? '--keep 1' : ''
     for (let round = 0; round < MAX_ROUNDS; round++) {
-      const { status, stderr } = await machine.run(`${JOB} --keep 1 ${this.#flag} ~/tree`)
+      const { status, stderr } = await machine.run(`${JOB} ${retention} ${this.#flag} ${this.#keyFlag} ~/tree`)
       if (status === 0) return
       const [, get] = /run "ipfs-cluster-ctl (get [^"]+)"/.exec(stderr) ?? []
       const [, removed] = /has removed: (.*)\nhint: Delete them/.exec(stderr) ?? []
@@ -97,7 +118,7 @@ class Writers {
     throw new Error('the job does not succeed again')
   }
 
-  async #get(machine: Machine, line = 'get -o ~/tree @NAME'): Promise<void> {
+  async #get(machine: Machine, line = `get ${this.#keyFlag} -o ~/tree @NAME`): Promise<void> {
     for (let round = 0; round < MAX_ROUNDS; round++) {
       const { status, stderr } = await machine.run(line)
       if (status === 0) return
@@ -114,7 +135,7 @@ class Writers {
 
   async #current(): Promise<Record<string, string>> {
     rmSync(this.#reader.at('tree'), { recursive: true, force: true })
-    await this.#reader.succeed('get -o ~/tree @NAME')
+    await this.#reader.succeed(`get ${this.#keyFlag} -o ~/tree @NAME`)
     return this.#reader.files()
   }
 
@@ -131,10 +152,13 @@ class Writers {
 }
 
 /** Checks that no content is lost that exists nowhere else, and that each job succeeds again. */
-export async function checkTwoWriters(served: ServedContent, isEncrypted: boolean, numRuns: number): Promise<void> {
+export async function checkTwoWriters(served: ServedContent, setup: Setup, numRuns: number): Promise<void> {
   const keyFile = served.at('key.txt')
   await served.outputOf(['key', 'add', '--key-file', keyFile])
   const steps = fc.array(step, { minLength: 20, maxLength: 20 })
-  const property = fc.asyncProperty(steps, (each) => new Writers(served, keyFile, isEncrypted).run(each))
+  const property = fc.asyncProperty(steps, async (each) => {
+    const team = setup === 'team' ? [await served.peer.user(), await served.peer.user()] : []
+    await new Writers(served, keyFile, setup, team).run(each)
+  })
   await fc.assert(property, { numRuns, endOnFailure: true })
 }

@@ -1,9 +1,17 @@
 /** Sources, and downloads into a directory that has a job (docs/reference/aliases.md#working-copies). */
 import { randomBytes, randomUUID } from 'node:crypto'
-import { chmodSync, existsSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
-import { syncBuiltinESMExports } from 'node:module'
-import os from 'node:os'
-import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
+import {
+  chmodSync,
+  existsSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync
+} from 'node:fs'
+import { beforeEach, describe, expect, it } from '@jest/globals'
 import { ServedContent, corrupting } from '../served-content.ts'
 import { JOB, Machine, outcome } from './machine.ts'
 
@@ -18,11 +26,6 @@ beforeEach(async () => {
   laptop = new Machine(served, 'laptop', alias)
   desktop = new Machine(served, 'desktop', alias, { CLUSTER_KEY_FILE: laptop.keyFile })
   await laptop.succeed('key add')
-})
-
-afterEach(() => {
-  jest.restoreAllMocks()
-  syncBuiltinESMExports()
 })
 
 /** With the large file, a plain upload is incremental. */
@@ -146,17 +149,13 @@ describe.each([
     expect(laptop.files()).toEqual({ ...filler, a: 'a', b: 'b', z: lost })
   })
 
-  it.each([
-    ['an earlier version', '@1', () => {}],
-    ['a newer version without a manifest', '', () => rmSync(laptop.at('.cache'), { recursive: true })]
-  ])('replaces no file with that of %s', async (_, version, prepare) => {
+  it('replaces no file with that of an earlier version', async () => {
     await start({ a: '1', b: '1' })
     laptop.write({ a: '2' })
     await laptop.succeed(job)
     await desktop.succeed('alias put --wait NAME/a -', '3')
     laptop.write({ b: null })
-    prepare()
-    expect(await laptop.run(get + version)).toMatchObject(outcome(5, 'failed: a: a different file exists. Rename it'))
+    expect(await laptop.run(`${get}@1`)).toMatchObject(outcome(5, 'failed: a: a different file exists. Rename it'))
     expect(laptop.files()).toEqual({ ...filler, a: '2', b: '1' })
   })
 
@@ -166,7 +165,7 @@ describe.each([
     const before = await served.peer.cluster.aliases.get(alias)
     desktop.write({ ...filler, a: 'desktop' })
     const { status, stderr } = await desktop.run(job)
-    expect([status, stderr]).toEqual([2, expect.stringMatching(/alias of its own[^]* get [^]*--source \w+/)])
+    expect([status, stderr]).toEqual([2, expect.stringMatching(/alias of its own.*\n.*--source \w+/)])
     expect(await served.peer.cluster.aliases.get(alias)).toEqual(before)
     await desktop.succeed(`${job} ${/--source \w+/.exec(stderr)![0]}`)
     expect(await desktop.run(`${job} --force`)).toMatchObject(outcome(0, 'whose versions will age out'))
@@ -193,16 +192,6 @@ it('advises no download into a directory of which the job has only some entries'
   expect(stderr).toContain('--if')
   expect(stderr).not.toContain('ipfs-cluster-ctl get')
   await laptop.succeed(`${job} ${/--if \w+/.exec(stderr)![0]}`)
-})
-
-it('takes a record from another machine for no download', async () => {
-  laptop.write({ a: 'laptop' })
-  await laptop.succeed(`${JOB} ~/tree`)
-  await laptop.succeed('get -o ~/tree @NAME')
-  jest.spyOn(os, 'hostname').mockReturnValue('desktop')
-  syncBuiltinESMExports()
-  laptop.write({ a: 'desktop' })
-  expect(await laptop.run(`${JOB} ~/tree`)).toMatchObject(outcome(2, 'comes from another machine'))
 })
 
 it('does not block the first source with an unchanged run of a second one', async () => {
@@ -237,4 +226,17 @@ it.each([
 ])('refuses %s', async (flags, text) => {
   laptop.write({ a: 'a' })
   expect((await laptop.run(`add -r --alias NAME ${flags} ~/tree`)).stderr).toContain(text)
+})
+
+it('follows no link among several paths of an alias that has other writers', async () => {
+  const owner = await served.peer.user()
+  const writer = await served.peer.user()
+  const machine = new Machine(served, 'owner', alias, { CLUSTER_TOKEN: owner.token })
+  machine.write({ 'a/file': 'a', 'b/file': 'b', '../private/docs/secret': 'secret' })
+  await machine.succeed(`${JOB} ~/tree/a/ ~/tree/b/`)
+  await machine.succeed(`alias share --write NAME ${writer.name}`)
+  symlinkSync('../private', machine.at('tree/link'))
+  for (const path of ['link/', 'link/docs'])
+    expect(await machine.run(`${JOB} ~/tree/a/ ~/tree/${path}`)).toMatchObject(outcome(1, 'is a symbolic link'))
+  await machine.succeed(`${JOB} ~/tree/a/ ~/tree/link`)
 })

@@ -9,7 +9,6 @@ import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { runProgram } from '@ipfs-cluster/cli-kit'
 import { beforeEach, describe, expect, it } from '@jest/globals'
-import { Encrypter } from 'age-encryption'
 import { program } from '../../src/program.ts'
 import type { Login } from '../../src/webdav/index.ts'
 import { EncryptedContent, fileIn, pieceOf } from '../encrypted-content.ts'
@@ -308,14 +307,6 @@ it('dates an entry without a time by its version', async () => {
     expect(text.match(/(?<=<D:getlastmodified>)[^<]*/g)).toEqual([date, date])
     expect((await server.send(`GET ${top}d/file`)).headers['last-modified']).toBe(date)
   }
-})
-
-it('refuses an age file whose last chunk is empty, as the stream reader does', async () => {
-  const encrypter = new Encrypter()
-  encrypter.addRecipient(await outputOf(['key', 'show']))
-  write({ file: Buffer.concat([await encrypter.encrypt(LARGE.subarray(0, CHUNK)), Buffer.alloc(16)]) })
-  await outputOf(['add', '--wait', '--alias', alias, at('file')])
-  expect((await ctl(['alias', 'serve', '--allow-unauthenticated', alias])).stderr).toContain('the last chunk is empty')
 })
 
 it('does not start with bad arguments, or without the key', async () => {

@@ -31,6 +31,7 @@ const index: Index = {
   history: 'e'.repeat(32),
   counter: 7,
   time: 1_700_000_000,
+  isIncomplete: true,
   key: 'a'.repeat(64),
   options: 'b'.repeat(64),
   root: { type: 'directory', mode: 0o750, uid: 1, gid: 2, mtimeNs: -1_500_000_000n },
@@ -85,7 +86,7 @@ it('sorts rows by their paths, and the parts of a file by their positions', () =
 it('authenticates an index as its specification says', () => {
   const text = formatIndex(index, [IDENTITY])
   const body = text.slice(0, text.lastIndexOf('mac\t'))
-  const key = Buffer.from(hkdfSync('sha256', IDENTITY, '', 'ipfs-cluster-index 3', 32))
+  const key = Buffer.from(hkdfSync('sha256', IDENTITY, '', 'ipfs-cluster-index 4', 32))
   expect(text).toBe(`${body}mac\t${createHmac('sha256', key).update(body).digest('hex')}\n`)
   expect(parseIndex(text, ['AGE-SECRET-KEY-1OTHER', IDENTITY])).toEqual({ index, isAuthentic: true })
   expect(parseIndex(formatIndex(index, []), [IDENTITY]).isAuthentic).toBe(false)
@@ -106,4 +107,8 @@ it('accepts no changed index as authentic', () => {
     `page\t${'d'.repeat(32)}\tbafkqaaa\t1\t${'e'.repeat(64)}\t0\tz\n`
   ].map((line) => text + line)
   expect([...replaced, ...appended].filter(isAuthentic)).toEqual([])
+})
+
+it('counts the lines of an index before it parses them', () => {
+  expect(() => parseIndex(formatIndex(index, []) + 'x\n'.repeat(400_000), [])).toThrow('too many lines')
 })

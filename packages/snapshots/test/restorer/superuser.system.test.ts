@@ -6,7 +6,7 @@ import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { needs } from '../../../../scripts/jest/needs.ts'
 import { Directories } from '../../src/files/directories.ts'
-import { restore } from '../../src/restorer/index.ts'
+import { restore } from '../../src/restorer/restore.ts'
 import type { Sink } from '../../src/tree/index.ts'
 
 const OTHER = { uid: 4242, gid: 4242 }

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import type { Index } from '../../src/format/pages.ts'
 import type { Protection } from '../../src/tree/index.ts'
-import { acceptVersion, evidenceOf, NO_RECORD, withStates } from '../../src/trust/index.ts'
+import { acceptVersion, evidenceOf, NO_RECORD, withIndex } from '../../src/trust/index.ts'
 import type { TrustRecord, Verdict, VersionInputs } from '../../src/trust/index.ts'
 
 const RECORD: TrustRecord = { ...NO_RECORD, isEncrypted: true, history: 'one', counter: 5 }
@@ -17,11 +17,18 @@ function verdictOf(
   recorded: TrustRecord,
   typed: Partial<VersionInputs['typed']> = {}
 ): Verdict {
-  const defaults = { alias: 'home', isCurrent: true, requiresEncryption: false, allowsUnauthenticated: false }
+  const defaults = {
+    alias: 'home',
+    isOfOtherUser: false,
+    isCurrent: true,
+    requiresEncryption: false,
+    allowsUnauthenticated: false
+  }
   return acceptVersion({ typed: { ...defaults, ...typed }, recorded, ...evidenceOf(protection) })
 }
 
 const PLAIN: Protection = { type: 'plain' }
+const THEIRS = { alias: 'bob:home', isOfOtherUser: true }
 const FOREIGN = snapshot({}, false)
 
 it.each<[string, Protection, TrustRecord, Partial<VersionInputs['typed']>, string]>([
@@ -41,7 +48,8 @@ it.each<[string, Protection, TrustRecord, Partial<VersionInputs['typed']>, strin
   ],
   ['another key', FOREIGN, NO_RECORD, {}, 'refused other-key'],
   ['another key in an earlier version', FOREIGN, RECORD, { isCurrent: false }, 'refused other-key'],
-  ['another key that is remembered', FOREIGN, OPEN, {}, 'accepted other-key'],
+  ['another key that is remembered', FOREIGN, OPEN, THEIRS, 'accepted other-key'],
+  ['another key in an alias of the user', FOREIGN, OPEN, {}, 'refused other-key'],
   ['a lost index', { type: 'snapshot', index: undefined, isAuthentic: false }, OPEN, {}, 'refused no-index'],
   ['an age file', { type: 'age-file' }, NO_RECORD, {}, 'refused age-file'],
   ['plaintext without a record', PLAIN, NO_RECORD, {}, 'accepted'],
@@ -53,25 +61,25 @@ it.each<[string, Protection, TrustRecord, Partial<VersionInputs['typed']>, strin
   if (isAccepted) return
   expect(record).toBe(recorded)
   const overridden = verdictOf(protection, recorded, { ...typed, allowsUnauthenticated: true })
-  expect(overridden).toMatchObject({ isAccepted: true, isOwn: false, doubt })
+  const canOverride = ['other-key', 'other-history', 'plaintext'].includes(doubt)
+  expect(overridden).toMatchObject({ isAccepted: canOverride, isOwn: false, doubt })
 })
 
-it('remembers the override only for a typed owner, or until the last writer is canceled, and never for plaintext', () => {
-  const shared = withStates(RECORD, [['carol', 'writer']])
-  const remembers = (protection: Protection, recorded: TrustRecord, alias = 'home'): boolean =>
-    verdictOf(protection, recorded, { alias, allowsUnauthenticated: true }).record.acceptsOtherKeys
-  expect([remembers(FOREIGN, RECORD, 'bob:home'), remembers(FOREIGN, shared)]).toEqual([true, true])
-  expect([remembers(FOREIGN, RECORD), remembers(FOREIGN, withStates(RECORD, [['carol', 'reader']]))]).toEqual([
+it('remembers the override only for the alias of another user, until a key of the reader writes it', () => {
+  const remembers = (protection: Protection, typed: Partial<VersionInputs['typed']>): boolean =>
+    verdictOf(protection, RECORD, { ...typed, allowsUnauthenticated: true }).record.acceptsOtherKeys
+  expect(remembers(FOREIGN, THEIRS)).toBe(true)
+  expect([remembers(FOREIGN, {}), remembers(FOREIGN, { alias: 'bob:home' }), remembers(PLAIN, THEIRS)]).toEqual([
+    false,
     false,
     false
   ])
-  expect(remembers(PLAIN, shared, 'bob:home')).toBe(false)
-  expect(withStates({ ...shared, acceptsOtherKeys: true }, [['carol', 'canceled']]).acceptsOtherKeys).toBe(false)
+  expect(withIndex(OPEN, { history: 'one', counter: 6, recipients: [] }, 'read').acceptsOtherKeys).toBe(false)
 })
 
 it('takes neither a counter nor a recipient from a version that it has only accepted', () => {
   const forged = snapshot({ history: 'two', counter: 99, recipients: [{ key: 'age1evil', role: 'named' }] }, false)
-  expect(verdictOf(forged, OPEN).record).toEqual(OPEN)
+  expect(verdictOf(forged, OPEN, THEIRS).record).toEqual(OPEN)
   expect(verdictOf(forged, NO_RECORD, { allowsUnauthenticated: true }).record).toEqual({
     ...NO_RECORD,
     isEncrypted: true,
