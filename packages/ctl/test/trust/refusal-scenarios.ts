@@ -720,7 +720,7 @@ export const SCENARIOS: Record<RefusalCode, readonly Scenario[]> = {
         rmSync(laptop.at('tree'), { recursive: true })
         // Only the request for the pieces names entries.
         served.tamper = (body, url) => (url.includes('entries=') ? undefined : body)
-        expect((await laptop.job('get').run()).isOk).toBe(false)
+        await expect(laptop.get()).rejects.toThrow()
         served.tamper = (body) => body
         return { ...adding(laptop), receives: THEIRS }
       }

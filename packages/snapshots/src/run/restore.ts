@@ -87,6 +87,7 @@ function optionsOf(
 ): RestoreOptions {
   let bytes = 0
   const onBytes = (name: string, count: number): void => {
+    init.signal?.throwIfAborted()
     bytes += count
     init.onProgress?.({ name, bytes, total: content.size })
   }
