@@ -22,6 +22,7 @@ import { codedAdds } from './scenarios/coded-adds.ts'
 import { codedReads, codedRestore } from './scenarios/coded-reads.ts'
 import { commands } from './scenarios/commands.ts'
 import { aliasReplacement, growth } from './scenarios/growth.ts'
+import { crowd } from './scenarios/crowd.ts'
 import { ctlStart } from './scenarios/ctl-start.ts'
 import { drain } from './scenarios/drain.ts'
 import { gateway } from './scenarios/gateway.ts'
@@ -55,6 +56,7 @@ const SCENARIOS: readonly Scenario[] = [
   cluster,
   joining,
   follower,
+  crowd,
   history,
   historyPins,
   historyLoad,
