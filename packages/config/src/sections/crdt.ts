@@ -13,7 +13,7 @@ export const crdtSection = section({
   options: {
     cluster_name: option(text, {
       default: 'ipfs-cluster',
-      doc: 'Name of the cluster, which determines its pubsub topic. All peers must use the same name.'
+      doc: 'Name of the cluster. Peers with different names exchange no state, even if they have the same secret.'
     }),
     trusted_peers: option(trustedPeers, {
       default: '*' as const,

@@ -73,7 +73,7 @@ export const SWARM_RECHECK_INTERVAL = 60_000
  */
 export const SWARM_FAILURES = 2
 
-/** Number of IPFS nodes that are dialed in parallel, to limit the burst in a cluster of hundreds. */
+/** Number of IPFS nodes of trusted peers that are dialed in parallel, and likewise of followers. */
 export const MAX_PARALLEL_SWARM_DIALS = 8
 
 /** Number of addresses that are tried per IPFS node. A node with many network interfaces has about twenty. */
@@ -96,3 +96,18 @@ export const MAX_CLOCK_LEAD = 10 * 60_000
 
 /** See `cluster.peer_watch_interval`. */
 export const DEFAULT_PEER_WATCH_INTERVAL = 5000
+
+/** The number of untrusted members in the ID that an untrusted caller gets. All of them would cost a crowd N² bytes. */
+export const SAMPLED_FOLLOWERS = 16
+
+/** The number of other followers that an idle follower looks for, which is also the number that it dials at once. */
+export const WANTED_NEIGHBORS = 3
+
+/** Backoff between two searches for neighbors: while a follower is idle, and while it waits for content. */
+export const NEIGHBOR_BACKOFF = {
+  idle: { initial: 5000, max: 30 * 60_000 },
+  fetching: { initial: 5000, max: 60_000 }
+} as const
+
+/** The maximum number of followers that wait for a dial, because they share a pin with this peer. */
+export const MAX_WANTED_HOLDERS = 64

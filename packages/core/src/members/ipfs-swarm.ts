@@ -54,6 +54,7 @@ interface Link {
   attempts: number
   /** Dials that have failed in a row. */
   failures: number
+  isDialing: boolean
 }
 
 /**
@@ -78,7 +79,7 @@ export class IpfsSwarm implements Startable {
       name: 'ipfs-swarm',
       delay,
       interval,
-      run: (signal) => this.connect({ signal }),
+      run: async (signal) => void (await this.#startDials({ signal })),
       onError: (err) => components.log.debug(`could not connect the IPFS nodes to each other: ${messageOf(err)}`)
     })
   }
@@ -102,24 +103,34 @@ export class IpfsSwarm implements Startable {
    * @throws ClusterError `ERR_IPFS_UNAVAILABLE` if the local IPFS node does not respond
    */
   async connect(options: AbortOptions = {}): Promise<void> {
+    await Promise.all(await this.#startDials(options))
+  }
+
+  /** Admits the nodes that are due, and starts to dial them. No round waits for the dials of an earlier one. */
+  async #startDials(options: AbortOptions): Promise<Promise<void>[]> {
     this.#hasBegun = true
     this.#links = this.#updateLinks()
     const { ipfs, isTrusted } = this.#components
-    // Trusted peers come first, because any number of followers can be due.
-    const due = [...this.#links.values()]
-      .filter(({ dueAt }) => dueAt <= this.#now())
-      .sort((a, b) => Number(isTrusted(b.peer)) - Number(isTrusted(a.peer)))
-      .slice(0, MAX_PARALLEL_SWARM_DIALS)
+    const links = [...this.#links.values()]
+    const due = links.filter(({ dueAt, isDialing }) => dueAt <= this.#now() && !isDialing)
     // Failing links are checked too: the other node may have dialed meanwhile, which ends the problem.
     const failing = this.#failing()
-    if (due.length + failing.length === 0) return
-    for (const trusted of [true, false]) {
-      const nodes = due.filter(({ peer }) => isTrusted(peer) === trusted).map(({ ipfsId }) => ipfsId)
+    if (due.length + failing.length === 0) return []
+    const groups = [true, false].map((trusted) => ({ trusted, isIn: ({ peer }: Link) => isTrusted(peer) === trusted }))
+    for (const { trusted, isIn } of groups) {
+      const nodes = due.filter(isIn).map(({ ipfsId }) => ipfsId)
       await ipfs.addMembers?.(nodes.filter(isPeerId), { ...options, isTrusted: trusted })
     }
     const connected = new Set(await ipfs.swarmPeers({ ...options, isDirect: true }))
     for (const link of [...due, ...failing]) if (connected.has(link.ipfsId)) this.#onConnected(link)
-    await Promise.all(due.filter(({ ipfsId }) => !connected.has(ipfsId)).map((link) => this.#dial(link, options)))
+    // Trusted peers have their own limit, because any number of followers can be due or silent.
+    return groups.flatMap(({ isIn }) => {
+      const free = MAX_PARALLEL_SWARM_DIALS - links.filter((link) => link.isDialing && isIn(link)).length
+      const waiting = due
+        .filter((link) => isIn(link) && !connected.has(link.ipfsId))
+        .sort((a, b) => a.attempts - b.attempts)
+      return waiting.slice(0, Math.max(0, free)).map((link) => this.#dial(link, options))
+    })
   }
 
   /**
@@ -152,7 +163,12 @@ export class IpfsSwarm implements Startable {
       const mayPublish = ipfsNetwork === 'public' || ipfsId === ''
       if (peer === this.#components.peerId || (mayPublish && this.#components.isPrivate?.() === true)) continue
       const known = this.#links.get(peer)
-      links.set(peer, known?.ipfsId === ipfsId ? known : { peer, ipfsId, dueAt: -Infinity, attempts: 0, failures: 0 })
+      links.set(
+        peer,
+        known?.ipfsId === ipfsId
+          ? known
+          : { peer, ipfsId, dueAt: -Infinity, attempts: 0, failures: 0, isDialing: false }
+      )
     }
     return links
   }
@@ -169,6 +185,7 @@ export class IpfsSwarm implements Startable {
    */
   async #dial(link: Link, { signal }: AbortOptions): Promise<void> {
     const { log, ipfs, member, isTrusted, connectedAddresses } = this.#components
+    link.isDialing = true
     link.attempts++
     link.dueAt = this.#now() + backoff(link.attempts, SWARM_BACKOFF, Math.random())
     let addresses: Multiaddr[] | undefined
@@ -184,7 +201,7 @@ export class IpfsSwarm implements Startable {
       link.failures = 0
       log.debug(`requested a connection to the IPFS node of ${link.peer}`)
     } catch (err) {
-      signal?.throwIfAborted()
+      if (signal?.aborted === true) return
       const message = `the local IPFS node could not connect to the IPFS node of ${link.peer}: ${plainReason(messageOf(err))}`
       const wasDialed = addresses !== undefined
       if (wasDialed) link.failures++
@@ -192,6 +209,8 @@ export class IpfsSwarm implements Startable {
       if (isNew)
         log.warn(`${message}. Tried: ${addresses?.map((each) => each.replace(/\/p2p\/[^/]+$/, '')).join(', ')}`)
       else log.debug(message)
+    } finally {
+      link.isDialing = false
     }
   }
 

@@ -37,13 +37,16 @@ export interface Declaration {
   readonly role: PeerRole
   /** The features of the peer, including the entries of `UPGRADE_FEATURES` that it supports. */
   readonly features: readonly string[]
+  /** The `cluster_name` of a writer with CRDT. Absent for the default name. */
+  readonly cluster?: string | undefined
 }
 
 /** Reads a declaration from JSON. A role from a later version is `unknown`, and unknown features are dropped. */
-export function readDeclaration({ role = 'go', features }: Record<string, unknown>): Declaration {
+export function readDeclaration({ role = 'go', features, cluster }: Record<string, unknown>): Declaration {
   return {
     role: ROLES.find((each) => each === role) ?? 'unknown',
-    features: [...FEATURES, ...UPGRADE_FEATURES].filter((each) => Array.isArray(features) && features.includes(each))
+    features: [...FEATURES, ...UPGRADE_FEATURES].filter((each) => Array.isArray(features) && features.includes(each)),
+    ...(typeof cluster === 'string' && { cluster: clip(cluster) })
   }
 }
 

@@ -7,6 +7,7 @@ import type { Monitor, ReceivedMetric } from '../allocation/monitor/index.ts'
 import { Ledger } from '../state/index.ts'
 import type { LedgerStore } from '../state/index.ts'
 import { readDeclaration, valueOfPing } from './metrics.ts'
+import { clip } from './member-claims.ts'
 import type { Declaration, Feature } from './metrics.ts'
 import { derivePeer } from './peer-row.ts'
 import type { Evidence, PeerRow } from './peer-row.ts'
@@ -56,7 +57,7 @@ export interface PeerTableInit {
 /**
  * Maximum number of members. Untrusted members are dropped first, then the members that have been offline for longest.
  */
-const MAX_MEMBERS = 1000
+const MAX_MEMBERS = 2000
 const FORGET_AFTER = 30 * 24 * 60 * 60 * 1000
 
 /**
@@ -183,7 +184,7 @@ export class PeerTable implements Startable {
     const isSettled = this.#isSettled
     const pingOf = (id: PeerId): Evidence['ping'] => {
       const ping = pings.get(id)
-      return id === peerId ? this.#declaration : ping && (declarationIn(ping) ?? 'reached')
+      return id === peerId ? this.#declaration : ping && (declarationIn(ping, this.#declaration) ?? 'reached')
     }
     return (id) => {
       const member = this.#known.get(id)
@@ -296,7 +297,7 @@ export class PeerTable implements Startable {
         id: ping.peer,
         peername: valueOfPing(ping).peername || (before?.peername ?? ''),
         tags: this.#tagsToRemember(ping.peer, lastSeen, published.get(ping.peer)),
-        declaration: declarationIn(ping) ?? before?.declaration
+        declaration: declarationIn(ping, this.#declaration) ?? before?.declaration
       }
       this.#known.set(member.id, { ...before, ...member, lastSeen, absentFor: 0 })
       hasChanged ||= !isDeepStrictEqual({ ...before, ...member }, before)
@@ -374,8 +375,12 @@ function labelsOf(
   }
 }
 
-function declarationIn(ping: ReceivedMetric): Declaration | undefined {
-  return ping.isAssumed === true ? undefined : valueOfPing(ping).declaration
+function declarationIn(ping: ReceivedMetric, own: Declaration): Declaration | undefined {
+  const declared = ping.isAssumed === true ? undefined : valueOfPing(ping).declaration
+  // Clusters with one secret share their metrics, as in the Go release. A writer of another one cannot write here.
+  const isForeign =
+    declared?.role === 'writer' && own.role === 'writer' && declared.cluster !== (own.cluster && clip(own.cluster))
+  return isForeign ? { role: 'follower', features: [] } : declared
 }
 
 function readMember(value: unknown): KnownMember {

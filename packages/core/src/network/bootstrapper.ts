@@ -53,28 +53,29 @@ export class Bootstrapper implements Startable {
     this.#init = init
     const onError = (err: unknown): void => init.log.error(`could not dial known peers: ${messageOf(err)}`)
     const { book, lowWater } = init
-    let rounds = 0
-    const usual = async (signal: AbortSignal): Promise<void> => {
-      rounds++
-      const peers = rounds === 1 ? book.byPriority() : book.shuffled()
-      const required = peers.filter(({ peer }) => init.isRequired?.(peer) === true)
-      const others = peers.filter(({ peer }) => init.isRequired?.(peer) !== true)
-      await Promise.all([
-        this.#dialUntil({ count: required.length, force: true }, required, signal),
-        this.#dialUntil({ count: lowWater, force: false }, others, signal)
-      ])
+    const inRounds = (name: string, isRequired: boolean): RepeatingTask => {
+      let rounds = 0
+      const run = (signal: AbortSignal): Promise<void> => {
+        rounds++
+        const known = rounds === 1 ? book.byPriority() : book.shuffled()
+        const peers = known.filter(({ peer }) => (init.isRequired?.(peer) === true) === isRequired)
+        return this.#dialUntil({ count: isRequired ? peers.length : lowWater, force: isRequired }, peers, signal)
+      }
+      return new RepeatingTask({
+        name,
+        get interval() {
+          return backoff(rounds, REBOOTSTRAP_BACKOFF, Math.random())
+        },
+        run,
+        onError
+      })
     }
     const priority = (signal: AbortSignal): Promise<void> =>
       this.#dialUntil({ count: 1, force: true }, book.byPriority(), signal)
     this.#tasks = [
-      new RepeatingTask({
-        name: 'bootstrap',
-        get interval() {
-          return backoff(rounds, REBOOTSTRAP_BACKOFF, Math.random())
-        },
-        run: usual,
-        onError
-      }),
+      // The required peers have their own task, because a round over followers that are asleep can take minutes.
+      inRounds('bootstrap-required', true),
+      inRounds('bootstrap', false),
       ...(init.hasPriorityPeers
         ? [
             new RepeatingTask({

@@ -14,6 +14,9 @@ export const DEFAULT_PUBSUB = {
   floodPublish: false
 }
 
+/** The connections of a follower to untrusted peers. Each costs about 80 bytes per second while idle. */
+export const FOLLOWER_NEIGHBORS: Watermarks = { highWater: 6, lowWater: 6, gracePeriod: 120_000 }
+
 /** Agent version that other peers and their operators see. */
 export const DEFAULT_AGENT_VERSION = `github.com/ipfs-cluster/ipfs-cluster@${VERSION}`
 

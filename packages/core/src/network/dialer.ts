@@ -19,6 +19,8 @@ export interface DialerInit {
   listening(): readonly Multiaddr[]
   book: AddressBook
   secretCheck: SecretCheck | undefined
+  /** True for peers whose dials go before the others in the queue of libp2p. */
+  isTrusted: (peer: PeerId) => boolean
   relayPeer?: PeerId | undefined
 }
 
@@ -80,7 +82,7 @@ export class Dialer {
     const own = this.#init.listening()
     const others = addresses.filter((address) => !own.includes(address))
     const targets = (others.length > 0 ? others : addresses).map((address) => `${address}/p2p/${peer}`)
-    return this.#attempt(`peer ${peer}`, targets, options)
+    return this.#attempt(`peer ${peer}`, targets, { ...options, isUrgent: this.#init.isTrusted(peer) })
   }
 
   /** Dials an address. Without a peer ID it accepts any peer there. */
@@ -88,11 +90,15 @@ export class Dialer {
     return this.#attempt(address, [address], options)
   }
 
-  async #attempt(target: string, addresses: readonly Multiaddr[], { signal }: AbortOptions): Promise<Connection> {
+  async #attempt(
+    target: string,
+    addresses: readonly Multiaddr[],
+    { signal, isUrgent = true }: AbortOptions & { isUrgent?: boolean }
+  ): Promise<Connection> {
     const { libp2p, secretCheck } = this.#init
     const targets = addresses.map((address) => multiaddr(address))
     try {
-      return await libp2p.dial(targets, { ...(signal && { signal }) })
+      return await libp2p.dial(targets, { ...(signal && { signal }), ...(!isUrgent && { priority: 0 }) })
     } catch (err) {
       const shown =
         addresses[0] === target ? [] : addresses.map((address) => splitPeer(address)?.addresses[0] ?? address)

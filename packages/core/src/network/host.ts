@@ -41,6 +41,7 @@ import { gossipOptions } from './pubsub/gossip-options.ts'
 import { reconnectingGossipsub } from './pubsub/gossip-streams.ts'
 import type { HostServices } from './services.ts'
 import { signingKey } from './signing-key.ts'
+import { trustsAll } from './trust.ts'
 import { limitUntrusted } from './limits/untrusted-limits.ts'
 import { webSocketTransport } from './web-socket.ts'
 
@@ -147,7 +148,7 @@ function connectionLimit(init: NonNullable<NetworkInit['resourceManager']>): num
 }
 
 function services(init: NetworkInit, components: HostComponents): ServiceFactoryMap<HostServices> {
-  const { isSubscribed, isTrusted, onPubsubReopened, protector = noSecret, log } = components
+  const { isTrusted, onPubsubReopened, protector = noSecret, log } = components
   const { connectionGater, portMapping = true, announceMultiaddress = [] } = init
   const isManual = announceMultiaddress.length > 0 || init.relayPeer !== undefined
   const nat = { protector, connectionGater, log, portMapping, isManual }
@@ -164,12 +165,13 @@ function services(init: NetworkInit, components: HostComponents): ServiceFactory
     ping: ping(),
     dht: kadDHT({
       protocol: DHT_PROTOCOL,
-      clientMode: false,
+      // The queries of a crowd would connect each follower to dozens of others.
+      clientMode: init.followerMode === true && !trustsAll(isTrusted),
       maxInboundStreams: MAX_DHT_STREAMS,
       allowQueryWithZeroPeers: true,
       peerInfoMapper: passthroughMapper
     }),
-    pubsub: reconnectingGossipsub(gossipOptions(init, isSubscribed), { onReopened: onPubsubReopened, isTrusted, log }),
+    pubsub: reconnectingGossipsub(gossipOptions(init, components), { onReopened: onPubsubReopened, isTrusted, log }),
     ...(init.enableRelayHop === true && { relay: circuitRelayServer({ reservations }) })
   }
 }

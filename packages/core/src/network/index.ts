@@ -32,3 +32,4 @@ export async function protocolHost(init: ProtocolHostInit): Promise<ProtocolHost
   const { Libp2pProtocolHost } = await import('./protocol-host.ts')
   return new Libp2pProtocolHost(init)
 }
+export { trustsAll } from './trust.ts'

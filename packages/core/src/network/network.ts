@@ -16,6 +16,7 @@ import {
   BOOTSTRAP_TIMEOUT,
   DEFAULT_LISTEN,
   DEFAULT_WATERMARKS,
+  FOLLOWER_NEIGHBORS,
   MAX_STREAMS,
   RESERVATION_INTERVAL,
   TRIM_INTERVAL
@@ -32,6 +33,7 @@ import { GossipPubsub } from './pubsub/gossip-pubsub.ts'
 import type { SecretCheck } from './secret-check.ts'
 import type { HostServices } from './services.ts'
 import { startHost } from './start-host.ts'
+import { trustsAll } from './trust.ts'
 import { VersionCheck } from './version-check.ts'
 
 /** Components that exist while the network runs. */
@@ -78,7 +80,13 @@ export class Libp2pNetwork implements HostNetwork {
       now,
       supportedProtocols: (peer) => this.#supportedProtocols(peer)
     })
-    this.pubsub = new GossipPubsub(components.logger.forComponent('pubsub'), now, this.#isTrusted)
+    this.pubsub = new GossipPubsub({
+      log: components.logger.forComponent('pubsub'),
+      now,
+      isTrusted: this.#isTrusted,
+      privateKey: components.privateKey,
+      isFollower: init.followerMode === true
+    })
     const { peerstorePath: path } = init
     if (path !== undefined) {
       const connected = (): PeerId[] => this.connectedPeers()
@@ -105,6 +113,7 @@ export class Libp2pNetwork implements HostNetwork {
       listening: () => listeningAddresses(libp2p),
       book: this.#book,
       secretCheck,
+      isTrusted: this.#isTrusted,
       relayPeer: this.#init.relayPeer
     })
     this.#running = { libp2p, listener, dialer, tasks: this.#tasks(libp2p, dialer) }
@@ -279,11 +288,15 @@ export class Libp2pNetwork implements HostNetwork {
 
   #tasks(libp2p: Libp2p<HostServices>, dialer: Dialer): Startable[] {
     const marks = { ...DEFAULT_WATERMARKS, ...this.#init.connectionManager }
-    // If even the empty peer ID is trusted, all peers are, and trust is no reason to prefer a peer.
-    const isRequired = (peer: PeerId): boolean => this.#isTrusted(peer) && !this.#isTrusted('')
+    const isRequired = (peer: PeerId): boolean => this.#isTrusted(peer) && !trustsAll(this.#isTrusted)
+    const isInCrowd = this.#init.followerMode === true && !trustsAll(this.#isTrusted)
     const isProtected = (peer: PeerId): boolean =>
       isRequired(peer) || (this.#protected.has(peer) && this.#isTrusted(peer))
-    const trimmer = new Trimmer({ marks, log: this.#log, isProtected })
+    const trimmer = new Trimmer(
+      isInCrowd
+        ? { marks: FOLLOWER_NEIGHBORS, isProtected, countsProtected: false }
+        : { marks, log: this.#log, isProtected }
+    )
     trimmer.watch(libp2p)
     const duplicates = new DuplicateIdentityCheck({
       peerId: this.peerId,
@@ -311,7 +324,8 @@ export class Libp2pNetwork implements HostNetwork {
       new Bootstrapper({
         book: this.#book,
         log: this.#log,
-        lowWater: marks.lowWater,
+        // A follower dials other followers here only if it has no connection at all.
+        lowWater: isInCrowd ? 1 : marks.lowWater,
         hasPriorityPeers: (this.#init.peerAddresses ?? []).length > 0,
         joinsThrough,
         isTrusted: this.#isTrusted,

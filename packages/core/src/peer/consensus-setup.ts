@@ -14,6 +14,7 @@ import { SERVICES } from '../network/rpc/services.ts'
 import type { Connections } from '../members/rpc/connections.ts'
 import { DatastoreRecovery, replacedIfDamaged } from '../consensus/crdt/datastore-recovery.ts'
 import { EXTENSIONS } from '../members/rpc/extensions.ts'
+import { protocolScope } from './defaults.ts'
 
 /** Components for a consensus. */
 export interface ConsensusComponents {
@@ -63,7 +64,13 @@ export function crdtSetup(
 ): ConsensusSetup {
   const makeReplica = crdt(init.crdt)
   // The exchange serves the delta blocks of the consensus, which fetches the blocks of other peers through it.
-  const deltas = connections && deltaExchange()({ network: connections.network, logger, dag: () => consensus.set })
+  const deltas =
+    connections &&
+    deltaExchange({ scope: protocolScope(init.clusterName) })({
+      network: connections.network,
+      logger,
+      dag: () => consensus.set
+    })
   const components: CrdtComponents = {
     peerId,
     datastore,

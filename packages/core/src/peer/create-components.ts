@@ -23,6 +23,7 @@ import { diskUsageOf } from '../members/disk-usage.ts'
 import type { ClusterEvents } from '../members/events.ts'
 import { IpfsIdentity } from '../members/ipfs-identity.ts'
 import { IpfsSwarm } from '../members/ipfs-swarm.ts'
+import { NeighborSearch } from '../members/neighbor-search.ts'
 import { PeerTable } from '../members/peer-table.ts'
 import { NO_NETWORK } from '../members/member.ts'
 import type { Member } from '../members/member.ts'
@@ -43,7 +44,7 @@ import { createConnectorChain, trackerCalls } from './connector-chain.ts'
 import type { ConnectorChain } from './connector-chain.ts'
 import { crdtSetup, raftSetup } from './consensus-setup.ts'
 import type { ConsensusComponents, ConsensusSetup, DatastoreFiles } from './consensus-setup.ts'
-import { DEFAULT_CLUSTER_NAME } from './defaults.ts'
+import { DEFAULT_CLUSTER_NAME, protocolScope } from './defaults.ts'
 import type { PeerInit } from './init.ts'
 import { recordsSetup } from './records-setup.ts'
 import type { UseCases } from './use-cases.ts'
@@ -76,6 +77,8 @@ interface Monitoring extends Pick<PeerComponents, 'schedulingStates' | 'peerTabl
   metrics: Monitor
   allocator: StartupAllocator
   swarm: IpfsSwarm
+  /** Undefined unless this peer is a follower. */
+  neighbors: NeighborSearch | undefined
 }
 
 /** The network, the datastore, and the two replicated stores. */
@@ -89,9 +92,14 @@ export function createStores(init: PeerInit, events: EventBus<ClusterEvents>, la
   const isTrusted = (peer: PeerId): boolean => consensus.isTrusted(peer)
   const isMember = (peer: PeerId): boolean => later.monitoring().peerTable.isMember(peer)
   const pinCount = (): Promise<number> => consensus.state.count()
+  const cluster = init.raft === undefined ? init.connections?.clusterName : undefined
   const connections =
     init.connections &&
-    openConnections(init.connections, { logger, metrics, peerId, tracer, isTrusted, pinCount }, overrides.network)
+    openConnections(
+      init.connections,
+      { logger, metrics, peerId, tracer, isTrusted, pinCount, cluster },
+      overrides.network
+    )
   const network = connections?.network
   const { datastore, files } = createDatastore(init, (reason) => setup.onDamage?.(reason))
   const setup: ConsensusSetup = (overrides.consensus ?? defaultConsensus(init, files))({
@@ -245,7 +253,9 @@ export function createMonitoring(
   // Kubo does not report its network, so an unknown network counts as public.
   const mayBePublic = (init.ipfsNetwork ?? 'public') === 'public'
   const features = [...FEATURES.filter((feature) => feature !== 'public-ipns' || mayBePublic), ...UPGRADE_FEATURES]
-  const declaration: Declaration = followerMode ? { role: 'follower', features: [] } : { role: 'writer', features }
+  const declaration: Declaration = followerMode
+    ? { role: 'follower', features: [] }
+    : { role: 'writer', features, cluster: protocolScope(connections?.cluster) }
   const metrics = monitor({ pingInterval, followerMode, ...init.monitor })({
     logger,
     peerId,
@@ -287,12 +297,28 @@ export function createMonitoring(
     { log, peerId, metrics: pings, ipfs, isTrusted, isPrivate, member, connectedAddresses },
     { delay, interval, hasRelay: init.connections?.relayPeer !== undefined }
   )
+  const neighbors =
+    followerMode && connections
+      ? new NeighborSearch(
+          {
+            log,
+            peerId,
+            isTrusted,
+            tracker,
+            connectedPeers: () => connections.network.connectedPeers(),
+            member: (peer) => connections.members.member(peer, isTrusted(peer))
+          },
+          interval
+        )
+      : undefined
+  if (neighbors !== undefined) events.on('pin:put', ({ pin }) => neighbors.onPut(pin))
   return {
     metrics,
     allocator,
     schedulingStates,
     peerTable,
     swarm,
+    neighbors,
     clocks: () => metrics.clockWarnings(),
     configuredPeers: async () => [...(await namedPeers(init)), ...facts.listedPeers]
   }

@@ -96,3 +96,8 @@ export interface ClusterInit extends RepairInit {
 
 /** Part of the pubsub topic of the CRDT, which separates clusters with the same secret. */
 export const DEFAULT_CLUSTER_NAME = 'ipfs-cluster'
+
+/** The part of the protocol names that keeps clusters with one secret apart. The default name adds none. */
+export function protocolScope(clusterName = DEFAULT_CLUSTER_NAME): string | undefined {
+  return clusterName === DEFAULT_CLUSTER_NAME ? undefined : clusterName
+}

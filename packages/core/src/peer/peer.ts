@@ -117,6 +117,7 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
     lifecycle,
     useCases.webhooks.publisher,
     ipfsSwarm,
+    monitoring.neighbors,
     ...(connections && init.connections
       ? servers(init.connections, {
           connections,

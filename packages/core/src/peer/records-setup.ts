@@ -13,6 +13,7 @@ import type { RecordsComponents } from '../consensus/records/index.ts'
 import type { Network } from '../network/index.ts'
 import { DEFAULT_GRACE_PERIOD } from '../operations/pin/defaults.ts'
 import type { PeerInit } from './init.ts'
+import { protocolScope } from './defaults.ts'
 
 /** The buffer sizes in bytes. They are smaller than for the pinset, because most clusters store few records. */
 const BUFFERS = { cacheSize: 8 * 2 ** 20, writeBufferSize: 2 * 2 ** 20 }
@@ -43,7 +44,16 @@ interface RecordsSetup {
 
 /** Creates the replica of the records. A follower gets an empty replica. */
 export function recordsSetup(
-  { cluster, connections, crdt, overrides, recordsHistory, recordsLocation: location, logger = nullLogger }: PeerInit,
+  {
+    cluster,
+    connections,
+    raft,
+    crdt,
+    overrides,
+    recordsHistory,
+    recordsLocation: location,
+    logger = nullLogger
+  }: PeerInit,
   { datastore: shared, network, isTrusted, isMember, checkWritable, facts }: RecordsSetupComponents
 ): RecordsSetup {
   if (cluster.followerMode === true) {
@@ -53,6 +63,7 @@ export function recordsSetup(
   const peers = network && {
     network,
     isTrusted,
+    scope: raft === undefined ? protocolScope(connections?.clusterName) : undefined,
     topic: network.pubsub.topic(recordsTopic(connections?.clusterName ?? ''))
   }
   const gracePeriod = cluster.unpinAfter ?? DEFAULT_GRACE_PERIOD

@@ -20,7 +20,7 @@ import type { LocalMember } from './members/local-member.ts'
 
 /** The components of a peer that other peers call. */
 export interface RpcServicesComponents {
-  local: Member
+  local: Member & Pick<LocalMember, 'id'>
   members: Pick<ClusterMembers, 'add' | 'remove'>
   consensus: Pick<Consensus, 'addPeer' | 'removePeer' | 'isTrusted'>
   writer: PinWriter
@@ -134,9 +134,9 @@ export function extensionServices({
 
 function clusterService({ local, members, consensus, recoverLocal }: RpcServicesComponents): ServedService {
   return serve(SERVICES.Cluster, {
-    ID: (_, { signal }) => local.id({ signal }),
-    async *IDStream(_, { signal }) {
-      yield await local.id({ signal })
+    ID: (_, { caller, signal }) => local.id({ signal, isSampled: !consensus.isTrusted(caller) }),
+    async *IDStream(_, { caller, signal }) {
+      yield await local.id({ signal, isSampled: !consensus.isTrusted(caller) })
     },
     PeerAdd: async (peer, { caller, signal }) => {
       if (!consensus.isTrusted(caller)) {

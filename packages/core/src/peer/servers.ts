@@ -49,7 +49,7 @@ export function servers(init: ConnectionsInit, components: ServerComponents): St
     isTrusted,
     services: measuredServices(rpcServices({ ...useCases, writer: forwarded }), registry)
   })
-  const extensionServer = rpcServer({ protocol: EXTENSION_PROTOCOL, closed })({
+  const extensionServer = rpcServer({ protocol: EXTENSION_PROTOCOL, closed, cluster: connections.cluster ?? '' })({
     logger,
     tracer,
     network: rpcNetwork,

@@ -80,8 +80,9 @@ export async function startHost({ privateKey, log }: HostComponents, options: Pr
       connectionEncrypters: [lazyTls(), noise()],
       streamMuxers: [guardYamux(yamux())],
       // The timeout is long, because on a slow link a ping waits behind the blocks of uploads. Dropping the connection
-      // would fail those uploads.
-      connectionMonitor: { pingTimeout: { minTimeout: 20_000 } },
+      // would fail those uploads. Each ping takes a new stream, which at the default interval would be most of the idle
+      // traffic of a follower.
+      connectionMonitor: { pingInterval: 60_000, pingTimeout: { minTimeout: 20_000 } },
       connectionManager: {
         maxConnections: MAX_CONNECTIONS,
         maxIncomingPendingConnections: MAX_HANDSHAKES,

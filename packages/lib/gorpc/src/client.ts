@@ -36,6 +36,7 @@ export class StreamRpcClient implements RpcClient {
   readonly #maxReplyBytes: number
   readonly #maxStreamBytes: RpcClientInit['maxStreamBytes']
   readonly #protocol: string
+  readonly #cluster: string | undefined
 
   constructor({ peerId, network, services = [], tracer }: RpcClientComponents, init: RpcClientInit) {
     this.#peerId = peerId
@@ -44,6 +45,7 @@ export class StreamRpcClient implements RpcClient {
     this.#endpoints = new Endpoints(services)
     this.#maxStreamBytes = init.maxStreamBytes
     this.#protocol = init.protocol ?? RPC_PROTOCOL
+    this.#cluster = init.cluster
     this.#maxReplyBytes = init.maxReplyBytes ?? DEFAULT_MAX_REPLY_BYTES
   }
 
@@ -115,7 +117,12 @@ export class StreamRpcClient implements RpcClient {
 
   #header(peer: PeerId, { service, method }: MethodName): Uint8Array {
     const span = this.#network.isExtended?.(peer) === true ? this.#tracer?.active : undefined
-    return msgpack.encodeMsgpack(requestHeaderMsgpack, { service, method, traceparent: span?.traceparent ?? '' })
+    return msgpack.encodeMsgpack(requestHeaderMsgpack, {
+      service,
+      method,
+      traceparent: span?.traceparent ?? '',
+      cluster: this.#cluster
+    })
   }
 
   #context({ signal = new AbortController().signal }: AbortOptions): RpcContext {

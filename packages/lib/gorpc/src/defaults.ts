@@ -73,6 +73,12 @@ export interface RpcServerInit {
    * @default []
    */
   closed?: readonly MethodName[]
+  /**
+   * The name of the cluster. A call that names another one is refused.
+   *
+   * @default '', which accepts all calls
+   */
+  cluster?: string
 }
 
 export const SERVER_DEFAULTS: Required<RpcServerInit> = {
@@ -86,11 +92,14 @@ export const SERVER_DEFAULTS: Required<RpcServerInit> = {
   requestTimeout: 30_000,
   replyTimeout: 5 * 60_000,
   openCallTimeout: 2 * 60_000,
-  closed: []
+  closed: [],
+  cluster: ''
 }
 
 /** Options of the client. */
 export interface RpcClientInit {
+  /** The name of the cluster, which each call then carries. @default none */
+  cluster?: string | undefined
   /** @default RPC_PROTOCOL */
   protocol?: string
   /**

@@ -17,12 +17,15 @@ export const serviceIdMsgpack: msgpack.MsgpackCodec<ServiceId> = struct<ServiceI
 export interface RequestHeader extends ServiceId {
   /** Span of the caller; empty outside of traces, and for Go peers (docs/dev/spec/wire.md#27-persistent-streams). */
   traceparent: string
+  /** The name of the cluster of the caller. Absent in the calls of the Go release, and before a peer has joined. */
+  cluster?: string | undefined
 }
 
 export const requestHeaderMsgpack: msgpack.MsgpackCodec<RequestHeader> = struct<RequestHeader>({
   service: field('Name', text),
   method: field('Method', text),
-  traceparent: optional('Traceparent', text)
+  traceparent: optional('Traceparent', text),
+  cluster: optional('Cluster', msgpack.absentable(text))
 })
 
 /** Origin of an error; client errors are never sent (docs/dev/spec/wire.md#21-streams-and-headers). */

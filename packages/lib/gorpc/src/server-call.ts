@@ -21,6 +21,8 @@ export interface ServerCallComponents {
   tracer: Tracer | undefined
   /** True if that peer may call the method. */
   isAllowed(method: RpcMethod, caller: PeerId): boolean
+  /** Returns the reason to refuse a caller that names this cluster, if there is one. */
+  checkCluster(named: string | undefined, caller: PeerId): string | undefined
 }
 
 /** Message of Go's codec for any malformed header. */
@@ -50,6 +52,7 @@ export class ServerCall {
   readonly #values: ValueReader
   readonly #cancellation = new AbortController()
   #id: ServiceId = { service: '', method: '' }
+  #cluster: string | undefined
   #traceparent = ''
   #isRunning = false
   #deadline: NodeJS.Timeout | undefined
@@ -89,9 +92,10 @@ export class ServerCall {
     try {
       const value = await this.#values.next(MAX_REQUEST_HEADER_BYTES)
       if (value === undefined) throw new Error('EOF')
-      const { traceparent, ...id } = decodeValue(requestHeaderMsgpack, value)
+      const { traceparent, cluster, ...id } = decodeValue(requestHeaderMsgpack, value)
       this.#id = id
       this.#traceparent = traceparent
+      this.#cluster = cluster
     } catch (err) {
       // The call continues with an empty header and thus sends a second error, as in the Go release.
       const isMalformed = err instanceof ClusterError && err.code === 'ERR_BAD_ENCODING'
@@ -103,6 +107,8 @@ export class ServerCall {
   #endpoint(): Endpoint {
     const { endpoints } = this.#components
     const { service } = this.#id
+    const mismatch = this.#components.checkCluster(this.#cluster, this.#caller)
+    if (mismatch !== undefined) throw new Refusal(ErrorType.SERVER, mismatch)
     if (!endpoints.hasService(service)) throw new Refusal(ErrorType.SERVER, `rpc: can't find service ${service}`)
     const endpoint = endpoints.find(this.#id)
     if (endpoint === undefined) throw noMethod(this.#id)

@@ -1,5 +1,6 @@
+import { quote } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
-import { limitedLogger, messageOf, Quota } from '@ipfs-cluster/runtime'
+import { limitedLogger, messageOf, peerWarnings, Quota } from '@ipfs-cluster/runtime'
 import type { ComponentLogger, Logger, Startable, Tracer } from '@ipfs-cluster/runtime'
 import type { ByteStream } from '@ipfs-cluster/p2p'
 import type { RpcServerInit } from './defaults.ts'
@@ -31,6 +32,7 @@ export class RpcServer implements Startable {
   readonly #callsOf = new Map<PeerId, number>()
   readonly #untrusted: Quota
   readonly #warnings: Logger
+  readonly #warnOnce: ReturnType<typeof peerWarnings>
   #removeHandler: (() => Promise<void>) | undefined
 
   constructor(components: RpcServerComponents, init: RpcServerInit) {
@@ -41,9 +43,11 @@ export class RpcServer implements Startable {
       endpoints: new Endpoints(components.services),
       settings: this.#settings,
       tracer: components.tracer,
-      isAllowed: (method, caller) => this.#isAllowed(method, caller)
+      isAllowed: (method, caller) => this.#isAllowed(method, caller),
+      checkCluster: (named, caller) => this.#checkCluster(named, caller)
     }
     this.#warnings = limitedLogger(this.#call.log, 1, () => performance.now())
+    this.#warnOnce = peerWarnings(this.#call.log)
     this.#untrusted = new Quota({
       name: 'concurrent calls',
       perPeer: this.#settings.maxCallsPerUntrustedPeer,
@@ -75,6 +79,15 @@ export class RpcServer implements Startable {
     if (this.#settings.closed.some((each) => each.service === method.service && each.method === method.method))
       return false
     return method.policy === 'open' || (method.policy === 'trusted' && this.#components.isTrusted(caller))
+  }
+
+  #checkCluster(named: string | undefined, caller: PeerId): string | undefined {
+    const { cluster } = this.#settings
+    if (named === undefined || cluster === '' || named === cluster) return undefined
+    const problem = `the caller belongs to the cluster ${quote(named)}, but this peer to ${quote(cluster)}`
+    const advice = 'Give both peers the same consensus.crdt.cluster_name, or give each cluster its own secret'
+    this.#warnOnce(caller, `refusing the calls of ${caller}: ${problem}. ${advice}`)
+    return problem
   }
 
   #accept(stream: ByteStream, peer: PeerId): void {

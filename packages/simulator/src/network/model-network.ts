@@ -188,10 +188,10 @@ export class ModelNetwork implements Network {
       name,
       subscribers,
       onSubscriber: (listener) => this.#subscribers.on(name, listener),
-      publish: async (data) => {
+      publish: async (data, { to = subscribers() } = {}) => {
         this.#host.fabric.scheduler.history.addData(data)
         const frame: Frame = { type: 'publish', topic: name, data }
-        for (const peer of subscribers()) this.#newest(peer)?.send(frame)
+        for (const peer of to) this.#newest(peer)?.send(frame)
       },
       subscribe: (...subscription) => {
         const subscriptions = this.#subscriptions.get(name) ?? new Set()

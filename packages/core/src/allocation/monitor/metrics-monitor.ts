@@ -11,6 +11,7 @@ import {
 } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { Reading } from '../informer/interface.ts'
+import { trustsAll } from '../../network/index.ts'
 import type { PubsubMessage, Topic } from '../../network/index.ts'
 import { ClockCheck } from './clock-check.ts'
 import {
@@ -60,6 +61,8 @@ export class MetricsMonitor implements Monitor {
   #unsubscribe: (() => void)[] = []
   /** The metrics of this peer that have not been sent. */
   #unsent: Metric[] = []
+  /** The subscribers that wait for the next republication. */
+  readonly #newcomers = new Set<PeerId>()
   #publishTimer: NodeJS.Timeout | undefined
   #republishTimer: NodeJS.Timeout | undefined
   #republishedAt = -Infinity
@@ -92,7 +95,7 @@ export class MetricsMonitor implements Monitor {
     if (topic === undefined || this.#unsubscribe.length > 0) return
     this.#unsubscribe = [
       topic.subscribe((message) => this.#receive(message)),
-      topic.onSubscriber(() => this.#scheduleRepublish())
+      topic.onSubscriber((peer) => this.#scheduleRepublish(peer))
     ]
   }
 
@@ -185,13 +188,33 @@ export class MetricsMonitor implements Monitor {
     }, PUBLISH_DELAY).unref()
   }
 
-  /** Sends metrics in one turn of the event loop, and so in one packet. */
-  async #send(metrics: readonly Metric[]): Promise<void> {
+  /**
+   * Sends metrics in one turn of the event loop, and so in one packet.
+   *
+   * @param newcomers - the only subscribers that lack them
+   */
+  async #send(metrics: readonly Metric[], newcomers?: readonly PeerId[]): Promise<void> {
+    const publish = async (metric: Metric): Promise<void> =>
+      this.#topic?.publish(encodeMetric(metric), { to: this.#audienceOf(metric, newcomers) })
     try {
-      await Promise.all(metrics.map(async (metric) => this.#topic?.publish(encodeMetric(metric))))
+      await Promise.all(metrics.map(publish))
     } catch (err) {
       this.#log.warn(`could not publish metrics: ${messageOf(err)}`)
     }
+  }
+
+  /**
+   * Selects the subscribers that get a metric (docs/dev/decisions/0080-crowds-of-followers.md). Only trusted peers
+   * allocate, so the neighbors of a follower get just its ping, by which their IPFS nodes connect.
+   *
+   * @returns undefined for all peers of the cluster
+   */
+  #audienceOf({ name }: Metric, newcomers: readonly PeerId[] | undefined): readonly PeerId[] | undefined {
+    const isTrusted = (peer: PeerId): boolean => this.#isTrusted(peer)
+    if (trustsAll(isTrusted)) return undefined
+    const subscribers = this.#topic?.subscribers() ?? []
+    if (this.#init.followerMode !== true || !subscribers.some(isTrusted)) return newcomers
+    return (newcomers ?? subscribers).filter((peer) => name === PING || isTrusted(peer))
   }
 
   #addMetric(metric: ReceivedMetric): void {
@@ -249,7 +272,8 @@ export class MetricsMonitor implements Monitor {
   }
 
   /** Republishes our metrics for a new peer, which would otherwise have to wait for the next regular ones. */
-  #scheduleRepublish(): void {
+  #scheduleRepublish(peer: PeerId): void {
+    this.#newcomers.add(peer)
     if (this.#republishTimer !== undefined) return
     const interval = Math.min(MAX_REPUBLISH_INTERVAL, this.latest(PING).length * REPUBLISH_INTERVAL_PER_MEMBER)
     const wait = Math.max(REPUBLISH_DELAY, this.#republishedAt + interval - performance.now())
@@ -257,7 +281,11 @@ export class MetricsMonitor implements Monitor {
       this.#republishTimer = undefined
       this.#republishedAt = performance.now()
       const own = [...this.#store.newest()].filter(({ peer }) => peer === this.#components.peerId)
-      void this.#send(own.filter((metric) => isUsable(metric, now())))
+      void this.#send(
+        own.filter((metric) => isUsable(metric, now())),
+        [...this.#newcomers]
+      )
+      this.#newcomers.clear()
     }, wait)
     this.#republishTimer.unref()
   }

@@ -54,7 +54,9 @@ export interface RecordsComponents {
   mark?: HighWaterMark
   logger: ComponentLogger
   /** If absent, the records are not replicated. */
-  peers?: { network: ProtocolNetwork; topic: Broadcaster; isTrusted: (peer: PeerId) => boolean } | undefined
+  peers?:
+    | { network: ProtocolNetwork; topic: Broadcaster; isTrusted: (peer: PeerId) => boolean; scope?: string | undefined }
+    | undefined
   /** Throws if this peer must not change the records. */
   checkWritable?: () => void
   /** A peer that lacks a required feature writes only revocations. If absent, this peer supports all features. */
@@ -109,7 +111,11 @@ export class Records implements Startable {
     this.events = new EventBus((err) => log.error(`an event listener failed: ${messageOf(err)}`))
     this.#deltas =
       peers &&
-      deltaExchange({ privateProtocol: RECORDS_PROTOCOL })({ network: peers.network, logger, dag: () => this.#set })
+      deltaExchange({ privateProtocol: RECORDS_PROTOCOL, scope: peers.scope })({
+        network: peers.network,
+        logger,
+        dag: () => this.#set
+      })
     this.#set = merkleCrdt({
       namespace: KEYS.namespace,
       isTrusted: (peer) => peers?.isTrusted(peer) === true,

@@ -29,11 +29,15 @@ export interface ConnectionsComponents {
   pinCount: () => Promise<number>
   /** If absent, calls do not propagate their trace context to other peers. */
   tracer?: Tracer | undefined
+  /** The name that the calls of the extension protocol carry. Undefined with Raft, which has its own membership. */
+  cluster?: string | undefined
 }
 
 /** Connections to the other peers. */
 export interface Connections {
   readonly network: Network
+  /** See {@link ConnectionsComponents.cluster}. */
+  readonly cluster: string | undefined
   /** The network for RPC clients and servers. */
   readonly rpcNetwork: RpcNetwork
   readonly rpc: RpcClient
@@ -44,7 +48,7 @@ export interface Connections {
 /** Creates the connections. `network` has to be started. */
 export function openConnections(
   init: ConnectionsInit,
-  { logger, metrics, peerId, tracer, isTrusted, pinCount }: ConnectionsComponents,
+  { logger, metrics, peerId, tracer, isTrusted, pinCount, cluster }: ConnectionsComponents,
   createNetwork: (components: NetworkComponents) => Network = network(init)
 ): Connections {
   const net = createNetwork({ privateKey: init.privateKey, logger, metrics, isTrusted })
@@ -57,7 +61,7 @@ export function openConnections(
   const client = (limits: RpcClientInit): RpcClient => measuredClient(rpcClient(limits)(components), metrics)
   const rpc = client({})
   const extensions: Extensions = {
-    rpc: client({ protocol: EXTENSION_PROTOCOL }),
+    rpc: client({ protocol: EXTENSION_PROTOCOL, cluster }),
     offeredBy: (peer, options) => offersExtensions({ network: net, rpc }, peer, options)
   }
   const maxStreamBytes = async (): Promise<number> =>
@@ -66,12 +70,13 @@ export function openConnections(
     rpc: client({ maxReplyBytes: MAX_UNTRUSTED_REPLY.single, maxStreamBytes }),
     extensions: {
       ...extensions,
-      rpc: client({ protocol: EXTENSION_PROTOCOL, maxReplyBytes: MAX_UNTRUSTED_REPLY.batch, maxStreamBytes })
+      rpc: client({ protocol: EXTENSION_PROTOCOL, cluster, maxReplyBytes: MAX_UNTRUSTED_REPLY.batch, maxStreamBytes })
     }
   }
   const suspects = new Set<PeerId>()
   return {
     network: net,
+    cluster,
     rpcNetwork,
     rpc,
     extensions,

@@ -61,7 +61,7 @@ export class TrustWatch implements Startable {
       // The first check is delayed, so that peers that start together are reported in one line.
       delay: init.interval,
       interval: init.interval,
-      run: (signal) => this.check({ signal }),
+      run: (signal) => this.#check({ signal }, { waitsForAll: false }),
       onError: (err) => components.log.debug(`could not check which peers trust each other: ${messageOf(err)}`)
     })
   }
@@ -86,6 +86,7 @@ export class TrustWatch implements Startable {
   async findRejection(options: AbortOptions = {}): Promise<string | undefined> {
     if (this.#majorityOfRefusals().length === 0) return undefined
     await Promise.all(this.#majorityOfRefusals().map((peer) => this.#checkOne(peer, options)))
+    options.signal?.throwIfAborted()
     return this.#majorityOfRefusals().map(this.#components.label).join(', ') || undefined
   }
 
@@ -118,14 +119,21 @@ export class TrustWatch implements Startable {
   }
 
   /** Calls members that are new or due, and logs new results. */
-  async check(options: AbortOptions = {}): Promise<void> {
+  check(options: AbortOptions = {}): Promise<void> {
+    return this.#check(options, { waitsForAll: true })
+  }
+
+  /** @param mode - without `waitsForAll`, the next check reports the results of untrusted members, which can be slow */
+  async #check(options: AbortOptions, { waitsForAll }: { waitsForAll: boolean }): Promise<void> {
     const { peerId, consensus } = this.#components
     const others = (await consensus.peers(options)).filter((peer) => peer !== peerId)
     this.#others = others
     this.#forgetOthers(new Set(others))
     const due = others.filter((peer) => (this.#dueAt.get(peer) ?? -Infinity) <= this.#now())
     due.sort((a, b) => Number(consensus.isTrusted(b)) - Number(consensus.isTrusted(a)))
-    await Promise.all(due.slice(0, MAX_PARALLEL_TRUST_CHECKS).map((peer) => this.#checkOne(peer, options)))
+    const calls = due.slice(0, MAX_PARALLEL_TRUST_CHECKS).map((peer) => ({ peer, done: this.#checkOne(peer, options) }))
+    await Promise.all(calls.filter(({ peer }) => waitsForAll || consensus.isTrusted(peer)).map(({ done }) => done))
+    options.signal?.throwIfAborted()
     this.#report(others)
   }
 
@@ -137,7 +145,6 @@ export class TrustWatch implements Startable {
       this.#refusing.delete(peer)
       this.#dueAt.set(peer, this.#now() + TRUST_RECHECK_INTERVALS.trusted)
     } catch (err) {
-      options.signal?.throwIfAborted()
       if (isRefusal(err)) this.#refusing.add(peer)
     }
   }

@@ -1,8 +1,10 @@
+import type { PeerId } from '@ipfs-cluster/api'
 import type { GossipSub, GossipsubOpts, PublishResult, TopicValidatorResult } from '@libp2p/gossipsub'
 import type { PublishOpts } from '@libp2p/gossipsub/types'
 import { DEFAULT_PUBSUB } from '../defaults.ts'
 import type { NetworkInit } from '../interface.ts'
 import { messageId } from '../message-id.ts'
+import { trustsAll } from '../trust.ts'
 
 /** Gossipsub with public members that its types lack (docs/upstream/gossipsub-types.md). */
 export interface ValidatingGossipSub extends GossipSub {
@@ -16,6 +18,8 @@ export interface ValidatingGossipSub extends GossipSub {
   readonly streamsOutbound: ReadonlyMap<string, { push(rpc: Uint8Array): void }>
   /** Peers that get each message, whether they are in the mesh or not. */
   readonly direct: Set<string>
+  /** The messages that are advertised, and that neighbors can request. */
+  readonly mcache: { remove(msgId: string): unknown }
 }
 
 /** Maximum size of an encoded message: Go peers reset the stream of a peer that exceeds it. */
@@ -55,14 +59,17 @@ const NO_SCORES = {
   scoreThresholds: { acceptPXThreshold: 0 }
 }
 
+/** The mesh of a follower. It hears the trusted peers directly, so its neighbors are only a fallback. */
+const FOLLOWER_MESH = { D: 3, Dlo: 2, Dhi: 6, Dscore: 2, Dout: 1, Dlazy: 2 }
+
 /**
  * Gossipsub options that match Go peers of v1.1.6 (docs/dev/spec/wire.md#47-broadcasts-and-pubsub).
  *
- * @param isSubscribed - true if this peer is subscribed to the topic
+ * @param host - `isSubscribed` is true if this peer is subscribed to the topic
  */
 export function gossipOptions(
   { pubsub = {}, followerMode = false }: NetworkInit,
-  isSubscribed: (topic: string) => boolean
+  { isSubscribed, isTrusted }: { isSubscribed: (topic: string) => boolean; isTrusted: (peer: PeerId) => boolean }
 ): Partial<GossipsubOpts> {
   const { heartbeatInterval, dFactor, historyGossip, historyLength, floodPublish } = { ...DEFAULT_PUBSUB, ...pubsub }
   return {
@@ -79,7 +86,8 @@ export function gossipOptions(
     emitSelf: false,
     allowPublishToZeroTopicPeers: true,
     fallbackToFloodsub: true,
-    doPX: !followerMode,
+    // Followers find their neighbors themselves, and each exchange would cost kilobytes.
+    doPX: !followerMode && trustsAll(isTrusted),
     floodPublish,
     heartbeatInterval,
     D: 6 * dFactor,
@@ -88,6 +96,7 @@ export function gossipOptions(
     Dscore: 4 * dFactor,
     Dout: 2 * dFactor,
     Dlazy: 6 * dFactor,
+    ...(followerMode && !trustsAll(isTrusted) && FOLLOWER_MESH),
     mcacheLength: historyLength,
     mcacheGossip: historyGossip,
     maxInboundDataLength: MAX_MESSAGE_BYTES,

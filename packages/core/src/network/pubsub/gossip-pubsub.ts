@@ -1,13 +1,15 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { EventBus, limitedLogger, messageOf, RateLimiter } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import type { Logger } from '@ipfs-cluster/runtime'
 import { TopicValidatorResult } from '@libp2p/gossipsub'
 import type { GossipSubEvents, Message } from '@libp2p/gossipsub'
+import type { PrivateKey } from '@libp2p/interface'
 import { MAX_MESSAGE_BYTES, MESSAGE_OVERHEAD } from './gossip-options.ts'
 import type { ValidatingGossipSub } from './gossip-options.ts'
-import type { Pubsub, PubsubMessage, Topic, TopicOptions } from './interface.ts'
+import type { PublishOptions, Pubsub, PubsubMessage, Topic, TopicOptions } from './interface.ts'
 import { forward, LazyForwarder } from './lazy-forwarder.ts'
+import { sendTo, signedMessage } from './send-to.ts'
 
 /**
  * Limit for new messages of one neighbour, in bytes: several hundred times the traffic of a large cluster. Accepted
@@ -33,11 +35,22 @@ interface Subscription {
   accept: ((from: PeerId) => boolean) | undefined
 }
 
+export interface GossipPubsubInit {
+  log: Logger
+  /** Milliseconds since some fixed time. */
+  now: () => number
+  isTrusted: (peer: PeerId) => boolean
+  privateKey: PrivateKey
+  isFollower: boolean
+}
+
 /** Pubsub on gossipsub. Messages of topics without a local subscription are not forwarded, as in the Go release. */
 export class GossipPubsub implements Pubsub {
   readonly #log: Logger
   readonly #warnings: Logger
   readonly #isTrusted: (peer: PeerId) => boolean
+  readonly #privateKey: PrivateKey
+  readonly #isFollower: boolean
   readonly #flow: RateLimiter<PeerId>
   readonly #untrusted: Record<keyof typeof UNTRUSTED_RATES, RateLimiter<PeerId>>
   /**
@@ -52,7 +65,9 @@ export class GossipPubsub implements Pubsub {
   #gossip: ValidatingGossipSub | undefined
   #isEnding = false
 
-  constructor(log: Logger, now: () => number, isTrusted: (peer: PeerId) => boolean) {
+  constructor({ log, now, isTrusted, privateKey, isFollower }: GossipPubsubInit) {
+    this.#privateKey = privateKey
+    this.#isFollower = isFollower
     this.#log = log
     this.#warnings = limitedLogger(log, 1, now)
     this.#isTrusted = isTrusted
@@ -121,13 +136,14 @@ export class GossipPubsub implements Pubsub {
     this.#flow.forget(peer)
   }
 
-  async #publish(name: string, data: Uint8Array, { signal }: AbortOptions = {}): Promise<void> {
+  async #publish(name: string, data: Uint8Array, { signal, to }: PublishOptions = {}): Promise<void> {
     signal?.throwIfAborted()
     if (this.#gossip === undefined) throw new ClusterError('ERR_NOT_RUNNING', 'the network is not running')
     if (data.length > MAX_MESSAGE_BYTES - MESSAGE_OVERHEAD) {
       throw new ClusterError('ERR_BAD_REQUEST', `a message of ${data.length} bytes is too large for other peers`)
     }
     const gossip = this.#gossip
+    if (to !== undefined) return sendTo(gossip, to, { messages: [await signedMessage(this.#privateKey, name, data)] })
     if (this.#forwardDelays.has(name)) {
       await gossip.publish(name, data, { floodPublish: true })
       return
@@ -173,7 +189,10 @@ export class GossipPubsub implements Pubsub {
     const forwardDelay = this.#forwardDelays.get(topic)
     if (gossip === undefined) return
     if (forwardDelay !== undefined) {
-      this.#forwarders.set(topic, new LazyForwarder(gossip, { topic, forwardDelay, isTrusted: this.#isTrusted }))
+      this.#forwarders.set(
+        topic,
+        new LazyForwarder(gossip, { topic, forwardDelay, isTrusted: this.#isTrusted, isFollower: this.#isFollower })
+      )
     }
     gossip.topicValidators.set(topic, (neighbour, message) => this.#validate(neighbour.toString(), message))
     gossip.subscribe(topic)

@@ -38,6 +38,10 @@ export interface GossipStreamsInit {
 /** The outbound stream to a connected peer. */
 interface Outbound {
   stream: Stream | undefined
+  /** True while a stream is being opened. */
+  isOpening?: boolean
+  /** An open stream that gossipsub has not taken yet. */
+  ready?: Stream | undefined
   /** The number of streams that were lost or could not be opened since the last connection closed. */
   failures: number
   timer: NodeJS.Timeout | undefined
@@ -47,6 +51,9 @@ interface Outbound {
  * Gossipsub that survives the loss of one of several connections to a peer. The library keeps one stream per peer and
  * direction: it never replaces a lost outbound stream, and forgets the peer when its inbound stream breaks
  * (docs/upstream/gossipsub-streams.md).
+ *
+ * The library also waits for each new stream, and for each dial of a peer exchange, before it does other work. Both
+ * therefore run in the background here, so that a peer that does not respond delays no other.
  */
 export function reconnectingGossipsub(
   options: Partial<GossipsubOpts>,
@@ -74,8 +81,10 @@ class GossipStreams {
     this.#buffered = new Quota({ name: 'bytes of pubsub messages', ...UNTRUSTED_BYTES, ...init })
     this.#components = components
     this.#onReopened = onReopened
-    const { registrar, events } = components
+    const { registrar, events, connectionManager } = components
     const intercepting = {
+      // The registrar reports a new connection itself.
+      getTopologies: () => [],
       unhandle: registrar.unhandle.bind(registrar),
       unregister: registrar.unregister.bind(registrar),
       handle: (protocol: string, handler: StreamHandler, limits?: StreamHandlerOptions) =>
@@ -87,7 +96,14 @@ class GossipStreams {
         return registrar.register(protocol, { onConnect: (peer) => this.#connect(peer) })
       }
     }
-    const wrapped = Object.create(components, { registrar: { value: intercepting } }) as GossipSubComponents
+    const dialing = {
+      getConnections: connectionManager.getConnections.bind(connectionManager),
+      openConnection: async (peer: Libp2pPeerId) => void connectionManager.openConnection(peer).catch(() => {})
+    }
+    const wrapped = Object.create(components, {
+      registrar: { value: intercepting },
+      connectionManager: { value: dialing }
+    }) as GossipSubComponents
     this.gossip = gossipsub(options)(wrapped) as ValidatingGossipSub
     events.addEventListener('peer:identify', ({ detail: { connection, protocols } }) => {
       if (protocols.some((protocol) => protocol.startsWith('/ipfscluster-ts/'))) this.#ours.add(connection)
@@ -125,8 +141,10 @@ class GossipStreams {
 
   /** Removes a peer that has disconnected or has withdrawn the protocol. */
   #remove(peer: Libp2pPeerId): void {
-    clearTimeout(this.#outbound.get(peer.toString())?.timer)
+    const outbound = this.#outbound.get(peer.toString())
+    clearTimeout(outbound?.timer)
     this.#outbound.delete(peer.toString())
+    outbound?.ready?.abort(new Error('the peer was removed'))
     void this.#topology?.onDisconnect?.(peer)
   }
 
@@ -134,29 +152,45 @@ class GossipStreams {
   #intercept({ remotePeer, remoteAddr, direction, status }: Connection): Connection {
     const outbound = this.#outbound.get(remotePeer.toString()) ?? { stream: undefined, failures: 0, timer: undefined }
     this.#outbound.set(remotePeer.toString(), outbound)
-    const newStream: Connection['newStream'] = (...args) => this.#open(remotePeer, outbound, args)
+    const newStream: Connection['newStream'] = async (...args) => this.#take(remotePeer, outbound, args)
     return { remotePeer, remoteAddr, direction, status, newStream } as Connection
   }
 
-  async #open(peer: Libp2pPeerId, outbound: Outbound, args: Parameters<Connection['newStream']>): Promise<Stream> {
+  /** Returns the stream that is ready. Without one, it throws, and gossipsub is called again once one is open. */
+  #take(peer: Libp2pPeerId, outbound: Outbound, args: Parameters<Connection['newStream']>): Stream {
+    const { ready } = outbound
+    if (ready === undefined) {
+      if (outbound.isOpening !== true) void this.#open(peer, outbound, args)
+      throw new Error('the stream is not open yet')
+    }
+    outbound.ready = undefined
+    outbound.stream = ready
+    // The call is deferred, because gossipsub has not stored the stream yet.
+    if (outbound.timer !== undefined) setImmediate(() => this.#afterReopen(peer.toString()))
+    return ready
+  }
+
+  async #open(peer: Libp2pPeerId, outbound: Outbound, args: Parameters<Connection['newStream']>): Promise<void> {
+    outbound.isOpening = true
     try {
       const stream = await this.#newestConnection(peer)?.newStream(...args)
       if (stream?.status !== 'open') throw new Error('the connection has closed')
-      outbound.stream = stream
+      if (this.#outbound.get(peer.toString()) !== outbound) return stream.abort(new Error('the peer was removed'))
+      outbound.ready = stream
       stream.addEventListener('close', () => {
-        if (outbound.stream === stream) this.#reopenLater(peer, outbound)
+        if (outbound.stream === stream || outbound.ready === stream) this.#reopenLater(peer, outbound)
       })
-      // The call is deferred, because gossipsub has not stored the stream yet.
-      if (outbound.timer !== undefined) setImmediate(() => this.#afterReopen(peer.toString()))
-      return stream
+      this.#connect(peer)
     } catch (err) {
       if (toError(err).name !== 'UnsupportedProtocolError') this.#reopenLater(peer, outbound)
-      throw err
+    } finally {
+      outbound.isOpening = false
     }
   }
 
   #reopenLater(peer: Libp2pPeerId, outbound: Outbound): void {
     outbound.stream = undefined
+    outbound.ready = undefined
     clearTimeout(outbound.timer)
     if (this.#outbound.get(peer.toString()) !== outbound) return
     outbound.failures++

@@ -8,6 +8,15 @@ export interface PubsubMessage {
   readonly data: Uint8Array
 }
 
+export interface PublishOptions extends AbortOptions {
+  /**
+   * The only subscribers to send the message to. They can still pass it on.
+   *
+   * @default the message is meant for all subscribers
+   */
+  readonly to?: readonly PeerId[] | undefined
+}
+
 /** A named channel between all peers that subscribe to it. */
 export interface Topic {
   readonly name: string
@@ -17,7 +26,7 @@ export interface Topic {
    *
    * @throws ClusterError `ERR_BAD_REQUEST` if the message is too large for other peers, `ERR_NOT_RUNNING`
    */
-  publish(data: Uint8Array, options?: AbortOptions): Promise<void>
+  publish(data: Uint8Array, options?: PublishOptions): Promise<void>
 
   /**
    * Subscribes until the returned function is called. The handler receives messages of other peers, and returns at
@@ -40,7 +49,8 @@ export interface TopicOptions {
   /**
    * Maximum delay in milliseconds before a message of another peer is forwarded. The first peer that passes a message
    * on may take three times as long. With a delay, a publisher sends directly to all connected subscribers, and they
-   * exchange few duplicates. Set it for messages that are frequent and not urgent, before you subscribe.
+   * exchange few duplicates. Set it for messages that are frequent and not urgent, before you subscribe. The
+   * messages of untrusted peers are then passed on only to trusted ones.
    *
    * @default 0
    */

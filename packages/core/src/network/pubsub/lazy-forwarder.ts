@@ -1,9 +1,9 @@
 import type { PeerId } from '@ipfs-cluster/api'
 import { TopicValidatorResult } from '@libp2p/gossipsub'
 import type { GossipsubMessage } from '@libp2p/gossipsub'
-import { RPC } from '@libp2p/gossipsub/message'
 import { idOfText, MAX_MESSAGE_BYTES, MESSAGE_OVERHEAD } from './gossip-options.ts'
 import type { ValidatingGossipSub } from './gossip-options.ts'
+import { sendTo } from './send-to.ts'
 
 /** The time for which messages are collected into one announcement, as a multiple of the forward delay. */
 const ANNOUNCE_DELAY = { min: 2, max: 3 }
@@ -20,6 +20,7 @@ export interface LazyForwarderInit {
   /** Maximum milliseconds before a message is forwarded in full. */
   forwardDelay: number
   isTrusted: (peer: PeerId) => boolean
+  isFollower: boolean
 }
 
 /** Sends a message to the neighbors in the mesh that have not sent it to this peer. */
@@ -33,11 +34,15 @@ export function forward(gossip: ValidatingGossipSub, { msgId, propagationSource 
  * A message that comes directly from its publisher has probably reached the neighbors too. They receive only its ID
  * (`IHAVE`), and request the message if they lack it (`IWANT`). Other messages are forwarded in full after a random
  * delay, so that only one of two neighbors sends a message that both have received.
+ *
+ * The messages of untrusted peers are passed on only toward the trusted ones. Otherwise, the traffic of each follower
+ * would grow with their number.
  */
 export class LazyForwarder {
   readonly #gossip: ValidatingGossipSub
   readonly #init: LazyForwarderInit
   readonly #toForward: Batcher
+  readonly #toRelay: Batcher
   /** Absent if the gossipsub settings would make announcements unreliable. */
   readonly #toAnnounce: Batcher | undefined
 
@@ -45,6 +50,7 @@ export class LazyForwarder {
     this.#gossip = gossip
     this.#init = init
     this.#toForward = batcher(0, init.forwardDelay, (messages) => this.#forward(messages))
+    this.#toRelay = batcher(0, init.forwardDelay, (messages) => this.#relay(messages))
     const min = ANNOUNCE_DELAY.min * init.forwardDelay
     const max = ANNOUNCE_DELAY.max * init.forwardDelay
     const { heartbeatInterval, mcacheLength } = gossip.opts
@@ -55,14 +61,37 @@ export class LazyForwarder {
 
   add(message: GossipsubMessage): void {
     const { msg, propagationSource } = message
-    const isDirect = msg.type === 'signed' && msg.from.equals(propagationSource)
-    // Requested messages share a frame, and the receiver would charge all of it to the limit of an untrusted signer.
-    if (this.#toAnnounce && isDirect && this.#init.isTrusted(propagationSource.toString())) this.#toAnnounce(message)
+    if (msg.type !== 'signed' || !this.#init.isTrusted(msg.from.toString())) this.#toRelay(message)
+    else if (this.#toAnnounce && msg.from.equals(propagationSource)) this.#toAnnounce(message)
     else this.#toForward(message)
   }
 
   #forward(messages: readonly GossipsubMessage[]): void {
     for (const message of messages) forward(this.#gossip, message)
+  }
+
+  /** A trusted peer sends to all other trusted peers. A follower sends to one, unless the message has come from one. */
+  #relay(messages: readonly GossipsubMessage[]): void {
+    const { topic, isTrusted, isFollower } = this.#init
+    const trusted = this.#gossip.getSubscribers(topic).map(String).filter(isTrusted)
+    if (isFollower && trusted.length === 0) return this.#forward(messages)
+    const isNeeded = ({ propagationSource }: GossipsubMessage): boolean =>
+      !isFollower || !isTrusted(propagationSource.toString())
+    this.#forwardTo(isFollower ? trusted.slice(0, 1) : trusted, messages.filter(isNeeded))
+    for (const { msgId } of messages) this.#gossip.mcache.remove(msgId)
+  }
+
+  /** Accepts messages. Gossipsub forwards each accepted message to its mesh, so that is replaced meanwhile. */
+  #forwardTo(peers: readonly PeerId[], messages: readonly GossipsubMessage[]): void {
+    const { topic } = this.#init
+    const mesh = this.#gossip.mesh.get(topic)
+    if (mesh === undefined) return
+    this.#gossip.mesh.set(topic, new Set(peers))
+    try {
+      this.#forward(messages)
+    } finally {
+      this.#gossip.mesh.set(topic, mesh)
+    }
   }
 
   #announce(messages: readonly GossipsubMessage[]): void {
@@ -71,24 +100,10 @@ export class LazyForwarder {
     const bytes = messages.reduce((sum, { msg }) => sum + msg.data.length + MESSAGE_OVERHEAD, 0)
     if (mesh === undefined || bytes > MAX_ANNOUNCED_BYTES) return this.#forward(messages)
 
-    // Gossipsub advertises only accepted messages outside the mesh, and cannot accept one without forwarding it. The
-    // mesh is therefore hidden while the messages are accepted.
-    this.#gossip.mesh.delete(topic)
-    try {
-      this.#forward(messages)
-    } finally {
-      this.#gossip.mesh.set(topic, mesh)
-    }
-
+    // Gossipsub advertises only accepted messages outside the mesh.
+    this.#forwardTo([], messages)
     const ihave = [{ topicID: topic, messageIDs: messages.map(({ msgId }) => idOfText(msgId)) }]
-    const rpc = RPC.encode({ control: { ihave, iwant: [], graft: [], prune: [], idontwant: [] } })
-    for (const peer of mesh) {
-      try {
-        this.#gossip.streamsOutbound.get(peer)?.push(rpc)
-      } catch {
-        // The stream is closing. Gossipsub drops its own messages in that case too.
-      }
-    }
+    sendTo(this.#gossip, mesh, { control: { ihave, iwant: [], graft: [], prune: [], idontwant: [] } })
   }
 }
 

@@ -34,7 +34,13 @@ import type { Deadlines, HealthRegistry, OpenApi, ServedCertificate } from '../.
 import type { Capacity, NodeWatch, StoredBlocks, Transfer, TransferState } from '../../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
 import { outageCounts, outageListing, outageStatus, outageStatuses } from '../../members/bucket-outage.ts'
-import { MEMBER_TIMEOUT, NODE_TIMEOUT, OVERVIEW_TIMEOUT, RPC_PROTOCOL } from '../../members/defaults.ts'
+import {
+  MEMBER_TIMEOUT,
+  SAMPLED_FOLLOWERS,
+  NODE_TIMEOUT,
+  OVERVIEW_TIMEOUT,
+  RPC_PROTOCOL
+} from '../../members/defaults.ts'
 import type { Disk, DiskUsage } from '../../members/disk-usage.ts'
 import type { ClusterNetwork, Member, MemberStatusOptions, PutBlocksOptions } from '../../members/member.ts'
 import type { PeerReport } from '../../members/peer-report.ts'
@@ -117,9 +123,11 @@ export class LocalMember implements Member, LocalPeer {
     return VERSION
   }
 
-  async id(options: AbortOptions = {}): Promise<Id> {
+  /** @param options - with `isSampled`, the result lists the trusted members, and only some of the others */
+  async id({ isSampled = false, ...options }: AbortOptions & { isSampled?: boolean } = {}): Promise<Id> {
     const { peerId, peername, consensus, network, trust } = this.#components
-    const [clusterPeers, ipfs] = await Promise.all([consensus.peers(options), this.#ipfsId(options)])
+    const [members, ipfs] = await Promise.all([consensus.peers(options), this.#ipfsId(options)])
+    const clusterPeers = isSampled ? this.#sample(members) : members
     return {
       id: peerId,
       addresses: network.addresses(),
@@ -134,6 +142,24 @@ export class LocalMember implements Member, LocalPeer {
       distrusts: trust.distrusted(clusterPeers),
       refusedBy: trust.refusing
     }
+  }
+
+  /** Selects untrusted members at random. Those without an address come last, because nobody can dial them. */
+  #sample(members: PeerId[]): PeerId[] {
+    const { peerId, consensus, network } = this.#components
+    const others = members.filter((peer) => peer !== peerId && !consensus.isTrusted(peer))
+    if (others.length <= SAMPLED_FOLLOWERS) return members
+    const ranked = others.map((peer) => ({
+      peer,
+      rank: Math.random() + Number(network.addressesOf([peer]).length === 0)
+    }))
+    const omitted = new Set(
+      ranked
+        .sort((a, b) => a.rank - b.rank)
+        .slice(SAMPLED_FOLLOWERS)
+        .map(({ peer }) => peer)
+    )
+    return members.filter((peer) => !omitted.has(peer))
   }
 
   async *peers(options: AbortOptions = {}): AsyncIterable<Id> {

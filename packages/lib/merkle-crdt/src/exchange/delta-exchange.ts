@@ -72,8 +72,9 @@ export class PeerDeltaExchange implements DeltaExchange {
       subscribers: this.#subscribers,
       log: this.#log
     })
+    const protocol = init.privateProtocol ?? DELTAS_PROTOCOL
     this.#peers = network.protocolPeers({
-      protocols: [init.privateProtocol ?? DELTAS_PROTOCOL],
+      protocols: [init.scope === undefined ? protocol : `${protocol}/${encodeURIComponent(init.scope)}`],
       maxStreams: MAX_STREAMS_PER_PEER,
       onStream: (stream, peer) => {
         if (isPrivate && !isTrusted(peer)) stream.abort(new Error('the peer is not trusted'))

@@ -40,6 +40,12 @@ export interface DeltaExchangeInit {
    * @default every connected peer can read the set
    */
   privateProtocol?: string
+  /**
+   * Is appended to the name of the protocol, so that replicas of other sets on the same network cannot connect.
+   *
+   * @default none
+   */
+  scope?: string | undefined
 }
 
 /** Components that the exchange uses. */

@@ -9,6 +9,8 @@ export interface TrimmerInit {
   marks: Watermarks
   log?: Logger
   isProtected(peer: PeerId): boolean
+  /** False if the marks apply only to the connections of other peers than the protected ones. @default true */
+  countsProtected?: boolean
 }
 
 /** Closes connections above the high water mark. */
@@ -28,14 +30,15 @@ export class Trimmer {
    * Closes surplus connections. Call it periodically as well: connections become eligible when their grace period ends.
    */
   trim(libp2p: Libp2p): void {
-    const { marks, log } = this.#init
+    const { marks, log, countsProtected = true } = this.#init
     const open = libp2p.getConnections().map((connection) => ({
       connection,
       peer: connection.remotePeer.toString(),
       openedAt: connection.timeline.open,
       streams: connection.streams.length
     }))
-    const surplus = connectionsToTrim(open, marks, Date.now(), (peer) => this.#init.isProtected(peer))
+    const counted = countsProtected ? open : open.filter(({ peer }) => !this.#init.isProtected(peer))
+    const surplus = connectionsToTrim(counted, marks, Date.now(), (peer) => this.#init.isProtected(peer))
     if (surplus.length > 0) log?.info(`closing ${surplus.length} of ${open.length} connections: more than high_water`)
     for (const { connection } of surplus) closeQuietly(connection)
   }
