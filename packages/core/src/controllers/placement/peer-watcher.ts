@@ -110,9 +110,10 @@ export class PeerWatcher {
     if (lost.length > 0) await this.#logRestore(lost, options)
     for (const peer of recovered) this.#log.info(`${peer} is back online, and its replicas are counted again`)
     const downForShards = this.#states.down(performance.now(), true)
-    const hasLostShards = downForShards.some((peer) => !this.#downForShards.includes(peer))
+    const newlyDownForShards = downForShards.filter((peer) => !this.#downForShards.includes(peer))
+    const hasLostShards = (await this.#concernPins(newlyDownForShards)).length > 0
     this.#downForShards = downForShards
-    if (newlyDown.length > 0 || hasLostShards) this.#resync()
+    if (hasLostShards || (await this.#concernPins(newlyDown)).length > 0) this.#resync()
     const endangered = hasLostShards ? await this.#placement.survey.endangered(options) : []
     // Failures are ignored here, because the resync also finds the endangered shards, and reports their failures.
     const repairNow = (cid: CID): Promise<unknown> =>
@@ -143,6 +144,17 @@ export class PeerWatcher {
     this.#failed = { keys: failedReplicas.reportedKeys(), peers: new Set(peers) }
     for (const key of this.#failed.keys.difference(before.keys)) queues.failed.add(key)
     if (!this.#failed.peers.isSubsetOf(before.peers)) queues.failed.resync()
+  }
+
+  /** Omits the followers without allocations. They come and go all day, which must not cause scans of the pinset. */
+  async #concernPins(peers: readonly PeerId[]): Promise<readonly PeerId[]> {
+    const { consensus, isTrustedToStore } = this.#components
+    // A revoked peer can store erasure-coded shards, which the counts omit.
+    const isMember = (peer: PeerId): boolean =>
+      consensus.isTrusted(peer) || isTrustedToStore(peer) || consensus.isRevoked?.(peer) === true
+    if (peers.every((peer) => isMember(peer))) return peers
+    const counts = await consensus.state.pinsPerPeer()
+    return peers.filter((peer) => isMember(peer) || (counts.get(peer) ?? 0) > 0)
   }
 
   #resync(): void {
@@ -194,10 +206,11 @@ export class PeerWatcher {
     const now = performance.now()
     const returned = this.#states.update(peerId, members, now, hasNode(peerId))
     const candidates = [consensus.leader, ...coordination.candidates()].join()
-    if (returned.length > 0 || candidates !== this.#candidates) this.#resync()
+    const concerned = await this.#concernPins(returned)
+    if (concerned.length > 0 || candidates !== this.#candidates) this.#resync()
     this.#candidates = candidates
     for (const peer of returned) this.#placement.finder.onReturn(peer)
-    this.#returned = new Set([...this.#returned, ...returned].filter((peer) => this.#states.isOnline(peer)))
+    this.#returned = new Set([...this.#returned, ...concerned].filter((peer) => this.#states.isOnline(peer)))
     for (const { peer, kind } of schedulingStates.list()) {
       if (kind !== 'lost') continue
       if (this.#states.isKnown(peer)) await this.#placement.drains.uncordon(peer)
