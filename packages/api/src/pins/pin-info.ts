@@ -103,3 +103,9 @@ export const ExplainedPinInfoShort = struct('ExplainedPeerPinInfo', {
   /** Details of the current operation, if any. */
   detail: optional('detail', absentable(PinDetail))
 })
+
+/**
+ * Ends the error of a follower that has not responded in time, for a pin that is not allocated to it by name. A listing
+ * reports such a follower with one pin only, and leaves it out of the others.
+ */
+export const LATE_FOLLOWER = ' (left out as a late follower)'

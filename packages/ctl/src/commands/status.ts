@@ -6,6 +6,7 @@ import { CtlCommand } from '../command.ts'
 import { localFlag, selectionFlags } from '../arguments/flags.ts'
 import type { Printer } from '../output/printer.ts'
 import { countsPrinter, missingPeers, statusPrinter } from '../output/status.ts'
+import { LateFollowers } from '../pin/late-followers.ts'
 import { namesFor } from '../peer-names.ts'
 import { withOwnerName } from '../pin/owner-names.ts'
 import { readCid } from '../arguments/parse.ts'
@@ -28,7 +29,8 @@ export class StatusCommand extends CtlCommand {
   static override description = `
 Shows whether each peer has pinned the content, along with any errors. Pass
 CIDs to check specific pins, or omit them to check all pins. With
-"--enc table", the command prints one row per pin.
+"--enc table", the command prints one row per pin. A follower that does not
+respond in time is left out with a warning, except for its allocated pins.
 
 To count the pins on the contacted peer by status, use --count.
 
@@ -66,6 +68,7 @@ ${[...STATUS_FILTER_WORDS]
         output.isTable
           ? pMapIterable(infos, (info) => withOwnerName(client, info), { concurrency: CONCURRENCY })
           : infos
+      const late = new LateFollowers()
       if (flags.watch) {
         const { watchAll, watchPins } = await import('../watch.ts')
         const filter = this.#readFilter(flags.filter)
@@ -83,19 +86,21 @@ ${[...STATUS_FILTER_WORDS]
         const filter = this.#readFilter(flags.filter)
         await output.printEach(
           await printer(filter !== 0),
-          named(selectStatuses(client, filter, { local, name: flags.name }))
+          named(late.withoutEach(selectStatuses(client, filter, { local, name: flags.name })))
         )
       } else if (why) {
         const { explainPrinter } = await import('../output/explain.ts')
         output.print(explainPrinter, await client.explain(first))
       } else if (cids.length === 1) {
-        const info = await client.status(first, { local })
+        const info = late.without(await client.status(first, { local }))
         output.print(await printer(), output.isTable ? await withOwnerName(client, info) : info)
         output.end()
         if (!local) this.context.stderr.write(missingHint(info))
       } else {
-        await output.printEach(await printer(), named(client.statusOf(cids, { local })))
+        await output.printEach(await printer(), named(late.withoutEach(client.statusOf(cids, { local }))))
       }
+      output.end()
+      this.context.stderr.write(late.warning)
     })
   }
 

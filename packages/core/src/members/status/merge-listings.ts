@@ -1,9 +1,11 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import { compareText } from '@ipfs-cluster/api'
+import { compareText, LATE_FOLLOWER } from '@ipfs-cluster/api'
 import type { WaitBudget } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import { pinKeyToCid } from '../../state/codec/index.ts'
 import type { MemberEntry, PeerStatus, SettledStatus, StatusEntry } from '../../tracker/index.ts'
 import { infoOf } from '../../tracker/index.ts'
+import { byPlacement } from '../../state/index.ts'
 import type { PinView } from '../../state/interface.ts'
 import { KeyCursor } from './key-cursor.ts'
 import { claimedStatus, clip, clipAddresses } from '../member-claims.ts'
@@ -29,6 +31,8 @@ export interface MergeListingsInit extends CompleteEntriesInit {
   expected?(after: string | undefined): AsyncIterable<readonly PinView[]>
   /** True if a pin is allocated to that peer. */
   isExpectedOn(pin: PinView, peer: PeerId): boolean
+  /** True for a failure that is reported with one pin only, apart from those that name the peer. @default none is */
+  isLate?(peer: PeerId, err: unknown): boolean
   untrusted?: UntrustedListings | undefined
 }
 
@@ -66,6 +70,8 @@ interface MemberListing {
   readonly isTrusted: boolean
   readonly cursor: KeyCursor<MemberEntry>
   failure?: unknown
+  /** True once a late member has been reported. */
+  isLeftOut?: boolean
 }
 
 class Merger {
@@ -191,7 +197,7 @@ class Merger {
 
   /**
    * If any peer reported the pin, adds an error for every peer that failed; otherwise only for failed peers that it is
-   * allocated to.
+   * allocated to. A late follower gets an error only for the pins that name it, and once to say so.
    */
   #withFailures({ key, pin, peers }: StatusEntry): StatusEntry {
     const expected = this.#expected?.item?.key === key ? this.#expected.item : undefined
@@ -204,11 +210,23 @@ class Merger {
         ({ peer }) =>
           (isKnown && peers.length > 0) || (expected !== undefined && this.#init.isExpectedOn(expected, peer))
       )
-      .map(({ peer, failure }) => ({ info: this.#init.failure(cid, peer, failure) }))
+      .flatMap((member) => this.#failureOf(member, cid, pin ?? expected))
     const all = [...peers, ...failures].sort((a, b) => compareText(peerOf(a), peerOf(b)))
     return { key, pin: pin ?? expected, peers: all }
   }
+
+  #failureOf(member: MemberListing, cid: CID, pin: PinView | undefined): PeerStatus[] {
+    const { peer, failure } = member
+    const isOptional =
+      this.#init.isLate?.(peer, failure) === true && !(pin !== undefined && allocationsOf(pin).includes(peer))
+    if (isOptional && member.isLeftOut === true) return []
+    member.isLeftOut ||= isOptional
+    const info = this.#init.failure(cid, peer, failure)
+    return [{ info: isOptional ? { ...info, error: info.error + LATE_FOLLOWER } : info }]
+  }
 }
+
+const allocationsOf = byPlacement(({ allocations }) => allocations ?? [])
 
 /** The status on a trusted member, for a merged entry with this pin. */
 function statusBeside(entry: MemberEntry, pin: PinView | undefined): PeerStatus {

@@ -1,6 +1,8 @@
 import {
+  ClusterError,
   compareText,
   emptyPin,
+  LATE_FOLLOWER,
   matchesFilter,
   plainReason,
   Time,
@@ -202,6 +204,7 @@ export class Statuses {
       ownPins: (keys) => listViews(state, { ...options, keys }),
       details: (peer, keys) => this.#components.member(peer).list(filter, { ...options, keys, withPins: true }),
       isExpectedOn: (pin, peer) => pin.isAllocatedTo(peer),
+      isLate: (peer, err) => this.#isLate(peer, err),
       ...(showsErrors && {
         expected: (after) => listViews(state, { ...options, ...(after !== undefined && { after }) })
       })
@@ -217,6 +220,13 @@ export class Statuses {
 
   #isTrusted(peer: PeerId): boolean {
     return peer === this.#components.peerId || this.#components.consensus.isTrusted(peer)
+  }
+
+  /** True for a follower that is asleep or on a slow line, which is normal. */
+  #isLate(peer: PeerId, err: unknown): boolean {
+    return (
+      !this.#isTrusted(peer) && (isTimeout(err) || (err instanceof ClusterError && err.code === 'ERR_PEER_UNREACHABLE'))
+    )
   }
 
   #tryDecode(entry: StatusEntry): GlobalPinInfo | undefined {
@@ -308,8 +318,10 @@ export class Statuses {
         return [this.#isTrusted(peer) ? info : withPin(info, pin)]
       } catch (err) {
         options.signal?.throwIfAborted()
-        if (!isRefusal(err)) return [this.#failure(pin, peer, err)]
-        return showRefusals ? [this.#refusal(pin, peer)] : []
+        if (isRefusal(err)) return showRefusals ? [this.#refusal(pin, peer)] : []
+        const info = this.#failure(pin, peer, err)
+        const isOptional = !showRefusals && this.#isLate(peer, err) && pin.allocations?.includes(peer) !== true
+        return [isOptional ? { ...info, error: info.error + LATE_FOLLOWER } : info]
       }
     })
     return (await Promise.all(infos)).flat()
