@@ -20,6 +20,10 @@ export interface FollowerDirectory extends PeerDirectory {
   readonly node: string
   /** The record of the cluster that the datastore belongs to. */
   readonly record: string
+  /** Directory of the `PinOrigins` database. */
+  readonly origins: string
+  /** An empty file that exists until the pins of a Go follower are recorded in {@link origins}. */
+  readonly takeover: string
 }
 
 /** Absolute path of the directory that contains a directory for each cluster. */
@@ -45,6 +49,8 @@ export function followerDirectory(followers: string, cluster: string): FollowerD
     status: at('status.json'),
     former: at('former'),
     node: at('ipfs'),
-    record: at(CLUSTER_RECORD)
+    record: at(CLUSTER_RECORD),
+    origins: at('pin-origins'),
+    takeover: at('takeover')
   }
 }

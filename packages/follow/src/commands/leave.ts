@@ -19,6 +19,8 @@ import { readReplacement } from '../former/replacement.ts'
 import { PROGRAM } from '../globals.ts'
 import { connectorInitOf, embeddedNodeOf } from '../ipfs/connector.ts'
 import { EmbeddedNode } from '../ipfs/embedded-node.ts'
+import { withOwnPins } from '../ipfs/own-pins.ts'
+import { PinOrigins } from '../ipfs/pin-origins.ts'
 import { liveStatus, savedStatus } from '../pinset/status.ts'
 import { findStore, hasStore, storedPinset } from '../pinset/stored.ts'
 import { unpinAll, unpinShare } from '../pinset/unpin.ts'
@@ -108,6 +110,8 @@ refuses until the new pinset is synced. The peer can keep running.
     const peerId = await this.#peerId()
     await using stack = new AsyncDisposableStack()
     const ipfs = await this.#connect(stack)
+    const origins = stack.use(new PinOrigins(directory))
+    const ownPins = { name: pinNameOf(peerId), origins, hasBudget: true, log: nullLogger.forComponent('cluster') }
     const removeAll = async (): Promise<{ count: number; kept: string[] }> => {
       const removal = await removeFormerPins((await readFormerPins(directory)).values(), ipfs, { peerId, signal })
       const unpin = async (cid: Pin['cid']): Promise<void> => {
@@ -116,7 +120,7 @@ refuses until the new pinset is synced. The peer can keep running.
       }
       let shared = 0
       if (location !== undefined && settings.budget !== undefined)
-        shared = await unpinShare(location, peerId, ipfs, { signal })
+        shared = await unpinShare(location, peerId, withOwnPins(ipfs, ownPins), { signal })
       else if (location !== undefined)
         await unpinAll(pinsOf(peerId, storedPinset(location, peerId)), { unpin }, { signal })
       return { count: removal.removed.length + shared, kept: [...new Set(removal.foreign)] }

@@ -25,7 +25,8 @@ import { waitForIpfs } from '../ipfs/wait.ts'
 import { EmbeddedNode } from '../ipfs/embedded-node.ts'
 import { chooseNode, exposureWarning, isPrivate } from '../ipfs/node.ts'
 import type { NodeChoice } from '../ipfs/node.ts'
-import { withPinName } from '../ipfs/pin-name.ts'
+import { withOwnPins } from '../ipfs/own-pins.ts'
+import { beginTakeover, finishTakeover, PinOrigins } from '../ipfs/pin-origins.ts'
 import { formatRates, parseRates } from '../ipfs/rates.ts'
 import type { Rates } from '../ipfs/rates.ts'
 import { canChooseOtherPort, listenOnFreePorts } from '../listen.ts'
@@ -236,6 +237,7 @@ your own.
     const config = await this.reading(() => configOf(template.config))
     await doing(`saving the configuration in ${directory.path}`, async () => {
       const previous = (await readCopy(directory, undefined))?.config
+      await beginTakeover(directory)
       await followCurrentCluster({
         directory,
         peerId: identity.id,
@@ -259,6 +261,11 @@ your own.
     await clearSocket(directory, env)
     const runDaemon = await loadDaemon()
     await listenOnFreePorts(config, { directory, env, log })
+    const peer = { config, identity, directory, source: redactUrl(source) }
+    await using origins = new PinOrigins(directory)
+    await doing('creating datastore', () =>
+      finishTakeover({ ...peer, peerId: identity.id, origins, log, signal: stop.signal })
+    )
     const ipfs = ipfsHttp(config.ipfsConnector.ipfshttp)({})
     const client = followerClient(directory, env)
     const tasks: Startable[] = []
@@ -269,13 +276,10 @@ your own.
       )
       void startAll(tasks)
     }
+    const ownPins = { name: pinNameOf(identity.id), origins, hasBudget: volunteer !== undefined, log }
     const wrapConnector = (connector: IpfsConnector): IpfsConnector =>
-      protectFormerPins(
-        node === undefined ? withPinName(connector, pinNameOf(identity.id), volunteer !== undefined) : connector,
-        directory
-      )
+      protectFormerPins(node === undefined ? withOwnPins(connector, ownPins) : connector, directory)
     try {
-      const peer = { config, identity, directory, source: redactUrl(source) }
       return await runDaemon({ ...peer, logger, stop, io: this.context, volunteer, node, wrapConnector, onReady })
     } finally {
       await stopAll([ipfs, ...tasks])

@@ -100,7 +100,8 @@ async function setAside({ directory, peerId, wasPrivate }: ReplacementInit, reas
   if (location !== undefined) await listFormerPins(directory, { location, peerId })
   const [datastore = 'leveldb'] = location === undefined ? [] : relative(directory.path, location).split(sep)
   const destination = await mkdtemp(join(directory.former, 'state-'))
-  for (const name of new Set([datastore, ...CLUSTER_STATE, basename(directory.facts), basename(directory.peerstore)])) {
+  const files = [directory.facts, directory.peerstore, directory.origins].map((path) => basename(path))
+  for (const name of new Set([datastore, ...CLUSTER_STATE, ...files])) {
     const path = join(directory.path, name)
     if (await exists(path)) await rename(path, join(destination, name))
   }
