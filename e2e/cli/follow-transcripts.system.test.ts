@@ -2,6 +2,7 @@ import { VERSION } from '@ipfs-cluster/api/version'
 import { followTranscripts } from '@ipfs-cluster/testing/follow/transcripts'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { once } from 'node:events'
 import type { Server } from 'node:http'
 import { createServer } from 'node:http'
@@ -165,6 +166,10 @@ describe('the transcripts of ipfs-cluster-follow', () => {
   }
 
   async function stop(name: string): Promise<void> {
+    // Until the follower has saved that it is synced, a later `list` would warn.
+    await until(async () =>
+      (await readFile(join(followers, name, 'status.json'), 'utf8').catch(() => '')).includes('true')
+    )
     expect(await running.get(name)?.stop('SIGTERM')).toBe(0)
     running.delete(name)
   }

@@ -1,4 +1,6 @@
 import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
+import { createServer as createHttpServer } from 'node:http'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
@@ -64,6 +66,26 @@ it('a list applies backpressure', async () => {
   }
   expect(await listed).toBe(0)
   expect(stdout.pieces.join('')).toContain(CIDS[0])
+})
+
+it.each([false, true])('a list warns if a stopped follower had not synced: synced %j', async (isSynced) => {
+  await using place = await initialized()
+  await pinAll(place.directory)
+  await writeFile(place.directory.status, JSON.stringify({ isSynced, lastContact: 0 }))
+  const { status, stderr } = await runHere(['-c', place.root, 'friends', 'list'], {})
+  expect([status, stderr.includes('the pinset is not synced yet')]).toEqual([0, !isSynced])
+})
+
+it('a list warns if a running follower has not synced', async () => {
+  await using place = await initialized()
+  const bodies: Record<string, object> = {
+    '/version': { version: '' },
+    '/sync': { state: 'syncing', highest_height: 9 }
+  }
+  await using api = createHttpServer(({ url = '' }, response) => response.end(JSON.stringify(bodies[url])))
+  await once(api.listen(place.directory.socket), 'listening')
+  const { status, stderr } = await runHere(['-c', place.root, 'friends', 'list'], {})
+  expect([status, stderr]).toEqual([0, expect.stringContaining('the pinset is not synced yet')])
 })
 
 describe('a list reports that the datastore is locked and the API does not respond', () => {

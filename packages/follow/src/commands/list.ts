@@ -6,13 +6,17 @@ import { encodingFlag, isJson } from '../encoding.ts'
 import { withoutOperatorAdvice } from '../advice.ts'
 import { API_TIMEOUT, followerClient } from '../api.ts'
 import { doing, FollowCommand } from '../command.ts'
+import { exists } from '../files.ts'
 import { PROGRAM } from '../globals.ts'
 import { formatListedPin } from '../pinset/listed-pin.ts'
 import type { ListedPin } from '../pinset/listed-pin.ts'
 import { formatProgress, progressOf } from '../pinset/progress.ts'
 import { runningPinset } from '../pinset/running.ts'
+import { hasSynced, savedStatus } from '../pinset/status.ts'
 import { findStore, storedPinset } from '../pinset/stored.ts'
 import { lockedPinsetError } from '../pinset/locked.ts'
+
+const NOT_SYNCED = 'warning: the pinset is not synced yet, so this list may be incomplete\n'
 
 export class List extends FollowCommand {
   static override summary = "list items in the peers' pinset"
@@ -40,12 +44,15 @@ command reads the pinset from disk and shows every status as "offline".
     try {
       const client = followerClient(this.directory, this.context.env)
       await client.version({ signal: AbortSignal.timeout(API_TIMEOUT) })
+      // A follower of the Go release does not report its sync, so an error causes no warning.
+      const isSynced = await client.sync({ signal: AbortSignal.timeout(API_TIMEOUT) }).then(hasSynced, () => true)
       for await (const pin of runningPinset(client)) {
         await show(pin)
         statuses[pin.status] = (statuses[pin.status] ?? 0) + 1
       }
       const progress = progressOf({ statuses })
       if (progress.pinned < progress.total) this.context.stderr.write(`${formatProgress(progress)}\n`)
+      if (!isSynced) this.context.stderr.write(NOT_SYNCED)
       return undefined
     } catch (err) {
       if (err instanceof ApiError) throw refusal(err)
@@ -57,6 +64,8 @@ command reads the pinset from disk and shows every status as "offline".
   async #listStored(show: (pin: ListedPin) => Promise<void>, failure: unknown): Promise<void> {
     const { location, goDatastore } = await findStore(this.directory)
     if (location !== undefined) await this.#listStore(location, show, failure)
+    if ((await exists(this.directory.status)) && !(await savedStatus(this.directory)).isSynced)
+      this.context.stderr.write(NOT_SYNCED)
     if (goDatastore === undefined) return
     this.context.stderr.write(
       `${goDatastore} is the datastore of a Go peer. To migrate it, run "${PROGRAM} ${this.cluster} run" once\n`

@@ -4,6 +4,7 @@ import type { ClusterClient } from '@ipfs-cluster/client'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
+import { hasSynced } from './status.ts'
 
 /** The number of pinned and failed CIDs, out of the total that the follower must pin. */
 export interface Progress {
@@ -31,6 +32,8 @@ export function formatProgress({ pinned, failed, total }: Progress): string {
   return `${pinned} of ${total} CIDs are pinned${failures}`
 }
 
+const NOT_SYNCED = '; the pinset is not synced yet, so more CIDs may follow'
+
 /** Milliseconds between two requests for the counts. */
 const INTERVAL = 5_000
 const LIVE_INTERVAL = 500
@@ -49,7 +52,7 @@ const SHARE_SETTLE_TIME = 5000
 
 export interface ProgressLogComponents {
   readonly log: Logger
-  readonly client: Pick<ClusterClient, 'pinCounts'>
+  readonly client: Pick<ClusterClient, 'pinCounts' | 'sync'>
   /** Shows the first sync on a live line instead of in log lines. Absent unless the log goes to a terminal. */
   readonly line?: Pick<LiveLine, 'show' | 'clear'> | undefined
   /** True for a volunteer, whose share grows in steps. @default false */
@@ -69,6 +72,8 @@ export class ProgressLog implements Startable {
   readonly #task: RepeatingTask
   #logged = { text: '', size: -1n, at: 0 }
   #duration = 0
+  /** True from the end of the first sync. Later changes arrive all the time, and are not worth a mention. */
+  #isSynced = false
   /** The last total of the first sync, and the last time at which the total changed or the sync was incomplete. */
   #active = { total: 0, at: 0 }
   /** The live line. It stays set until each pin is stored or has failed. */
@@ -106,6 +111,8 @@ export class ProgressLog implements Startable {
   /** Logs the progress if it has changed. */
   async logProgress(options: AbortOptions = {}): Promise<void> {
     const { log, client, ipfs } = this.#components
+    // The sync is read first, so that the counts include everything that it has merged.
+    this.#isSynced ||= hasSynced(await client.sync(options))
     const started = this.#now()
     const counts = await client.pinCounts(options)
     const pins = Object.values(counts.statuses).reduce((sum, count) => sum + count, 0)
@@ -113,19 +120,20 @@ export class ProgressLog implements Startable {
     const progress = progressOf(counts)
     if (await this.#showFirstSync(progress, options)) return
     const text = formatProgress(progress)
-    const hasChanged = text !== this.#logged.text
+    const note = this.#isSynced ? '' : NOT_SYNCED
+    const hasChanged = text + note !== this.#logged.text
     if (progress.total === 0 || (!hasChanged && started - this.#logged.at < SIZE_INTERVAL)) return
     const { repoSize: size } = await ipfs.repoStat(options)
     if (!hasChanged && (size === this.#logged.size || progress.pinned === progress.total)) return
-    log.info(`${text}; the IPFS node holds ${formatSize(size)}`)
-    this.#logged = { text, size, at: started }
+    log.info(`${text}; the IPFS node holds ${formatSize(size)}${note}`)
+    this.#logged = { text: text + note, size, at: started }
   }
 
   /** @returns true while the live line is in use */
   async #showFirstSync(progress: Progress, options: AbortOptions): Promise<boolean> {
     const { pinned, failed, total } = progress
     if (this.#line === undefined) return false
-    const isComplete = total > 0 && pinned + failed === total
+    const isComplete = this.#isSynced && total > 0 && pinned + failed === total
     if (!isComplete || total !== this.#active.total) this.#active = { total, at: this.#now() }
     const isSettled = this.#components.hasShare !== true || this.#now() - this.#active.at >= SHARE_SETTLE_TIME
     if (isComplete && isSettled) {
@@ -135,7 +143,8 @@ export class ProgressLog implements Startable {
     }
     const { repoSize } = await this.#components.ipfs.repoStat(options)
     const percent = Math.floor((100 * pinned) / total)
-    const text = `Syncing: ${percent}%, ${formatProgress(progress)}, ${formatSize(repoSize)}`
+    const counts = `${formatProgress(progress)}, ${formatSize(repoSize)}`
+    const text = this.#isSynced ? `Syncing: ${percent}%, ${counts}` : `Syncing: ${counts}${NOT_SYNCED}`
     this.#line.show(() => (total === 0 ? 'Syncing: waiting for the pins of the cluster' : text))
     return true
   }

@@ -1,6 +1,6 @@
 /** The sync status of a follower. A running follower saves the status, so that it is also available after a stop. */
 import { readFile } from 'node:fs/promises'
-import type { PeerId } from '@ipfs-cluster/api'
+import type { PeerId, SyncProgressInfo } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { writeFileAtomic } from '@ipfs-cluster/config'
 import { readRecord } from '@ipfs-cluster/daemon'
@@ -24,16 +24,21 @@ export interface StatusSource {
   readonly peerId: PeerId
 }
 
+/** True if the follower has received a pinset, and no known changes are missing. */
+export function hasSynced({ state, highestHeight }: SyncProgressInfo): boolean {
+  return state === 'complete' && highestHeight > 0
+}
+
 /** @throws the errors of the client, for example if the follower is not running */
 export async function liveStatus(
   { directory, client, peerId }: StatusSource,
   options: AbortOptions
 ): Promise<SyncStatus> {
-  const [{ state, highestHeight }, peers] = await Promise.all([client.sync(options), client.knownPeers(options)])
+  const [sync, peers] = await Promise.all([client.sync(options), client.knownPeers(options)])
   const { trusted } = await readRecord(directory, { name: '', trusted: [] })
   const isTrusted = (id: PeerId): boolean => id !== peerId && (trusted.length === 0 || trusted.includes(id))
   const times = peers.filter(({ id }) => isTrusted(id)).map(({ lastSeen }) => lastSeen.toMilliseconds())
-  return { isSynced: state === 'complete' && highestHeight > 0, lastContact: Math.max(0, ...times) }
+  return { isSynced: hasSynced(sync), lastContact: Math.max(0, ...times) }
 }
 
 /** Reads the last saved status. A missing or damaged file counts as no contact. */

@@ -1,7 +1,12 @@
 import { describe, expect, it } from '@jest/globals'
 import { Time } from '@ipfs-cluster/api'
+import type { SyncProgressInfo } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { formatProgress, progressOf, ProgressLog } from '../../src/pinset/progress.ts'
+
+function syncAt(state: SyncProgressInfo['state']): () => Promise<SyncProgressInfo> {
+  return async () => ({ state, highestHeight: 100 }) as SyncProgressInfo
+}
 
 describe('the progress of a follower', () => {
   it.each([
@@ -22,6 +27,7 @@ describe('the progress of a follower', () => {
     const log = new ProgressLog({
       log: nullLogger.forComponent('x'),
       client: {
+        sync: syncAt('complete'),
         pinCounts: async () => {
           now += 2000
           return { peer: 'a', statuses: { remote }, comparedAt: Time.ZERO }
@@ -45,12 +51,34 @@ describe('the progress of a follower', () => {
     const log = new ProgressLog({
       log: { ...nullLogger.forComponent('x'), info: (text) => void output.push(`log ${text}`) },
       line: { show: (text) => void output.push(text()), clear: () => {} },
-      client: { pinCounts: async () => ({ peer: 'a', statuses: rounds.shift() ?? {}, comparedAt: Time.ZERO }) },
+      client: {
+        sync: syncAt('complete'),
+        pinCounts: async () => ({ peer: 'a', statuses: rounds.shift() ?? {}, comparedAt: Time.ZERO })
+      },
       ipfs: { repoStat: async () => ({ repoSize: 0n, storageMax: 0n }) }
     })
     while (rounds.length > 0) await log.logProgress()
     const starts = ['Syncing: waiting', 'Syncing: 25%', 'log 3 of 4', 'log 3 of 5']
     expect(output).toEqual(starts.map((start) => expect.stringMatching(`^${start}`)))
+  })
+
+  it.each([
+    { isTerminal: false, first: '4 of 4 CIDs are pinned; the IPFS node holds 0.0 MB; the pinset is not synced yet' },
+    { isTerminal: true, first: 'Syncing: 4 of 4 CIDs are pinned, 0.0 MB; the pinset is not synced yet' }
+  ])('reports an incomplete first sync, but no later one: %o', async ({ isTerminal, first }) => {
+    const output: string[] = []
+    const states: SyncProgressInfo['state'][] = ['syncing', 'complete', 'syncing']
+    const log = new ProgressLog({
+      log: { ...nullLogger.forComponent('x'), info: (text) => void output.push(text) },
+      line: isTerminal ? { show: (text) => void output.push(text()), clear: () => {} } : undefined,
+      client: {
+        sync: () => syncAt(states[0] ?? 'complete')(),
+        pinCounts: async () => ({ peer: 'a', statuses: { pinned: 4 }, comparedAt: Time.ZERO })
+      },
+      ipfs: { repoStat: async () => ({ repoSize: 0n, storageMax: 0n }) }
+    })
+    for (; states.length > 0; states.shift()) await log.logProgress()
+    expect(output).toEqual([expect.stringContaining(first), '4 of 4 CIDs are pinned; the IPFS node holds 0.0 MB'])
   })
 
   it('keeps the line of a volunteer between the steps of its share', async () => {
@@ -60,7 +88,10 @@ describe('the progress of a follower', () => {
       log: { ...nullLogger.forComponent('x'), info: () => void lines.push('log') },
       line: { show: () => void lines.push('line'), clear: () => {} },
       hasShare: true,
-      client: { pinCounts: async () => ({ peer: 'a', statuses: { pinned: state.pinned }, comparedAt: Time.ZERO }) },
+      client: {
+        sync: syncAt('complete'),
+        pinCounts: async () => ({ peer: 'a', statuses: { pinned: state.pinned }, comparedAt: Time.ZERO })
+      },
       ipfs: { repoStat: async () => ({ repoSize: 0n, storageMax: 0n }) },
       now: () => state.now
     })
@@ -77,6 +108,7 @@ describe('the progress of a follower', () => {
     const log = new ProgressLog({
       log: { ...nullLogger.forComponent('x'), info: (line) => lines.push(line) },
       client: {
+        sync: syncAt('complete'),
         pinCounts: async () => {
           const { pinned, total } = state
           return { peer: 'a', statuses: { pinned, pinning: total - pinned }, comparedAt: Time.ZERO }
