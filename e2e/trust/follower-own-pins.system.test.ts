@@ -90,7 +90,9 @@ needs('kubo', 'namespaces').describe('a follower that shares Kubo', () => {
     { flags: [], inherited: undefined },
     { flags: BUDGET, inherited: 'recursive' }
   ])('removes the unnamed pins of a Go follower only without a budget, with $flags', async ({ flags, inherited }) => {
-    const [named, unnamed, later] = [await store('name=mine'), await store(''), await store('')]
+    const named = await store('name=mine')
+    const unnamed = await store('')
+    const later = await store('')
     await follower.run('--init', url)
     await pinAll([named, unnamed])
     await follower.stop()
