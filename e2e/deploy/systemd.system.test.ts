@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from '@jest/globals'
 import { needs } from '../../scripts/jest/needs.ts'
@@ -30,6 +30,17 @@ needs('systemd', 'python').describe('the systemd units', () => {
     for (const path of paths) writeFileSync(path, readFileSync(path, 'utf8').replaceAll('/usr/local/bin', OUR_BINS))
     const { status, stderr } = spawnSync('systemd-analyze', ['verify', ...paths], { encoding: 'utf8' })
     expect([status, stderr]).toEqual([0, ''])
+  })
+
+  it('find the follower of a user without root', () => {
+    using home = temporaryDirectory()
+    mkdirSync(join(home.path, '.local/bin'), { recursive: true })
+    symlinkSync('/bin/echo', join(home.path, '.local/bin/ipfs-cluster-follow'))
+    const [, line = ''] =
+      /^ExecStart=(.*)$/m.exec(readFileSync(join(UNITS, 'ipfs-cluster-follow@.service'), 'utf8')) ?? []
+    const command = line.replaceAll('$$', () => '$').replace('%I', 'friends')
+    const env = { HOME: home.path, PATH: '/usr/bin:/bin' }
+    expect(execFileSync('sh', ['-c', command], { env, encoding: 'utf8' })).toBe('friends run\n')
   })
 
   it('sandbox the peer', () => {

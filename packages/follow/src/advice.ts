@@ -3,6 +3,16 @@
 const HEALTH_CHECK = /^health check (?<name>\w+) is (?<state>[\w ]+): (?<text>.*?)(?:\. Next: .*)?$/s
 const OPERATOR_TOOL = /ipfs-cluster-(?:ctl|service)\b|peerstore file|cluster\.enable_relay_hop/
 
+/** The messages about addresses, IDs, the steps of a start, and single pins. */
+const ROUTINE = [
+  /^IPFS Cluster \S+ listening on:/,
+  /^ +(?:\/|- )/,
+  /^(?:Datastore backend|Cluster Peers \(|RESTAPI \(|Waiting for IPFS to be ready|IPFS is ready)/,
+  /^the pinset has \S+ pins?, at height/,
+  /^embedded IPFS node \w+ listening at/,
+  /^(?:connected to|pinned|unpinned) \w+$/
+]
+
 const FREE_SPACE = 'free disk space, or restart the follower with a smaller budget in --storage'
 const RECONNECT =
   'check the internet connection of this machine. The follower keeps its content, and reconnects by itself. If the ' +
@@ -46,6 +56,11 @@ export function forVolunteer(message: string, command: string): string | undefin
   const advice = adviceByCheck(command)[name]
   if (advice === undefined) return undefined
   return state === 'ok again' ? message : `health check ${name} is ${state}: ${text}. Next: ${advice}`
+}
+
+/** True for a message that a terminal omits, because it would bury the progress line. */
+export function isRoutine(message: string): boolean {
+  return ROUTINE.some((pattern) => pattern.test(message))
 }
 
 /**

@@ -1,7 +1,7 @@
 import { testHealth } from '@ipfs-cluster/testing/core/health/support'
 import { expect, it } from '@jest/globals'
 import { clusterChecks } from '../../core/src/health/cluster-checks.ts'
-import { forVolunteer } from '../src/advice.ts'
+import { forVolunteer, isRoutine } from '../src/advice.ts'
 
 const COMMAND = 'ipfs-cluster-follow friends'
 const CHECKS = [...clusterChecks, ...testHealth().checks].map(({ name }) => name)
@@ -21,4 +21,15 @@ it.each([
   ['the limit is reached (limits.storage)', /CLUSTER_LIMITS_STORAGE/]
 ])('adapts %j', (message, expected) => {
   expect(forVolunteer(message, COMMAND)).toMatch(expected)
+})
+
+it.each([
+  ['        /ip4/127.0.0.1/tcp/9096/p2p/12D3KooW', true],
+  ['    - 12D3KooW', true],
+  ['pinned QmX1Lr', true],
+  ['** IPFS Cluster is READY **', false],
+  ['waiting for the IPFS node: connection refused', false],
+  ['3 of 3 CIDs are pinned; the IPFS node holds 0.0 MB', false]
+])('omits %j on a terminal: %j', (message, expected) => {
+  expect(isRoutine(message)).toBe(expected)
 })

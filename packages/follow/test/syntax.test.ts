@@ -15,6 +15,8 @@ beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), 'follow-syntax-'))
   directory = join(root, 'followers')
   await mkdir(join(directory, 'emptydir'), { recursive: true })
+  // The Go release needs Kubo, so its transcripts apply to a machine that has it.
+  await mkdir(join(root, '.ipfs'))
 })
 
 afterAll(() => rm(root, { recursive: true }))
@@ -46,6 +48,11 @@ describe('Go compatibility of command lines', () => {
   it('creates no files when it lists a pinset', async () => {
     expect(await readdir(join(directory, 'emptydir'))).toEqual([])
   })
+})
+
+it('init does not mention Kubo on a machine without it', async () => {
+  const { status, stdout } = await runHere(['plain', 'init', 'http://127.0.0.1:1/'], { HOME: join(root, 'no-kubo') })
+  expect([status, stdout]).toEqual([0, expect.stringMatching(/to start a follower peer for this cluster\.\n$/)])
 })
 
 function moved<T extends { stdout: string; content_after?: Readonly<Record<string, string>> }>(transcript: T): T {

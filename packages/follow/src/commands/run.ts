@@ -11,7 +11,7 @@ import { checkSandbox, findInvitation, loadDaemon, openLog, readLogLevels, StopS
 import type { LineLog } from '@ipfs-cluster/daemon'
 import { startAll, stopAll, withTimeout } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
-import { forVolunteer } from '../advice.ts'
+import { forVolunteer, isRoutine } from '../advice.ts'
 import { clearSocket } from '../api-socket.ts'
 import { followerClient } from '../api.ts'
 import { ALLOWED_BUDGET, parseBudget, volunteerInit } from '../budget.ts'
@@ -286,7 +286,7 @@ your own.
     }
   }
 
-  /** On a terminal, the log shares standard error with a progress line. */
+  /** On a terminal, the log shares standard error with a progress line, and omits routine messages. */
   #openLog(): { logger: LineLog; line: LiveLine | undefined } {
     const { commandLine } = this
     const { env, stderr } = this.context
@@ -296,7 +296,8 @@ your own.
       return stderr.write(text)
     }
     const { levels } = readLogLevels({ debug: false, loglevel: LOG_LEVELS })
-    const rewrite = (message: string): string | undefined => forVolunteer(message, commandLine)
+    const rewrite = (message: string): string | undefined =>
+      line !== undefined && isRoutine(message) ? undefined : forVolunteer(message, commandLine)
     return { logger: openLog(levels, { env, stderr: { write } }, { rewrite }), line }
   }
 

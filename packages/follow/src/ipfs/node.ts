@@ -61,7 +61,7 @@ function kuboAddress(env: Environment): Multiaddr {
 }
 
 /** True if there is a Kubo repository on this machine, or an environment variable for one. */
-async function isKuboInstalled(env: Environment): Promise<boolean> {
+export async function isKuboInstalled(env: Environment): Promise<boolean> {
   const isNamed = Object.keys(env).some((name) => name.startsWith('CLUSTER_IPFSHTTP_') || name === 'IPFS_PATH')
   const home = homeDirectory(env)
   return isNamed || (home !== undefined && (await exists(join(home, '.ipfs'))))
