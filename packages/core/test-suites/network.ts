@@ -121,6 +121,28 @@ export function networkSuite(name: string, create: (components: NetworkComponent
       })
       expect([...received]).toEqual([`${b.peerId} 7`])
     })
+
+    it('sends a message only to the selected subscribers', async () => {
+      const c = await start()
+      await c.connect(a.addresses()[0]!)
+      const topic = a.pubsub.topic('test')
+      topic.subscribe(() => {})
+      const received = [b, c].map(({ pubsub }) => {
+        const messages = new Set<string>()
+        // A long delay keeps the subscribers from passing the messages on to each other.
+        pubsub
+          .topic('test', { forwardDelay: 2 ** 29 })
+          .subscribe(({ from, data }) => messages.add(`${from} ${data[0]}`))
+        return messages
+      })
+      await eventually(async () => {
+        await topic.publish(Buffer.of(0), { to: [] })
+        await topic.publish(Buffer.of(1), { to: [b.peerId] })
+        await topic.publish(Buffer.of(2), { to: [c.peerId] })
+        await topic.publish(Buffer.of(3), { to: [b.peerId, c.peerId] })
+        expect(received).toEqual([1, 2].map((own) => new Set([`${a.peerId} ${own}`, `${a.peerId} 3`])))
+      })
+    })
   })
 }
 

@@ -35,14 +35,15 @@ export class RawPeer {
     this.#privateKey = privateKey
   }
 
-  static async connect(address: string): Promise<RawPeer> {
+  /** @param onIgnored - if given, the peer never accepts a pubsub stream, and calls this for each attempt */
+  static async connect(address: string, onIgnored?: () => void): Promise<RawPeer> {
     const privateKey = await generateKeyPair('Ed25519')
     const host = await createLibp2p({
       privateKey,
       transports: [tcp()],
       connectionProtector: preSharedKey({ psk: swarmKey(SECRET) }),
       connectionEncrypters: [noise()],
-      streamMuxers: [guardYamux(yamux())],
+      streamMuxers: [guardYamux(onIgnored === undefined ? yamux() : ignoringPubsub(onIgnored))],
       connectionMonitor: { enabled: false },
       services: { identify: identify() }
     })
@@ -96,6 +97,27 @@ export class RawPeer {
     if (forgery.key !== undefined) message.bytes(6, forgery.key)
     this.sendMessage(message.finish())
   }
+}
+
+/** A yamux that drops the replies that would complete the negotiation of a pubsub stream. */
+function ignoringPubsub(onIgnored: () => void): ReturnType<typeof yamux> {
+  const factory = yamux()()
+  const create = factory.createStreamMuxer.bind(factory)
+  factory.createStreamMuxer = (connection) => {
+    const muxer = create(connection)
+    const accept = muxer.onRemoteStream.bind(muxer)
+    muxer.onRemoteStream = (stream) => {
+      const send = stream.send.bind(stream)
+      stream.send = (data) => {
+        if (stream.protocol !== '' || !Buffer.from(data.subarray()).includes(MESHSUB)) return send(data)
+        onIgnored()
+        return true
+      }
+      accept(stream)
+    }
+    return muxer
+  }
+  return () => factory
 }
 
 /** Adds a length prefix. */

@@ -2,6 +2,7 @@ import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError, peerIdFromBytes } from '@ipfs-cluster/api'
 import type { Id, Metric, PeerId } from '@ipfs-cluster/api'
+import { MAX_PARALLEL_SWARM_DIALS } from '../../src/members/defaults.ts'
 import { IpfsSwarm, nodeAddresses } from '../../src/members/ipfs-swarm.ts'
 import { formatPing } from '../../src/members/metrics.ts'
 
@@ -16,6 +17,8 @@ class TestSwarm {
   /** Nodes that a dial reaches only through a relay. */
   readonly relayed = new Set<PeerId>()
   readonly unreachable = new Set<PeerId>()
+  /** Members that never respond. */
+  readonly silent = new Set<PeerId>()
   readonly queried: PeerId[] = []
   readonly dialed: string[] = []
   /** Members whose ping does not name their node. */
@@ -54,7 +57,7 @@ class TestSwarm {
         }
       },
       member: (peer) => ({ id: async () => this.#idOf(peer) }),
-      isTrusted: (peer) => peer !== 'follower',
+      isTrusted: (peer) => !peer.startsWith('follower'),
       connectedAddresses: () => [],
       now: () => this.now
     },
@@ -70,6 +73,7 @@ class TestSwarm {
 
   async #idOf(peer: PeerId): Promise<Id> {
     this.queried.push(peer)
+    if (this.silent.has(peer)) await new Promise(() => {})
     if (this.unreachable.has(peer)) throw new ClusterError('ERR_PEER_UNREACHABLE', 'offline')
     const ipfsId = this.nodes.get(peer) ?? ''
     const addresses = ipfsId === '' ? [] : [addressOf(ipfsId)]
@@ -105,6 +109,19 @@ describe('IpfsSwarm', () => {
     test.unpublished.add('b')
     expect(await test.after(0)).toEqual([addressOf(node)])
     expect(test.admitted).toEqual([node])
+  })
+
+  it('connects to the node of a trusted peer while followers never respond', async () => {
+    const test = new TestSwarm()
+    for (let i = 0; i < 20; i++) {
+      test.nodes.set(`follower${i}`, nodeId(`follower${i}`))
+      test.silent.add(`follower${i}`)
+    }
+    void test.after(0)
+    await until('the followers are called', () => test.queried.length > 0)
+    test.nodes.set('b', nodeId('b'))
+    expect(await test.after(60 * MINUTE)).toEqual([addressOf(nodeId('b'))])
+    expect(test.queried).toHaveLength(MAX_PARALLEL_SWARM_DIALS + 1)
   })
 
   it('gives priority only to the nodes of trusted peers', async () => {

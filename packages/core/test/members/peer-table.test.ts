@@ -1,4 +1,4 @@
-import { FOLLOWER, WRITER } from '@ipfs-cluster/testing/core/members'
+import { declaredPing, FOLLOWER, testPeerTable, WRITER } from '@ipfs-cluster/testing/core/members'
 import { OTHER_PEER, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it } from '@jest/globals'
@@ -274,4 +274,15 @@ it('counts a peer as a member while it is down, also after a restart, until it h
   expect([members.isMember(PEER), members.isMember(OTHER_PEER)]).toEqual([true, false])
   cluster.left.add(PEER)
   expect(members.isMember(PEER)).toBe(false)
+})
+
+it.each([
+  [undefined, undefined, 'exchange'],
+  ['red', 'red', 'exchange'],
+  ['red', 'blue', 'none'],
+  ['red', undefined, 'none'],
+  [undefined, 'blue', 'none']
+])('in the cluster %s, gives a writer of the cluster %s the vote "%s"', (own, cluster, vote) => {
+  const table = testPeerTable(() => [declaredPing(OTHER_PEER, { ...WRITER, cluster })], {}, { ...WRITER, cluster: own })
+  expect(table.members().find(({ id }) => id === OTHER_PEER)).toMatchObject({ liveness: 'up', vote })
 })

@@ -55,6 +55,23 @@ describe('Bootstrapper', () => {
     expect([...connected]).toEqual(['peer7'])
   })
 
+  it('retries a required peer while the other peers never respond', async () => {
+    let dials = 0
+    let timeouts = 0
+    const { connected } = start({
+      isRequired: (peer) => peer === 'peer7',
+      dial: async ({ peer }, { signal }) => {
+        if (peer !== 'peer7') {
+          await new Promise((resolve) => signal.addEventListener('abort', resolve))
+          timeouts++
+          signal.throwIfAborted()
+        } else if (++dials === 1) throw new Error('connection refused')
+      }
+    })
+    await until('it has reached that peer', () => connected.has('peer7'))
+    expect(timeouts).toBe(0)
+  })
+
   it('retries offline peers soon, and logs them once', async () => {
     const dials = new Map<string, number>()
     const { connected, lines } = start({

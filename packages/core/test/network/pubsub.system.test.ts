@@ -299,3 +299,21 @@ describe('a malicious member', () => {
     expect(heard).toBeLessThanOrEqual(34 + (2 * (performance.now() - begin)) / 1000)
   })
 })
+
+describe('peers that accept no pubsub stream', () => {
+  it('do not delay the stream to another peer', async () => {
+    const hub = await networks.start()
+    const other = await networks.start()
+    listen(hub)
+    const messages = listen(other)
+    const stalled = new Set<number>()
+    for (let i = 0; i < 20; i++) rawPeers.push(await RawPeer.connect(hub.address, () => stalled.add(i)))
+    await until('a stream is stalled', () => stalled.size > 0)
+    const start = performance.now()
+    await other.net.connect(hub.address)
+    await publishUntil(hub, 'hello', () => messages.length > 0)
+    // Each stalled stream takes 10 seconds to time out.
+    expect(performance.now() - start).toBeLessThan(20_000)
+    await until('all streams are stalled', () => stalled.size === 20)
+  })
+})

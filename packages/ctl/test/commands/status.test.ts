@@ -1,3 +1,4 @@
+import { LATE_FOLLOWER } from '@ipfs-cluster/api'
 import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { describe, expect, it } from '@jest/globals'
 import { rowsOf, run } from '../run.ts'
@@ -235,5 +236,33 @@ describe('status --watch', () => {
       status: 1,
       stderr: 'error : this peer does not support event streams. Specify the CIDs to watch.\n'
     })
+  })
+})
+
+describe('status with a late follower', () => {
+  const WARNING =
+    'warning: left out followers that did not respond in time, except for the pins allocated to them: sleeper\n'
+
+  function withFollower(cid: string, error: string): object {
+    const entry = { peername: 'peer0', status: 'pinned', timestamp: '2026-11-21T09:36:40Z', error: '' }
+    const failed = { ...entry, peername: 'sleeper', status: 'cluster_error', error }
+    return { cid, name: '', peer_map: { [PEER]: entry, [SECOND]: failed } }
+  }
+
+  it('leaves it out except for its allocations, and warns once', async () => {
+    const late = withFollower(CID, `timeout${LATE_FOLLOWER}`)
+    await using peer = await cannedPeer(() => ({ stream: [late, late, withFollower(OTHER, 'timeout')] }))
+    const { stdout, stderr } = await run(['--host', peer.host, 'status'])
+    const [before, allocated] = stdout.split(`${OTHER}:\n`)
+    expect(before).toBe(`${CID}:\n${line('PINNED')}`.repeat(2))
+    expect(allocated).toMatch(/sleeper +: CLUSTER_ERROR: timeout/)
+    expect(stderr).toBe(WARNING)
+  })
+
+  it('leaves it out of the JSON for one pin', async () => {
+    await using peer = await cannedPeer(() => ({ document: withFollower(CID, `timeout${LATE_FOLLOWER}`) }))
+    const { stdout, stderr } = await run(['--host', peer.host, '--enc', 'json', 'status', CID])
+    expect(Object.keys(JSON.parse(stdout).peer_map)).toEqual([PEER])
+    expect(stderr).toBe(WARNING)
   })
 })

@@ -1,4 +1,4 @@
-import { clientOn, TwoPeers } from '@ipfs-cluster/testing/gorpc/support'
+import { clientOn, Slow, slowService, TwoPeers } from '@ipfs-cluster/testing/gorpc/support'
 import { MemoryStream } from '@ipfs-cluster/testing/p2p/memory-streams'
 import { PEER } from '@ipfs-cluster/testing/peers'
 import { until } from '@ipfs-cluster/testing/until'
@@ -50,4 +50,33 @@ it('refuses a response header of a megabyte as soon as its length is known', asy
   const [here, there] = MemoryStream.pair()
   await there.write(Uint8Array.of(0xdb, 0, 0x10, 0, 0))
   await expect(clientOn(here).call(PEER, Store.Put, '')).rejects.toMatchObject({ code: 'ERR_BAD_ENCODING' })
+})
+
+describe.each([false, true])('a caller that names its cluster, with persistent streams: %s', (isPersistent) => {
+  let peers: TwoPeers
+  afterEach(() => peers.stop())
+
+  const start = async (server: string, client: string | undefined): Promise<void> => {
+    const options = { isPersistent, server: { cluster: server }, client: { cluster: client } }
+    peers = await new TwoPeers([slowService()], options).start()
+  }
+
+  it('is refused by another cluster, which logs both names once', async () => {
+    await start('red', 'blue')
+    const problem = 'the caller belongs to the cluster "blue", but this peer to "red"'
+    await expect(peers.client.call(PEER, Slow.Do, '')).rejects.toThrow(problem)
+    await expect(Array.fromAsync(peers.client.stream(PEER, Slow.St, ['a']))).rejects.toThrow(problem)
+    expect(peers.lines.filter((line) => line.includes('refusing the calls'))).toEqual([
+      expect.stringContaining(problem)
+    ])
+  })
+
+  it.each([
+    ['the names are equal', 'red', 'red'],
+    ['the call has no name', 'red', undefined],
+    ['the server has no name', '', 'blue']
+  ])('is served if %s', async (_, server, client) => {
+    await start(server, client)
+    expect(await peers.client.call(PEER, Slow.Do, '')).toBe('done')
+  })
 })

@@ -25,22 +25,26 @@ class FakePubsub {
   readonly sent: Metric[] = []
   /** When each metric was sent, in milliseconds. */
   readonly sentAt: number[] = []
+  /** The recipients of the last metric of each name. Undefined means all peers. */
+  readonly audiences = new Map<string, readonly string[] | undefined>()
+  readonly subscribers: string[] = []
   isDown = false
   #handler: (message: PubsubMessage) => void = () => {}
   #onSubscriber: (peer: string) => void = () => {}
 
   topic: Pubsub['topic'] = (name) => ({
     name,
-    publish: async (data) => {
+    publish: async (data, { to } = {}) => {
       if (this.isDown) throw new Error('nobody there')
       this.sent.push(decodeMetric(data))
+      this.audiences.set(decodeMetric(data).name, to)
       this.sentAt.push(performance.now())
     },
     subscribe: (handler) => {
       this.#handler = handler
       return () => (this.#handler = () => {})
     },
-    subscribers: () => [],
+    subscribers: () => this.subscribers,
     onSubscriber: (listener) => {
       this.#onSubscriber = listener
       return () => {}
@@ -58,6 +62,7 @@ class FakePubsub {
   }
 
   join(peer: string): void {
+    this.subscribers.push(peer)
     this.#onSubscriber(peer)
   }
 
@@ -331,4 +336,51 @@ it('keeps the alerts about trusted peers when untrusted ones cause many', async 
   for (let n = 0; n < 3000; n++) metrics.raiseAlert(`follower ${n}`, 'ping', '')
   expect(metrics.alerts().at(-1)?.peer).toBe(OTHER)
   expect(metrics.alerts().length).toBeLessThanOrEqual(1000)
+})
+
+describe('the audience of the local metrics', () => {
+  const isTrusted = (peer: string): boolean => peer.startsWith('trusted')
+
+  /** Returns the recipients of the regular metrics, and of those that are republished for the newcomers. */
+  async function audiences(
+    followerMode: boolean,
+    trust: (peer: string) => boolean,
+    subscribers = ['trusted1', 'follower1']
+  ): Promise<Record<'regular' | 'republished', object>> {
+    const { pubsub } = await start({ followerMode }, { isTrusted: trust, informers: [informer(async () => '1')] })
+    pubsub.subscribers.push(...subscribers)
+    await pass(16)
+    const regular = Object.fromEntries(pubsub.audiences)
+    pubsub.join('earlier')
+    await pass(1)
+    pubsub.audiences.clear()
+    for (const peer of ['trusted2', 'follower2']) pubsub.join(peer)
+    await pass(1)
+    return { regular, republished: Object.fromEntries(pubsub.audiences) }
+  }
+
+  const EVERYONE = { ping: undefined, freespace: undefined }
+
+  it('is the trusted peers on a follower, whose neighbors get only its ping', async () => {
+    expect(await audiences(true, isTrusted)).toStrictEqual({
+      regular: { ping: ['trusted1', 'follower1'], freespace: ['trusted1'] },
+      republished: { ping: ['trusted2', 'follower2'], freespace: ['trusted2'] }
+    })
+  })
+
+  it('is all peers on a follower that reaches no trusted peer', async () => {
+    expect((await audiences(true, isTrusted, ['follower1'])).regular).toStrictEqual(EVERYONE)
+  })
+
+  it('is all peers on a trusted peer, which republishes only to the newcomers', async () => {
+    const newcomers = ['trusted2', 'follower2']
+    expect(await audiences(false, isTrusted)).toStrictEqual({
+      regular: EVERYONE,
+      republished: { ping: newcomers, freespace: newcomers }
+    })
+  })
+
+  it.each([false, true])('is all peers if all are trusted, with follower mode: %s', async (followerMode) => {
+    expect(await audiences(followerMode, () => true)).toStrictEqual({ regular: EVERYONE, republished: EVERYONE })
+  })
 })

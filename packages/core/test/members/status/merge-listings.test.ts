@@ -1,6 +1,6 @@
 import { collect, OTHER_PEER, PEER, testCid, testPin, viewOf } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
-import { Time } from '@ipfs-cluster/api'
+import { LATE_FOLLOWER, Time } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, PeerId, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
 import { WaitBudget } from '@ipfs-cluster/runtime'
 import fc from 'fast-check'
@@ -286,5 +286,29 @@ describe('the listing of an untrusted member', () => {
       [first, ['0:pinned', '1:pinned', '2:pinned']],
       [second, ['0:pinned', '1:cluster_error', '2:pinned']]
     ])
+  })
+})
+
+describe('a member whose listing times out', () => {
+  async function errors(isLate: boolean): Promise<(string | undefined)[]> {
+    const [first, second, third, fourth] = [1, 2, 3, 4].sort(byKey)
+    const listed = (n = 0, allocations: PeerId[] = []): Listed => {
+      const value = encodePin(testPin(testCid(n), { allocations }))
+      return (peer) => ({ ...settled(n)(peer), pin: viewOf({ key: stored(n).key, value }) })
+    }
+    const pins = [listed(first, [OTHER_PEER]), listed(second), listed(third, [PEER]), listed(fourth, [OTHER_PEER])]
+    const entries = await merged(
+      { [PEER]: listing(PEER, pins), [OTHER_PEER]: listing(OTHER_PEER, new Error('timeout')) },
+      { isLate: () => isLate }
+    )
+    return entries.map((entry) => decodeStatusEntry(entry).peerMap[OTHER_PEER]?.error)
+  }
+
+  it('is reported once and for its allocations if it is a late follower', async () => {
+    expect(await errors(true)).toEqual(['timeout', `timeout${LATE_FOLLOWER}`, undefined, 'timeout'])
+  })
+
+  it('is reported for each pin otherwise', async () => {
+    expect(await errors(false)).toEqual(['timeout', 'timeout', 'timeout', 'timeout'])
   })
 })

@@ -1,11 +1,14 @@
 import { OTHER_PEER, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
+import { startAll, stopAll } from '@ipfs-cluster/runtime'
+import { until } from '@ipfs-cluster/testing/until'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import type { Id, PeerId, PinInfo } from '@ipfs-cluster/api'
 import { ClusterError } from '@ipfs-cluster/api'
 import { TrustWatch } from '../../../src/members/trust/trust-watch.ts'
 
 const THIRD_PEER = '12D3KooWG5GFPyrHAH2MziL7Ud8sD6vLJkg2qyV8nbT4BSQuZsi9'
+const SILENT_PEER = 'silent'
 const REFUSED = new ClusterError('ERR_NOT_TRUSTED', 'client does not have permissions to call PinTracker.Status')
 
 let members: PeerId[]
@@ -31,6 +34,7 @@ function newWatch(followerMode = false, raft: { quorum?: number } = {}): TrustWa
   lines = memory.lines
   const status = async (peer: PeerId): Promise<PinInfo> => {
     called.push(peer)
+    if (peer === SILENT_PEER) await new Promise(() => {})
     const failure = failures.get(peer)
     if (failure !== undefined) throw failure
     return {} as PinInfo
@@ -69,6 +73,21 @@ describe('TrustWatch', () => {
     ])
     expect(watch.distrusted(members)).toEqual([OTHER_PEER, THIRD_PEER])
     expect(watch.refusing).toEqual([THIRD_PEER])
+  })
+
+  it('reports a refusal while a follower never responds', async () => {
+    members.push(SILENT_PEER)
+    failures.set(THIRD_PEER, REFUSED)
+    await startAll([watch])
+    try {
+      await until('it is logged', () => {
+        time += 60_000
+        return lines.some((line) => line.includes(`not trusted by <${THIRD_PEER}>`))
+      })
+      expect(called).toContain(SILENT_PEER)
+    } finally {
+      await stopAll([watch])
+    }
   })
 
   it('does not suggest editing the trusted peers under Raft', async () => {

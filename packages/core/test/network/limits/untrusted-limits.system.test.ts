@@ -1,6 +1,7 @@
 import { TestNetworks } from '@ipfs-cluster/testing/core/network/networks'
 import type { TestNetwork } from '@ipfs-cluster/testing/core/network/networks'
 import { until } from '@ipfs-cluster/testing/until'
+import { stopAll } from '@ipfs-cluster/runtime'
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { frameHeader } from '@ipfs-cluster/p2p'
 import type { ByteStream } from '@ipfs-cluster/p2p'
@@ -41,6 +42,24 @@ describe('untrusted peers', () => {
       await friend.net.connect(victim.address).catch(() => {})
       return victim.net.connectedPeers().includes(friend.net.peerId)
     })
+  })
+
+  it('are turned away above the limit and retry, while a trusted one keeps its connection', async () => {
+    const { victim, friend } = await scene(0, { connectionManager: { highWater: 2, lowWater: 1 } })
+    await friend.net.connect(victim.address)
+    const [connection] = friend.net.libp2p.getConnections()
+    // They do not listen, so that only their own dials can connect them.
+    const init = { followerMode: true, peerAddresses: [victim.address], listenMultiaddress: [] }
+    const trust = { isTrusted: (peer: string) => peer === victim.net.peerId }
+    const followers = await Promise.all(Array.from({ length: 5 }, () => networks.start(init, undefined, trust)))
+    const admitted = (): TestNetwork[] =>
+      followers.filter(({ net }) => victim.net.connectedPeers().includes(net.peerId))
+    await until(() => isLogged(victim, 'too many connections') && admitted().length === 3)
+
+    const leaving = admitted()
+    await Promise.all(leaving.map(({ net }) => stopAll([net])))
+    await until('the others are admitted', () => admitted().filter((each) => !leaving.includes(each)).length === 2)
+    expect(connection?.status).toBe('open')
   })
 
   it('are disconnected if their large requests are reset repeatedly, unlike a trusted one', async () => {

@@ -1,4 +1,4 @@
-import { rpcClient, rpcServer } from '@ipfs-cluster/gorpc'
+import { defineService, rpcClient, rpcServer, streaming, unary } from '@ipfs-cluster/gorpc'
 import type { RpcMethod, StreamingMethod } from '@ipfs-cluster/gorpc'
 import { collect, OTHER_PEER, PEER } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { TwoPeers } from '@ipfs-cluster/testing/gorpc/support'
@@ -6,6 +6,7 @@ import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { MemoryNetwork } from '@ipfs-cluster/testing/p2p/memory-streams'
 import { describe, expect, it } from '@jest/globals'
 import type { Endpoint } from '../../../../lib/gorpc/src/handlers.ts'
+import { EXTENSIONS } from '../../../src/members/rpc/extensions.ts'
 import { msgpack } from '../../../src/state/codec/index.ts'
 import { SERVICES } from '../../../src/network/rpc/services.ts'
 
@@ -155,5 +156,30 @@ describe('the RPC authorization policy', () => {
     await client.call(PEER, SERVICES.IPFSConnector.RepoStat, {})
     expect(new Set(asked)).toEqual(new Set([OTHER_PEER]))
     await server.stop()
+  })
+})
+
+describe('an extension method', () => {
+  const methods = Object.values(EXTENSIONS).flatMap((service): RpcMethod[] => Object.values(service))
+
+  /** Calls a method without an argument. The server has no handlers, so it rejects each call for some reason. */
+  async function call({ service, method, kind }: RpcMethod, cluster: string): Promise<unknown> {
+    const served = methods.map((each) => ({ method: each }))
+    const peers = await new TwoPeers([served], { server: { cluster: 'red' }, client: { cluster } }).start()
+    const { one, many } = defineService(service, {
+      one: unary(msgpack.empty, msgpack.empty, 'open'),
+      many: streaming(msgpack.empty, msgpack.empty, 'open')
+    })
+    try {
+      if (kind === 'unary') return await peers.client.call(PEER, { ...one, method }, undefined)
+      return await collect(peers.client.stream(PEER, { ...many, method }, []))
+    } finally {
+      await peers.stop()
+    }
+  }
+
+  it.each(methods)('is refused for another cluster: $service.$method', async (method) => {
+    await expect(call(method, 'blue')).rejects.toThrow('belongs to the cluster "blue"')
+    await expect(call(method, 'red')).rejects.not.toThrow('belongs to the cluster')
   })
 })

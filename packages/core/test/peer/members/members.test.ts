@@ -1,10 +1,21 @@
 import { TestPeer } from '@ipfs-cluster/testing/core/peer/fakes'
 import { collect, OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { TwoPeers } from '@ipfs-cluster/testing/gorpc/support'
 import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
-import { ClusterError, defaultPinOptions, joinRepoGc, TrackerStatusBits } from '@ipfs-cluster/api'
+import {
+  ClusterError,
+  defaultPinOptions,
+  joinRepoGc,
+  LATE_FOLLOWER,
+  peerIdFromBytes,
+  TrackerStatusBits
+} from '@ipfs-cluster/api'
 import type { Id, Metric, PinInfo, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
+import { SAMPLED_FOLLOWERS } from '../../../src/members/defaults.ts'
+import { SERVICES } from '../../../src/network/rpc/services.ts'
+import { rpcServices } from '../../../src/peer/rpc-services.ts'
 import { decodeStatusEntry } from '../../../src/peer/index.ts'
 import type { Member } from '../../../src/peer/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
@@ -311,5 +322,51 @@ describe('a cluster with three members', () => {
     }
     await expect(cluster.members.remove(OTHER_PEER)).rejects.toThrow()
     for (let i = 0; i < 20; i++) expect((await cluster.pinGet(testCid(i))).allocations).toEqual([PEER])
+  })
+})
+
+describe('a member that fails', () => {
+  const unreachable = new ClusterError('ERR_PEER_UNREACHABLE', 'failed to dial')
+
+  it.each([
+    ['an unreachable follower', { isTrusted: false, error: unreachable, allocations: [] }, true],
+    ['an allocated follower', { isTrusted: false, error: unreachable, allocations: [THIRD_PEER] }, false],
+    ['a follower with another error', { isTrusted: false, error: new Error('broken'), allocations: [] }, false],
+    ['a trusted peer', { isTrusted: true, error: unreachable, allocations: [] }, false]
+  ])('is marked as late only if that is normal: %s', async (_, { isTrusted, error, allocations }, isLate) => {
+    await startThree()
+    peer.consensus.isTrusted = (id?: string) => id !== THIRD_PEER || isTrusted
+    const factor = allocations.length || -1
+    peer.consensus.state.put(
+      testPin(testCid(1), { allocations, replicationFactorMin: factor, replicationFactorMax: factor })
+    )
+    third.error = error
+    const infos = [await peer.cluster.status(testCid(1)), ...(await collect(peer.cluster.statusAll(0)))]
+    expect(infos.map(({ peerMap }) => peerMap[THIRD_PEER]?.error.endsWith(LATE_FOLLOWER))).toEqual([isLate, isLate])
+  })
+})
+
+describe('the ID of a peer with many followers', () => {
+  it('lists all members for a trusted caller, and a random sample of the followers for others', async () => {
+    const followers = Array.from({ length: 60 }, (_, n) =>
+      peerIdFromBytes(Uint8Array.of(0x12, 32, ...Buffer.alloc(32, n)))
+    )
+    peer = new TestPeer()
+    await peer.start()
+    peer.consensus.members = [PEER, THIRD_PEER, ...followers]
+    const trusted = new Set([PEER, THIRD_PEER])
+    peer.consensus.isTrusted = (id = '') => trusted.has(id)
+    const { client, server } = await new TwoPeers(rpcServices(peer.useCases)).start()
+    const listed = async (): Promise<string[]> =>
+      (await client.call(PEER, SERVICES.Cluster.ID, undefined)).clusterPeers ?? []
+    const sample = await listed()
+    expect(sample).toHaveLength(trusted.size + SAMPLED_FOLLOWERS)
+    expect(sample).toEqual(expect.arrayContaining([...trusted]))
+    expect(await listed()).not.toEqual(sample)
+    const [streamed] = await collect(client.stream(PEER, SERVICES.Cluster.IDStream, []))
+    expect(streamed?.clusterPeers).toHaveLength(sample.length)
+    trusted.add(OTHER_PEER)
+    expect(await listed()).toEqual(peer.consensus.members)
+    await server.stop()
   })
 })
