@@ -30,8 +30,6 @@ export interface GetContentOptions extends AbortOptions {
 export interface IpfsPinOptions extends AbortOptions {
   /** Name of the pin in the IPFS node. @default none */
   name?: string
-  /** Also applies `name` to an existing pin. Kubo can lose that pin if the call fails. @default false */
-  renames?: boolean
   /**
    * A recursive pin of the node, whose subtrees the node does not need to visit again. With a base, the node does not
    * report bytes. Only the embedded node supports it.

@@ -200,7 +200,7 @@ export class IpfsHttp implements IpfsConnector {
     const text = cidToText(pin.cid)
     // Kubo's `pin/add` removes an existing recursive pin, with its name, and then walks the DAG again. If that fails or
     // is aborted, the pin is lost.
-    if (options.renames !== true && isPinnedAs(await this.#pinStatus(text, pin.maxDepth, options), pin.maxDepth)) {
+    if (isPinnedAs(await this.#pinStatus(text, pin.maxDepth, options), pin.maxDepth)) {
       this.#log.debug(`already pinned: ${text}`)
       return
     }

@@ -14,8 +14,8 @@ export const DEFAULT_PUBSUB = {
   floodPublish: false
 }
 
-/** The connections of a follower to untrusted peers. Each costs about 80 bytes per second while idle. */
-export const FOLLOWER_NEIGHBORS: Watermarks = { highWater: 6, lowWater: 6, gracePeriod: 120_000 }
+/** The connections of a follower to untrusted peers. With its IPFS link, each costs 110 bytes per idle second. */
+export const FOLLOWER_NEIGHBORS: Watermarks = { highWater: 4, lowWater: 4, gracePeriod: 120_000 }
 
 /** Agent version that other peers and their operators see. */
 export const DEFAULT_AGENT_VERSION = `github.com/ipfs-cluster/ipfs-cluster@${VERSION}`

@@ -22,7 +22,8 @@ async function subscriber({
   forwardDelay = 100,
   historyLength = 100,
   followerMode = false,
-  isTrusted = (_: string): boolean => true
+  isTrusted = (_: string): boolean => true,
+  reachesTrusted = (_: string): boolean => false
 } = {}): Promise<Subscriber> {
   const pubsub = { heartbeatInterval: 500, historyLength }
   const network = await networks.start({ pubsub, followerMode }, undefined, { isTrusted })
@@ -31,7 +32,7 @@ async function subscriber({
     gossip as unknown as { handleReceivedRpc(from: unknown, rpc: RPC): void },
     'handleReceivedRpc'
   )
-  const topic = network.net.pubsub.topic(TOPIC, { forwardDelay })
+  const topic = network.net.pubsub.topic(TOPIC, { forwardDelay, reachesTrusted })
   let delivered = 0
   topic.subscribe(() => delivered++)
   const counts: Subscriber['counts'] = () => ({
@@ -144,6 +145,19 @@ describe('the message of a follower', () => {
     await flush(relay, b, c, other)
     expect(b.counts().received + c.counts().received).toBe(1)
     expect(other.counts().received).toBe(0)
+  })
+
+  it('is not relayed if its publisher reaches a trusted peer', async () => {
+    const [direct, isolated, hub] = await Promise.all([follower(), follower(), trusted()])
+    const reachesTrusted = (peer: string): boolean => peer === direct.net.peerId
+    const relay = await subscriber({ isTrusted, followerMode: true, reachesTrusted })
+    for (const peer of [direct, isolated, hub]) await chain(relay, peer)
+    await direct.topic.publish(new Uint8Array(1), { to: [relay.net.peerId] })
+    await until(() => relay.counts().delivered > 0)
+    await isolated.topic.publish(new Uint8Array(1), { to: [relay.net.peerId] })
+    await until(() => hub.counts().received > 0)
+    await flush(relay, hub)
+    expect(hub.counts().received).toBe(1)
   })
 
   it('is forwarded to the mesh by a follower that reaches no trusted peer', async () => {

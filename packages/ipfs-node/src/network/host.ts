@@ -78,7 +78,8 @@ export async function startHost({ privateKey, log }: HostComponents, options: Pr
       nodeInfo: { userAgent: AGENT_VERSION },
       transports: [tcp(), ...(options.transports ?? [])],
       connectionEncrypters: [lazyTls(), noise()],
-      streamMuxers: [guardYamux(yamux())],
+      // The pings of the connection monitor keep a connection alive.
+      streamMuxers: [guardYamux(yamux({ enableKeepAlive: false }))],
       // The timeout is long, because on a slow link a ping waits behind the blocks of uploads. Dropping the connection
       // would fail those uploads. Each ping takes a new stream, which at the default interval would be most of the idle
       // traffic of a follower.

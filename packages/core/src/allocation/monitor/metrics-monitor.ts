@@ -77,7 +77,10 @@ export class MetricsMonitor implements Monitor {
     this.#warnOfClock = peerWarnings(this.#log)
     this.#clocks = new ClockCheck(this.#pingTtl, (peer) => this.#isTrusted(peer))
     const shortestTtl = Math.min(this.#pingTtl, ...components.informers.map(({ ttl }) => ttl))
-    this.#topic = components.pubsub?.topic(METRICS_TOPIC, { forwardDelay: FORWARD_DELAY * shortestTtl })
+    this.#topic = components.pubsub?.topic(METRICS_TOPIC, {
+      forwardDelay: FORWARD_DELAY * shortestTtl,
+      reachesTrusted: (peer) => this.#sendsOnlyPing(peer)
+    })
     const ping = { name: PING, ttl: this.#pingTtl, read: (options?: AbortOptions) => this.#ping(options) }
     const publisher = {
       log: this.#log,
@@ -215,6 +218,12 @@ export class MetricsMonitor implements Monitor {
     const subscribers = this.#topic?.subscribers() ?? []
     if (this.#init.followerMode !== true || !subscribers.some(isTrusted)) return newcomers
     return (newcomers ?? subscribers).filter((peer) => name === PING || isTrusted(peer))
+  }
+
+  /** A follower withholds its other metrics from a neighbor only if it sends them to a trusted peer. */
+  #sendsOnlyPing(peer: PeerId): boolean {
+    const time = now()
+    return this.names().every((name) => name === PING || !this.history(name, peer).some((each) => isUsable(each, time)))
   }
 
   #addMetric(metric: ReceivedMetric): void {

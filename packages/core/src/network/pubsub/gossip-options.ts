@@ -60,7 +60,7 @@ const NO_SCORES = {
 }
 
 /** The mesh of a follower. It hears the trusted peers directly, so its neighbors are only a fallback. */
-const FOLLOWER_MESH = { D: 3, Dlo: 2, Dhi: 6, Dscore: 2, Dout: 1, Dlazy: 2 }
+const FOLLOWER_MESH = { D: 3, Dlo: 2, Dhi: 4, Dscore: 2, Dout: 1, Dlazy: 2 }
 
 /**
  * Gossipsub options that match Go peers of v1.1.6 (docs/dev/spec/wire.md#47-broadcasts-and-pubsub).

@@ -60,7 +60,7 @@ export class GossipPubsub implements Pubsub {
   readonly #subscriptions = new Map<string, Set<Subscription>>()
   readonly #subscribers = new EventBus<Record<string, PeerId>>((err) => this.#log.error(messageOf(err)))
   /** The forward delay of each topic whose messages are not forwarded at once. */
-  readonly #forwardDelays = new Map<string, number>()
+  readonly #lazyTopics = new Map<string, TopicOptions & { forwardDelay: number }>()
   readonly #forwarders = new Map<string, LazyForwarder>()
   #gossip: ValidatingGossipSub | undefined
   #isEnding = false
@@ -80,8 +80,8 @@ export class GossipPubsub implements Pubsub {
     this.#flow = new RateLimiter(NEIGHBOUR_RATE, now)
   }
 
-  topic(name: string, { forwardDelay = 0 }: TopicOptions = {}): Topic {
-    if (forwardDelay > 0) this.#forwardDelays.set(name, forwardDelay)
+  topic(name: string, { forwardDelay = 0, ...options }: TopicOptions = {}): Topic {
+    if (forwardDelay > 0) this.#lazyTopics.set(name, { ...options, forwardDelay })
     return {
       name,
       publish: (data, options) => this.#publish(name, data, options),
@@ -144,7 +144,7 @@ export class GossipPubsub implements Pubsub {
     }
     const gossip = this.#gossip
     if (to !== undefined) return sendTo(gossip, to, { messages: [await signedMessage(this.#privateKey, name, data)] })
-    if (this.#forwardDelays.has(name)) {
+    if (this.#lazyTopics.has(name)) {
       await gossip.publish(name, data, { floodPublish: true })
       return
     }
@@ -186,12 +186,12 @@ export class GossipPubsub implements Pubsub {
 
   #join(topic: string): void {
     const gossip = this.#gossip
-    const forwardDelay = this.#forwardDelays.get(topic)
+    const lazy = this.#lazyTopics.get(topic)
     if (gossip === undefined) return
-    if (forwardDelay !== undefined) {
+    if (lazy !== undefined) {
       this.#forwarders.set(
         topic,
-        new LazyForwarder(gossip, { topic, forwardDelay, isTrusted: this.#isTrusted, isFollower: this.#isFollower })
+        new LazyForwarder(gossip, { ...lazy, topic, isTrusted: this.#isTrusted, isFollower: this.#isFollower })
       )
     }
     gossip.topicValidators.set(topic, (neighbour, message) => this.#validate(neighbour.toString(), message))

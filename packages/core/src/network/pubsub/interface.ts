@@ -55,6 +55,14 @@ export interface TopicOptions {
    * @default 0
    */
   readonly forwardDelay?: number
+
+  /**
+   * Returns true if an untrusted publisher sends to a trusted peer itself. A follower with a `forwardDelay` then does
+   * not pass its messages on.
+   *
+   * @default always false
+   */
+  readonly reachesTrusted?: (publisher: PeerId) => boolean
 }
 
 /** Publish and subscribe by topic. */

@@ -3,6 +3,7 @@ import { TopicValidatorResult } from '@libp2p/gossipsub'
 import type { GossipsubMessage } from '@libp2p/gossipsub'
 import { idOfText, MAX_MESSAGE_BYTES, MESSAGE_OVERHEAD } from './gossip-options.ts'
 import type { ValidatingGossipSub } from './gossip-options.ts'
+import type { TopicOptions } from './interface.ts'
 import { sendTo } from './send-to.ts'
 
 /** The time for which messages are collected into one announcement, as a multiple of the forward delay. */
@@ -15,7 +16,7 @@ const MAX_ANNOUNCEMENTS_PER_HEARTBEAT = 5
 const MAX_ANNOUNCED_BYTES = MAX_MESSAGE_BYTES / 2
 
 /** Options of a {@link LazyForwarder}. */
-export interface LazyForwarderInit {
+export interface LazyForwarderInit extends Pick<TopicOptions, 'reachesTrusted'> {
   topic: string
   /** Maximum milliseconds before a message is forwarded in full. */
   forwardDelay: number
@@ -70,14 +71,17 @@ export class LazyForwarder {
     for (const message of messages) forward(this.#gossip, message)
   }
 
-  /** A trusted peer sends to all other trusted peers. A follower sends to one, unless the message has come from one. */
+  /** A trusted peer sends to all other trusted peers. A follower sends to one, unless one has the message. */
   #relay(messages: readonly GossipsubMessage[]): void {
-    const { topic, isTrusted, isFollower } = this.#init
+    const { topic, isTrusted, isFollower, reachesTrusted } = this.#init
     const trusted = this.#gossip.getSubscribers(topic).map(String).filter(isTrusted)
     if (isFollower && trusted.length === 0) return this.#forward(messages)
-    const isNeeded = ({ propagationSource }: GossipsubMessage): boolean =>
-      !isFollower || !isTrusted(propagationSource.toString())
-    this.#forwardTo(isFollower ? trusted.slice(0, 1) : trusted, messages.filter(isNeeded))
+    const isUnheard = ({ msg, propagationSource }: GossipsubMessage): boolean =>
+      !isTrusted(propagationSource.toString()) &&
+      msg.type === 'signed' &&
+      reachesTrusted?.(msg.from.toString()) !== true
+    if (isFollower) this.#forwardTo(trusted.slice(0, 1), messages.filter(isUnheard))
+    else this.#forwardTo(trusted, messages)
     for (const { msgId } of messages) this.#gossip.mcache.remove(msgId)
   }
 
