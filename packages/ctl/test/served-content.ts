@@ -17,13 +17,16 @@ export class ServedContent {
   readonly peer = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
   home = ''
   tamper: Tamper = (body) => body
+  /** A response waits for the result of this function. */
+  hold: (url: string) => unknown = () => {}
   /** Of the last command. */
   traffic = { up: 0, down: 0, requests: [] as string[] }
   readonly #relay = createServer((incoming, response) => {
     const { url = '', method, headers } = incoming
     this.traffic.requests.push(url)
     const upstream = request(this.peer.root.url('rest') + url, { method, headers }, (reply) => {
-      void buffer(reply).then((original) => {
+      void buffer(reply).then(async (original) => {
+        await this.hold(url)
         const body = this.tamper(original, url)
         const { 'content-length': _, ...others } = reply.headers
         this.traffic.down += body?.length ?? 0
@@ -49,6 +52,7 @@ export class ServedContent {
     beforeEach(async () => {
       this.home = await temporaryDirectory()
       this.tamper = (body) => body
+      this.hold = () => {}
     })
     afterEach(() => removeDirectory(this.home))
   }

@@ -85,10 +85,12 @@ export class PartialFile implements Disposable {
 
   /**
    * Returns the path of the partial file. The name is short and stable, so a run replaces the leftover of a killed run.
+   *
+   * @param sibling - the target or one of its parents. The partial file is in the same directory as that path.
    */
-  static pathOf(target: string): string {
+  static pathOf(target: string, sibling: string = target): string {
     // The path is split by hand, because in Bun the functions of `node:path` replace the bytes that are not UTF-8.
-    const end = target.lastIndexOf('/') + 1
+    const end = sibling.lastIndexOf('/') + 1
     return `${target.slice(0, end)}ipfs-cluster-${hash('sha256', systemPath(target.slice(end))).slice(0, 16)}.part`
   }
 

@@ -408,7 +408,7 @@ export class Target implements Sink {
   #partialOf(path: string): string {
     let sibling = path
     while (sibling !== '' && this.#deleted.has(parentOf(sibling))) sibling = parentOf(sibling)
-    let partial = PartialFile.pathOf(this.#pathOf(sibling))
+    let partial = PartialFile.pathOf(this.#pathOf(path), this.#pathOf(sibling))
     while (this.#reserved.has(partial)) partial = PartialFile.pathOf(partial)
     return partial
   }

@@ -11,10 +11,14 @@ import type { Block } from '@ipfs-cluster/dag'
 import { KuboError, listDirectory, NoLinkError, parseNode, resolve } from '@ipfs-cluster/dag/read'
 import type { BlockLink, BlockReader, UnixfsNode } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
+import { pMapIterable } from 'p-map'
 import { invalid } from '../errors.ts'
 
 /** The maximum bytes of names in one request. Once encoded, they fit into a peer's default limit for all headers. */
 const MAX_NAME_BYTES = 2400
+
+/** The number of entries that one request describes, and the number of such requests in flight. */
+const LISTINGS = { entries: 128, ahead: 6 }
 
 /** The maximum number of nodes above the current block of a file. */
 const MAX_FILE_DEPTH = 100_000
@@ -121,6 +125,21 @@ export class Download {
       }
     }
   }
+
+  /** Like {@link each} with the scope `listing`, but with several requests in flight. Yields the results in order. */
+  async *mapListings<R>(
+    below: readonly string[],
+    entries: Iterable<Entry> | AsyncIterable<Entry>,
+    read: (entry: Entry, stream: BlockStream) => Promise<R>
+  ): AsyncGenerator<R, void, void> {
+    const readAll = async (batch: readonly Entry[]): Promise<R[]> => {
+      const results: R[] = []
+      for (const [entry, stream] of this.each(below, batch, 'listing')) results.push(await read(entry, stream))
+      return results
+    }
+    for await (const results of pMapIterable(batchesOf(entries), readAll, { concurrency: LISTINGS.ahead }))
+      yield* results
+  }
 }
 
 /** The blocks of one request. The request is sent when the first block is needed. */
@@ -220,6 +239,15 @@ export class BlockStream implements BlockReader, Disposable {
     if (node.type === 'file' && node.size === size) return node
     throw invalid(`malformed file: ${cidToText(cid)} is not a part of ${size} bytes`)
   }
+}
+
+async function* batchesOf(entries: Iterable<Entry> | AsyncIterable<Entry>): AsyncGenerator<Entry[], void, void> {
+  const batch: Entry[] = []
+  for await (const entry of entries) {
+    batch.push(entry)
+    if (batch.length === LISTINGS.entries) yield batch.splice(0)
+  }
+  if (batch.length > 0) yield batch
 }
 
 /** Converts decoding errors to the errors that a peer returns for the same content. */

@@ -25,8 +25,11 @@ import type { ByteRange, Protection } from './interface.ts'
 import { PieceReader, readObject } from './pieces.ts'
 import type { StoredPiece } from './pieces.ts'
 
-/** The number of pages that stay in memory, and the number that a scan loads ahead. */
-const PAGES = { kept: 8, ahead: 3 }
+/**
+ * The number of pages that stay in memory, and the number that a loop loads ahead. A page of a large file covers
+ * hundreds of megabytes, so few of those are loaded ahead. `MAX_TEXT` limits the bytes of each page.
+ */
+const PAGES = { kept: 16, ahead: 10, aheadInFile: 2 }
 
 /** A page, with the range of rows that it covers. */
 export interface PageRange extends Page {
@@ -141,8 +144,7 @@ export class EncryptedDirectory {
   /** Yields the direct entries of a directory. */
   async *rowsIn(top: EntryRow): AsyncGenerator<EntryRow, void, void> {
     const prefix = `${subtreeKey(top.path)}\0`
-    for (const page of this.#pagesWith(prefix)) {
-      const { rows } = await this.load(page)
+    for await (const { rows } of this.#loadAll(this.#pagesWith(prefix))) {
       for (const { row } of rows.filter(isEntry)) if (sortKey(row.path).startsWith(prefix)) yield row
     }
     this.#assertNoLostPage()
@@ -156,17 +158,15 @@ export class EncryptedDirectory {
         ({ rows }) => rows.filter(isEntry).filter(({ row }) => row.path.startsWith(start)),
         (error: unknown) => ({ subject: rangeOf(page), error })
       )
-    return pMapIterable(this.#pagesWith(subtreeKey(top.path)), read, { concurrency: PAGES.ahead })
+    return mapPages(this.#pagesWith(subtreeKey(top.path)), read)
   }
 
   /** Yields all entries in order, except those in pages that another version shares. */
   async *rowsNotIn(other: EncryptedDirectory): AsyncGenerator<EntryRow, void, void> {
     if (this.opened.index === undefined) throw this.opened.error
     const shared = new Set(other.pages.map(({ cid }) => cidToText(cid)))
-    for (const page of this.#pagesWith('').filter(({ cid }) => !shared.has(cidToText(cid)))) {
-      const { rows } = await this.load(page)
-      yield* rows.filter(isEntry).map(({ row }) => row)
-    }
+    const own = this.#pagesWith('').filter(({ cid }) => !shared.has(cidToText(cid)))
+    for await (const { rows } of this.#loadAll(own)) yield* rows.filter(isEntry).map(({ row }) => row)
   }
 
   /**
@@ -179,8 +179,8 @@ export class EncryptedDirectory {
     { first, last }: ByteRange = { first: 0, last: size - 1 }
   ): AsyncGenerator<{ piece: StoredPiece; offset: number }, void, void> {
     let position = first
-    for (const page of this.#pagesBetween(rowKey({ path, position: first }), rowKey({ path, position: last }))) {
-      const { rows } = await this.load(page)
+    const pages = this.#pagesBetween(rowKey({ path, position: first }), rowKey({ path, position: last }))
+    for await (const { rows } of mapPages(pages, (page) => this.load(page), PAGES.aheadInFile)) {
       for (const { row, stored: piece } of rows) {
         if (row.type !== 'part' || row.path !== path || piece === undefined) continue
         const end = row.offset + piece.size
@@ -199,6 +199,10 @@ export class EncryptedDirectory {
     return this.#read(page).catch((error: unknown) => {
       throw isFatal(error) ? error : unreadable({ subject: rangeOf(page), error })
     })
+  }
+
+  #loadAll(pages: readonly PageRange[]): AsyncIterable<LoadedPage> {
+    return mapPages(pages, (page) => this.load(page))
   }
 
   async #onlyFile(): Promise<PagedRow<EntryRow>> {
@@ -264,6 +268,15 @@ export class EncryptedDirectory {
   }
 }
 
+/** Yields the results of reading pages, in order. The next reads run meanwhile, so that their round trips overlap. */
+export function mapPages<T, R>(
+  pages: readonly T[],
+  read: (page: T) => Promise<R>,
+  ahead: number = PAGES.ahead
+): AsyncIterable<R> {
+  return pMapIterable(pages, read, { concurrency: ahead }) as AsyncIterable<R>
+}
+
 async function fetchPage(download: Download, pieces: PieceReader, { name, cid }: Entry): Promise<LoadedPage> {
   const { entries } = await download.list({ steps: [name], cid })
   const links = new Map(entries.map((entry) => [entry.name, entry]))
@@ -303,18 +316,18 @@ async function orderPages(
   pieces: PieceReader,
   entries: readonly Entry[]
 ): Promise<{ pages: Page[]; lostPages: Loss[] }> {
-  const pages: Page[] = []
-  const lostPages: Loss[] = []
-  for (const entry of entries) {
+  async function read(entry: Entry): Promise<Page | Loss | undefined> {
     try {
       const { text, rows } = await fetchPage(download, pieces, entry)
-      const [first] = rows
-      if (first !== undefined) pages.push({ ...entry, sha256: hash('sha256', text), first: placeOf(first.row) })
+      return rows[0] && { ...entry, sha256: hash('sha256', text), first: placeOf(rows[0].row) }
     } catch (error) {
       if (isFatal(error)) throw error
-      lostPages.push({ subject: `the entries of the page ${entry.name}`, error })
+      return { subject: `the entries of the page ${entry.name}`, error }
     }
   }
+  const results = (await Array.fromAsync(mapPages(entries, read))).filter((result) => result !== undefined)
+  const pages = results.filter((result) => 'first' in result)
+  const lostPages = results.filter((result) => 'error' in result)
   return { pages: pages.sort((a, b) => compareText(rowKey(a.first), rowKey(b.first))), lostPages }
 }
 

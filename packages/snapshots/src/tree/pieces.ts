@@ -1,7 +1,8 @@
 /** Downloads and verifies the objects of an encrypted directory. */
 import { hash } from 'node:crypto'
 import type { CID } from 'multiformats/cid'
-import { pMapIterable, pMapSkip } from 'p-map'
+import pLimit from 'p-limit'
+import { pMapIterable } from 'p-map'
 import { invalid, isFatal } from '../errors.ts'
 import { bytesDecrypter, MAX_HEADER_SIZE } from '../format/cipher.ts'
 import { decompress, unpadIndex } from '../format/compression.ts'
@@ -11,8 +12,11 @@ import type { Piece } from '../format/pages.ts'
 import { garbageCounter } from '../garbage.ts'
 import type { Download } from './download.ts'
 
-/** The maximum number of pieces in one request, so that their names fit into the query string. */
-const BATCH_SIZE = 64
+/** The limits of one request. Its names must fit into the query string, and its pieces wait in memory. */
+const BATCH = { pieces: 64, bytes: 4 << 20 }
+
+/** The number of requests that run ahead of the one whose pieces are being read. */
+const BATCHES_AHEAD = 5
 
 /** The number of pieces that are decoded at once, and the number that can wait for the reader. */
 const PIPELINE = { concurrency: 4, backpressure: 6 }
@@ -49,6 +53,12 @@ interface Failed<T> {
 }
 
 type Downloaded<T> = (Located<T> & { readonly ciphertext: Buffer }) | Failed<T>
+
+/** A piece whose download has begun. The result is undefined if the piece was no longer needed. */
+interface Started<T> {
+  readonly purpose: T
+  readonly downloaded: Promise<Downloaded<T> | undefined>
+}
 
 export interface ReadPiecesOptions<T> {
   readonly signal?: AbortSignal | undefined
@@ -141,52 +151,70 @@ export async function readObject(ciphertext: AsyncIterable<Uint8Array>, limit: n
   return Buffer.concat(chunks)
 }
 
-/** Requests the pieces of a page together. After the first failure, each further piece gets a request of its own. */
+/**
+ * Requests the pieces of a page together, and keeps several such requests in flight. After the first failure, each
+ * further piece gets a request of its own.
+ */
 async function* downloadAll<T>(
   download: Download,
   wanted: AsyncIterable<Wanted<T>>,
   isNeeded: (purpose: T) => boolean
 ): AsyncGenerator<Downloaded<T>, void, void> {
+  const limit = pLimit(SEPARATE_REQUESTS)
   let hasFailed = false
-  const separately = (each: Located<T>): Promise<Downloaded<T>> | typeof pMapSkip =>
-    isNeeded(each.purpose) ? downloadOne(download, each) : pMapSkip
-  for await (const batch of batchesOf(wanted)) {
-    if ('error' in batch) {
-      yield batch
-      continue
+  const separately = (each: Located<T>): Promise<Downloaded<T> | undefined> =>
+    limit(() => (isNeeded(each.purpose) ? downloadOne(download, each) : undefined))
+
+  function start(batch: Located<T>[] | Failed<T>): Started<T>[] {
+    if ('error' in batch) return [{ purpose: batch.purpose, downloaded: Promise.resolve(batch) }]
+    const together = hasFailed ? undefined : downloadTogether(download, batch)
+    async function take(each: Located<T>): Promise<Downloaded<T> | undefined> {
+      // A generator queues these calls, so the response is read to its end without waiting for the reader.
+      const next = await together?.next()
+      if (next?.done !== false) return separately(each)
+      hasFailed ||= 'error' in next.value
+      return next.value
     }
-    let done = 0
-    if (!hasFailed) {
-      for await (const downloaded of downloadTogether(download, batch)) {
-        yield downloaded
-        done++
-        hasFailed = 'error' in downloaded
-        if (hasFailed) break
-      }
+    const started = batch.map((each) => ({ purpose: each.purpose, downloaded: take(each) }))
+    // The reader gets a fatal error when it reaches that piece. The last call lets the generator close its stream.
+    void Promise.allSettled([...started.map(({ downloaded }) => downloaded), together?.next()])
+    return started
+  }
+
+  for await (const batch of pMapIterable(batchesOf(wanted), start, { concurrency: BATCHES_AHEAD })) {
+    for (const { purpose, downloaded } of batch) {
+      const result = isNeeded(purpose) ? await downloaded : undefined
+      if (result !== undefined) yield result
     }
-    yield* pMapIterable(batch.slice(done), separately, { concurrency: SEPARATE_REQUESTS })
   }
 }
 
 /** Groups consecutive pieces of one page. */
 async function* batchesOf<T>(wanted: AsyncIterable<Wanted<T>>): AsyncGenerator<Located<T>[] | Failed<T>, void, void> {
   const batch: Located<T>[] = []
+  const fits = ({ page, size }: StoredPiece): boolean =>
+    page === batch[0]?.piece.page &&
+    batch.length < BATCH.pieces &&
+    batch.reduce((sum, { piece }) => sum + piece.size, size) <= BATCH.bytes
   for await (const each of wanted) {
-    const fits = 'piece' in each && each.piece.page === batch[0]?.piece.page && batch.length < BATCH_SIZE
-    if (!fits && batch.length > 0) yield batch.splice(0)
+    if (batch.length > 0 && ('error' in each || !fits(each.piece))) yield batch.splice(0)
     if ('error' in each) yield each
     else batch.push(each)
   }
   if (batch.length > 0) yield batch
 }
 
+/** Yields the pieces of one request, up to and including the first that fails. */
 async function* downloadTogether<T>(
   download: Download,
   batch: readonly Located<T>[]
 ): AsyncGenerator<Downloaded<T>, void, void> {
   const entries = batch.map((each) => ({ ...each, name: each.piece.name }))
-  for (const [each, stream] of download.each([batch[0]?.piece.page ?? ''], entries))
-    yield await receive(each, stream.file(each.piece.cid))
+  for (const [each, stream] of download.each([batch[0]?.piece.page ?? ''], entries)) {
+    const downloaded = await receive(each, stream.file(each.piece.cid))
+    yield downloaded
+    if ('error' in downloaded) return
+  }
 }
 
 function downloadOne<T>(download: Download, located: Located<T>): Promise<Downloaded<T>> {

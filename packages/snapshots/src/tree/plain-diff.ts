@@ -2,6 +2,7 @@
 import { createHash, hash } from 'node:crypto'
 import { compareText } from '@ipfs-cluster/api'
 import type { UnixfsNode } from '@ipfs-cluster/dag/read'
+import { pMapIterable } from 'p-map'
 import { isFileName, sortableName } from '../system-path.ts'
 import { isSameTime, nanosecondsOf } from '../times.ts'
 import type { Download, Entry } from './download.ts'
@@ -17,29 +18,53 @@ interface Listed extends Pick<UnixfsNode, 'type' | 'mode'> {
 
 type Pair<T> = readonly [before: T, after: T]
 
+/** A path whose CIDs differ. A side of `listed` is undefined if that version lacks the path. */
+interface Changed {
+  readonly steps: readonly string[]
+  readonly listed: Pair<Listed | undefined>
+}
+
+/** A changed path, with the changed paths directly below it. */
+interface Expanded extends Changed {
+  readonly children: readonly Changed[]
+}
+
+/** The number of sibling directories that are listed at once, in both versions. */
+const DIRECTORIES_AHEAD = 6
+
 export async function* plainDifferences(before: Download, after: Download): AsyncGenerator<Difference, void, void> {
   if (before.root.equals(after.root)) return
   const top = async (download: Download): Promise<Listed> => {
     const { node, entries } = await download.list({ steps: [], cid: download.root })
     return listedOf(node, entries)
   }
-  yield* differencesAt([before, after], [], [await top(before), await top(after)])
+  yield* differencesOf([before, after], [{ steps: [], listed: await Promise.all([top(before), top(after)]) }])
 }
 
-/** @param listed - an entry whose CIDs differ; undefined in the version that lacks it */
-async function* differencesAt(
+async function* differencesOf(
   downloads: Pair<Download>,
-  steps: readonly string[],
-  [before, after]: Pair<Listed | undefined>
+  siblings: readonly Changed[]
 ): AsyncGenerator<Difference, void, void> {
-  const isDirectory = (after ?? before)?.type === 'directory'
-  const path = (steps.join('/') || '.') + (isDirectory ? '/' : '')
-  if (!isSame(before, after)) yield { change: changeOf(before, after), path }
-  const oldEntries = await listChanged(downloads[0], steps, before, after)
-  const newEntries = await listChanged(downloads[1], steps, after, before)
-  const names = [...new Set([...oldEntries.keys(), ...newEntries.keys()])]
-  for (const name of names.sort((a, b) => compareText(sortableName(a), sortableName(b))))
-    yield* differencesAt(downloads, [...steps, name], [oldEntries.get(name), newEntries.get(name)])
+  const expanded = pMapIterable(siblings, (each) => expand(downloads, each), { concurrency: DIRECTORIES_AHEAD })
+  for await (const { steps, listed, children } of expanded) {
+    const [before, after] = listed
+    const isDirectory = (after ?? before)?.type === 'directory'
+    const path = (steps.join('/') || '.') + (isDirectory ? '/' : '')
+    if (!isSame(before, after)) yield { change: changeOf(before, after), path }
+    if (children.length > 0) yield* differencesOf(downloads, children)
+  }
+}
+
+async function expand(downloads: Pair<Download>, { steps, listed }: Changed): Promise<Expanded> {
+  const [before, after] = listed
+  const [oldEntries, newEntries] = await Promise.all([
+    listChanged(downloads[0], steps, before, after),
+    listChanged(downloads[1], steps, after, before)
+  ])
+  const children = [...new Set([...oldEntries.keys(), ...newEntries.keys()])]
+    .sort((a, b) => compareText(sortableName(a), sortableName(b)))
+    .map((name): Changed => ({ steps: [...steps, name], listed: [oldEntries.get(name), newEntries.get(name)] }))
+  return { steps, listed, children }
 }
 
 /** Compares two entries themselves. The time of a directory does not count. */
@@ -75,10 +100,9 @@ async function listChanged(
 ): Promise<Map<string, Listed>> {
   const others = new Map(other?.entries.map(({ name, cid }) => [name, cid]))
   const changed = own?.entries.filter(({ name, cid }) => isFileName(name) && !cid.equals(others.get(name))) ?? []
-  const listed = new Map<string, Listed>()
-  for (const [{ name, cid }, stream] of download.each(steps, changed, 'listing')) {
+  const listed = download.mapListings(steps, changed, async ({ name, cid }, stream) => {
     const node = await stream.node(cid)
-    listed.set(name, listedOf(node, await Array.fromAsync(stream.entries(node))))
-  }
-  return listed
+    return [name, listedOf(node, await Array.fromAsync(stream.entries(node)))] as const
+  })
+  return new Map(await Array.fromAsync(listed))
 }

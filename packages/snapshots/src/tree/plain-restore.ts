@@ -1,6 +1,10 @@
 /**
  * Restores unencrypted content. A directory that the sink lacks takes one request. After a failure, and in a directory
  * that exists already, the remaining entries are requested by name, many at once.
+ *
+ * Existing directories, and the entries behind a failed one, are restored concurrently. Their round trips then overlap,
+ * and so do the peer's searches for lost blocks. A sink that needs one entry at a time gets neither case: it has no
+ * existing directories, and its `fail` throws.
  */
 import { cidToText } from '@ipfs-cluster/api'
 import type { UnixfsNode } from '@ipfs-cluster/dag/read'
@@ -25,20 +29,47 @@ type Listing = Awaited<ReturnType<Download['list']>>
 /** The maximum number of sibling directories whose listings are in memory at once. */
 const MAX_LISTINGS = 32
 
+/** The maximum number of branches that run beside the main one. Each has one request in flight. */
+const MAX_BRANCHES = 11
+
 export class PlainRestore {
   readonly #download: Download
   readonly #sink: Sink
   /** True once any entry with a mode was seen. */
   #hasModes = false
+  /** True once the sink has accepted the failure of a download. */
+  #hasFailed = false
+  readonly #branches = new Set<Promise<void>>()
+  /** Ends all branches after an error that ends the restore. */
+  readonly #ended = new AbortController()
+  #failure: { readonly error: unknown } | undefined
 
   constructor(download: Download, sink: Sink) {
-    this.#download = download
+    this.#download = download.until(this.#ended.signal)
     this.#sink = sink
   }
 
   async restore(place: Place): Promise<void> {
     const node = { ...place, path: '' }
-    await this.#alone(node, this.#plan(node))
+    await this.#alone(node, this.#plan(node)).catch((error: unknown) => this.#end(error))
+    // The sink must not be used after the end, so the branches are awaited after an error too.
+    while (this.#branches.size > 0) await Promise.all(this.#branches)
+    if (this.#failure !== undefined) throw this.#failure.error
+  }
+
+  /** Starts a task as a new branch. If there are too many, the current branch runs it, so no task waits in a queue. */
+  async #fork(task: () => Promise<void>): Promise<void> {
+    this.#ended.signal.throwIfAborted()
+    if (this.#branches.size >= MAX_BRANCHES) return task()
+    const branch: Promise<void> = task()
+      .catch((error: unknown) => this.#end(error))
+      .finally(() => this.#branches.delete(branch))
+    this.#branches.add(branch)
+  }
+
+  #end(error: unknown): void {
+    this.#failure ??= { error }
+    this.#ended.abort()
   }
 
   #plan({ path, cid }: Node): Plan {
@@ -73,6 +104,7 @@ export class PlainRestore {
     } catch (error) {
       stream.close()
       sink.fail(node.path, error)
+      this.#hasFailed = true
     }
   }
 
@@ -119,7 +151,7 @@ export class PlainRestore {
         stream.close()
       }
     }
-    for (const { node } of directories) await this.#merge(node, listings.get(node))
+    for (const { node } of directories) await this.#fork(() => this.#merge(node, listings.get(node)))
   }
 
   #list(directory: Node): Promise<Listing> {
@@ -141,8 +173,26 @@ export class PlainRestore {
       else if (plan === 'merge') existing.push({ name: entry.name, node })
       else await this.#alone(node, plan)
     }
-    for (const [{ node }, stream] of this.#download.each(directory.steps, absent)) await this.#fromStream(node, stream)
+    await (this.#hasFailed ? this.#spread(directory, absent) : this.#together(directory, absent))
     while (existing.length > 0) await this.#mergeAll(directory, existing.splice(0, MAX_LISTINGS))
+  }
+
+  /** Restores new entries with as few requests as possible, until one fails. */
+  async #together(directory: Node, entries: readonly Named[]): Promise<void> {
+    let done = 0
+    for (const [{ node }, stream] of this.#download.each(directory.steps, entries)) {
+      await this.#fromStream(node, stream)
+      done++
+      if (stream.isClosed && this.#hasFailed) break
+    }
+    await this.#spread(directory, entries.slice(done))
+  }
+
+  /** Divides new entries among the branches. */
+  async #spread(directory: Node, entries: readonly Named[]): Promise<void> {
+    const size = Math.ceil(entries.length / MAX_BRANCHES)
+    for (let start = 0; start < entries.length; start += size)
+      await this.#fork(() => this.#together(directory, entries.slice(start, start + size)))
   }
 
   /**

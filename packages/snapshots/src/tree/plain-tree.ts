@@ -1,4 +1,4 @@
-import { cidToText, MAX_CAR_ENTRIES } from '@ipfs-cluster/api'
+import { cidToText } from '@ipfs-cluster/api'
 import type { FileInfo } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { UnixfsNode } from '@ipfs-cluster/dag/read'
@@ -140,31 +140,22 @@ function plainFile(download: Download, { steps, cid }: Place, node: FileNode): F
 
 async function* membersOf(download: Download, { steps, cid }: Place, warn: Warn): AsyncGenerator<Member, void, void> {
   using stream = download.open({ scope: 'listing', below: steps })
-  const batch: Entry[] = []
-  for await (const entry of stream.entries(await stream.node(cid))) {
-    if (isFileName(entry.name)) batch.push(entry)
-    else warn?.(`omitted the invalid file name ${JSON.stringify(entry.name)}`)
-    if (batch.length === MAX_CAR_ENTRIES) yield* describe(download, steps, batch.splice(0), warn)
+  async function* entries(): AsyncGenerator<Entry, void, void> {
+    for await (const entry of stream.entries(await stream.node(cid))) {
+      if (isFileName(entry.name)) yield entry
+      else warn?.(`omitted the invalid file name ${JSON.stringify(entry.name)}`)
+    }
   }
-  yield* describe(download, steps, batch, warn)
-}
-
-async function* describe(
-  download: Download,
-  steps: readonly string[],
-  entries: readonly Entry[],
-  warn: Warn
-): AsyncGenerator<Member, void, void> {
-  for (const [{ name, cid }, stream] of download.each(steps, entries, 'listing')) {
-    const node = await stream.node(cid).catch((error: unknown) => {
+  yield* download.mapListings(steps, entries(), async ({ name, cid: child }, blocks): Promise<Member> => {
+    const node = await blocks.node(child).catch((error: unknown) => {
       if (isFatal(error)) throw error
       warn?.(`cannot read ${[...steps, name].join('/')}: ${reasonOf(error)}`)
     })
     // For a sharded directory, the stream would continue with the shards, so it is closed.
-    if (node === undefined || (node.type === 'directory' && node.fanout !== undefined)) stream.close()
+    if (node === undefined || (node.type === 'directory' && node.fanout !== undefined)) blocks.close()
     // A damaged entry is listed, so that reading it fails. If it were omitted, a copy would seem complete.
-    yield node === undefined ? { name, type: 'file' } : { name, ...propertiesOf(node) }
-  }
+    return node === undefined ? { name, type: 'file' } : { name, ...propertiesOf(node) }
+  })
 }
 
 function propertiesOf(node: UnixfsNode): Properties {

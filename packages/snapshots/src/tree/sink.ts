@@ -31,7 +31,7 @@ export type Expected = { readonly cid: string } | (Item & { readonly size: numbe
 /** `skip` an entry that needs no download, `merge` it into an existing directory, or download it from this byte. */
 export type Plan = 'skip' | 'merge' | number
 
-/** Receives content. Each method throws if its entry cannot be saved. */
+/** Receives content. Each method throws if its entry cannot be saved. After a `merge` or a `fail`, calls can overlap. */
 export interface Sink {
   plan(path: string, expected: Expected): Plan
   directory(item: Item): void | Promise<void>

@@ -8,6 +8,7 @@ import type { LocalEntry } from '../files/interface.ts'
 import { pageBoundaryAt } from '../format/boundaries.ts'
 import { keyRangeOf, placeOf, PRIVATE_ROOT, rowKey, subtreeKey } from '../format/pages.ts'
 import type { EntryRow, Index, Metadata, RowPlace } from '../format/pages.ts'
+import { mapPages } from '../tree/encrypted-directory.ts'
 import type { EncryptedDirectory, PagedRow, PageRange } from '../tree/encrypted-directory.ts'
 import type { DirectoryWriter } from './directory-writer.ts'
 import type { Edit } from './interface.ts'
@@ -178,9 +179,9 @@ export class DirectoryEditor {
 
   async *#moved(destination: string): AsyncGenerator<Item, void, void> {
     const source = this.#removed?.path ?? ''
-    for (const position of this.#pages.keys()) {
-      if (this.#lossOf(position) === 'none') continue
-      for (const stored of await this.#rowsAt(position)) {
+    const positions = [...this.#pages.keys()].filter((position) => this.#lossOf(position) !== 'none')
+    for await (const rows of mapPages(positions, (position) => this.#rowsAt(position))) {
+      for (const stored of rows) {
         const row = { ...stored.row, path: destination + stored.row.path.slice(source.length) }
         if (this.#isRemoved(stored.row.path)) yield { place: placeOf(row), stored: { ...stored, row } }
       }

@@ -6,6 +6,7 @@ import type { Link, UploadCache } from '../cache/upload-cache.ts'
 import type { LocalEntry } from '../files/interface.ts'
 import { formatIndex } from '../format/pages.ts'
 import type { EntryRow, Index, Piece, StoredRow } from '../format/pages.ts'
+import { mapPages } from '../tree/encrypted-directory.ts'
 import type { EncryptedDirectory } from '../tree/encrypted-directory.ts'
 import type { DagBuilder } from './dag-builder.ts'
 
@@ -122,9 +123,9 @@ export async function importVersion(
 ): Promise<void> {
   const { opened } = directory
   if (!opened.isAuthentic) return
-  for (const page of directory.pages) {
-    if (cache.hasLinks(KEYS.page(page))) continue
-    const loaded = await directory.load(page).catch(onError)
+  const unknown = directory.pages.filter((page) => !cache.hasLinks(KEYS.page(page)))
+  const loads = mapPages(unknown, async (page) => ({ page, loaded: await directory.load(page).catch(onError) }))
+  for await (const { page, loaded } of loads) {
     if (loaded === undefined) continue
     const pages = [KEYS.text(loaded.text), KEYS.page(page)].map((key) => [key, CachedLink.of(page)] as const)
     cache.importLinks([...pieceLinksOf(loaded.rows), ...pages])
