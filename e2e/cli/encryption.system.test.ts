@@ -34,6 +34,26 @@ needs('linux', 'age', 'bash', 'zstd').describe('client-side encryption', () => {
     expect(await shell(peer, restore)).toContain('PIN')
   })
 
+  it.each(['bun', 'node'])('exchanges files with age at each size around a chunk boundary, on %s', async (form) => {
+    await using cluster = new TestCluster()
+    const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })
+    await shell(peer, '$CTL key add')
+    const sizes = [0, 1, ...[1, 2].flatMap((chunks) => [-1, 0, 1].map((extra) => chunks * 65_536 + extra))]
+    for (const size of sizes) {
+      const script = [
+        `head -c ${size} /dev/urandom > plain`,
+        '$CTL get --no-decrypt -o - $($CTL add --encrypt -Q plain) > ours.age',
+        'age -d -i key.txt < ours.age > by-age',
+        'cmp plain by-age',
+        'age -e -i key.txt < plain > theirs.age',
+        // A warning of the runtime would change the output.
+        '$CTL get -o - $($CTL add -Q theirs.age) > by-ctl 2>&1',
+        'cmp plain by-ctl'
+      ]
+      await shell(peer, script.join(' && '), { IPFS_CLUSTER_CTL_FORM: form })
+    }
+  })
+
   it('is restored by the script of the guide from several pages', async () => {
     await using cluster = new TestCluster()
     const peer = await cluster.add(OUR_BINS, { ipfsPort: undefined })

@@ -1,9 +1,14 @@
+/** Reads and writes age files. The age library handles the keys and the header, and `payload.ts` the rest. */
+import { randomBytes } from 'node:crypto'
 import { escapeControls } from '@ipfs-cluster/api'
+import { readContent } from '@ipfs-cluster/client'
 import { Decrypter, Encrypter } from 'age-encryption'
 import { refusal, SnapshotError } from '../errors.ts'
-import { DecoderInput } from './decoder-input.ts'
 import type { KeyFile } from './key-file.ts'
+import { corrupt, TAG_SIZE, transformPayload } from './payload.ts'
+import type { PayloadSecret } from './payload.ts'
 import { peek } from './signature.ts'
+import type { PeekedStream } from './signature.ts'
 
 /** The maximum size of an age header in bytes. The age library would buffer a header of any size. */
 export const MAX_HEADER_SIZE: number = 1024 * 1024
@@ -15,6 +20,12 @@ const NONCE_SIZE = 16
 
 /** Keeps the header below its limit even with post-quantum keys, which take about 1.6 kB each. */
 const MAX_RECIPIENTS = 500
+
+/** The authenticated start of an age file. */
+export interface Header extends PayloadSecret {
+  /** The position of the first chunk. */
+  readonly payloadOffset: number
+}
 
 /** True for an age public key with a valid checksum. */
 export function isPublicKey(text: string): boolean {
@@ -32,27 +43,18 @@ export function isPublicKey(text: string): boolean {
  * @param publicKeys - at least one key
  * @throws SnapshotError if there are too many keys
  */
-export async function encrypt(
+export function encrypt(
   plaintext: AsyncIterable<Uint8Array>,
   publicKeys: ReadonlySet<string>
-): Promise<AsyncIterable<Uint8Array>> {
-  return encrypterOf(publicKeys).encrypt(ReadableStream.from(plaintext))
+): AsyncGenerator<Uint8Array, void, void> {
+  checkRecipientCount(publicKeys)
+  return encryptFile(plaintext, publicKeys)
 }
 
-/** Like {@link encrypt}, for many age files in memory. It parses the keys only once. */
+/** Like {@link encrypt}, for many age files in memory. */
 export function bytesEncrypter(publicKeys: ReadonlySet<string>): (plaintext: Uint8Array) => Promise<Uint8Array> {
-  const encrypter = encrypterOf(publicKeys)
-  return (plaintext) => encrypter.encrypt(plaintext)
-}
-
-/** Like {@link decrypt}, for many age files in memory. It parses the keys only once. */
-export function bytesDecrypter(keyFile: KeyFile): (ciphertext: Buffer) => Promise<Uint8Array> {
-  const decrypter = decrypterOf(keyFile)
-  return async (ciphertext) => {
-    if (!ciphertext.subarray(0, MAX_HEADER_SIZE).includes('\n--- '))
-      throw corrupt('the header is incomplete or too large')
-    return decrypter.decrypt(ciphertext).catch(explainFailure)
-  }
+  checkRecipientCount(publicKeys)
+  return async (plaintext) => Buffer.concat(await Array.fromAsync(encryptFile([plaintext], publicKeys)))
 }
 
 /**
@@ -60,44 +62,99 @@ export function bytesDecrypter(keyFile: KeyFile): (ciphertext: Buffer) => Promis
  *
  * @throws SnapshotError if no key matches or the file is corrupt. Errors of `ciphertext` are passed on unchanged.
  */
-export async function* decrypt(ciphertext: AsyncIterable<Uint8Array>, keyFile: KeyFile): AsyncGenerator<Uint8Array> {
-  const file = await peek(ciphertext, MAX_HEADER_SIZE)
-  if (!LAST_HEADER_LINE.test(file.head)) throw corrupt('the header is incomplete or too large')
-  const input = new DecoderInput(file, corrupt)
-  yield* input.explain(decrypterOf(keyFile).decrypt(ReadableStream.from(input)))
+export function decrypt(
+  ciphertext: AsyncIterable<Uint8Array>,
+  keyFile: KeyFile
+): AsyncGenerator<Uint8Array, void, void> {
+  return decryptFile(ciphertext, decrypterOf(keyFile))
+}
+
+/** Like {@link decrypt}, for many age files in memory. It parses the keys only once. */
+export function bytesDecrypter(keyFile: KeyFile): (ciphertext: Buffer) => Promise<Uint8Array> {
+  const decrypter = decrypterOf(keyFile)
+  return async (ciphertext) => Buffer.concat(await Array.fromAsync(decryptFile(readContent(ciphertext), decrypter)))
 }
 
 /**
  * Reads only the start of an age file, and authenticates its header.
  *
- * @returns `payloadOffset` is the position of the first chunk
  * @throws like {@link decrypt}
  */
 export async function decryptHeader(
   ciphertext: AsyncGenerator<Uint8Array, void, void>,
   keyFile: KeyFile
-): Promise<{ fileKey: Uint8Array; nonce: Uint8Array; payloadOffset: number }> {
-  let file = await peek(ciphertext, USUAL_HEADER_SIZE + NONCE_SIZE)
-  if (!LAST_HEADER_LINE.test(file.head.slice(0, USUAL_HEADER_SIZE)))
-    file = await peek(file, MAX_HEADER_SIZE + NONCE_SIZE)
+): Promise<Header> {
+  const { head } = await peekHeader(ciphertext)
   // Closing the generator ends the download.
   await ciphertext.return()
-  const line = LAST_HEADER_LINE.exec(file.head.slice(0, -NONCE_SIZE))
-  if (line === null) throw corrupt('the header is incomplete or too large')
-  const head = Buffer.from(file.head, 'latin1')
-  const end = line.index + line[0].length
-  const fileKey = await decrypterOf(keyFile).decryptHeader(head.subarray(0, end)).catch(explainFailure)
-  return { fileKey, nonce: head.subarray(end, end + NONCE_SIZE), payloadOffset: end + NONCE_SIZE }
+  return openHeader(head, decrypterOf(keyFile))
 }
 
-function encrypterOf(publicKeys: ReadonlySet<string>): Encrypter {
-  if (publicKeys.size > MAX_RECIPIENTS) {
-    const problem = `cannot encrypt for ${publicKeys.size} public keys`
-    throw new SnapshotError('ERR_FAILED', `${problem}. Use at most ${MAX_RECIPIENTS}.`)
-  }
+async function* encryptFile(
+  plaintext: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  publicKeys: ReadonlySet<string>
+): AsyncGenerator<Uint8Array, void, void> {
+  const { header, fileKey } = await createHeader(publicKeys)
+  const nonce = randomBytes(NONCE_SIZE)
+  yield Buffer.concat([header, nonce])
+  yield* transformPayload('encrypt', { fileKey, nonce }, plaintext)
+}
+
+/**
+ * The library cannot write only a header. It therefore encrypts an empty file, whose nonce and payload are discarded,
+ * and an additional recipient without a stanza receives the file key.
+ */
+async function createHeader(publicKeys: ReadonlySet<string>): Promise<{ header: Uint8Array; fileKey: Uint8Array }> {
+  const { promise: fileKey, resolve } = Promise.withResolvers<Uint8Array>()
   const encrypter = new Encrypter()
+  encrypter.addRecipient({
+    wrapFileKey(key) {
+      resolve(Uint8Array.from(key))
+      return []
+    }
+  })
   for (const key of publicKeys) encrypter.addRecipient(key)
-  return encrypter
+  const emptyFile = await encrypter.encrypt(new Uint8Array())
+  return { header: emptyFile.subarray(0, -NONCE_SIZE - TAG_SIZE), fileKey: await fileKey }
+}
+
+function checkRecipientCount({ size }: ReadonlySet<string>): void {
+  if (size > MAX_RECIPIENTS)
+    throw new SnapshotError('ERR_FAILED', `cannot encrypt for ${size} public keys. Use at most ${MAX_RECIPIENTS}.`)
+}
+
+async function* decryptFile(
+  ciphertext: AsyncIterable<Uint8Array>,
+  decrypter: Decrypter
+): AsyncGenerator<Uint8Array, void, void> {
+  const file = await peekHeader(ciphertext)
+  const header = await openHeader(file.head, decrypter)
+  yield* transformPayload('decrypt', header, skip(file, header.payloadOffset))
+}
+
+/** Reads ahead until the header and the nonce are known, or the header has reached its maximum size. */
+async function peekHeader(ciphertext: AsyncIterable<Uint8Array>): Promise<PeekedStream> {
+  const file = await peek(ciphertext, USUAL_HEADER_SIZE + NONCE_SIZE)
+  return LAST_HEADER_LINE.test(file.head.slice(0, USUAL_HEADER_SIZE)) ? file : peek(file, MAX_HEADER_SIZE + NONCE_SIZE)
+}
+
+/** @param head - the first bytes of an age file, one per character */
+async function openHeader(head: string, decrypter: Decrypter): Promise<Header> {
+  const line = LAST_HEADER_LINE.exec(head.slice(0, -NONCE_SIZE))
+  if (line === null) throw corrupt('the header is incomplete or too large')
+  const end = line.index + line[0].length
+  const bytes = Buffer.from(head.slice(0, end + NONCE_SIZE), 'latin1')
+  const fileKey = await decrypter.decryptHeader(bytes.subarray(0, end)).catch(explainFailure)
+  return { fileKey, nonce: bytes.subarray(end), payloadOffset: bytes.length }
+}
+
+/** Yields a stream without its first bytes. */
+async function* skip(source: AsyncIterable<Uint8Array>, count: number): AsyncGenerator<Uint8Array, void, void> {
+  let left = count
+  for await (const bytes of source) {
+    yield bytes.subarray(left)
+    left = Math.max(0, left - bytes.length)
+  }
 }
 
 function explainFailure(error: unknown): never {
@@ -117,8 +174,4 @@ function wrongKey({ path }: KeyFile): SnapshotError {
     text: 'If you have another key',
     add: { keyFile: '' }
   })
-}
-
-export function corrupt(reason: string): SnapshotError {
-  return new SnapshotError('ERR_CORRUPT', `the content is truncated or corrupt: ${reason}`)
 }

@@ -15,14 +15,15 @@ export interface PeekedStream extends AsyncIterable<Uint8Array> {
 export async function peek(source: AsyncIterable<Uint8Array>, length = SIGNATURE_SIZE): Promise<PeekedStream> {
   const iterator = source[Symbol.asyncIterator]()
   const chunks: Uint8Array[] = []
-  for (let size = 0; size < length;) {
+  let size = 0
+  while (size < length) {
     const next = await iterator.next()
     if (next.done === true) break
     chunks.push(next.value)
     size += next.value.length
   }
   return {
-    head: Buffer.concat(chunks).toString('latin1', 0, length),
+    head: Buffer.concat(chunks, Math.min(size, length)).toString('latin1'),
     async *[Symbol.asyncIterator]() {
       yield* chunks.splice(0)
       yield* { [Symbol.asyncIterator]: () => iterator }

@@ -73,7 +73,7 @@ export async function encryptedSource(init: EncryptionInit): Promise<UploadSourc
     const publicKeys = new Set(init.header.recipients.map(({ key }) => key))
     async function* file(): AsyncGenerator<AddEntry, void, void> {
       for await (const { content = '' } of await files())
-        yield { type: 'file', name: FILE_NAME, content: await encrypt(readContent(content), publicKeys) }
+        yield { type: 'file', name: FILE_NAME, content: encrypt(readContent(content), publicKeys) }
     }
     return { entries: async () => file(), files, [Symbol.dispose]() {} }
   }
