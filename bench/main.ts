@@ -24,6 +24,7 @@ import { commands } from './scenarios/commands.ts'
 import { aliasReplacement, growth } from './scenarios/growth.ts'
 import { crowd } from './scenarios/crowd.ts'
 import { ctlStart } from './scenarios/ctl-start.ts'
+import { distance } from './scenarios/distance.ts'
 import { drain } from './scenarios/drain.ts'
 import { gateway } from './scenarios/gateway.ts'
 import { history, historyLoad, historyPins } from './scenarios/history.ts'
@@ -70,6 +71,7 @@ const SCENARIOS: readonly Scenario[] = [
   gateway,
   content,
   snapshot,
+  distance,
   nightly,
   oneFile,
   replacement,

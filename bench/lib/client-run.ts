@@ -9,8 +9,13 @@ export interface ClientRun {
 }
 
 /** Runs a program with a home directory, which also has the repository of restic. Needs GNU time. @throws Error if it fails */
-export async function runClient(home: string, program: string, words: readonly string[]): Promise<ClientRun> {
-  const env = { HOME: home, RESTIC_PASSWORD: 'bench', RESTIC_REPOSITORY: join(home, 'restic') }
+export async function runClient(
+  home: string,
+  program: string,
+  words: readonly string[],
+  variables: Record<string, string> = {}
+): Promise<ClientRun> {
+  const env = { HOME: home, RESTIC_PASSWORD: 'bench', RESTIC_REPOSITORY: join(home, 'restic'), ...variables }
   const start = performance.now()
   const { code, stdout, stderr } = await runProgram('/usr/bin/time', ['-f', '%M', program, ...words], { env })
   if (code !== 0) throw new Error(`${program} exited with ${code}: ${stdout}${stderr}`)

@@ -1,5 +1,15 @@
 /** Real files for snapshots and restores. Random bytes would hide what compression and chunking do. */
-import { appendFileSync, copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { randomBytes } from 'node:crypto'
+import {
+  appendFileSync,
+  copyFileSync,
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync
+} from 'node:fs'
 import { join, relative } from 'node:path'
 import process from 'node:process'
 import { DatabaseSync } from 'node:sqlite'
@@ -15,20 +25,23 @@ const MAX_SMALL = 64 << 10
 /** Rows of the database that a day changes, and also those that it adds. */
 const DAILY_ROWS = 20
 
+/** Together, they have 172 MiB. */
+const PHOTOS = { count: 60, size: 3_000_000 }
+
 /** Fills a new directory. @param count - files of the tree */
 export function copyRealTree(tree: string, count: number): void {
   for (const path of spaced(filesBelow(TREE_SOURCE), count)) cpSync(path, join(tree, relative(TREE_SOURCE, path)))
 }
 
 export class RealContent {
-  /** The paths of a directory, a large program, an SQLite database and a TAR archive. */
-  readonly paths: Readonly<Record<'tree' | 'file' | 'database' | 'tar', string>>
+  /** The paths of a directory, a large program, an SQLite database, a TAR archive and a directory of photos. */
+  readonly paths: Readonly<Record<'tree' | 'file' | 'database' | 'tar' | 'photos', string>>
   readonly #small: readonly string[]
 
   /** @param count - files of the tree */
   constructor(directory: string, count: number) {
     const at = (name: string): string => join(directory, name)
-    this.paths = { tree: at('tree'), file: at('file'), database: at('database'), tar: at('tar') }
+    this.paths = { tree: at('tree'), file: at('file'), database: at('database'), tar: at('tar'), photos: at('photos') }
     copyRealTree(this.paths.tree, count)
     copyFileSync(FILE_SOURCE, this.paths.file)
     this.#small = filesBelow(this.paths.tree).filter((path) => statSync(path).size <= MAX_SMALL)
@@ -38,6 +51,12 @@ export class RealContent {
       'CREATE TABLE mail (id INTEGER PRIMARY KEY, path TEXT, seen INT, body BLOB); CREATE INDEX paths ON mail (path)'
     )
     insert(database, this.#small)
+  }
+
+  /** Writes random files, which compress as little as photos do. */
+  writePhotos(): void {
+    mkdirSync(this.paths.photos)
+    for (let i = 0; i < PHOTOS.count; i++) writeFileSync(join(this.paths.photos, `${i}.jpg`), randomBytes(PHOTOS.size))
   }
 
   /** Appends a line to small files from all over the tree. */

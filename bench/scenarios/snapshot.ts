@@ -80,6 +80,8 @@ class Measurements {
     if (scale === 'small') return
     await this.#save('file', 'first run')
     await this.#restore('file')
+    content.writePhotos()
+    await this.#save('photos', 'first run')
   }
 
   async #save(kind: keyof RealContent['paths'], step: string): Promise<void> {
@@ -130,7 +132,7 @@ async function clusterTools(stack: Stack, home: string): Promise<Tool[]> {
 async function restic(home: string): Promise<Tool> {
   const run = (history: string, ...words: string[]): Promise<ClientRun> =>
     runClient(home, 'restic', ['--repo', join(home, 'restic', history), '--quiet', ...words])
-  for (const history of ['tree', 'file', 'database', 'tar']) await run(history, 'init')
+  for (const history of ['tree', 'file', 'database', 'tar', 'photos']) await run(history, 'init')
   return {
     name: 'restic',
     save: (history, source) => run(history, 'backup', source),
