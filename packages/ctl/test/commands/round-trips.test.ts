@@ -105,22 +105,21 @@ describe('the requests overlap', () => {
   })
 })
 
-it('requests a bounded part of a large file while its first piece is late', async () => {
+it('requests a bounded part of a large file while its pieces are late', async () => {
   jest.replaceProperty(PAGE_LIMITS, 'rows', 2000)
   write(['video'], 36 * MIB)
   await succeed(jobOf('encrypted'))
-  let isFirst = true
-  let ahead = 0
-  served.hold = async (url) => {
-    if (!isFirst || !CONTENT.test(url)) return
-    isFirst = false
-    await new Promise((resolve) => setTimeout(resolve, 3 * PATIENCE))
-    ahead = served.traffic.requests.filter((each) => CONTENT.test(each)).length
+  const requests = (): number => served.traffic.requests.filter((url) => CONTENT.test(url)).length
+  let ahead: Promise<number> | undefined
+  served.hold = (url) => {
+    if (!CONTENT.test(url)) return undefined
+    ahead ??= new Promise((resolve) => setTimeout(() => resolve(requests()), PATIENCE))
+    return ahead
   }
   await succeed('get -o ~/out @NAME')
   expect(differing(['video'])).toEqual([])
-  expect(ahead).toBeLessThanOrEqual(6)
-  expect(served.traffic.requests.filter((each) => CONTENT.test(each)).length).toBeGreaterThanOrEqual(9)
+  expect(await ahead).toBeLessThanOrEqual(6)
+  expect(requests()).toBeGreaterThanOrEqual(9)
 })
 
 it('gives each new file below a deleted directory its own partial file', async () => {
