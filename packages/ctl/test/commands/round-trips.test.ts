@@ -14,7 +14,7 @@ const { at } = served
 const OVERLAP = 4
 
 /** Milliseconds for which the relay holds a response, unless enough others join it. */
-const PATIENCE = 300
+const HOLD_TIMEOUT = 300
 
 const MIB = 1 << 20
 const DIRECTORIES = Array.from({ length: 12 }, (_, i) => `top/d${10 + i}`)
@@ -48,15 +48,15 @@ const differing = (paths: readonly string[]): string[] =>
 
 /** Holds the matching responses of an action. @returns true if {@link OVERLAP} of them have waited together */
 async function overlaps(pattern: RegExp, action: () => Promise<unknown>): Promise<boolean> {
-  const gathered = Promise.withResolvers<void>()
+  const released = Promise.withResolvers<void>()
   let waiting = 0
   let hasOverlapped = false
   served.hold = async (url) => {
     if (hasOverlapped || !pattern.test(url)) return
     waiting++
     hasOverlapped = waiting >= OVERLAP
-    if (hasOverlapped) gathered.resolve()
-    await Promise.race([gathered.promise, new Promise((resolve) => setTimeout(resolve, PATIENCE))])
+    if (hasOverlapped) released.resolve()
+    await Promise.race([released.promise, new Promise((resolve) => setTimeout(resolve, HOLD_TIMEOUT))])
     waiting--
   }
   await action()
@@ -113,7 +113,7 @@ it('requests a bounded part of a large file while its pieces are late', async ()
   let ahead: Promise<number> | undefined
   served.hold = (url) => {
     if (!CONTENT.test(url)) return undefined
-    ahead ??= new Promise((resolve) => setTimeout(() => resolve(requests()), PATIENCE))
+    ahead ??= new Promise((resolve) => setTimeout(() => resolve(requests()), HOLD_TIMEOUT))
     return ahead
   }
   await succeed('get -o ~/out @NAME')
