@@ -1,4 +1,7 @@
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { temporaryDirectory } from '../../e2e/harness/directory.ts'
+import { ctl, OUR_BINS } from '../../e2e/harness/peer.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
 import { download } from '../lib/load.ts'
 import { noise } from '../lib/noise.ts'
@@ -11,9 +14,11 @@ const CLIENTS = 16
 const READS = 4
 /** Between the IPFS nodes of a wide-area network, in milliseconds. */
 const ROUND_TRIP = 80
+/** Between continents, in milliseconds. */
+const LONG_ROUND_TRIP = 120
 const SIZES = {
-  small: { large: 4, files: 100, adds: 32 },
-  full: { large: 128, files: 2000, adds: 1000 }
+  small: { large: 4, files: 100, nested: 100, adds: 32 },
+  full: { large: 128, files: 2000, nested: 1000, adds: 1000 }
 }
 
 /**
@@ -24,7 +29,7 @@ export const content: Scenario = {
   name: 'content',
   async run(context) {
     if (!Stack.supports(context)) return []
-    const { large, files, adds } = SIZES[context.scale === 'small' ? 'small' : 'full']
+    const { large, files, nested, adds } = SIZES[context.scale === 'small' ? 'small' : 'full']
     const figures: Figure[] = []
     {
       await using stack = new Stack(context)
@@ -39,9 +44,21 @@ export const content: Scenario = {
         ...(await steps.addEach(`add ${adds} files of 8 KiB one by one`, adds))
       )
     }
+    {
+      await using stack = new Stack(context)
+      const steps = await Steps.start(stack, ROUND_TRIP)
+      figures.push(...(await steps.pin(`pin a tree of ${files} files at ${ROUND_TRIP} ms`, tree(files, 20_000))))
+    }
+    // The Go release has no `get`.
+    if (context.bins !== OUR_BINS) return figures
     await using stack = new Stack(context)
-    const steps = await Steps.start(stack, ROUND_TRIP)
-    return [...figures, ...(await steps.pin(`pin a tree of ${files} files at ${ROUND_TRIP} ms`, tree(files, 20_000)))]
+    const steps = await Steps.start(stack, LONG_ROUND_TRIP)
+    const subject = `${nested} files in 111 directories at ${LONG_ROUND_TRIP} ms`
+    return [
+      ...figures,
+      ...(await steps.pin(`pin ${subject}`, nestedTree(nested, 30_000))),
+      ...(await steps.get(`get ${subject}`, nestedTree(nested, 40_000)))
+    ]
   }
 }
 
@@ -73,6 +90,14 @@ class Steps {
       await post(`${this.#first.rest}/pins/${cid}?${THREE}`)
       await this.#untilPinned(cid)
     })
+  }
+
+  /** Downloads content that only the first node has through the second peer. */
+  async get(name: string, files: FormData): Promise<Figure[]> {
+    const cid = lastMatch(await ipfs(this.#first, 'add?quieter=true', files), /"Hash":"(\w+)"/g)
+    using directory = temporaryDirectory()
+    const words = ['get', '--output', join(directory.path, 'tree'), cid]
+    return await this.#stack.measure(name, () => ctl(this.#stack.cluster.at(1), words))
   }
 
   async read(name: string, mebibytes: number, seed: number): Promise<Figure[]> {
@@ -127,6 +152,18 @@ export function tree(count: number, seed: number): FormData {
     const directory = `tree/${Math.floor(i / 50)}`
     if (i % 50 === 0) entries.push([directory, undefined])
     entries.push([`${directory}/${i}`, noise(seed + i, 1024 * (1 + (i % 23)))])
+  }
+  return formOf(entries)
+}
+
+/** Files of 4,000 bytes in ten directories with ten subdirectories each. @param count - a multiple of 100 */
+function nestedTree(count: number, seed: number): FormData {
+  const entries: [string, Uint8Array<ArrayBuffer> | undefined][] = [['tree', undefined]]
+  for (let i = 0; i < 100; i++) {
+    const parent = `tree/${Math.floor(i / 10)}`
+    if (i % 10 === 0) entries.push([parent, undefined])
+    entries.push([`${parent}/${i}`, undefined])
+    for (let file = i; file < count; file += 100) entries.push([`${parent}/${i}/${file}`, noise(seed + file, 4000)])
   }
   return formOf(entries)
 }

@@ -146,7 +146,7 @@ const contentRow = finder(content.rows)
 
 function contentTable(): string {
   const lines = content.rows
-    .filter(({ ours }) => !ours.name.includes(':'))
+    .filter(({ ours, theirs }) => theirs !== undefined && !ours.name.includes(':'))
     .map(({ ours: { name, value }, theirs, ratios }) => [
       capitalized(name),
       `${format(value)} s`,

@@ -17,6 +17,8 @@ export interface IpfsPin {
 export type { Block }
 
 export interface GetContentOptions extends AbortOptions {
+  /** Called before the block is requested, if the IPFS node lacks a part of the DAG that `readAhead` has announced. */
+  onCacheMiss?: (() => void) | undefined
   /**
    * Milliseconds until the block counts as unavailable. Over a slow connection, several blocks may be in transfer at
    * once.

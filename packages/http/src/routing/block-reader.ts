@@ -11,7 +11,7 @@ export const OPENING_TIMEOUT = 10_000
  */
 export function blockReader(source: ContentSource, timeout?: number): BlockReader {
   return {
-    get: (cid, { signal } = {}) => source.getBlock(cid, { signal, timeout }),
+    get: (cid, { signal, onCacheMiss } = {}) => source.getBlock(cid, { signal, timeout, onCacheMiss }),
     checkPath: (cid, path) => source.checkPath?.(cid, path)
   }
 }

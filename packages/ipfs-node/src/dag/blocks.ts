@@ -259,6 +259,7 @@ export class Blocks implements DagBlocks {
   }
 
   async #fetchAndCache(cid: CID, options: ReadOptions): Promise<Uint8Array> {
+    if (options.offline !== true) options.onCacheMiss?.()
     const bytes = await this.#fetchForReader(cid, options)
     const { segments } = this.store
     const capacity = await segments.capacity()

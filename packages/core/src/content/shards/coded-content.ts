@@ -88,14 +88,21 @@ class CodedContent implements ContentSource {
     if (exported !== undefined) return exported
     const fallback = async (signal: AbortSignal): Promise<Uint8Array | undefined> => this.#fallback?.(cid, { signal })
     return readContent(cid, options, (signal, renew) =>
-      hedge((each) => this.#read(cid, each, renew), fallback, { signal, delay: FALLBACK_DELAY })
+      hedge((each) => this.#read(cid, { ...options, signal: each }, renew), fallback, { signal, delay: FALLBACK_DELAY })
     )
   }
 
-  async #read(cid: CID, signal: AbortSignal, onProgress: () => void): Promise<Uint8Array> {
+  async #read(
+    cid: CID,
+    { signal, onCacheMiss }: GetContentOptions & { signal: AbortSignal },
+    onProgress: () => void
+  ): Promise<Uint8Array> {
     const codedPin = await abortable(this.#codedPin(), { signal })
-    const fetch = async (): Promise<Uint8Array> =>
-      (await codedPin?.getBlock(cid, { signal, onProgress })) ?? getVerified(this.#ipfs, cid, { signal })
+    const fetch = async (): Promise<Uint8Array> => {
+      // An erasure-coded pin has a read-ahead of its own, which needs sequential reads.
+      if (codedPin === undefined && this.#exported?.hasFailed === true) onCacheMiss?.()
+      return (await codedPin?.getBlock(cid, { signal, onProgress })) ?? getVerified(this.#ipfs, cid, { signal })
+    }
     return this.#exported === undefined ? fetch() : abortable(this.#exported.get(cid, fetch), { signal })
   }
 

@@ -33,10 +33,16 @@ export class ExportedBlocks {
   /** Resolves to false if the read in `#reading` stalls. */
   #isPrompt: Promise<boolean> | undefined
   #hasEnded = false
+  #hasFailed = false
 
   /** @param car - read no faster than blocks are requested */
   constructor(car: AsyncIterable<Uint8Array>) {
-    this.#blocks = verifiedBlocks(car)
+    this.#blocks = verifiedBlocks(car, () => (this.#hasFailed = true))
+  }
+
+  /** True if the export has ended early, usually because the node lacks a block. */
+  get hasFailed(): boolean {
+    return this.#hasFailed
   }
 
   /** @param fetch - gets and verifies the block in another way */
@@ -128,10 +134,11 @@ function isPrompt(read: Promise<void>): Promise<boolean> {
   return promise
 }
 
-async function* verifiedBlocks(car: AsyncIterable<Uint8Array>): AsyncGenerator<Block, void> {
+async function* verifiedBlocks(car: AsyncIterable<Uint8Array>, onFailure: () => void): AsyncGenerator<Block, void> {
   try {
     yield* (await readCar(car)).blocks
   } catch {
     // Usually the node lacks a block. Any other cause is reported when the next block is fetched.
+    onFailure()
   }
 }

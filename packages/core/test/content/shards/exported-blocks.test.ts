@@ -43,6 +43,7 @@ async function read(
     for (const i of order) await request(i)
   }
   await Promise.all([prefetched >= 0 && request(prefetched), inOrder()])
+  expect(blocks.hasFailed).toBe(missing >= 0 || forged >= 0)
   return [fetched, exported]
 }
 

@@ -19,8 +19,9 @@ export class HeldBlock implements Disposable {
   #bytes: Promise<Uint8Array> | undefined
   readonly #hold: Hold
 
-  constructor(blocks: BlockReader, cid: CID, options: ReadOptions) {
-    this.#hold = new Hold(options.memory, DEFAULT_CHUNK_SIZE)
+  /** @param expectedSize - bytes that are charged until the block arrives */
+  constructor(blocks: BlockReader, cid: CID, options: ReadOptions, expectedSize: number = DEFAULT_CHUNK_SIZE) {
+    this.#hold = new Hold(options.memory, expectedSize)
     this.#bytes = blocks.get(cid, options).then((bytes) => {
       this.#hold.resize(bytes.length)
       return bytes

@@ -10,6 +10,8 @@ export interface ReadOptions extends AbortOptions {
   offline?: boolean
   /** Contains the CIDs that this read currently waits for. */
   fetching?: Set<CID>
+  /** Called before a block is fetched from other nodes. */
+  onCacheMiss?: (() => void) | undefined
   /** Called for each block that a walk with a lease has fetched, verified and stored. */
   onFetched?: () => void
   /**

@@ -1,32 +1,20 @@
 import { BytesBuilder, Hold, yieldIfDue } from '@ipfs-cluster/runtime'
-import { CID } from 'multiformats/cid'
+import type { CID } from 'multiformats/cid'
 import { FingerprintSet } from '../fingerprint-set.ts'
 import { DAG_PB } from '../multicodec.ts'
-import { decoding, linksOf } from './codecs.ts'
-import type { BlockLink } from './codecs.ts'
+import { decoding } from './codecs.ts'
 import { shardPrefixLength } from './directory.ts'
 import { KuboError } from './errors.ts'
-import { HeldBlock, readAheadOf } from './held-block.ts'
 import type { BlockReader, ReadOptions } from './interface.ts'
+import { LinkStack, pack } from './link-stack.ts'
+import type { EntityRange, Links } from './link-stack.ts'
 import { parseNode } from './node.ts'
 import type { UnixfsNode } from './node.ts'
 
-/** Maximum bytes of memory for links that are not visited yet, and the approximate overhead of each list of them. */
-const MAX_QUEUED_BYTES = 16 << 20
-const FRAME_BYTES = 256
-/**
- * Number of links that are packed in one step, more than an ordinary block contains. A client that stops reading must
- * not cost the time to pack 200,000.
- */
-const PACKED_AT_ONCE = 2048
+export type { EntityRange }
+
 /** Maximum number of blocks among which duplicates are detected. They take 100 MiB. */
 const MAX_UNIQUE_BLOCKS = 5_000_000
-
-/** Positions of the first and the last byte of a part of a file. Negative ones count from its end. */
-export interface EntityRange {
-  from: number
-  to: number
-}
 
 /** Part of a DAG, as [trustless gateways](https://specs.ipfs.tech/http-gateways/trustless-gateway/) define it. */
 export interface Selection {
@@ -38,23 +26,9 @@ export interface Selection {
   duplicates: boolean
 }
 
-/** Consecutive links of a block. */
-interface Links {
-  /** Concatenated CIDs: as objects, they would take twenty times the memory. */
-  cids: Uint8Array
-  /** Further links of a wide block, which are packed when they are due, and the bytes of that block. */
-  rest?: { links: Iterator<BlockLink>; bytes: number } | undefined
-  /** The selected byte range; absent if all blocks below the links are selected. */
-  range?: EntityRange | undefined
-}
-
-interface Frame extends Links {
-  cost: number
-  ahead: { cid: CID; block: HeldBlock }[]
-}
-
 /**
- * Yields the selected blocks in depth-first order, and reads no others.
+ * Yields the selected blocks in depth-first order, and reads no others. With the scope `all`, a cache miss starts a
+ * prefetch across the levels of the DAG, which ends with the iteration.
  *
  * @throws KuboError if a block cannot be decoded, or the traversal would take too much memory
  */
@@ -68,7 +42,7 @@ export async function* selectBlocks(
   // A node at the edge of the range can occur again, with other blocks below it selected, so it is walked again but
   // yielded only once.
   const partial = new FingerprintSet()
-  const stack = new LinkStack(blocks, complete, options)
+  using stack = new LinkStack(blocks, complete, scope === 'all', options)
   using hold = new Hold(options.memory)
   stack.push({ cids: Buffer.concat([roots].flat().map(({ bytes }) => bytes)), range })
   for (let next = await stack.pop(); next !== undefined; next = await stack.pop()) {
@@ -81,71 +55,9 @@ export async function* selectBlocks(
     if (complete.size + partial.size > MAX_UNIQUE_BLOCKS) {
       throw new KuboError(`the DAG has more than ${MAX_UNIQUE_BLOCKS} blocks: allow duplicates, or request a part`)
     }
-    if (scope === 'all') stack.push(await pack(await decoding(cid, bytes, linksOf, options), bytes.length))
+    if (scope === 'all') await next.descend()
     else for (const links of (await entityLinks(cid, bytes, next.range, options)).reverse()) stack.push(links)
     hold.resize(stack.cost + complete.byteLength + partial.byteLength)
-  }
-}
-
-/** Links that are not visited yet. The blocks of the next ones are read ahead. */
-class LinkStack {
-  readonly #blocks: BlockReader
-  readonly #skipped: FingerprintSet
-  readonly #options: ReadOptions
-  readonly #frames: Frame[] = []
-  #cost = 0
-  #ahead = 0
-
-  constructor(blocks: BlockReader, skipped: FingerprintSet, options: ReadOptions) {
-    this.#blocks = blocks
-    this.#skipped = skipped
-    this.#options = options
-  }
-
-  /** Bytes of memory for the links. */
-  get cost(): number {
-    return this.#cost
-  }
-
-  push(links: Links): void {
-    if (links.cids.length === 0) return
-    const cost = links.cids.length + (links.rest?.bytes ?? 0) + FRAME_BYTES
-    this.#cost += cost
-    if (this.#cost > MAX_QUEUED_BYTES) throw new KuboError('the DAG is too deep: request a part of it')
-    this.#frames.push({ ...links, cost, ahead: [] })
-  }
-
-  async pop(): Promise<{ cid: CID; block: HeldBlock; range: EntityRange | undefined } | undefined> {
-    for (let frame = this.#frames.at(-1); frame !== undefined; frame = this.#frames.at(-1)) {
-      await this.#readAhead(frame)
-      const next = frame.ahead.shift()
-      // The frame is dropped before the children are pushed, so that a linked list takes constant memory.
-      if (frame.ahead.length === 0 && frame.cids.length === 0) {
-        this.#frames.pop()
-        this.#cost -= frame.cost
-      }
-      if (next === undefined) continue
-      this.#ahead--
-      if (!this.#skipped.has(next.cid.bytes)) return { ...next, range: frame.range }
-      next.block[Symbol.dispose]()
-    }
-    return undefined
-  }
-
-  async #readAhead(frame: Frame): Promise<void> {
-    const { signal } = this.#options
-    const readAhead = readAheadOf(this.#options)
-    while (frame.cids.length > 0 && frame.ahead.length < (this.#ahead < 4 * readAhead ? readAhead : 1)) {
-      await yieldIfDue()
-      signal?.throwIfAborted()
-      const [cid, rest] = CID.decodeFirst(frame.cids)
-      frame.cids = rest
-      if (rest.length === 0 && frame.rest !== undefined)
-        Object.assign(frame, await pack(frame.rest.links, frame.rest.bytes))
-      if (this.#skipped.has(cid.bytes)) continue
-      frame.ahead.push({ cid, block: new HeldBlock(this.#blocks, cid, this.#options) })
-      this.#ahead++
-    }
   }
 }
 
@@ -192,18 +104,6 @@ async function linksInRange(file: UnixfsNode & { type: 'file' }, range: EntityRa
     start = end
   }
   return [...first, { cids: inside.finish() }, ...last]
-}
-
-/** @param bytes - size of the block */
-async function pack(links: Iterator<BlockLink>, bytes: number): Promise<Links> {
-  const cids = new BytesBuilder()
-  for (let count = 0; count < PACKED_AT_ONCE; count++) {
-    await yieldIfDue()
-    const next = links.next()
-    if (next.done === true) return { cids: cids.finish(), rest: undefined }
-    cids.bytes(next.value.cid.bytes)
-  }
-  return { cids: cids.finish(), rest: { links, bytes } }
 }
 
 function ignoreMalformed(err: unknown): undefined {
