@@ -14,7 +14,8 @@ import { childOf } from '../harness/processes.ts'
 import { until } from '../harness/until.ts'
 
 const SECRET = '17'.repeat(32)
-const CLUSTER_NAME = 'attacked'
+/** Any other name would become part of the protocol names, so that the attacks would miss. */
+const CLUSTER_NAME = 'ipfs-cluster'
 
 /** Another one makes other inputs; it is part of the name of the test, and so of every failure. */
 const SEED = 7

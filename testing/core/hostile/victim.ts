@@ -13,7 +13,8 @@ import { collect, testCid } from '../tracker/fakes.ts'
 import type { Target } from './port.ts'
 
 const SECRET = new Uint8Array(32).fill(9)
-const CLUSTER_NAME = 'attacked'
+/** Any other name would become part of the protocol names, so that the attacks would miss. */
+const CLUSTER_NAME = 'ipfs-cluster'
 
 /** Pins that must survive every attack. */
 const PINS = 20
