@@ -51,6 +51,11 @@ export interface TransportResponse {
 export interface Transport {
   /** Scheme and authority for messages, e.g. `http://127.0.0.1:9094`. */
   readonly origin: string
+  /**
+   * True if the transport connects, then calls `onSend`, and sends nothing if the signal has aborted by then. A failover
+   * can race the connections of such transports without sending a request twice. @default false
+   */
+  readonly connectsFirst?: boolean | undefined
   request(request: TransportRequest): Promise<TransportResponse>
   /** Closes idle connections. */
   close(): Promise<void>

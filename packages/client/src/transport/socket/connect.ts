@@ -99,5 +99,6 @@ async function opened(
   } finally {
     signal?.removeEventListener('abort', abort)
   }
-  return socket
+  // With Nagle's algorithm, the body of a request would wait a round trip for the acknowledgment of its head.
+  return socket.setNoDelay()
 }

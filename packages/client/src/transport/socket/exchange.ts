@@ -11,19 +11,23 @@ const MAX_HEADER_SIZE = 1024 * 1024
 const MAX_QUOTED = 200
 
 /**
- * Sends one request on an open connection, which is closed after the response.
+ * Sends one request on an open connection.
  *
  * @param host - value of the Host header
+ * @param onIdle - takes over the connection if the response was read to its end, and the server keeps the connection
+ * open. In every other case, the connection is closed
  */
 export async function exchange(
   connection: Duplex,
   request: TransportRequest,
-  host: string
+  host: string,
+  onIdle?: () => void
 ): Promise<TransportResponse> {
   const { method, path, body, signal } = request
-  const headers = { host, ...request.headers, ...(body && { 'transfer-encoding': 'chunked' }), connection: 'close' }
+  const framing = { ...(body && { 'transfer-encoding': 'chunked' }), connection: onIdle ? 'keep-alive' : 'close' }
+  const headers = { host, ...request.headers, ...framing }
   request.onSend?.()
-  const exchanged = new Exchange(connection, signal)
+  const exchanged = new Exchange(connection, signal, onIdle)
   const response = await exchanged.send({ method, path, headers }, body)
   return {
     status: response.statusCode ?? 0,
@@ -38,19 +42,35 @@ export class Exchange {
   readonly #connection: Duplex
   readonly #signal: AbortSignal | undefined
   readonly #head = Promise.withResolvers<IncomingMessage>()
+  readonly #abort = (): void => this.#fail(this.#signal?.reason)
   #response: IncomingMessage | undefined
   #failure: { cause: unknown } | undefined
+  #isReleased = false
 
-  constructor(connection: Duplex, signal: AbortSignal | undefined) {
+  constructor(connection: Duplex, signal: AbortSignal | undefined, onIdle?: () => void) {
     this.#connection = connection
     this.#signal = signal
-    const abort = (): void => this.#fail(signal?.reason)
-    signal?.addEventListener('abort', abort)
-    connection.on('error', (error) => this.#fail(error))
-    connection.once('close', () => {
-      signal?.removeEventListener('abort', abort)
+    const fail = (error: Error): void => this.#fail(error)
+    const closed = (): void => {
+      this.ignoreSignal()
       this.#head.reject(unexpectedEof())
+    }
+    signal?.addEventListener('abort', this.#abort)
+    connection.on('error', fail).once('close', closed)
+    if (onIdle === undefined) return
+    // node:http emits this event when both the request and the response have ended, and it has detached its parser.
+    connection.once('free', () => {
+      if (connection.destroyed) return
+      this.#isReleased = true
+      this.ignoreSignal()
+      connection.off('error', fail).off('close', closed)
+      onIdle()
     })
+  }
+
+  /** Stops the signal from closing the connection, which other requests may use from now on. */
+  ignoreSignal(): void {
+    this.#signal?.removeEventListener('abort', this.#abort)
   }
 
   /** Resolves with the head of the response. The upload continues, because a server may respond before its end. */
@@ -72,7 +92,7 @@ export class Exchange {
         rest = response.read()
       }
     } finally {
-      this.#connection.destroy()
+      if (!this.#isReleased) this.#connection.destroy()
     }
     // Without a length or chunks, node:http treats a failed connection as the end of the content.
     if (this.#failure !== undefined) throw bodyFailed(this.#failure.cause, this.#signal)
@@ -100,7 +120,7 @@ export class Exchange {
   #fail(cause: unknown): void {
     if (this.#response?.complete !== true) this.#failure ??= { cause }
     this.#head.reject(cause)
-    this.#connection.destroy()
+    if (!this.#isReleased) this.#connection.destroy()
   }
 }
 

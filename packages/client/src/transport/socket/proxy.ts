@@ -36,12 +36,10 @@ export async function openTunnel(
 ): Promise<void> {
   const target = authority({ ...endpoint, port: portOrDefault(endpoint) })
   const headers = { host: target, connection: 'keep-alive', ...credentials(proxy) }
+  const exchange = new Exchange(connection, signal)
   // In TLS the client sends first, so no bytes follow the head of the response.
-  const { statusCode: status } = await new Exchange(connection, signal).send({
-    method: 'CONNECT',
-    path: target,
-    headers
-  })
+  const { statusCode: status } = await exchange.send({ method: 'CONNECT', path: target, headers })
+  exchange.ignoreSignal()
   if (status !== 200) {
     throw new TransportError('ERR_UNREACHABLE', `the proxy ${authority(proxy.endpoint)} responded with ${status}`)
   }

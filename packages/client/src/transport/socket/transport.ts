@@ -2,10 +2,12 @@ import type { Socket } from 'node:net'
 import { authority, originOf } from '../../endpoint.ts'
 import type { Endpoint } from '../../endpoint.ts'
 import { requestFailed } from '../failure.ts'
+import { isRead } from '../interface.ts'
 import type { Transport, TransportRequest, TransportResponse } from '../interface.ts'
 import { exchange } from './exchange.ts'
 import { connect, secure } from './connect.ts'
 import type { TlsTrust } from './connect.ts'
+import type { IdlePool } from './idle-pool.ts'
 import { openTunnel, viaProxy } from './proxy.ts'
 import type { ProxyServer } from './proxy.ts'
 
@@ -21,14 +23,18 @@ export interface SocketTransportInit {
   readonly isPeer?: boolean
 }
 
-/** Opens one connection per request. See {@link socketTransport}. */
+/** Sends each request on a connection of its own, or a read on an idle one. See {@link socketTransport}. */
 export class SocketTransport implements Transport {
   readonly origin: string
+  readonly connectsFirst = true
   readonly #endpoint: Endpoint
   readonly #trust: TlsTrust
   readonly #proxy: ProxyServer | undefined
+  readonly #pool: IdlePool | undefined
 
-  constructor(init: SocketTransportInit) {
+  /** @param pool - keeps the connections of reads for this transport alone. Without it, no connection is reused */
+  constructor(init: SocketTransportInit, pool?: IdlePool) {
+    this.#pool = pool
     this.#endpoint = init.endpoint
     this.#trust = init.tls ?? {}
     this.#proxy = init.proxy?.(init.endpoint)
@@ -37,12 +43,21 @@ export class SocketTransport implements Transport {
 
   async request(request: TransportRequest): Promise<TransportResponse> {
     const proxy = this.#proxy
+    // If a reused connection fails, it is unknown whether the server has received the request. Only a read can then be
+    // repeated, so a change always gets a new connection.
+    const pool = isRead(request) ? this.#pool : undefined
+    const isPlainProxy = proxy !== undefined && this.#endpoint.scheme === 'http'
+    const sent = isPlainProxy ? viaProxy(request, this.#endpoint, proxy) : request
+    const sendOn = (connection: Socket): Promise<TransportResponse> => {
+      const sentAt = Date.now()
+      return exchange(connection, sent, authority(this.#endpoint), pool && (() => pool.release(connection, sentAt)))
+    }
     try {
+      request.signal?.throwIfAborted()
+      const idle = pool?.take()
+      const response = idle && (await sendOn(idle).catch(() => undefined))
       // The body stays unread until the connection is open, so that a failover can still send it to another peer.
-      const connection = await this.#open(request.signal)
-      const isPlainProxy = proxy !== undefined && this.#endpoint.scheme === 'http'
-      const sent = isPlainProxy ? viaProxy(request, this.#endpoint, proxy) : request
-      return await exchange(connection, sent, authority(this.#endpoint))
+      return response ?? (await sendOn(await this.#open(request.signal)))
     } catch (error) {
       // Connection errors concern the proxy, TLS errors the server.
       const dialled = { ...(proxy?.endpoint ?? this.#endpoint), scheme: this.#endpoint.scheme }
@@ -50,8 +65,9 @@ export class SocketTransport implements Transport {
     }
   }
 
-  /** Does nothing: no connection outlives its request. */
-  async close(): Promise<void> {}
+  async close(): Promise<void> {
+    this.#pool?.clear()
+  }
 
   async #open(signal: AbortSignal | undefined): Promise<Socket> {
     const proxy = this.#proxy

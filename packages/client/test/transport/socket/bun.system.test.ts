@@ -8,7 +8,7 @@ const root = join(import.meta.dirname, '../../../../..')
 
 // The release form of ctl runs on Bun, whose test runner reads the suite as is.
 needs('bun').it('keeps the contract of transports on Bun', () => {
-  const suites = ['transport', 'exchange', 'proxy'].map((name) => join(import.meta.dirname, `${name}.test.ts`))
+  const suites = ['transport', 'exchange', 'proxy', 'reuse'].map((name) => join(import.meta.dirname, `${name}.test.ts`))
   const { status, stderr } = spawnSync(pathOf('bun'), ['test', '--conditions=@ipfs-cluster/source', ...suites], {
     cwd: root,
     env: SHARED_ENV,

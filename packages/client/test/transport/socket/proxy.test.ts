@@ -56,8 +56,12 @@ describe('a socket transport with a proxy', () => {
     await using server = await serve((request, response) => response.end(`hello ${request.url}`), pem)
     const endpoint = parseEndpoint(server.host, { tls: true })
     const transport = socketTransport({ endpoint, tls: { ca: pem }, ...proxy.init })
-    const response = await transport.request(GET)
+    const first = new AbortController()
+    const response = await transport.request({ ...GET, signal: first.signal })
     expect(await readAll(response.body)).toBe('hello /x')
+    // The tunnel outlives the request that has opened it.
+    first.abort()
+    expect(await readAll((await transport.request(GET)).body)).toBe('hello /x')
     expect(proxy.asked).toEqual([`CONNECT 127.0.0.1:${server.port} Basic x`])
 
     const distrustful = socketTransport({ endpoint, ...proxy.init })
