@@ -87,7 +87,8 @@ export class DiscoveryTransport implements Transport {
     const responsive = this.#preferred.filter((each) => !this.#failed.has(each))
     const first = rotate(responsive, this.#init.balance === 'round-robin' ? this.#turn++ : this.#turn)
     const rest = this.#known.toSorted((a, b) => Number(this.#failed.has(a)) - Number(this.#failed.has(b)))
-    return tryEach([...new Set([...first, ...rest])], request)
+    // Each update gives the failed peers another chance, so only a stall is remembered for longer.
+    return tryEach([...new Set([...first, ...rest])], request, { avoidsOnlyStalled: true })
   }
 
   async close(): Promise<void> {

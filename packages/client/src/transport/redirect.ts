@@ -18,6 +18,7 @@ export function followRedirects(
 ): Transport {
   return {
     origin: transport.origin,
+    connectsFirst: transport.connectsFirst,
     request: async (request) => {
       const response = await transport.request(request)
       if (!isRedirect(response)) return response

@@ -28,6 +28,7 @@ export function withStallTimeout(transport: Transport, prober: Transport = trans
   const monitor = new PeerMonitor(prober)
   return {
     origin: transport.origin,
+    connectsFirst: transport.connectsFirst,
     request: (request) => new WatchedRequest(transport, request, monitor).send(),
     close: () => transport.close()
   }

@@ -23,6 +23,7 @@ const SECRET_BYTES = 32
 /** Opens one stream per request, over one connection. See {@link libp2pTransport}. */
 export class Libp2pTransport implements Transport {
   readonly origin: string
+  readonly connectsFirst = true
   readonly #init: Libp2pTransportInit
   readonly #target: PeerTarget
   #dialer: Promise<PeerDialer> | undefined
