@@ -1,6 +1,7 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import { GoCommand } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { contextHint } from './connection/context-hint.ts'
 import { addressOf } from './connection/logins.ts'
 import { openClient, readSettings } from './connection/session.ts'
 import { EXIT } from './exit-status.ts'
@@ -53,7 +54,8 @@ export abstract class CtlCommand extends GoCommand<Globals> {
       stderr.write(String(output.reasons))
       const { globals } = this.context
       const hasPassword = globals['basic-auth'] !== '' && globals.token === ''
-      const report = reportFailure(error, { encoding, isGoSyntax: !this.usesAddition, hasPassword })
+      const connectionHint = await contextHint(error, settings, this.context)
+      const report = reportFailure(error, { encoding, isGoSyntax: !this.usesAddition, hasPassword, connectionHint })
       if (report === undefined) throw presented(error, this.context)
       if (report.stdout !== '') stdout.write(report.stdout)
       if (report.stderr !== '') stderr.write(report.stderr)

@@ -41,6 +41,8 @@ export interface Settings {
   readonly ca: string | undefined
   /** True if the host is the socket of a peer on this machine, which the user has not named. */
   readonly isLocalSocket: boolean
+  /** The name of the context in use, if any. */
+  readonly context?: string
 }
 
 const SECRET_BYTES = 32
@@ -88,7 +90,7 @@ function settingsFor(saved: SavedContext, { globals, given, env }: CommandContex
   const https = (given.has('https') && globals.https) || (!hasScheme && saved.ca !== undefined)
   const forceHttp = hasScheme || (given.has('force-http') && globals['force-http'])
   const options = { ...globals, host, token, 'basic-auth': basic, https, 'force-http': forceHttp }
-  return { ...parseSettings(options), ca: saved.ca }
+  return { ...parseSettings(options), ca: saved.ca, context: globals.context }
 }
 
 /**

@@ -19,6 +19,8 @@ export interface Invocation {
   readonly isGoSyntax: boolean
   /** True if the user has passed a name and a password. */
   readonly hasPassword: boolean
+  /** Replaces the general hint for a request without a response. */
+  readonly connectionHint: string | undefined
 }
 
 /**
@@ -38,7 +40,7 @@ export function reportFailure(error: unknown, invocation: Invocation): FailureRe
   })
   if (error instanceof ApiError) return block(error.status, hintFor(error, invocation), EXIT.refused)
   if (!(error instanceof TransportError)) return { stdout: '', stderr: lines(error.message), status: EXIT.failed }
-  if (!error.answered) return block(0, error.next, EXIT.failed)
+  if (!error.answered) return block(0, invocation.connectionHint ?? error.next, EXIT.failed)
   const status = error.code === 'ERR_TIMEOUT' ? EXIT.timedOut : EXIT.failed
   return { stdout: '', stderr: lines(error.message, error.advice), status }
 }

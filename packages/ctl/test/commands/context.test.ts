@@ -1,6 +1,7 @@
-import { mkdtempSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { serve } from '@ipfs-cluster/testing/client/server'
 import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import type { CannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
@@ -62,6 +63,29 @@ describe('a context', () => {
     expect((await ctl('context defaults')).stdout).toBe('')
     for (const line of ['--context prod version', 'context use prod'])
       expect(await ctl(line)).toMatchObject({ status: 1, stderr: expect.stringContaining('no context "prod"') })
+  })
+})
+
+describe('the hint of a failed connection', () => {
+  const commandIn = (stderr: string): string => /^hint: .*"ipfs-cluster-ctl (.*?)"/m.exec(stderr)?.[1] ?? stderr
+
+  it('selects the saved context, unless the user has named a host', async () => {
+    expect((await ctl('--host 127.0.0.1:1 version')).stderr).not.toContain('context')
+    const command = commandIn((await ctl('version')).stderr)
+    expect(command).toBe('context use prod')
+    await ctl(command)
+    expect((await ctl('version')).stdout).toBe('prod Bearer saved\n')
+  })
+
+  it('saves an unknown certificate in the context', async () => {
+    const file = join(import.meta.dirname, '../../../client/test/fixtures/tls.pem')
+    await using server = await serve((_, response) => response.end('{"version":"tls"}'), readFileSync(file, 'utf8'))
+    // The error of the last host must not hide the certificate, which the user can fix.
+    await ctl(`context set prod --host https://127.0.0.1:${server.port},https://127.0.0.1:1`)
+    const command = commandIn((await ctl('--context prod version')).stderr)
+    expect(command).toBe('context set prod --ca-file FILE')
+    await ctl(command.replace('FILE', file))
+    expect((await ctl('--context prod version')).stdout).toBe('tls\n')
   })
 })
 
