@@ -20,6 +20,12 @@ const CLOSED_FIREWALL = `
   nft add rule inet filter input iif lo accept
   nft add rule inet filter input ct state established accept`
 
+/** Drops all packets from node1, as if that machine were switched off. */
+const LOSE_NODE1 = `
+  nft add table inet lost
+  nft add chain inet lost input '{ type filter hook input priority 0; }'
+  nft add rule inet lost input ip saddr 10.0.0.1 drop`
+
 const OTHER_SECRET = `
   sed -i 's/"secret": ".*"/"secret": "${'0123'.repeat(16)}"/' /var/lib/ipfs-cluster/service.json
   systemctl restart ipfs-cluster-service`
@@ -102,7 +108,10 @@ const PREPARATIONS: Readonly<Record<string, Readonly<Record<string, () => Promis
       await install('node4')
       await machines.write('node4', 'kit.txt', kit)
       await machines.run('node4', 'base64 -d kit.txt | tar -xz')
+      await machines.run('node4', LOSE_NODE1)
     },
+    // The restore and the nightly job have run without the first host.
+    'Add a database dump': () => machines.run('node4', 'nft delete table inet lost'),
     'Set up the workstations': async () => {
       await installWorkstation('node4', 'bob')
       await installWorkstation('node5', 'carol')
@@ -290,7 +299,8 @@ async function followSections(
 
 async function installWorkstation(machine: string, user: string): Promise<void> {
   await install(machine)
-  await machines.write(machine, 'api.crt', await machines.run('node1', 'cat /etc/ipfs-cluster/api.crt'))
+  const certificates = await Promise.all(NODES.map((name) => machines.run(name, 'cat /etc/ipfs-cluster/api.crt')))
+  await machines.write(machine, 'api.crt', certificates.join('\n'))
   await machines.write(machine, 'my.token', await machines.run('node1', `cat ${user}.token`))
 }
 
