@@ -19,7 +19,7 @@ async function asked(answer: unknown, ask: (client: ClusterClient) => Promise<un
   let request = ''
   await using server = await serve(async ({ method, url, headers }, response) => {
     request = `${method} ${url}`
-    expect(headers.connection).toBe('close')
+    expect(headers.connection).toBe(method === 'GET' ? 'keep-alive' : 'close')
     if (Array.isArray(answer)) sendStream(response, answer)
     else sendJson(response, answer)
   })

@@ -80,7 +80,8 @@ interface Failure {
 
 const TIMED_OUT: Failure = { code: 'ERR_TIMEOUT', reason: 'context deadline exceeded' }
 
-function isTimeout(reason: unknown): boolean {
+/** True if the reason of a signal is a timeout. */
+export function isTimeout(reason: unknown): boolean {
   return isError(reason) && reason.name === 'TimeoutError'
 }
 

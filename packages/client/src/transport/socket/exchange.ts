@@ -1,7 +1,7 @@
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { TransportError } from '../../errors.ts'
-import { bodyFailed } from '../failure.ts'
+import { bodyFailed, isTimeout } from '../failure.ts'
 import type { TransportRequest, TransportResponse } from '../interface.ts'
 
 /** Maximum total size of the headers or the trailers, in bytes. Trailers may contain a long error message per peer. */
@@ -9,6 +9,12 @@ const MAX_HEADER_SIZE = 1024 * 1024
 
 /** Maximum number of bytes of a malformed response that an error quotes. */
 const MAX_QUOTED = 200
+
+/**
+ * Limits for discarding the rest of a response to keep its connection. A reader of blocks stops after the last one that
+ * it expects, just before the end of the response.
+ */
+const DRAIN = { bytes: 64 * 1024, milliseconds: 250 }
 
 /**
  * Sends one request on an open connection.
@@ -42,7 +48,9 @@ export class Exchange {
   readonly #connection: Duplex
   readonly #signal: AbortSignal | undefined
   readonly #head = Promise.withResolvers<IncomingMessage>()
-  readonly #abort = (): void => this.#fail(this.#signal?.reason)
+  readonly #keepsAlive: boolean
+  /** The rest of the response, while the reader has not asked for the next chunk. */
+  #unread: AsyncGenerator<Uint8Array, void, void> | undefined
   #response: IncomingMessage | undefined
   #failure: { cause: unknown } | undefined
   #isReleased = false
@@ -50,6 +58,7 @@ export class Exchange {
   constructor(connection: Duplex, signal: AbortSignal | undefined, onIdle?: () => void) {
     this.#connection = connection
     this.#signal = signal
+    this.#keepsAlive = onIdle !== undefined
     const fail = (error: Error): void => this.#fail(error)
     const closed = (): void => {
       this.ignoreSignal()
@@ -80,7 +89,51 @@ export class Exchange {
   }
 
   /** Yields all content that has arrived, even if the response then turns out to be truncated. */
-  async *read(response: IncomingMessage): AsyncGenerator<Uint8Array, void, void> {
+  read(response: IncomingMessage): AsyncGenerator<Uint8Array, void, void> {
+    const chunks = this.#read(response)
+    return this.#keepsAlive ? this.#readOrDrain(chunks) : chunks
+  }
+
+  readonly #abort = (): void => {
+    const reason: unknown = this.#signal?.reason
+    if (this.#unread === undefined || isTimeout(reason)) this.#fail(reason)
+    else void this.#drain()
+  }
+
+  async *#readOrDrain(chunks: AsyncGenerator<Uint8Array, void, void>): AsyncGenerator<Uint8Array, void, void> {
+    try {
+      for (let next = await chunks.next(); next.done !== true; next = await chunks.next()) {
+        this.#unread = chunks
+        yield next.value
+        if (this.#unread !== chunks) throw this.#signal?.reason
+        this.#unread = undefined
+      }
+    } finally {
+      void this.#drain()
+    }
+  }
+
+  /** Discards the rest of an abandoned response if it is short, and otherwise closes the connection. */
+  async #drain(): Promise<void> {
+    const chunks = this.#unread
+    if (chunks === undefined) return
+    this.#unread = undefined
+    this.ignoreSignal()
+    const timer = setTimeout(() => this.#fail(unexpectedEof()), DRAIN.milliseconds)
+    let size = 0
+    try {
+      for await (const { length } of chunks) {
+        size += length
+        if (size > DRAIN.bytes) break
+      }
+    } catch {
+      // The connection is closed, and the reader has left.
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+
+  async *#read(response: IncomingMessage): AsyncGenerator<Uint8Array, void, void> {
     try {
       yield* response as AsyncIterable<Uint8Array>
     } catch (cause) {

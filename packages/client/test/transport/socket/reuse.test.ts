@@ -88,6 +88,27 @@ describe.each([
     expect(await peer.ask()).toBe('2')
   })
 
+  it.each(['returns', 'aborts'])('is reused if its reader %s just before the end', async (how) => {
+    let finish: (() => void) | undefined
+    await using peer = await start({
+      '/blocks': (_request, response) => {
+        response.write('last block')
+        finish = () => response.end('closing record')
+      }
+    })
+    const stop = new AbortController()
+    const { body } = await peer.transport.request({ ...GET, path: '/blocks', signal: stop.signal })
+    const chunks = body[Symbol.asyncIterator]()
+    await chunks.next()
+    if (how === 'returns') await chunks.return?.()
+    stop.abort(new Error('enough'))
+    finish?.()
+    expect(await chunks.next().catch(String)).toEqual(how === 'returns' ? { done: true } : 'Error: enough')
+    // The end of the response and the next request race, so the first connection may be idle only after that request.
+    await peer.ask()
+    expect(await Promise.all([peer.ask(), peer.ask()])).toContain('0')
+  })
+
   it('is replaced once if it turns out to be closed', async () => {
     let attempts = 0
     await using peer = await start({
