@@ -121,14 +121,17 @@ needs('root', 'bash', 'rsync').describe('a snapshot', () => {
         up: `$CTL add --archive ${flag} --alias ${tree} --wait -Q ${tree}`,
         down: `$CTL get -o ${tree}.copy @${tree}`
       }
+      // An encrypted restore also repeats the 24 MiB that it has requested ahead, whatever its size is.
+      const ahead = { up: 0, down: flag === '' ? 0 : (24 * MIB) / size }
       // The client may still have to read the buffers of the sockets.
-      const hasSaved = (): boolean => fs.globSync(`${peer.directory}/${tree}.copy/*/*`).length >= 0.68 * files
+      const hasSaved = (): boolean =>
+        fs.globSync(`${peer.directory}/${tree}.copy/*/*`).length >= (0.68 - ahead.down) * files
       for (const direction of ['up', 'down'] as const) {
         const isDue = direction === 'down' ? hasSaved : undefined
         const killed = await link.count(() => interrupt(commands[direction], direction, 0.7 * size, isDue))
         const resumed = await link.count(() => run(commands[direction]))
         expect(killed[direction] / size).toBeCloseTo(0.7, 1)
-        expect((killed[direction] + resumed[direction]) / size).toBeLessThan(1.05)
+        expect((killed[direction] + resumed[direction]) / size).toBeLessThan(1.05 + ahead[direction])
       }
       await run(`diff -r ${tree} ${tree}.copy`)
     }

@@ -17,15 +17,14 @@ needs('bash', 'bun', 'rclone').describe('rclone', () => {
   const cluster = new TestCluster()
   let peer: Peer
   /** Position of a byte that the relay inverts in each response. */
-  let damagedAt = Infinity
+  /** The number of bytes that still pass, over all connections, before one is damaged. */
+  let intactBytes = Infinity
 
   const relay = createServer((socket) => {
     const upstream = connect(peer.restPort, '127.0.0.1')
-    let position = 0
     upstream.on('data', (bytes: Buffer) => {
-      const at = damagedAt - position
-      if (at >= 0 && at < bytes.length) bytes[at]! ^= 0xff
-      position += bytes.length
+      if (intactBytes >= 0 && intactBytes < bytes.length) bytes[intactBytes]! ^= 0xff
+      intactBytes -= bytes.length
     })
     socket.pipe(upstream).pipe(socket)
     socket.on('error', () => {}).on('close', () => upstream.destroy())
@@ -55,7 +54,7 @@ needs('bash', 'bun', 'rclone').describe('rclone', () => {
   })
 
   it.each(['bun', 'node'])('reads an encrypted alias from ctl on %s', async (form) => {
-    damagedAt = Infinity
+    intactBytes = Infinity
     const host = `/ip4/127.0.0.1/tcp/${(relay.address() as AddressInfo).port}`
     const args = ['--host', host, 'alias', 'serve', 'home', '--all-versions']
     // Each run gets a new home directory, because only a machine without a record of the alias prints its date.
@@ -86,7 +85,7 @@ needs('bash', 'bun', 'rclone').describe('rclone', () => {
 
     expect(server.stderr).toMatch(/^This snapshot is from \S+\n$/)
 
-    damagedAt = 5_000_000
+    intactBytes = 5_000_000
     await expect(run(`rclone cat --retries 1 --low-level-retries 1 :webdav:${old}large > damaged`)).rejects.toThrow(
       'unexpected EOF'
     )
