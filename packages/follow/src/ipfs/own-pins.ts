@@ -48,18 +48,21 @@ export function withOwnPins(ipfs: IpfsConnector, { name, origins, hasBudget, log
     else await origins.put(cid, { kind: 'follower' })
   }
 
-  /** Kubo replaces a direct pin with the recursive one, which therefore keeps the name and the owner. */
+  /**
+   * Kubo replaces a direct pin with the recursive one, which therefore keeps the name and the owner. If the direct pin
+   * will be restored, the replacement needs a name, because a later `ipfs pin add` of the user leaves none.
+   */
   async function replaceDirect(pinned: Pin, options: IpfsPinOptions): Promise<void> {
     const current = await nameOf(pinned.cid, options)
-    if (hasBudget && !(await isOwn(pinned.cid, options)))
-      await origins.put(pinned.cid, { kind: 'direct', name: current })
-    await ipfs.pin({ ...pinned, pinUpdate: null }, { ...options, name: current })
+    const isRestored = hasBudget && !(await isOwn(pinned.cid, options))
+    if (isRestored) await origins.put(pinned.cid, { kind: 'direct', name: current })
+    await ipfs.pin({ ...pinned, pinUpdate: null }, { ...options, name: isRestored ? current || name : current })
   }
 
   async function restoreDirect(cid: CID, former: string, { signal }: AbortOptions): Promise<void> {
     if (await has('recursive', cid, { signal })) {
       // Another name means that the user has pinned the content since.
-      if ((await nameOf(cid, { signal })) !== former) return
+      if ((await nameOf(cid, { signal })) !== (former || name)) return
       await ipfs.unpin(cid, { signal })
     }
     await ipfs.pin({ ...emptyPin(cid), mode: 'direct', maxDepth: 0 }, { signal, name: former })
@@ -69,8 +72,8 @@ export function withOwnPins(ipfs: IpfsConnector, { name, origins, hasBudget, log
     pin,
     async unpin(cid, options = {}) {
       const origin = await origins.get(cid)
-      if (await isOwn(cid, options)) await ipfs.unpin(cid, options)
-      else if (origin?.kind === 'direct') await restoreDirect(cid, origin.name, options)
+      if (origin?.kind === 'direct') await restoreDirect(cid, origin.name, options)
+      else if (await isOwn(cid, options)) await ipfs.unpin(cid, options)
       else if ((await has('recursive', cid, options)) || (await has('direct', cid, options)))
         log.info(`${cidToText(cid)} stays pinned in Kubo, because this follower did not create the pin`)
       else options.onAbsent?.()

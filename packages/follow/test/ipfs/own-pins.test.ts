@@ -52,6 +52,27 @@ describe('a follower in a shared Kubo', () => {
     expect([...names.keys()]).toEqual([USERS.toString()])
   })
 
+  it.each([
+    ['restores the direct pin of the user', false, 'direct'],
+    ['keeps a pin that the user has made recursive since', true, 'recursive']
+  ])('with a budget %s', async (_, isPinnedAgain, expected) => {
+    await using place = await temporaryFollower()
+    await using origins = new PinOrigins(place.directory)
+    let pin: { type: string; name: string } | undefined = { type: 'direct', name: '' }
+    const { ipfs } = fakeKubo({
+      findPins: async (type, cids) => new Set(pin?.type === type ? cids : []),
+      pinName: async () => pin?.name ?? '',
+      unpin: async () => void (pin = undefined),
+      pin: async ({ maxDepth }, { name = '' } = {}) =>
+        void (pin = { type: maxDepth === 0 ? 'direct' : 'recursive', name })
+    })
+    const follower = withOwnPins(ipfs, { ...INIT, hasBudget: true, origins })
+    await follower.pin(emptyPin(USERS))
+    if (isPinnedAgain) await ipfs.pin(emptyPin(USERS))
+    await follower.unpin(USERS)
+    expect(pin).toEqual({ type: expected, name: '' })
+  })
+
   it('fails to unpin if it cannot read the name', async () => {
     await using place = await temporaryFollower()
     await using origins = new PinOrigins(place.directory)
