@@ -7,6 +7,7 @@ import type { Output } from './output/output.ts'
 import { pinPrinter } from './output/pin.ts'
 import { statusPrinter } from './output/status.ts'
 import { namesFor } from './peer-names.ts'
+import { LateFollowers } from './pin/late-followers.ts'
 import type { WaitTarget } from './wait.ts'
 
 export interface PinResultOptions {
@@ -16,7 +17,7 @@ export interface PinResultOptions {
   readonly target: WaitTarget
   /** The minimum number of replicas on the command line. @default the minimum of the pin */
   readonly asked?: number
-  /** The sink for progress while waiting. It is used only if it is a terminal. */
+  /** The sink for warnings, and on a terminal for progress while waiting. */
   readonly stderr: TextSink
 }
 
@@ -45,11 +46,12 @@ export async function printPinResult(
       })
     : undefined
   if (flags['no-status']) output.print(pinPrinter(await namesFor(client, output)), pin)
-  else
-    output.print(
-      statusPrinter(await namesFor(client, output)),
-      waited ?? (await settledStatus(client, pin.cid, target))
-    )
+  else {
+    const late = new LateFollowers()
+    const status = late.without(waited ?? (await settledStatus(client, pin.cid, target)))
+    output.print(statusPrinter(await namesFor(client, output)), status)
+    if (late.warning !== '') stderr.write(late.warning)
+  }
 }
 
 function limitOf(pin: Pin, { flags, given, target, asked = 0 }: PinResultOptions): number {

@@ -1,4 +1,4 @@
-import { Time } from '@ipfs-cluster/api'
+import { LATE_FOLLOWER, Time } from '@ipfs-cluster/api'
 import type { Id, PeerId, PinInfo } from '@ipfs-cluster/api'
 import type { PeerReport } from './peer-report.ts'
 
@@ -43,7 +43,8 @@ export function claimedStatus(info: PinInfo): PinInfo {
     metadata: null,
     peername: clip(peername),
     ipfsPeerAddresses: clipAddresses(ipfsPeerAddresses),
-    error: clipError(error),
+    // Clients leave out a status with this ending, which only the caller may add.
+    error: clipError(error).replaceAll(LATE_FOLLOWER, '.'),
     ...(detail && { detail: { ...detail, reason: clipError(detail.reason), lastError: clipError(detail.lastError) } })
   }
 }

@@ -79,7 +79,7 @@ ${[...STATUS_FILTER_WORDS]
         }
         const infos =
           first === undefined ? watchAll(client, filter, { local, onMissed }) : watchPins(client, cids, { local })
-        await output.printLive(await printer(first === undefined), named(infos))
+        await output.printLive(await printer(first === undefined), named(late.withoutEach(infos)))
       } else if (flags.count) {
         output.print(countsPrinter, await countStatuses(client, this.#readFilter(flags.filter), flags.name))
       } else if (first === undefined) {

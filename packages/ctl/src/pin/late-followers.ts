@@ -30,6 +30,6 @@ export class LateFollowers {
     if (names.length === 0) return ''
     const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : ''
     const listed = escapeControls(names.slice(0, MAX_NAMED).join(', ')) + more
-    return `warning: left out followers that did not respond in time, except for the pins allocated to them: ${listed}\n`
+    return `warning: left out late or unreachable followers, except for the pins allocated to them: ${listed}\n`
   }
 }

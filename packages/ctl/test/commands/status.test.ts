@@ -240,8 +240,7 @@ describe('status --watch', () => {
 })
 
 describe('status with a late follower', () => {
-  const WARNING =
-    'warning: left out followers that did not respond in time, except for the pins allocated to them: sleeper\n'
+  const WARNING = 'warning: left out late or unreachable followers, except for the pins allocated to them: sleeper\n'
 
   function withFollower(cid: string, error: string): object {
     const entry = { peername: 'peer0', status: 'pinned', timestamp: '2026-11-21T09:36:40Z', error: '' }
