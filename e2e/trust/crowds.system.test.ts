@@ -59,6 +59,10 @@ describe('two clusters with one secret and different names', () => {
     expect(await holds(blue, 'red')).toEqual([false, false, false])
     for (const peer of [red, late]) expect(await holds(peer, 'blue')).toEqual([false, false, false])
 
+    // The peers of the other cluster would never pin the content.
+    await asRoot(blue, `peers cordon --cancel ${blue.id}`)
+    await expect(send(blue, 'POST', `/pins/${String(rawCid('two'))}?replication=2`)).rejects.toThrow('not enough peers')
+
     for (const { peer, cid } of sides) {
       await asRoot(peer, `pin rm --no-status ${cid}`)
       expect(await send(peer, 'GET', '/allocations')).not.toContain(cid)

@@ -37,7 +37,7 @@ export interface Declaration {
   readonly role: PeerRole
   /** The features of the peer, including the entries of `UPGRADE_FEATURES` that it supports. */
   readonly features: readonly string[]
-  /** The `cluster_name` of a writer with CRDT. Absent for the default name. */
+  /** The `cluster_name` of a peer with CRDT. Absent for the default name. */
   readonly cluster?: string | undefined
 }
 
@@ -120,6 +120,15 @@ export function valueOfPing(metric: Metric): PingValue {
   const ping = decoded.get(metric) ?? parsePing(metric.value)
   decoded.set(metric, ping)
   return ping
+}
+
+/**
+ * True if a peer has declared another `cluster_name`. Clusters with one secret share their metrics, as in the Go
+ * release, whose peers declare no name.
+ */
+export function isForeign(declared: Declaration | undefined, own: Declaration): boolean {
+  const isOurs = declared?.role === 'writer' || declared?.role === 'follower'
+  return isOurs && declared.cluster !== (own.cluster && clip(own.cluster))
 }
 
 /** True if a peer would publish the content of a private cluster, and so must not get any. */

@@ -6,8 +6,7 @@ import type { Logger, Startable } from '@ipfs-cluster/runtime'
 import type { Monitor, ReceivedMetric } from '../allocation/monitor/index.ts'
 import { Ledger } from '../state/index.ts'
 import type { LedgerStore } from '../state/index.ts'
-import { readDeclaration, valueOfPing } from './metrics.ts'
-import { clip } from './member-claims.ts'
+import { isForeign, readDeclaration, valueOfPing } from './metrics.ts'
 import type { Declaration, Feature } from './metrics.ts'
 import { derivePeer } from './peer-row.ts'
 import type { Evidence, PeerRow } from './peer-row.ts'
@@ -377,10 +376,8 @@ function labelsOf(
 
 function declarationIn(ping: ReceivedMetric, own: Declaration): Declaration | undefined {
   const declared = ping.isAssumed === true ? undefined : valueOfPing(ping).declaration
-  // Clusters with one secret share their metrics, as in the Go release. A writer of another one cannot write here.
-  const isForeign =
-    declared?.role === 'writer' && own.role === 'writer' && declared.cluster !== (own.cluster && clip(own.cluster))
-  return isForeign ? { role: 'follower', features: [] } : declared
+  // A writer of another cluster cannot write here.
+  return own.role === 'writer' && isForeign(declared, own) ? { role: 'follower', features: [] } : declared
 }
 
 function readMember(value: unknown): KnownMember {

@@ -27,7 +27,7 @@ import { NeighborSearch } from '../members/neighbor-search.ts'
 import { PeerTable } from '../members/peer-table.ts'
 import { NO_NETWORK } from '../members/member.ts'
 import type { Member } from '../members/member.ts'
-import { FEATURES, formatPing } from '../members/metrics.ts'
+import { FEATURES, formatPing, isForeign, valueOfPing } from '../members/metrics.ts'
 import type { Declaration, PingValue } from '../members/metrics.ts'
 import { openConnections } from '../members/rpc/connections.ts'
 import type { Connections } from '../members/rpc/connections.ts'
@@ -253,15 +253,17 @@ export function createMonitoring(
   // Kubo does not report its network, so an unknown network counts as public.
   const mayBePublic = (init.ipfsNetwork ?? 'public') === 'public'
   const features = [...FEATURES.filter((feature) => feature !== 'public-ipns' || mayBePublic), ...UPGRADE_FEATURES]
+  const cluster = protocolScope(connections?.cluster)
   const declaration: Declaration = followerMode
-    ? { role: 'follower', features: [] }
-    : { role: 'writer', features, cluster: protocolScope(connections?.cluster) }
+    ? { role: 'follower', features: [], cluster }
+    : { role: 'writer', features, cluster }
   const metrics = monitor({ pingInterval, followerMode, ...init.monitor })({
     logger,
     peerId,
     peerset,
     isTrusted,
     isRevoked: (peer) => peer !== peerId && facts.isRevoked(peer),
+    isForeign: (ping) => isForeign(valueOfPing(ping).declaration, declaration),
     pubsub: connections?.network.pubsub,
     ping: (options) =>
       readPing({ peername, ipfsNetwork: init.ipfsNetwork, declaration }, identity, pingInterval / 2, options),

@@ -73,6 +73,11 @@ export interface MonitorComponents {
   isTrusted?(peer: PeerId): boolean
   /** The metrics of revoked peers do not count. By default, no peer is revoked. */
   isRevoked?(peer: PeerId): boolean
+  /**
+   * True for the ping of a peer of another cluster. Its other metrics do not count, so that it gets no allocations. By
+   * default, no peer is foreign.
+   */
+  isForeign?(ping: Metric): boolean
   /** Returns the peers whose metrics count. By default, all peers count. */
   peerset?(): readonly PeerId[]
 }

@@ -119,8 +119,11 @@ export class MetricsMonitor implements Monitor {
 
   latest(name: string): ReceivedMetric[] {
     const peerset = this.#components.peerset?.()
+    const pings = name === PING ? [] : this.latestOfAll(PING)
+    const foreign = new Set(pings.filter((ping) => this.#components.isForeign?.(ping)).map(({ peer }) => peer))
     return this.latestOfAll(name).filter(
-      ({ peer }) => peerset?.includes(peer) !== false && this.#components.isRevoked?.(peer) !== true
+      ({ peer }) =>
+        peerset?.includes(peer) !== false && this.#components.isRevoked?.(peer) !== true && !foreign.has(peer)
     )
   }
 
