@@ -191,7 +191,8 @@ const SNAPSHOT_FIGURES = [
   ['SQLite database, 40 rows changed: stored', 'database, second run', ': stored'],
   ['TAR archive, one file grown: stored', 'tar, second run', ': stored'],
   ['Large program: first run', 'file, first run', ''],
-  ['Large program: restore', 'file, restore', '']
+  ['Large program: restore', 'file, restore', ''],
+  ['172 MiB of photos: first run', 'photos, first run', '']
 ]
 
 function snapshotFigure(name: string): string {
@@ -274,9 +275,12 @@ ${tenantTable()}
 ## Snapshots
 
 A job adds real content to an alias: ${snapshotFigure('tree')} of headers, scripts and icons, and a program of ${snapshotFigure('file')}. The cluster keeps
-three replicas, and restic 0.14 one local repository. All share the same cores. Stored bytes are for each replica.
+three replicas, and restic 0.18 one local repository. All share the same cores. Stored bytes are for each replica.
 
 ${snapshotTable()}
+
+Over a home line with TLS (40 ms, 20 Mbit/s up, 100 down), the encrypted tree restores in ${snapshotFigure('home line, restore, encrypted')}, and restic's in
+${snapshotFigure('home line, restore, restic')}. A job without its cache takes ${snapshotFigure('home line, job without its cache, encrypted')}, and restic's ${snapshotFigure('home line, job without its cache, restic')}.
 
 Plain snapshots are not compressed, so that any IPFS client can read them.
 Reading one file of an encrypted directory of a million fetches ${snapshotFigure('get of one file among 1000000: fetched')}.
@@ -303,7 +307,7 @@ for scenario in pin-rates content; do
     --against-env CLUSTER_CRDT_BATCHING_MAXBATCHAGE=500ms $scenario
 done
 npm run bench -- --runs 3 --json ${TENANT_RESULTS} tenants
-npm run bench -- --runs 3 --json ${SNAPSHOT_RESULTS} snapshot one-file
+npm run bench -- --runs 3 --json ${SNAPSHOT_RESULTS} snapshot distance one-file
 npm run docs
 \`\`\`
 
