@@ -274,7 +274,7 @@ ${tenantTable()}
 
 ## Snapshots
 
-A job adds real content to an alias: ${snapshotFigure('tree')} of headers, scripts and icons, and a program of ${snapshotFigure('file')}. The cluster keeps
+A job adds real content to an alias: ${snapshotFigure('tree')} of scripts and libraries, and a program of ${snapshotFigure('file')}. The cluster keeps
 three replicas, and restic 0.18 one local repository. All share the same cores. Stored bytes are for each replica.
 
 ${snapshotTable()}
