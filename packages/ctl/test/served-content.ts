@@ -3,7 +3,7 @@ import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { nameToBytes } from '@ipfs-cluster/api'
+import { ERROR_CODE_HEADER, nameToBytes } from '@ipfs-cluster/api'
 import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, afterEach, beforeAll, beforeEach } from '@jest/globals'
@@ -19,6 +19,8 @@ export class ServedContent {
   tamper: Tamper = (body) => body
   /** A response waits for the result of this function. */
   hold: (url: string) => unknown = () => {}
+  /** True for a request that gets the response of a peer that is at the user's limit. */
+  isLimited: (url: string) => boolean | Promise<boolean> = () => false
   /** Of the last command. */
   traffic = { up: 0, down: 0, requests: [] as string[] }
   readonly #relay = createServer((incoming, response) => {
@@ -27,6 +29,10 @@ export class ServedContent {
     const upstream = request(this.peer.root.url('rest') + url, { method, headers }, (reply) => {
       void buffer(reply).then(async (original) => {
         await this.hold(url)
+        if (await this.isLimited(url)) {
+          const headers = { 'content-type': 'application/json', [ERROR_CODE_HEADER]: 'ERR_RATE_LIMIT' }
+          return response.writeHead(429, headers).end('{"code":429,"message":"your requests exceed the limit"}')
+        }
         const body = this.tamper(original, url)
         const { 'content-length': _, ...others } = reply.headers
         this.traffic.down += body?.length ?? 0
@@ -53,6 +59,7 @@ export class ServedContent {
       this.home = await temporaryDirectory()
       this.tamper = (body) => body
       this.hold = () => {}
+      this.isLimited = () => false
     })
     afterEach(() => removeDirectory(this.home))
   }

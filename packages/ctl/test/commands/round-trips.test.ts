@@ -2,6 +2,7 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { PAGE_LIMITS } from '../../../snapshots/src/format/boundaries.ts'
 import { EncryptedContent } from '../encrypted-content.ts'
@@ -120,6 +121,32 @@ it('requests a bounded part of a large file while its pieces are late', async ()
   expect(differing(['video'])).toEqual([])
   expect(await ahead).toBeLessThanOrEqual(6)
   expect(requests()).toBeGreaterThanOrEqual(9)
+})
+
+describe.each(['plain', 'encrypted'])('a refused request of %s content', (kind) => {
+  beforeEach(async () => {
+    write(PATHS)
+    await succeed(jobOf(kind))
+    for (const directory of DIRECTORIES) mkdirSync(at(`out/${directory}`), { recursive: true })
+  })
+
+  it('is repeated if it has waited behind others of the restore', async () => {
+    let count = 0
+    served.isLimited = async (url) => {
+      if (!CONTENT.test(url) || ++count !== 1) return false
+      const before = served.traffic.requests.length
+      // A further request, or a file, shows that the client has received another response.
+      await until(() => served.traffic.requests.length > before || differing(PATHS).length < PATHS.length)
+      return new Promise((resolve) => setTimeout(resolve, HOLD_TIMEOUT, true))
+    }
+    await succeed('get -o ~/out @NAME')
+    expect(differing(PATHS)).toEqual([])
+  })
+
+  it('ends the restore if no other advances', async () => {
+    served.isLimited = (url) => CONTENT.test(url)
+    expect((await served.ctl(words('get -o ~/out @NAME'))).stderr).toContain('your requests exceed the limit')
+  })
 })
 
 it('gives each new file below a deleted directory its own partial file', async () => {

@@ -41,6 +41,8 @@ export class Download {
   readonly root: CID
   readonly #client: ClusterClient
   readonly #signal: AbortSignal | undefined
+  /** Counts the chunks and the failures of all responses, including those of {@link until}. */
+  #progress = { count: 0 }
 
   constructor(client: ClusterClient, root: CID, signal?: AbortSignal) {
     this.root = root
@@ -50,13 +52,36 @@ export class Download {
 
   /** Returns a download of the same root that `signal` aborts as well. */
   until(signal: AbortSignal): Download {
-    return new Download(this.#client, this.root, AbortSignal.any([signal, this.#signal ?? signal]))
+    const download = new Download(this.#client, this.root, AbortSignal.any([signal, this.#signal ?? signal]))
+    download.#progress = this.#progress
+    return download
   }
 
   open(selection: Partial<CarSelection>): BlockStream {
-    const request = (signal: AbortSignal): AsyncIterable<Uint8Array> =>
-      this.#client.contentBlocks(cidToText(this.root), selection, { signal })
-    return new BlockStream(request, this.#signal)
+    return new BlockStream((signal) => this.#request(selection, signal), this.#signal)
+  }
+
+  /**
+   * A peer runs only some requests of a user at once, and refuses those that have waited for a minute. A request is
+   * repeated if it has waited behind others of this download that advance.
+   */
+  async *#request(selection: Partial<CarSelection>, signal: AbortSignal): AsyncGenerator<Uint8Array, void, void> {
+    const progress = this.#progress
+    for (let hasBegun = false; ;) {
+      const before = progress.count
+      try {
+        for await (const chunk of this.#client.contentBlocks(cidToText(this.root), selection, { signal })) {
+          hasBegun = true
+          progress.count++
+          yield chunk
+        }
+        return
+      } catch (error) {
+        const isRefused = error instanceof ApiError && error.code === 'ERR_RATE_LIMIT'
+        if (!isRefused) progress.count++
+        if (!isRefused || hasBegun || progress.count === before) throw error
+      }
+    }
   }
 
   /** @throws ApiError with the status 404 if the blocks prove that the path does not exist */

@@ -21,6 +21,8 @@ interface Node extends Place {
 
 interface Named {
   readonly name: string
+  /** The bytes that its link declares. */
+  readonly size: number
   readonly node: Node
 }
 
@@ -32,6 +34,9 @@ const MAX_LISTINGS = 32
 /** The maximum number of branches that run beside the main one. Each has one request in flight. */
 const MAX_BRANCHES = 11
 
+/** The size of a large branch, and their maximum number. More would keep the user's other requests waiting. */
+const LARGE = { bytes: 4 << 20, branches: 3 }
+
 export class PlainRestore {
   readonly #download: Download
   readonly #sink: Sink
@@ -39,7 +44,8 @@ export class PlainRestore {
   #hasModes = false
   /** True once the sink has accepted the failure of a download. */
   #hasFailed = false
-  readonly #branches = new Set<Promise<void>>()
+  /** The running branches, with their declared bytes. */
+  readonly #branches = new Map<Promise<void>, number>()
   /** Ends all branches after an error that ends the restore. */
   readonly #ended = new AbortController()
   #failure: { readonly error: unknown } | undefined
@@ -53,18 +59,19 @@ export class PlainRestore {
     const node = { ...place, path: '' }
     await this.#alone(node, this.#plan(node)).catch((error: unknown) => this.#end(error))
     // The sink must not be used after the end, so the branches are awaited after an error too.
-    while (this.#branches.size > 0) await Promise.all(this.#branches)
+    while (this.#branches.size > 0) await Promise.all(this.#branches.keys())
     if (this.#failure !== undefined) throw this.#failure.error
   }
 
   /** Starts a task as a new branch. If there are too many, the current branch runs it, so no task waits in a queue. */
-  async #fork(task: () => Promise<void>): Promise<void> {
+  async #fork(bytes: number, task: () => Promise<void>): Promise<void> {
     this.#ended.signal.throwIfAborted()
-    if (this.#branches.size >= MAX_BRANCHES) return task()
+    const large = [...this.#branches.values(), bytes].filter((size) => size > LARGE.bytes).length
+    if (this.#branches.size >= MAX_BRANCHES || (bytes > LARGE.bytes && large > LARGE.branches)) return task()
     const branch: Promise<void> = task()
       .catch((error: unknown) => this.#end(error))
       .finally(() => this.#branches.delete(branch))
-    this.#branches.add(branch)
+    this.#branches.set(branch, bytes)
   }
 
   #end(error: unknown): void {
@@ -151,7 +158,7 @@ export class PlainRestore {
         stream.close()
       }
     }
-    for (const { node } of directories) await this.#fork(() => this.#merge(node, listings.get(node)))
+    for (const { node, size } of directories) await this.#fork(size, () => this.#merge(node, listings.get(node)))
   }
 
   #list(directory: Node): Promise<Listing> {
@@ -169,8 +176,8 @@ export class PlainRestore {
       const node = this.#childOf(directory, entry)
       if (node === undefined) continue
       const plan = this.#plan(node)
-      if (plan === 0) absent.push({ name: entry.name, node })
-      else if (plan === 'merge') existing.push({ name: entry.name, node })
+      if (plan === 0) absent.push({ ...entry, node })
+      else if (plan === 'merge') existing.push({ ...entry, node })
       else await this.#alone(node, plan)
     }
     await (this.#hasFailed ? this.#spread(directory, absent) : this.#together(directory, absent))
@@ -188,11 +195,12 @@ export class PlainRestore {
     await this.#spread(directory, entries.slice(done))
   }
 
-  /** Divides new entries among the branches. */
+  /** Deals new entries to the branches in turn, because lost files are often neighbors. */
   async #spread(directory: Node, entries: readonly Named[]): Promise<void> {
-    const size = Math.ceil(entries.length / MAX_BRANCHES)
-    for (let start = 0; start < entries.length; start += size)
-      await this.#fork(() => this.#together(directory, entries.slice(start, start + size)))
+    for (const share of Map.groupBy(entries, (_, i) => i % MAX_BRANCHES).values()) {
+      const bytes = share.reduce((sum, { size }) => sum + size, 0)
+      await this.#fork(bytes, () => this.#together(directory, share))
+    }
   }
 
   /**
