@@ -62,9 +62,12 @@ describe('a follower in a shared Kubo', () => {
     const { ipfs } = fakeKubo({
       findPins: async (type, cids) => new Set(pin?.type === type ? cids : []),
       pinName: async () => pin?.name ?? '',
-      unpin: async () => void (pin = undefined),
-      pin: async ({ maxDepth }, { name = '' } = {}) =>
-        void (pin = { type: maxDepth === 0 ? 'direct' : 'recursive', name })
+      async unpin() {
+        pin = undefined
+      },
+      async pin({ maxDepth }, { name = '' } = {}) {
+        pin = { type: maxDepth === 0 ? 'direct' : 'recursive', name }
+      }
     })
     const follower = withOwnPins(ipfs, { ...INIT, hasBudget: true, origins })
     await follower.pin(emptyPin(USERS))
