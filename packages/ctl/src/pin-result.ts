@@ -7,7 +7,7 @@ import type { Output } from './output/output.ts'
 import { pinPrinter } from './output/pin.ts'
 import { statusPrinter } from './output/status.ts'
 import { namesFor } from './peer-names.ts'
-import { LateFollowers } from './pin/late-followers.ts'
+import { LateFollowers } from './output/late-followers.ts'
 import type { WaitTarget } from './wait.ts'
 
 export interface PinResultOptions {
