@@ -84,7 +84,8 @@ writeFileSync(FILE, 'content')
 const CLOSED_PORT = '/ip4/127.0.0.1/tcp/1'
 
 /** The errors of a complete command line without a peer, a home directory and real inputs. */
-const AFTER_PARSING = /nothing is listening|connection refused|nonexistent|is not a backup|type of key|no key file|^$/
+const AFTER_PARSING =
+  /nothing is listening|connection refused|nonexistent|is not a backup|type of key|no key file|there is no context|never overwritten|^$/
 
 /** Valid values for placeholders and names of arguments. The first match counts. */
 const SAMPLES: readonly (readonly [RegExp, string])[] = [
