@@ -10,6 +10,7 @@ import { assertDigestLimit, blockKey, IDENTITY, parseCar, verifyBlock } from '@i
 import type { Block } from '@ipfs-cluster/dag'
 import { KuboError, listDirectory, NoLinkError, parseNode, resolve } from '@ipfs-cluster/dag/read'
 import type { BlockLink, BlockReader, UnixfsNode } from '@ipfs-cluster/dag/read'
+import { inBatches } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'
 import { invalid } from '../errors.ts'
@@ -162,8 +163,8 @@ export class Download {
       for (const [entry, stream] of this.each(below, batch, 'listing')) results.push(await read(entry, stream))
       return results
     }
-    for await (const results of pMapIterable(batchesOf(entries), readAll, { concurrency: LISTINGS.ahead }))
-      yield* results
+    const batches = inBatches(entries, LISTINGS.entries, () => 1)
+    for await (const results of pMapIterable(batches, readAll, { concurrency: LISTINGS.ahead })) yield* results
   }
 }
 
@@ -264,15 +265,6 @@ export class BlockStream implements BlockReader, Disposable {
     if (node.type === 'file' && node.size === size) return node
     throw invalid(`malformed file: ${cidToText(cid)} is not a part of ${size} bytes`)
   }
-}
-
-async function* batchesOf(entries: Iterable<Entry> | AsyncIterable<Entry>): AsyncGenerator<Entry[], void, void> {
-  const batch: Entry[] = []
-  for await (const entry of entries) {
-    batch.push(entry)
-    if (batch.length === LISTINGS.entries) yield batch.splice(0)
-  }
-  if (batch.length > 0) yield batch
 }
 
 /** Converts decoding errors to the errors that a peer returns for the same content. */

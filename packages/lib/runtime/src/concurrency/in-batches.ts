@@ -1,6 +1,6 @@
 /** Collects items in batches of at least `size`, as `sizeOf` measures them; the last batch may be smaller. */
 export async function* inBatches<T>(
-  items: AsyncIterable<T>,
+  items: Iterable<T> | AsyncIterable<T>,
   size: number,
   sizeOf: (item: T) => number
 ): AsyncGenerator<readonly T[], void, undefined> {
