@@ -155,8 +155,9 @@ your own.
    */
   async #chooseNode(settings: FollowerSettings, mustBeEmbedded: boolean, { signal }: StopSignals): Promise<NodeChoice> {
     const { directory } = this
-    const choice = await this.reading(() => chooseNode(settings, this.context.env, { mustBeEmbedded, signal }))
-    if (choice.kind === 'embedded' || !choice.isDetected || (await hasStore(directory))) return choice
+    const hasRun = (): Promise<boolean> => hasStore(directory)
+    const choice = await this.reading(() => chooseNode(settings, this.context.env, { mustBeEmbedded, hasRun, signal }))
+    if (choice.kind === 'embedded' || !choice.isDetected || (await hasRun())) return choice
     // An error is ignored here. The start reports it later, in the same order as the Go release.
     const template = await loadTemplate(directory, urlOf(settings), { signal }).catch(() => undefined)
     if (template === undefined || !isPrivate(template.config)) return choice

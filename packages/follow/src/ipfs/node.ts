@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import type { Multiaddr } from '@ipfs-cluster/api'
+import { ExitError } from '@ipfs-cluster/cli-kit'
 import { homeDirectory, applyEnvironment } from '@ipfs-cluster/config'
 import type { Environment, IpfsNodeConfig, ServiceConfig } from '@ipfs-cluster/config'
 import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
@@ -22,6 +23,8 @@ export type NodeChoice =
 export interface ChooseOptions extends AbortOptions {
   /** Use the embedded node even if another node is available. @default false */
   mustBeEmbedded?: boolean
+  /** Tells whether the follower has run before. Unless its settings name the embedded node, Kubo then has its pins. */
+  hasRun?: () => Promise<boolean>
   /** Replaces {@link probeNode} in tests. */
   probe?: typeof probeNode
 }
@@ -36,11 +39,12 @@ export interface ChooseOptions extends AbortOptions {
  * 5. The embedded node.
  *
  * @throws ConfigError for an invalid environment variable
+ * @throws ExitError if earlier runs used Kubo, and the embedded node of a peer now has its address
  */
 export async function chooseNode(
   { ipfsNode }: FollowerSettings,
   env: Environment,
-  { mustBeEmbedded = false, probe = probeNode, ...options }: ChooseOptions = {}
+  { mustBeEmbedded = false, hasRun, probe = probeNode, ...options }: ChooseOptions = {}
 ): Promise<NodeChoice> {
   const isChosen = ipfsNode?.enabled === true
   if (mustBeEmbedded) return embedded(isChosen ? ipfsNode : await onFreePorts(), env, !isChosen)
@@ -49,9 +53,16 @@ export async function chooseNode(
   if (isChosen) return embedded(ipfsNode, env, false)
   if (ipfsNode !== undefined) return { kind: 'kubo', address, isDetected: false }
   const found = await probe(address, PROBE_TIMEOUT, options)
+  const hasUsedKubo = (await hasRun?.()) === true
   // A peer and a follower on one node would remove the pins that both need.
-  const hasKubo = found === undefined ? await isKuboInstalled(env) : found === 'kubo'
+  if (hasUsedKubo && found === 'embedded') throw new ExitError(addressTaken(address))
+  const hasKubo = found === undefined ? hasUsedKubo || (await isKuboInstalled(env)) : found === 'kubo'
   return hasKubo ? { kind: 'kubo', address, isDetected: true } : embedded(await onFreePorts(), env, true)
+}
+
+function addressTaken(address: Multiaddr): string {
+  return `error : this follower stores its content in Kubo, but the embedded IPFS node of a peer now listens on ${address}
+  Start Kubo on another port, and set its address in CLUSTER_IPFSHTTP_NODEMULTIADDRESS. To run without Kubo, pass --embedded-ipfs, which downloads the content again.`
 }
 
 /**

@@ -46,6 +46,18 @@ describe('the IPFS node of a follower', () => {
     expect(await chooseNode({ source }, env, nobody)).toEqual(usual)
   })
 
+  it('stays the Kubo of earlier runs, even if there is no sign of it now', async () => {
+    await using place = await temporaryFollower()
+    const env = { HOME: place.root }
+    const hasRun = async (): Promise<boolean> => true
+    expect(await chooseNode({ source }, env, { ...nobody, hasRun })).toEqual(usual)
+    const besidePeer = { probe: async () => 'embedded' as const }
+    expect(await chooseNode({ source }, env, besidePeer)).toMatchObject({ kind: 'embedded' })
+    await expect(chooseNode({ source }, env, { ...besidePeer, hasRun })).rejects.toThrow('stores its content in Kubo')
+    const switched = await chooseNode({ source }, env, { ...besidePeer, hasRun, mustBeEmbedded: true })
+    expect(switched).toMatchObject({ kind: 'embedded' })
+  })
+
   it('is the embedded node of earlier runs, even if there is a Kubo now', async () => {
     const { ipfsNode } = baseConfig()
     const env = { HOME: '/', IPFS_PATH: '/nowhere', CLUSTER_IPFSNODE_PROFILE: 'loopback' }
