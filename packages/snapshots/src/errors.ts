@@ -215,3 +215,8 @@ export function causeOf(error: unknown): SnapshotError | undefined {
   if (error instanceof SnapshotError) return error
   return error instanceof Error ? causeOf(error.cause) : undefined
 }
+
+/** The last remedy for a user who has no key file for content that is already stored. */
+export const RESTORE_KEY: Remedy = {
+  text: 'If the key file is lost, restore it from your backup. A new key cannot read the existing versions.'
+}

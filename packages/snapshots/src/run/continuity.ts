@@ -98,11 +98,6 @@ export function otherKey(
   return refusal('ERR_OTHER_KEY', problem, ...remedies)
 }
 
-/** The last remedy for a user who has no key file for an alias that has versions. */
-export const RESTORE_KEY: Remedy = {
-  text: 'If the key file is lost, restore it from your backup. A new key cannot read the existing versions.'
-}
-
 /** The remedy that selects the key file of the alias. It names the recorded one, unless that is in use. */
 export function aliasKey({ keyFile: recorded }: TrustRecord, used: KeyFile | undefined): Remedy {
   return recorded === undefined || (used !== undefined && recorded === resolve(used.path))

@@ -2,7 +2,7 @@ import { join, resolve } from 'node:path'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { cacheWarning } from '../cache/warning.ts'
 import type { CacheFailureListener } from '../cache/warning.ts'
-import { refusal } from '../errors.ts'
+import { refusal, RESTORE_KEY } from '../errors.ts'
 import type { Remedy } from '../errors.ts'
 import type { KeyFile } from '../format/key-file.ts'
 import { fileRecords, memoryRecords } from './record-store.ts'
@@ -66,9 +66,7 @@ export class Session {
   readonly requireKeys = async (content: string): Promise<KeyFile> => {
     const keyFile = await this.keys()
     if (keyFile !== undefined) return keyFile
-    throw refusal('ERR_NO_KEY', `${content} is encrypted, but you have no key file`, {
-      text: 'To decrypt it',
-      add: { keyFile: '' }
-    })
+    const select = { text: 'To decrypt it', add: { keyFile: '' } }
+    throw refusal('ERR_NO_KEY', `${content} is encrypted, but you have no key file`, select, RESTORE_KEY)
   }
 }
