@@ -66,7 +66,15 @@ export class FakeRepair implements ClusterRepair {
 
   rebalanceProgress(): RebalanceProgress {
     const total = this.started.at(-1)?.moves.length ?? 0
-    return { state: total === 0 ? 'idle' : 'running', total, done: 0, moving: 0, failed: 0, reasons: [] }
+    return {
+      state: total === 0 ? 'idle' : 'running',
+      total,
+      done: 0,
+      moving: 0,
+      failed: 0,
+      isPartial: false,
+      reasons: []
+    }
   }
 
   async stopRebalance(): Promise<void> {

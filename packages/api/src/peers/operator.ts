@@ -168,6 +168,8 @@ export const RebalancePlanInfo = struct('RebalancePlan', {
   capacity: optional('capacity', absentable(record(float))),
   /** Number of policy violations that the plan cannot correct, because too few eligible peers are available. */
   blocked: optional('blocked', absentable(integer)),
+  /** IDs of the trusted peers that are up but did not report their storage, so that the plan leaves them out. */
+  excluded: optional('excluded', absentable(list(peerId))),
   /** False if the plan reached its size limit, so that another run is needed to balance the cluster. */
   isComplete: field('is_complete', boolean)
 })
@@ -185,7 +187,9 @@ export const RebalanceProgressInfo = struct('RebalanceProgress', {
   moving: field('moving', integer),
   /** Number of failed moves. */
   failed: field('failed', integer),
-  /** A sample of the reasons for failures. */
+  /** True if the plan left out a peer or reached its size limit, so that another run is needed. */
+  isPartial: optional('is_partial', boolean),
+  /** A sample of the reasons for failures, and why the plan is partial. */
   reasons: field('reasons', list(text))
 })
 

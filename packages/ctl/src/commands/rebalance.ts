@@ -20,7 +20,9 @@ pins from peers with high storage usage to peers with more free space.
 A peer removes its replica only after the new peer has fetched the content.
 
 The moves continue after the command exits. With --wait, the exit status is 2
-if a move has failed or was canceled, or a policy has too few eligible peers.
+if work is left: a move has failed or was canceled, a policy has too few
+eligible peers, a trusted peer did not report its storage, or the plan has
+reached its size limit.
 `
   static override flags = flags
 
@@ -43,7 +45,8 @@ if a move has failed or was canceled, or a policy has too few eligible peers.
         ({ state, done, total }) => (state === 'idle' ? undefined : `waiting: ${done} of ${total} moves done`)
       )
       output.print(rebalancePrinter, last)
-      return last.done < last.total ? this.fail(`only ${last.done} of ${last.total} moves are done`) : 0
+      if (last.done < last.total) return this.fail(`only ${last.done} of ${last.total} moves are done`)
+      return last.isPartial ? this.fail('the plan did not cover the whole cluster, so rebalance again') : 0
     })
   }
 }

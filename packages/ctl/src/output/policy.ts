@@ -1,7 +1,7 @@
 import { formatGoDuration, Policy, PolicyInfo } from '@ipfs-cluster/api'
 import type { NameOf } from '../peer-names.ts'
 import type { Block, Columns, Details, Printer } from './printer.ts'
-import { blockedSummary, storageTable } from './rebalance.ts'
+import { omissionsOf, storageTable } from './rebalance.ts'
 import { countOf } from './text/humanize.ts'
 import { sizeSummary } from './text/size-total.ts'
 
@@ -86,7 +86,7 @@ function movesView({ plan, usage, problems }: PolicyInfo, nameOf: NameOf): Block
   return [
     '',
     `Rebalancing would make ${plan.isComplete ? '' : 'more than '}${countOf(plan.moves.length, 'move')}.`,
-    ...blockedSummary(plan),
+    ...omissionsOf(plan, nameOf),
     ...sizeSummary('To move', plan.size),
     ...(plan.moves.length === 0 ? [] : ['', storageTable(plan, nameOf)])
   ]

@@ -25,7 +25,7 @@ export function planPrinter(nameOf: NameOf): Printer<RebalancePlanInfo> {
       ])
       return [
         ...summaryOf(plan),
-        ...blockedSummary(plan),
+        ...omissionsOf(plan, nameOf),
         ...sizeSummary('To move', plan.size),
         '',
         storageTable(plan, nameOf),
@@ -44,12 +44,11 @@ export function storageTable(plan: RebalancePlanInfo, nameOf: NameOf): Table {
   return { columns: PEER_COLUMNS, rows: peers }
 }
 
-/** A line about the violations that a plan cannot correct, if there are any. */
-export function blockedSummary({ blocked = 0 }: RebalancePlanInfo): string[] {
-  if (blocked === 0) return []
-  return [
-    `${countOf(blocked, 'policy violation')} cannot be corrected, because too few eligible peers are available. Add peers, or change the policy.`
-  ]
+/** Lines about the violations that a plan cannot correct, and the peers that it leaves out. */
+export function omissionsOf({ blocked = 0, excluded = [] }: RebalancePlanInfo, nameOf: NameOf): string[] {
+  const violations = `${countOf(blocked, 'policy violation')} cannot be corrected, because too few eligible peers are available. Add peers, or change the policy.`
+  const peers = `The plan leaves out peers that did not report their storage: ${excluded.map(nameOf).join(', ')}. Check them with "ipfs-cluster-ctl overview".`
+  return [...(blocked > 0 ? [violations] : []), ...(excluded.length > 0 ? [peers] : [])]
 }
 
 function reasonOf({ from, to, policy }: MoveInfo): string {

@@ -360,6 +360,7 @@ describe('rebalance', () => {
   it.each([
     [{ state: 'idle', done: 5, failed: 0 }, '0s', 0],
     [{ state: 'idle', done: 4 }, '0s', 2],
+    [{ state: 'idle', done: 5, failed: 0, is_partial: true }, '0s', 2],
     [{}, '1ms', 62]
   ])('--wait with the result %j and the timeout %s exits with %d', async (result, timeout, status) => {
     await using peer = await cannedPeer((request) => ({
@@ -382,6 +383,12 @@ describe('rebalance', () => {
       `${CID} | node2 | node1`
     ])
     expect(await run(['rebalance', '--dry-run', '--cancel'])).toMatchObject({ status: 1, stdout: '' })
+  })
+
+  it('names the peers that a plan leaves out', async () => {
+    await using peer = await cannedPeer(named(() => ({ document: { ...plan, excluded: [OTHER] } })))
+    const { stdout } = await run(['--host', peer.host, 'rebalance', '--dry-run'])
+    expect(stdout).toContain('did not report their storage: node1.')
   })
 
   it('reports that there is nothing to do', async () => {

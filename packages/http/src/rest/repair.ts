@@ -52,6 +52,7 @@ export function planInfo({
   after,
   capacity,
   blocked,
+  excluded,
   isComplete
 }: RebalancePlan): RebalancePlanInfo {
   return {
@@ -61,12 +62,14 @@ export function planInfo({
     after: Object.fromEntries(after),
     capacity: Object.fromEntries(capacity),
     blocked,
+    excluded: excluded && [...excluded],
     isComplete
   }
 }
 
 /**
- * Reads a rebalance plan from a client. The plan can come from this peer, or list any other moves.
+ * Reads a rebalance plan from a client. The plan can come from this peer, or list any other moves. The client has
+ * chosen them, so the run does not report what the plan leaves out.
  *
  * @throws ClusterError `ERR_BAD_REQUEST` if the plan is malformed, or a move is incomplete
  */
@@ -75,7 +78,7 @@ export function readPlan(text: string): RebalancePlan {
   if (typeof value !== 'object' || value === null || !('moves' in value)) {
     throw new ClusterError('ERR_BAD_REQUEST', 'error decoding the plan: it has no moves')
   }
-  const { moves, before, after, capacity, isComplete } = parseArgument('error decoding the plan', () =>
+  const { moves, before, after, capacity } = parseArgument('error decoding the plan', () =>
     RebalancePlanInfo.fromJSON(value)
   )
   const isValid = moves.every(
@@ -91,6 +94,6 @@ export function readPlan(text: string): RebalancePlan {
     before: new Map(Object.entries(before)),
     after: new Map(Object.entries(after)),
     capacity: new Map(Object.entries(capacity ?? {})),
-    isComplete
+    isComplete: true
   }
 }

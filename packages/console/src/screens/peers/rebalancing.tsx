@@ -70,26 +70,19 @@ interface PlanProps {
 }
 
 function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
-  const { moves, before, after, capacity = {}, blocked = 0 } = plan
+  const { moves, before, after, capacity = {} } = plan
   const space = (used: typeof before, peer: PeerId): JSX.Element => (
     <>
       <Bar used={used[peer] ?? 0} total={capacity[peer] ?? 0} />
       {formatBytes(used[peer] ?? 0)}
     </>
   )
+  const omissions = omissionsOf(plan, names).map((text) => <p key={text}>{text}</p>)
   if (moves.length === 0)
-    return (
-      <p>
-        {blocked > 0
-          ? `${counted(blocked, 'policy violation')} cannot be corrected. Add eligible peers, or change the policy.`
-          : 'Storage is balanced. There is nothing to move.'}
-      </p>
-    )
+    return omissions.length > 0 ? <>{omissions}</> : <p>Storage is balanced. There is nothing to move.</p>
   return (
     <>
-      {blocked > 0 && (
-        <p>{counted(blocked, 'policy violation')} cannot be corrected. Add eligible peers, or change the policy.</p>
-      )}
+      {omissions}
       <Table
         rows={Object.keys(before).sort((a, b) => (names.get(a) ?? '').localeCompare(names.get(b) ?? ''))}
         keyOf={(peer) => peer}
@@ -127,6 +120,16 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
       </details>
     </>
   )
+}
+
+/** Sentences about the work that remains after a plan. */
+function omissionsOf({ blocked = 0, excluded = [], isComplete }: RebalancePlanInfo, names: Names): string[] {
+  return [
+    blocked > 0 &&
+      `${counted(blocked, 'policy violation')} cannot be corrected. Add eligible peers, or change the policy.`,
+    ...excluded.map((peer) => `The plan leaves out ${names.get(peer) || peer}, which did not report its storage.`),
+    !isComplete && 'This plan has reached its size limit. Rebalance again after it completes.'
+  ].filter((text) => text !== false)
 }
 
 /** Describes one move. A policy can also add or remove a replica, or change only the replication factors. */

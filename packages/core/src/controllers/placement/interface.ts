@@ -197,7 +197,9 @@ export interface RebalanceProgress {
   /** Number of moves whose new peer does not have the content yet. */
   moving: number
   failed: number
-  /** Reasons of the first failures. */
+  /** True if the plan left out a peer or reached its size limit, so that another run is needed. */
+  isPartial: boolean
+  /** Reasons of the first failures, and why the plan is partial. */
   reasons: string[]
 }
 

@@ -33,6 +33,8 @@ const INTERVAL = 500
 const BLOCKED =
   'some pins still violate their policies, because too few eligible peers are available. Check the peers with "ipfs-cluster-ctl overview", and rebalance again'
 
+const TRUNCATED = 'the plan reached its size limit. Rebalance again to move the remaining pins'
+
 /**
  * Starts the moves of one plan, a limited number at a time, and reports their results. Each move is stored in its pin,
  * and the `moves` controller finishes it. Only the rest of the plan is lost with this peer, and a new plan contains it
@@ -51,6 +53,7 @@ export class Rebalancer {
   #total = 0
   #done = 0
   #failed = 0
+  #isPartial = false
   #reasons: string[] = []
 
   constructor(components: RebalancerComponents, log: Logger) {
@@ -72,6 +75,7 @@ export class Rebalancer {
       done: this.#done,
       moving: this.#moving.size,
       failed: this.#failed,
+      isPartial: this.#isPartial,
       reasons: [...this.#reasons]
     }
   }
@@ -81,7 +85,7 @@ export class Rebalancer {
    *
    * @throws ClusterError `ERR_BUSY` if rebalancing is already in progress
    */
-  start({ moves, blocked = 0 }: RebalancePlan): void {
+  start({ moves, blocked = 0, excluded = [], isComplete }: RebalancePlan): void {
     if (this.#state !== 'idle') {
       throw new ClusterError(
         'ERR_BUSY',
@@ -93,7 +97,12 @@ export class Rebalancer {
     this.#total = moves.length + blocked
     this.#done = 0
     this.#failed = blocked
-    this.#reasons = blocked > 0 ? [BLOCKED] : []
+    this.#isPartial = excluded.length > 0 || !isComplete
+    this.#reasons = [
+      ...(blocked > 0 ? [BLOCKED] : []),
+      ...(isComplete ? [] : [TRUNCATED]),
+      ...excluded.slice(0, MAX_LOGGED_FAILURES).map(whyExcluded)
+    ]
     this.#ended = Promise.withResolvers()
     this.#state = 'running'
     this.#log.info(`rebalancing: moving ${moves.length} pins`)
@@ -249,4 +258,8 @@ export class Rebalancer {
     // The stop is not awaited, because the task itself calls this method.
     void this.#task.stop()
   }
+}
+
+function whyExcluded(peer: PeerId): string {
+  return `the plan leaves out ${peer}, which did not report its storage. Check the peer with "ipfs-cluster-ctl overview", and rebalance again`
 }

@@ -155,12 +155,22 @@ export class Repair {
 
   /** @param options - with `policy`, plans only the corrections that this version of a policy would require */
   async planRebalance({ policy, ...options }: AbortOptions & { policy?: Policy } = {}): Promise<RebalancePlan> {
+    const { loads, excluded } = await this.#loads(options)
+    const plan = await this.#plan(loads, policy, options)
+    return excluded.length === 0 ? plan : { ...plan, excluded }
+  }
+
+  async #plan(
+    storage: ReadonlyMap<PeerId, PeerStorage>,
+    policy: Policy | undefined,
+    options: AbortOptions
+  ): Promise<RebalancePlan> {
     const { consensus, sizes, policies, isTrustedToStore } = this.#components
     const pins = {
       all: () => sizes.attachAll(consensus.state.list(options), options),
       shards: () => consensus.state.list({ ...options, types: PinTypeBits['shard-pin'] })
     }
-    const { loads, pinSize } = await pinnedLoads(await this.#loads(options), pins.all())
+    const { loads, pinSize } = await pinnedLoads(storage, pins.all())
     if (policy === undefined && !policies.isEnabled) return planMoves(loads, pins, pinSize)
     const isLost = (peer: PeerId): boolean => ['down', 'leaving'].includes(this.#states.get(peer, performance.now()))
     const input = { loads, pins, pinSize, isTrustedToStore, isLost, peers: policies.peers() }
@@ -180,10 +190,11 @@ export class Repair {
     await this.#rebalancer.stop(options)
   }
 
-  /** Storage of the schedulable peers that report it. */
-  async #loads(options: AbortOptions): Promise<Map<PeerId, PeerStorage>> {
+  /** Storage of the schedulable peers that report it. See {@link RebalancePlan.excluded} for the others. */
+  async #loads(options: AbortOptions): Promise<{ loads: Map<PeerId, PeerStorage>; excluded: PeerId[] }> {
     const { consensus, schedulingStates } = this.#components
     const loads = new Map<PeerId, PeerStorage>()
+    const excluded: PeerId[] = []
     const domainsOf = failureDomainsOf(this.#components)
     await Promise.all(
       (await consensus.peers(options)).map(async (peer) => {
@@ -202,10 +213,12 @@ export class Repair {
         } catch (err) {
           options.signal?.throwIfAborted()
           this.#log.warn(`the plan excludes ${peer}: ${messageOf(err)}`)
+          // A follower must not be able to fail every run by staying silent.
+          if (this.#components.isTrustedToStore(peer) && this.#states.isOnline(peer)) excluded.push(peer)
         }
       })
     )
     // The plan must not depend on the order of the replies.
-    return new Map([...loads].sort(([a], [b]) => (a < b ? -1 : 1)))
+    return { loads: new Map([...loads].sort(([a], [b]) => (a < b ? -1 : 1))), excluded: excluded.sort() }
   }
 }

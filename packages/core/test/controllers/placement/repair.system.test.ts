@@ -740,6 +740,24 @@ describe('rebalancing', () => {
     expect((await cluster.of(A).planRebalance()).moves).toEqual([])
   })
 
+  it('is partial if a peer does not report its storage, or the plan is full', async () => {
+    cluster = new Simulation({ disableRepinning: true })
+    cluster.pin(2, [A], { replicationFactorMin: 1, replicationFactorMax: 1 })
+    await cluster.kill(C, D, E)
+    await cluster.start([A, B])
+    const run = async (changes: { isComplete?: boolean } = {}): Promise<unknown> => {
+      cluster.of(A).startRebalance({ ...(await cluster.of(A).planRebalance()), ...changes })
+      await until('the rebalancing has ended', () => cluster.of(A).rebalanceProgress().state === 'idle')
+      return cluster.of(A).rebalanceProgress()
+    }
+    cluster.withoutStorage.add(B).add(C)
+    expect(await run()).toMatchObject({ total: 0, isPartial: true, reasons: [expect.stringContaining(`out ${B},`)] })
+    cluster.withoutStorage.delete(B)
+    const isFull = { isPartial: true, reasons: [expect.stringContaining('size limit')] }
+    expect(await run({ isComplete: false })).toMatchObject({ done: 1, ...isFull })
+    expect(await run()).toMatchObject({ total: 0, isPartial: false, reasons: [] })
+  })
+
   it('repeats the last step of a move if the pin changes concurrently', async () => {
     cluster = new Simulation({ disableRepinning: true })
     const cids = cluster.pin(2, [A], { replicationFactorMin: 1, replicationFactorMax: 1 })
@@ -893,5 +911,12 @@ describe('with untrusted peers that rank first', () => {
     await start([D, E])
     const { moves } = await cluster.of(D).planRebalance()
     expect(new Set(moves.map(({ to }) => to))).toEqual(new Set([E]))
+  })
+
+  it('does not report a plan as partial if they stay silent', async () => {
+    cluster = new Simulation()
+    await start([D, E])
+    cluster.withoutStorage.add(A).add(E)
+    expect((await cluster.of(D).planRebalance()).excluded).toEqual([E])
   })
 })

@@ -75,6 +75,8 @@ export class Simulation {
   readonly goPeers = new Set<string>()
   /** Peers whose metrics have not arrived, so that the allocator skips them. */
   readonly withoutMetrics = new Set<string>()
+  /** Peers that do not report their storage. */
+  readonly withoutStorage = new Set<string>()
   /** Recorded sizes, by CID. */
   readonly sizes = new Map<string, number>()
   /** Regions of peers. */
@@ -391,10 +393,11 @@ export class Simulation {
       refusing: () => [...this.refusing],
       label: (peer) => peer,
       ids: () => this.#ids(),
-      repoStat: async (peer) => ({
-        repoSize: BigInt(10 * [...this.#content.values()].filter((holders) => holders.has(peer)).length),
-        storageMax: 1000n
-      }),
+      repoStat: async (peer) => {
+        if (this.withoutStorage.has(peer)) throw new Error('no reply')
+        const pins = [...this.#content.values()].filter((holders) => holders.has(peer))
+        return { repoSize: BigInt(10 * pins.length), storageMax: 1000n }
+      },
       latest: (name) => {
         const values = name === 'freespace' ? this.freeSpace : this.tags
         return Object.entries(values)
