@@ -16,6 +16,12 @@ const RESUME_BELOW = PAUSE_ABOVE / 2
  */
 export const STREAM_OPTIONS = { maxReadBufferLength: 16 * 1024 * 1024 }
 
+/**
+ * Largest message whose pieces are copied into one chunk. A stream that resumes delivers its whole backlog as one
+ * message, and the streams of a listing resume together, so copies would double the memory of all their backlogs.
+ */
+const MAX_JOINED = 128 * 1024
+
 /** Unsent bytes at which a writer waits; libp2p accepts any amount. */
 const MAX_UNSENT = 1024 * 1024
 
@@ -111,7 +117,8 @@ class Libp2pByteStream implements ByteStream {
   }
 
   #onMessage({ data }: StreamMessageEvent): void {
-    this.#incoming.push(data.subarray())
+    const isBacklog = !(data instanceof Uint8Array) && data.byteLength > MAX_JOINED
+    for (const chunk of isBacklog ? data : [data.subarray()]) this.#incoming.push(chunk)
     // libp2p reports the end only once, and does so before this message if a whole call arrives with its protocol
     // negotiation, so the end is checked here too.
     this.#endIfRead()

@@ -109,3 +109,16 @@ describe('a libp2p stream that the remote side has half-closed', () => {
     await expect(writing).rejects.toMatchObject({ code: 'ERR_STREAM' })
   })
 })
+
+describe('a libp2p stream that resumes', () => {
+  it('passes its backlog on without copying it', async () => {
+    const [, local] = await streamPair()
+    const stream = libp2pByteStream(local)
+    const pieces = Array.from({ length: 4 }, (_, i) => new Uint8Array(64 * 1024).fill(i))
+    local.pause()
+    for (const piece of pieces) (local as AbstractStream).onData(piece)
+    local.resume()
+    const chunks = stream[Symbol.asyncIterator]()
+    for (const piece of pieces) expect((await chunks.next()).value?.buffer === piece.buffer).toBe(true)
+  })
+})
