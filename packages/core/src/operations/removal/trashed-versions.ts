@@ -127,6 +127,8 @@ export class TrashedVersions {
         typeof content === 'object' && content.bytes ? [[pinKey(version.cid), content.bytes]] : []
       )
     )
+    const ids = available.map(({ version }) => removedVersionKey(version))
+    const undone = await this.#removalTimes(ids)
     // The versions come first, because a live request gets its pin from the trash even after a crash.
     const merged = await aliases.restore(
       alias,
@@ -134,7 +136,9 @@ export class TrashedVersions {
       { ...options, sizes, checksQuota }
     )
     await pMap(available, (each) => this.#repin(each, options), { concurrency: CONCURRENCY })
-    await records.change(available.map(({ version }) => REMOVED_VERSIONS.delete(removedVersionKey(version))))
+    // Pinning can wait for other peers, and a removal of the alias meanwhile needs its own records for an undo.
+    const latest = await this.#removalTimes(ids)
+    await records.change(ids.filter((_, i) => latest[i] === undone[i]).map((id) => REMOVED_VERSIONS.delete(id)))
     const lost = found.filter(({ version, content }) => isLive(version) && content === undefined).length
     const name = fullName(alias)
     const notices = mergeNotices(name, merged)
@@ -143,6 +147,11 @@ export class TrashedVersions {
       `the content of ${lost} of the ${versions.length} versions of ${name} is denied, purged, or on peers that are down`,
       ...notices
     ]
+  }
+
+  /** Returns the times of the records of removed versions as text; undefined for an ID without a record. */
+  async #removalTimes(ids: readonly string[]): Promise<(string | undefined)[]> {
+    return (await this.#components.records.getMany(REMOVED_VERSIONS, ids)).map((removed) => removed?.at.toString())
   }
 
   async #find(version: Version, options: AbortOptions): Promise<Found['content']> {
