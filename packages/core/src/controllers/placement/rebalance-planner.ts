@@ -32,7 +32,7 @@ export interface RebalancePlan {
   readonly capacity: ReadonlyMap<PeerId, number>
   /** Number of policy violations without enough available peers. */
   readonly blocked?: number | undefined
-  /** Trusted peers that are online but did not report their storage, so that the plan leaves them out. */
+  /** Trusted peers that are up but did not report their storage, so that the plan leaves them out. */
   readonly excluded?: readonly PeerId[] | undefined
   /** False if there are more moves than a plan may contain. */
   readonly isComplete: boolean

@@ -16,7 +16,7 @@ import type { Transfers } from './transfers.ts'
 
 interface RebalancerComponents extends Pick<
   RepairComponents,
-  'consensus' | 'writer' | 'refusing' | 'policies' | 'isTrustedToStore'
+  'consensus' | 'writer' | 'refusing' | 'policies' | 'isTrustedToStore' | 'label'
 > {
   states: Pick<PeerStates, 'online'>
   finder: Pick<PeerFinder, 'find'>
@@ -101,7 +101,7 @@ export class Rebalancer {
     this.#reasons = [
       ...(blocked > 0 ? [BLOCKED] : []),
       ...(isComplete ? [] : [TRUNCATED]),
-      ...excluded.slice(0, MAX_LOGGED_FAILURES).map(whyExcluded)
+      ...excluded.slice(0, MAX_LOGGED_FAILURES).map((peer) => whyExcluded(this.#components.label(peer)))
     ]
     this.#ended = Promise.withResolvers()
     this.#state = 'running'
@@ -260,6 +260,6 @@ export class Rebalancer {
   }
 }
 
-function whyExcluded(peer: PeerId): string {
+function whyExcluded(peer: string): string {
   return `the plan leaves out ${peer}, which did not report its storage. Check the peer with "ipfs-cluster-ctl overview", and rebalance again`
 }

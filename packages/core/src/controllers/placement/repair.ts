@@ -192,7 +192,7 @@ export class Repair {
 
   /** Storage of the schedulable peers that report it. See {@link RebalancePlan.excluded} for the others. */
   async #loads(options: AbortOptions): Promise<{ loads: Map<PeerId, PeerStorage>; excluded: PeerId[] }> {
-    const { consensus, schedulingStates } = this.#components
+    const { consensus, schedulingStates, peerTable, isTrustedToStore } = this.#components
     const loads = new Map<PeerId, PeerStorage>()
     const excluded: PeerId[] = []
     const domainsOf = failureDomainsOf(this.#components)
@@ -208,13 +208,13 @@ export class Repair {
             capacity: Number(storageMax),
             free: Number(storageMax - repoSize),
             // Replicas must not move from trusted peers to untrusted ones, so trust is part of the group.
-            group: [this.#components.isTrustedToStore(peer), ...domainsOf(peer)].join('\n')
+            group: [isTrustedToStore(peer), ...domainsOf(peer)].join('\n')
           })
         } catch (err) {
           options.signal?.throwIfAborted()
           this.#log.warn(`the plan excludes ${peer}: ${messageOf(err)}`)
           // A follower must not be able to fail every run by staying silent.
-          if (this.#components.isTrustedToStore(peer) && this.#states.isOnline(peer)) excluded.push(peer)
+          if (isTrustedToStore(peer) && peerTable.get(peer).liveness === 'up') excluded.push(peer)
         }
       })
     )

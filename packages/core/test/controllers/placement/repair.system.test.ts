@@ -752,6 +752,11 @@ describe('rebalancing', () => {
     }
     cluster.withoutStorage.add(B).add(C)
     expect(await run()).toMatchObject({ total: 0, isPartial: true, reasons: [expect.stringContaining(`out ${B},`)] })
+    cluster.stopNode(B)
+    await until('B counts as down', () => cluster.of(A).progress().down.includes(B))
+    expect(await run()).toMatchObject({ total: 0, isPartial: true })
+    cluster.startNode(B)
+    await until('B has returned', () => !cluster.of(A).progress().down.includes(B))
     cluster.withoutStorage.delete(B)
     const isFull = { isPartial: true, reasons: [expect.stringContaining('size limit')] }
     expect(await run({ isComplete: false })).toMatchObject({ done: 1, ...isFull })
