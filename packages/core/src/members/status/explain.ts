@@ -51,13 +51,14 @@ export function missingRootReason(upload: string): string {
 /**
  * Explains that no peer has ever stored the content of a pin.
  *
- * @param upload - the {@link uploadAdvice}, if no IPFS node of the cluster uses the public network
+ * @param upload - the {@link uploadAdvice}
+ * @param isPrivate - true if no IPFS node of the cluster uses the public network
  */
-export function neverStoredReason(upload: string | undefined): string {
+export function neverStoredReason(upload: string, isPrivate: boolean): string {
   const problem = 'no peer has fetched this content yet'
-  return upload === undefined
-    ? `${problem}. If the pin makes no progress, check the CID, and that a reachable IPFS node provides it`
-    : `${problem}, and ${PRIVATE}. ${upload}. If the CID is wrong, remove the pin`
+  return isPrivate
+    ? `${problem}, and ${PRIVATE}. ${upload}. If the CID is wrong, remove the pin`
+    : `${problem}. If the pin makes no progress, check the CID, and that a reachable IPFS node provides it. If none does, the cluster needs your copy. ${upload}`
 }
 
 class StatusExplainer {

@@ -26,7 +26,7 @@ export async function explainNeverStored(
   if (pin === undefined) return undefined
   const holders = await holdings.refresh(options)
   if (holders.replicasOf(pin, pinKey(cid)).isNeverStored)
-    return neverStoredReason(isPrivate(useCases) ? uploadAdvice(cid, isOwner) : undefined)
+    return neverStoredReason(uploadAdvice(cid, isOwner), isPrivate(useCases))
   const unfetched = await findUnfetched(useCases, trustedPeers(useCases), { ...options, only: pinKey(cid) })
   return unfetched.length > 0 ? MAYBE_NEVER_STORED : undefined
 }
