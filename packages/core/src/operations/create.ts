@@ -120,7 +120,8 @@ export function createOperations(
     ...(followerMode && { isTrustedToStore: () => true })
   })
   const placements = new Placements({ records, policies }, { replicationFactorMin, replicationFactorMax })
-  const childPins = new ChildPins({ log, peerId, consensus, writer, ipfs })
+  const hasGoPeers = (): boolean => peerTable.members().some(({ role, trust }) => role === 'go' && trust === 'trusted')
+  const childPins = new ChildPins({ log, peerId, consensus, writer, ipfs, hasGoPeers })
   const pinning = new Pinning(
     {
       log,

@@ -11,6 +11,11 @@ export function isChildPin({ type }: Pin): boolean {
   return type === 'shard-pin' || type === 'clusterdag-pin'
 }
 
+/** Returns the name of the add that has created a child pin; undefined if the pin is not named after one. */
+export function addNameOf({ name }: Pin): string | undefined {
+  return /^(.*)-(?:shard-\d+|clusterDAG)$/s.exec(name)?.[1]
+}
+
 /**
  * True for a child pin through which other child pins are found: a cluster DAG, an index shard, or a shard of a sharded
  * pin without an erasure code while that pin is being added or removed.

@@ -58,7 +58,7 @@ export class ShardingPeer {
     this.ipfs.up()
     const log = nullLogger.forComponent('cluster')
     const writer = new PinWriter(consensus)
-    this.#childPins = new ChildPins({ writer, peerId, consensus, ipfs: this.ipfs, log })
+    this.#childPins = new ChildPins({ writer, peerId, consensus, ipfs: this.ipfs, log, hasGoPeers: () => false })
     this.#pinning = new Pinning(
       {
         policies: NO_POLICIES,

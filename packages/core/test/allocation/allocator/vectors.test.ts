@@ -99,7 +99,7 @@ async function run(test: Case): Promise<readonly PeerId[]> {
   const consensus = { state, logPin: done, logUnpin: async () => true, swapPin: async () => Promise.resolve(true) }
   const log = nullLogger.forComponent('cluster')
   const components = { consensus, writer: new PinWriter(consensus), ipfs: { resolve: never, getBlock: never }, log }
-  const childPins = new ChildPins({ ...components, peerId: 'a' })
+  const childPins = new ChildPins({ ...components, peerId: 'a', hasGoPeers: () => false })
   const schedulingStates = { list: () => [] }
   const pinning = new Pinning(
     {

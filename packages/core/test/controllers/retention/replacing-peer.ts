@@ -57,12 +57,13 @@ export function replacingPeer(
     accepted: NO_ACCEPTED,
     denials: { check: async () => {}, checkPath: async () => {} }
   }
+  const childPins = new ChildPins({ ...base, hasGoPeers: () => false })
   const pinning = new Pinning(
     {
       ...base,
       goPeers: () => [],
       allocator: { allocate: async ({ pin }) => pin.userAllocations ?? [PEER] },
-      childPins: new ChildPins(base),
+      childPins,
       schedulingStates: { list: () => [] },
       isTrustedToStore: () => true,
       untilPinned: async () => {}
@@ -71,7 +72,7 @@ export function replacingPeer(
   )
   const requests = new PinRequests({ ...base, pinning, users: new Users(base.records) })
   const replacements = new Replacements(base)
-  const parts = { ...base, pinning, requests, replacements, childPins: new ChildPins(base), removalGate: openGate() }
+  const parts = { ...base, pinning, requests, replacements, childPins, removalGate: openGate() }
   const removals = new Removals({ ...parts, owners: new Owners(parts) }, 0)
   const runtime = new TestRuntime(base)
   runtime.add(replacementController({ ...base, replacements, removals, confirmations: { confirm } }))

@@ -42,7 +42,14 @@ beforeEach(async () => {
   await ipfs.putBlocks([BLOCK])
   consensus = new SyncingConsensus()
   consensus.hooks.onPut = (pin) => void events.emit('pin:put', { pin })
-  childPins = new ChildPins({ peerId: PEER, consensus, writer: new PinWriter(consensus), ipfs, log })
+  childPins = new ChildPins({
+    peerId: PEER,
+    consensus,
+    writer: new PinWriter(consensus),
+    ipfs,
+    log,
+    hasGoPeers: () => false
+  })
   const confirm = async (pin: Pin): Promise<{ reason: string; isRefused: boolean } | undefined> => {
     checked.push(pin)
     return isConfirmed ? undefined : { reason: '0 of 1', isRefused: false }

@@ -10,8 +10,10 @@ import type { Consensus } from '../../../consensus/interface.ts'
 import { childPinsOfClusterDag, childPinsOfMetaPin } from '../../../content/meta-pins.ts'
 import type { MetaPinSources } from '../../../content/meta-pins.ts'
 import type { IpfsConnector } from '../../../ipfs/interface.ts'
+import { isNodeUnreachable } from '../../../ipfs/kubo-error.ts'
 import {
   addingPeer,
+  addNameOf,
   withAddLease,
   withRemovalLease,
   isIndexPin,
@@ -33,6 +35,8 @@ export interface ChildPinsComponents {
   writer: PinWriter
   ipfs: Pick<IpfsConnector, 'getBlock'>
   log: Logger
+  /** True if a trusted Go peer is a member. Its adds take no leases. */
+  hasGoPeers: () => boolean
 }
 
 /**
@@ -47,6 +51,7 @@ export interface ChildPinsComponents {
  *   needed, and deletes the others only while it still holds the lease. An add that comes in between thus keeps its
  *   shards.
  * - Index pins are deleted last. If a peer fails, their leases lead the `orphaned-shards` controller to the rest.
+ * - If the block of a cluster DAG is lost, that controller finds its shards by their names instead.
  */
 export class ChildPins {
   readonly #components: ChildPinsComponents
@@ -275,25 +280,53 @@ export class ChildPins {
       if (shard.reference !== null && keys.has(cidToText(shard.reference)))
         childPins.set(cidToText(shard.cid), shard.cid)
     }
-    for (const { cid, type } of orphans) {
+    // The lease of a shard may outlive its add: after a crash, or when a concurrent reallocation restores it. Such a
+    // shard may be in use, so the shard lists of all sharded pins are read.
+    let hasUnlistedShards = orphans.some(({ type }) => type !== 'clusterdag-pin')
+    for (const orphan of orphans) {
+      const { cid, type } = orphan
       try {
         const listed = type === 'clusterdag-pin' ? childPinsOfClusterDag(this.#sources, cid, options) : []
-        for await (const childPin of listed) childPins.set(cidToText(childPin), childPin)
-        childPins.set(cidToText(cid), cid)
+        const found = await Array.fromAsync(listed).catch(async (err: unknown) => {
+          const namesakes = await this.#unusedNamesakes(orphan, err, { ...options, released })
+          hasUnlistedShards = true
+          return namesakes
+        })
+        for (const childPin of [...found, cid]) childPins.set(cidToText(childPin), childPin)
       } catch (err) {
         options.signal?.throwIfAborted()
         this.#components.log.warn(`could not remove orphaned shards, retrying later: ${messageOf(err)}`)
       }
     }
     const failedPeers = orphans.flatMap((pin) => leaseHolderOf(pin) ?? [])
-    // The lease of a shard may outlive its add: after a crash, or when a concurrent reallocation restores it. Such a
-    // shard may be in use, so the shard lists of all sharded pins are read.
-    const hasUnlistedShards = orphans.some(({ type }) => type !== 'clusterdag-pin')
     const select = (): Promise<void> => this.#shared.exclude(childPins, { ...options, released, hasUnlistedShards })
     const { indexPins: leased, lease, count } = await this.#remove(childPins, failedPeers, options, select)
     const staying = leased.filter((cid) => !childPins.has(cidToText(cid)))
     await this.#clearLeases(staying, (pin) => removalOf(pin) === lease)
     if (count > 0) this.#components.log.info(`removed ${count} orphaned shards`)
+  }
+
+  /**
+   * Finds the shards of a cluster DAG whose block is lost: those that are named like it, and that no sharded pin lists.
+   * Without this search, they would stay forever, and be reported as lost content that no user can remove.
+   *
+   * @param failure - the error of reading the block
+   * @throws the failure if the IPFS node is down, or if an add may be using these names; the error of reading a cluster
+   * DAG that a sharded pin needs, including this one
+   */
+  async #unusedNamesakes(clusterDag: Pin, failure: unknown, options: ReleaseOptions): Promise<CID[]> {
+    const name = addNameOf(clusterDag)
+    const isNodeDown = failure instanceof Error && isNodeUnreachable(failure.cause)
+    if (name === undefined || isNodeDown || this.#components.hasGoPeers()) throw failure
+    const childPins = new Map([[cidToText(clusterDag.cid), clusterDag.cid]])
+    const types = PinTypeBits['shard-pin'] | PinTypeBits['clusterdag-pin']
+    for await (const pin of this.#sources.state.list({ signal: options.signal, types })) {
+      if (addNameOf(pin) !== name || pin.cid.equals(clusterDag.cid)) continue
+      if (addingPeer(pin) !== undefined) throw failure
+      if (pin.type === 'shard-pin') childPins.set(cidToText(pin.cid), pin.cid)
+    }
+    await this.#shared.exclude(childPins, { ...options, hasUnlistedShards: true })
+    return [...childPins.values()]
   }
 
   /**
