@@ -1,3 +1,4 @@
+import { leavingPeersOf } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { Machine } from '../cluster/machine.ts'
@@ -30,12 +31,24 @@ interface Episode {
   isSilent: boolean
 }
 
+/** A pin in the pinset of one machine. */
+interface View {
+  /** The staying peers. */
+  readonly peers: readonly PeerId[]
+  readonly leaving: readonly PeerId[]
+  /** The peers that have stayed after all, because the move away from them was canceled. */
+  readonly resumed: readonly PeerId[]
+  /** The number of peers that were replaced. */
+  readonly moves: number
+  /** The number of those moves that repeated a canceled move, to a peer that can store the pin. */
+  readonly repeats: number
+}
+
 interface TrackedPin {
   pin: Pin
   /** The peers to which the pin has ever been allocated. */
   readonly visited: Set<PeerId>
-  /** The staying peers in the pinset of each machine, and the number of peers that were replaced. */
-  readonly views: Map<Machine, { peers: readonly PeerId[]; moves: number }>
+  readonly views: Map<Machine, View>
   /** The time since which the pin has waited for its next move, if it needs one. */
   waitingSince?: number | undefined
   /** The number of readable replicas at the last check. */
@@ -140,15 +153,20 @@ export class FailingDisks {
     const { members, checks, timeline } = this.#world
     const tracked: TrackedPin = this.#pins.get(cid) ?? { pin, visited: new Set(), views: new Map(), replicas: 0 }
     const peers = stayingPeers(pin)
-    const before = tracked.views.get(machine) ?? { peers, moves: 0 }
-    const added = peers.filter((peer) => !before.peers.includes(peer)).length
+    const before = tracked.views.get(machine) ?? { peers, leaving: [], resumed: [], moves: 0, repeats: 0 }
+    const newcomers = members.filter(({ id }) => peers.includes(id) && !before.peers.includes(id))
+    const added = newcomers.length
     const departed = before.peers.length + added - peers.length
     // A peer that brings a pin to its maximum replaces none. A surplus counts when it arises, not when it is removed.
     const max = pin.replicationFactorMax
     const moves = before.moves + (before.peers.length > max ? added : Math.max(departed, peers.length - max))
     this.#pins.set(cid, tracked)
     tracked.pin = pin
-    tracked.views.set(machine, { peers, moves })
+    const resumed = [...before.resumed, ...before.leaving].filter((peer) => peers.includes(peer))
+    // The fault that caused a canceled move still justifies one move, once a working peer is free.
+    const isRepeat = before.resumed.some((peer) => !peers.includes(peer)) && newcomers.every(canStore)
+    const repeats = before.repeats + (isRepeat && moves > before.moves ? 1 : 0)
+    tracked.views.set(machine, { peers, leaving: leavingPeersOf(pin), resumed, moves, repeats })
     const causes = members.flatMap(({ id }, index) => (tracked.visited.has(id) ? (this.#episodes[index] ?? []) : []))
     for (const peer of peers) tracked.visited.add(peer)
     if (moves === before.moves) return
@@ -158,7 +176,7 @@ export class FailingDisks {
       ({ start, end, isShared, isSilent }) =>
         !isShared && Math.min(isSilent ? Infinity : end, timeline.now) - start >= this.#grace
     )
-    if (checks.applies('moves') && moves > length)
+    if (checks.applies('moves') && moves - repeats > length)
       timeline.fail(
         'moves',
         `${cid} has made ${moves} moves, but ${length} faults of its peers outlasted the grace period`
