@@ -30,12 +30,12 @@ export const PLANTED_FAULTS: PlantedFault[] = [
     workload: 'stuck-pins'
   },
   {
-    name: 'allocation and repair ignore that an IPFS node cannot change pins',
-    file: 'core/src/content/replicas/holdings-watch.ts',
-    from: 'this.#setPinning(peer, report.holdings.pinning)',
-    to: 'this.#setPinning(peer, undefined)',
+    name: 'repair never moves a pin off an IPFS node that cannot change pins',
+    file: 'core/src/controllers/placement/placement-rules.ts',
+    from: 'MIN_FAILING_TIME) : Infinity',
+    to: 'Infinity) : Infinity',
     invariant: 'progress',
-    workload: 'stuck-pins'
+    workload: 'regressions/pin-on-sick-node'
   },
   {
     name: 'repair ignores a replica on a dead disk',
@@ -153,10 +153,10 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   {
     name: 'a peer acknowledges its changes without fsync',
     file: 'lib/merkle-crdt/src/set/writer.ts',
-    from: '{ sync = true, ...options }',
-    to: '{ sync = false, ...options }',
+    from: '{ sync }\n',
+    to: '{ sync: false }\n',
     invariant: 'acknowledged',
-    consensus: 'crdt'
+    workload: 'regressions/power-loss-after-acknowledgment'
   },
   {
     name: 'repair ignores a peer that failed before this peer restarted',
