@@ -45,6 +45,8 @@ reached its size limit.
         ({ state, done, total }) => (state === 'idle' ? undefined : `waiting: ${done} of ${total} moves done`)
       )
       output.print(rebalancePrinter, last)
+      // The progress is in the memory of the peer, so a restart resets it.
+      if (last.total < first.total) return this.fail('the peer has restarted, which ended the run. Rebalance again')
       if (last.done < last.total) return this.fail(`only ${last.done} of ${last.total} moves are done`)
       return last.isPartial ? this.fail('the plan did not cover the whole cluster, so rebalance again') : 0
     })

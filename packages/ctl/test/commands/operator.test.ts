@@ -360,6 +360,7 @@ describe('rebalance', () => {
   it.each([
     [{ state: 'idle', done: 5, failed: 0 }, '0s', 0],
     [{ state: 'idle', done: 4 }, '0s', 2],
+    [{ state: 'idle', total: 0, done: 0, failed: 0 }, '0s', 2],
     [{ state: 'idle', done: 5, failed: 0, is_partial: true }, '0s', 2],
     [{}, '1ms', 62]
   ])('--wait with the result %j and the timeout %s exits with %d', async (result, timeout, status) => {
