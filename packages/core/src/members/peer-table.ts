@@ -137,6 +137,11 @@ export class PeerTable implements Startable {
     return [peerId, ...metrics.latest('ping').flatMap(({ peer }) => (peer === peerId ? [] : peer))]
   }
 
+  /** The trusted members that run the Go release. */
+  trustedGoPeers(): PeerId[] {
+    return this.members().flatMap(({ id, role, trust }) => (role === 'go' && trust === 'trusted' ? id : []))
+  }
+
   /** The other trusted peers with a feature that can be called now, even if they have clock skew. */
   connectedWith(feature: Feature): PeerRow[] {
     const others = this.members().slice(1)

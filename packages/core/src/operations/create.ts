@@ -120,7 +120,7 @@ export function createOperations(
     ...(followerMode && { isTrustedToStore: () => true })
   })
   const placements = new Placements({ records, policies }, { replicationFactorMin, replicationFactorMax })
-  const hasGoPeers = (): boolean => peerTable.members().some(({ role, trust }) => role === 'go' && trust === 'trusted')
+  const hasGoPeers = (): boolean => peerTable.trustedGoPeers().length > 0
   const childPins = new ChildPins({ log, peerId, consensus, writer, ipfs, hasGoPeers })
   const pinning = new Pinning(
     {

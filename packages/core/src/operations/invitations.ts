@@ -48,7 +48,7 @@ export interface InvitationsComponents {
   removalGate: Pick<RemovalGate, 'sync' | 'joinIfAlone'>
   audit?: AuditLog | undefined
   network: Pick<ClusterNetwork, 'addresses' | 'addressesOf'>
-  peerTable: Pick<PeerTable, 'members'>
+  peerTable: Pick<PeerTable, 'trustedGoPeers'>
   peers: Pick<PeerDirectory, 'peerId' | 'isTrusted' | 'nameOf'>
 }
 
@@ -181,8 +181,7 @@ export class Invitations {
   #notes(isFollower: boolean): string[] {
     const { consensus, peerTable, peers } = this.#components
     const needsList = !isFollower && consensus.quorum === undefined && !consensus.isTrusted(EVERYBODY)
-    const goPeers = peerTable.members().filter(({ role, trust }) => role === 'go' && trust === 'trusted')
-    const names = needsList ? goPeers.map(({ id }) => peers.nameOf(id)) : []
+    const names = needsList ? peerTable.trustedGoPeers().map((id) => peers.nameOf(id)) : []
     const notes: string[] = []
     if (names.length > 0)
       notes.push(`On ${names.join(', ')} (Go release), add the ID of the new peer to trusted_peers, and restart.`)

@@ -11,6 +11,16 @@ export function isChildPin({ type }: Pin): boolean {
   return type === 'shard-pin' || type === 'clusterdag-pin'
 }
 
+/** Returns the name that an add gives to one of its shards, as in the Go release. */
+export function shardName(addName: string, index: number): string {
+  return `${addName}-shard-${index}`
+}
+
+/** Returns the name that an add gives to its cluster DAG, as in the Go release. */
+export function clusterDagName(addName: string): string {
+  return `${addName}-clusterDAG`
+}
+
 /** Returns the name of the add that has created a child pin; undefined if the pin is not named after one. */
 export function addNameOf({ name }: Pin): string | undefined {
   return /^(.*)-(?:shard-\d+|clusterDAG)$/s.exec(name)?.[1]

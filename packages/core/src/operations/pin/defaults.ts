@@ -17,6 +17,9 @@ export const MAX_STATE_LAG = 3000
 /** Time between two checks for a committed change. */
 export const STATE_CHECK_INTERVAL = 20
 
+/** Time since its latest shard after which the sharded add of a Go peer counts as abandoned. */
+export const MAX_GO_SHARD_INTERVAL = 86_400_000
+
 /** The replication factor -1 pins content on every peer. */
 export const DEFAULT_REPLICATION_FACTOR = -1
 

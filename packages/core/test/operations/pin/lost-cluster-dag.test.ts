@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { cborBlock } from '@ipfs-cluster/dag'
 import { nullLogger } from '@ipfs-cluster/runtime'
@@ -7,6 +7,7 @@ import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/t
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { PinWriter } from '../../../src/consensus/index.ts'
+import { MAX_GO_SHARD_INTERVAL } from '../../../src/operations/pin/defaults.ts'
 import { ChildPins } from '../../../src/operations/pin/sharded/child-pins.ts'
 import { withAddLease, withOwnShards } from '../../../src/state/child-pin-metadata.ts'
 
@@ -29,7 +30,14 @@ beforeEach(() => {
 })
 
 function putShard(cid: CID, name: string, reference: CID | null = null): Pin {
-  return consensus.state.put(testPin(cid, { type: 'shard-pin', name, reference }))
+  const timestamp = Time.fromDate(new Date(Date.now() - 2 * MAX_GO_SHARD_INTERVAL))
+  return consensus.state.put(testPin(cid, { type: 'shard-pin', name, reference, timestamp }))
+}
+
+/** Pins a shard as the add of a Go peer does: now, and without a lease. */
+function putGoShard(): void {
+  hasGoPeers = true
+  consensus.state.put(testPin(OTHER, { type: 'shard-pin', name: 'photos-shard-2', reference: SECOND }))
 }
 
 /** Pins a cluster DAG, without storing its block. */
@@ -51,7 +59,8 @@ async function leftOf(...cids: CID[]): Promise<CID[]> {
 }
 
 describe('the sweep of a cluster DAG whose block is lost', () => {
-  it('removes it with the shards of its name', async () => {
+  it.each([false, true])('removes it with the shards of its name (Go peers: %s)', async (isMixed) => {
+    hasGoPeers = isMixed
     putShard(OTHER, 'other-photos-shard-0')
     expect(await leftOf(lost.cid, FIRST, SECOND, OTHER)).toEqual([OTHER])
   })
@@ -65,6 +74,13 @@ describe('the sweep of a cluster DAG whose block is lost', () => {
     expect(await leftOf(lost.cid, FIRST, SECOND, OTHER, other.cid)).toEqual([OTHER, other.cid])
   })
 
+  it('does not wait for a Go peer whose add of that name has ended', async () => {
+    putGoShard()
+    await ipfs.putBlocks([cborBlock({ 0: OTHER })])
+    putRoot(putClusterDag([OTHER]))
+    expect(await leftOf(lost.cid, FIRST, SECOND, OTHER)).toEqual([OTHER])
+  })
+
   it.each<[string, () => unknown]>([
     ['a sharded pin still refers to it', () => putRoot(lost)],
     ['the cluster DAG of another sharded pin is lost too', () => putRoot(putClusterDag([SECOND]))],
@@ -72,7 +88,7 @@ describe('the sweep of a cluster DAG whose block is lost', () => {
       'an add of that name is in progress',
       () => consensus.state.put(withAddLease(putShard(OTHER, 'photos-shard-0'), OTHER_PEER))
     ],
-    ['a Go peer may be adding', () => (hasGoPeers = true)],
+    ['a Go peer may be adding', putGoShard],
     [
       'the IPFS node is down',
       () => (ipfs.getBlock = () => Promise.reject(new ClusterError('ERR_IPFS_UNAVAILABLE', 'connection refused')))

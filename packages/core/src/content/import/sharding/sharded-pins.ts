@@ -3,7 +3,7 @@ import type { AddedOutput, AddParams, PeerId, Pin, PinOptions } from '@ipfs-clus
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Block } from '../../../ipfs/interface.ts'
-import { withOwnShards } from '../../../state/child-pin-metadata.ts'
+import { clusterDagName, shardName, withOwnShards } from '../../../state/child-pin-metadata.ts'
 import { policyNameOf, withPolicyName } from '../../../state/index.ts'
 import type { ChildPin, PinAddedOptions, PinChildOptions, ShardComponents } from '../interface.ts'
 import { pinOptionsOf } from '../pin-options.ts'
@@ -84,7 +84,7 @@ export class ShardedPins {
     const pinOptions: PinOptions = {
       ...this.#childOptions,
       ...(replicas !== undefined && { replicationFactorMin: replicas, replicationFactorMax: replicas }),
-      name: `${this.#params.name}-shard-${index}`,
+      name: shardName(this.#params.name, index),
       shardSize: size
     }
     const pin = withControl(pinWithOptions(cid, pinOptions), { tolerance: this.#tolerance })
@@ -99,7 +99,7 @@ export class ShardedPins {
     const last = roots.at(-1)
     if (last === undefined) return
     await this.#components.putLocal([clusterDag], options)
-    const name = `${this.#params.name}-clusterDAG`
+    const name = clusterDagName(this.#params.name)
     this.#addOutput(name, clusterDag.cid, this.#size, [])
     if (this.#params.noPin) return
     const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1, mode: 'direct' } as const

@@ -25,7 +25,7 @@ import {
   withoutLease,
   withConvertedPins
 } from '../../../state/child-pin-metadata.ts'
-import { MAX_PARALLEL_CHANGES, MAX_STATE_LAG, STATE_CHECK_INTERVAL } from '../defaults.ts'
+import { MAX_GO_SHARD_INTERVAL, MAX_PARALLEL_CHANGES, MAX_STATE_LAG, STATE_CHECK_INTERVAL } from '../defaults.ts'
 import { SharedShards } from './shared-shards.ts'
 import type { ReleaseOptions } from './shared-shards.ts'
 
@@ -315,17 +315,24 @@ export class ChildPins {
    * DAG that a sharded pin needs, including this one
    */
   async #unusedNamesakes(clusterDag: Pin, failure: unknown, options: ReleaseOptions): Promise<CID[]> {
+    const { log, hasGoPeers } = this.#components
     const name = addNameOf(clusterDag)
     const isNodeDown = failure instanceof Error && isNodeUnreachable(failure.cause)
-    if (name === undefined || isNodeDown || this.#components.hasGoPeers()) throw failure
+    if (name === undefined || isNodeDown) throw failure
     const childPins = new Map([[cidToText(clusterDag.cid), clusterDag.cid]])
+    const recent: string[] = []
     const types = PinTypeBits['shard-pin'] | PinTypeBits['clusterdag-pin']
     for await (const pin of this.#sources.state.list({ signal: options.signal, types })) {
       if (addNameOf(pin) !== name || pin.cid.equals(clusterDag.cid)) continue
       if (addingPeer(pin) !== undefined) throw failure
-      if (pin.type === 'shard-pin') childPins.set(cidToText(pin.cid), pin.cid)
+      if (pin.type !== 'shard-pin') continue
+      childPins.set(cidToText(pin.cid), pin.cid)
+      if (Date.now() - pin.timestamp.toMilliseconds() < MAX_GO_SHARD_INTERVAL) recent.push(cidToText(pin.cid))
     }
     await this.#shared.exclude(childPins, { ...options, hasUnlistedShards: true })
+    // The add of a Go peer takes no lease. Only its latest shard, which no sharded pin lists yet, shows that it runs.
+    if (hasGoPeers() && recent.some((shard) => childPins.has(shard))) throw failure
+    log.info(`could not read the cluster DAG ${cidToText(clusterDag.cid)}, so its shards were searched by name`)
     return [...childPins.values()]
   }
 
