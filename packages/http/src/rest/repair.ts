@@ -68,8 +68,8 @@ export function planInfo({
 }
 
 /**
- * Reads a rebalance plan from a client. The plan can come from this peer, or list any other moves. The client has
- * chosen them, so the run does not report what the plan leaves out.
+ * Reads a rebalance plan from a client. The plan can come from this peer, or list any other moves. The run reports
+ * the omissions that the plan states.
  *
  * @throws ClusterError `ERR_BAD_REQUEST` if the plan is malformed, or a move is incomplete
  */
@@ -78,8 +78,9 @@ export function readPlan(text: string): RebalancePlan {
   if (typeof value !== 'object' || value === null || !('moves' in value)) {
     throw new ClusterError('ERR_BAD_REQUEST', 'error decoding the plan: it has no moves')
   }
-  const { moves, before, after, capacity } = parseArgument('error decoding the plan', () =>
-    RebalancePlanInfo.fromJSON(value)
+  const { moves, before, after, capacity, blocked, excluded, isComplete } = parseArgument(
+    'error decoding the plan',
+    () => RebalancePlanInfo.fromJSON(value)
   )
   const isValid = moves.every(
     ({ cid, from, to, policy }) => isDefined(cid) && (policy !== undefined || (from !== '' && to !== ''))
@@ -94,6 +95,8 @@ export function readPlan(text: string): RebalancePlan {
     before: new Map(Object.entries(before)),
     after: new Map(Object.entries(after)),
     capacity: new Map(Object.entries(capacity ?? {})),
-    isComplete: true
+    blocked: Math.max(0, blocked ?? 0),
+    excluded,
+    isComplete: isComplete || !('is_complete' in value)
   }
 }

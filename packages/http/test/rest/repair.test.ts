@@ -187,6 +187,17 @@ describe('rebalancing', () => {
     expect(repair.started.at(-1)).toBe(repair.plan)
   })
 
+  it.each([
+    [{}, { blocked: 0, isComplete: true }],
+    [{ blocked: 2 }, { blocked: 2 }],
+    [{ excluded: [OTHER] }, { excluded: [OTHER] }],
+    [{ is_complete: false }, { isComplete: false }]
+  ])('keeps the omissions %j of a plan that a client sends', async (omissions, expected) => {
+    await using served = await serve()
+    await json(served, 'POST', '/rebalance', JSON.stringify({ ...PLAN, ...omissions }))
+    expect(served.cluster.repair.started.at(-1)).toMatchObject(expected)
+  })
+
   it('is refused while another one is in progress', async () => {
     await using served = await serve()
     served.cluster.failures.set('startRebalance', new ClusterError('ERR_BUSY', 'a rebalancing is under way'))

@@ -272,7 +272,7 @@ function PolicyFields({ form }: { form: Readonly<Record<string, string>> }): JSX
 }
 
 function DryRun({ result: { peers, problems, warnings, plan } }: { result: PolicyInfo }): JSX.Element {
-  const { moves = [], blocked = 0, size, isComplete = true } = plan ?? {}
+  const { moves = [], blocked = 0, excluded = [], size, isComplete = true } = plan ?? {}
   const element = useRef<HTMLDivElement>(null)
   // Without moving the focus, a second Enter would apply the policy before the user has read the result.
   useLayoutEffect(() => element.current?.focus(), [])
@@ -290,6 +290,9 @@ function DryRun({ result: { peers, problems, warnings, plan } }: { result: Polic
         lines={[
           blocked > 0
             ? `${counted(blocked, 'policy violation')} cannot be corrected. Add eligible peers, or change the policy.`
+            : '',
+          excluded.length > 0
+            ? `The plan leaves out ${counted(excluded.length, 'peer')} without a storage report.`
             : '',
           ...problems,
           ...warnings

@@ -30,12 +30,13 @@ export function Rebalancing({ names }: { names: Names }): JSX.Element {
     <Card title="Rebalancing">
       <p class="muted">Move pins to balance storage and to correct policy violations. You review the plan first.</p>
       <Data of={progress}>
-        {({ state, done, total, failed }) =>
+        {({ state, done, total, failed, isPartial }) =>
           state === 'idle' ? (
             <p class="buttons">
               {total > 0 && (
                 <span>
                   Last run: {done} of {total} moved, {failed} failed.
+                  {isPartial && ' Its plan did not cover the whole cluster, so rebalance again.'}
                 </span>
               )}
               <button type="button" onClick={() => void makePlan()}>
