@@ -14,7 +14,7 @@ export const INVARIANTS = {
   disks:
     'A replica on a failing disk is replaced in time if a free peer and an intact replica exist, and is kept otherwise.',
   moves:
-    'A pin moves at most once for each disk fault that outlasts the grace period, and never for a shared outage. A canceled move may be repeated to a working peer.',
+    'A pin moves at most once for each disk fault that outlasts the grace period, and never for a shared outage. A canceled move may be repeated to a working peer while its fault still costs a replica.',
   surplus: 'No pin keeps leaving peers or more allocations than its maximum once its other peers have the content.',
   replacement:
     'An acknowledged replacement removes the old pin once the new one has its replicas, unless it is canceled.',
