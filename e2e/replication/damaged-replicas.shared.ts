@@ -219,7 +219,10 @@ export async function acceptLoss(cell: Cell): Promise<void> {
     await old.stop()
     await run(target, 'peers', 'rm', '--revoke', old.id)
   } else {
-    await run(old, 'peers', 'drain', '--wait', '--wait-timeout=90s', old.id)
+    await run(old, 'peers', 'drain', '--wait', '--wait-timeout=90s', old.id).catch(async (cause: unknown) => {
+      const { stdout } = await old.ctl('status', '--why', text)
+      throw new Error([stdout, old.daemon.stderr, target.daemon.stderr].join('\n'), { cause })
+    })
     await run(old, 'ipfs', 'gc')
     for (const cid of reachable) expect(await storesIntact(old, cid)).toBe(false)
     await run(old, 'peers', 'drain', '--cancel', old.id)
