@@ -34,7 +34,7 @@ export interface ChooseOptions extends AbortOptions {
  *
  * 1. The embedded node, if requested.
  * 2. The node that the environment names.
- * 3. The node of earlier runs.
+ * 3. The node of earlier runs. If that was Kubo, the follower waits for it, even if it has left no sign.
  * 4. Kubo, if there is any sign of it on this machine, unless the embedded node of a peer has its address.
  * 5. The embedded node.
  *
