@@ -180,7 +180,7 @@ it('respects pins that are removed or changed while they are reallocated', async
   state.delete(down)
   state.put(testPin(renamed, { ...once, allocations: [OTHER_PEER], name: 'new' }))
   isReleased.resolve()
-  await expect(removal).rejects.toThrow('cannot remove peers')
+  await removal
   expect(await state.has(down)).toBe(false)
   expect(await state.get(renamed)).toMatchObject({ name: 'new', allocations: [peer.cluster.peerId] })
   expect(waiting).toHaveLength(cids.length - 1)

@@ -292,18 +292,26 @@ describe('a cluster with three members', () => {
     await startThree()
     const fields = { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [OTHER_PEER] }
     peer.consensus.state.put(testPin(testCid(1), fields))
-    await expect(peer.cluster.members.remove(OTHER_PEER)).rejects.toThrow(
-      'crdt consensus component cannot remove peers'
-    )
-    expect(peer.lines.at(-1)).toContain('repinning is disabled')
+    await peer.cluster.members.remove(OTHER_PEER)
+    expect(peer.lines.join('\n')).toContain('repinning is disabled')
     await peer.stop()
     peer = await new TestPeer({ init: { disableRepinning: false } }).start()
     const { cluster, consensus } = peer
     await until('all metrics have arrived', () => cluster.metrics.names().length === 4)
     consensus.state.put(testPin(testCid(1), fields))
     await cluster.pin(testCid(2), { ...defaultPinOptions(), replicationFactorMin: 1, replicationFactorMax: 1 })
-    await expect(cluster.members.remove(OTHER_PEER)).rejects.toThrow()
+    await cluster.members.remove(OTHER_PEER)
     expect((await cluster.pinGet(testCid(1))).allocations).toEqual([PEER])
+  })
+
+  it('removes a peer that it has never seen only if pins are allocated to it', async () => {
+    peer = await new TestPeer().start()
+    const { cluster, consensus } = peer
+    await expect(cluster.members.remove(OTHER_PEER)).rejects.toThrow('cannot remove peers')
+    const fields = { replicationFactorMin: 1, replicationFactorMax: 2, allocations: [PEER, OTHER_PEER] }
+    consensus.state.put(testPin(testCid(1), fields))
+    await cluster.members.remove(OTHER_PEER)
+    expect(peer.lines.at(-1)).toContain(`Peer removed ${OTHER_PEER}`)
   })
 
   it('reallocates many pins of a removed peer in parallel, so that one change contains many', async () => {
@@ -320,7 +328,7 @@ describe('a cluster with three members', () => {
       await areMany.promise
       await log(pin)
     }
-    await expect(cluster.members.remove(OTHER_PEER)).rejects.toThrow()
+    await cluster.members.remove(OTHER_PEER)
     for (let i = 0; i < 20; i++) expect((await cluster.pinGet(testCid(i))).allocations).toEqual([PEER])
   })
 })
