@@ -43,7 +43,7 @@ const JOB =
 const BUCKET = { Bucket: 'blocks' }
 
 /** Milliseconds for one cell. */
-const TIMEOUT = 240_000
+export const TIMEOUT = 240_000
 
 /** A cluster, and a directory of three files that have three leaves each. */
 export class DamageBed implements AsyncDisposable {

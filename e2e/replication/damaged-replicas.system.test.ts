@@ -14,6 +14,7 @@ import {
   run,
   survive,
   testCell,
+  TIMEOUT,
   unavailable,
   untilHealth,
   upgrade
@@ -59,6 +60,32 @@ describe('the acceptance of a loss', () => {
     const { code, stderr } = await peer.ctl('verify', '--accept-loss', root)
     expect([code, stderr]).toEqual([2, expect.stringContaining('lists the blocks of sharded content')])
   })
+
+  it(
+    'releases a replica that has lost its allocation before',
+    async () => {
+      await using bed = await DamageBed.open('embedded')
+      const old = await bed.addPeer('embedded')
+      const root = await bed.upload(old)
+      const text = String(root)
+      const [block, intact] = await Promise.all([blockAt(old, root, [0, 0]), blockAt(old, root, [1])])
+      await bed.damage(old, block)
+      expect(await old.ctl('verify', text)).toMatchObject({ code: 2 })
+      const target = await bed.addPeer('embedded')
+      await run(old, 'pin', 'rm', '--wait', text)
+      await run(old, 'pin', 'add', '--no-status', '--rmin=1', '--rmax=1', `--allocations=${target.id}`, text)
+      expect(await run(old, '--enc=json', 'pin', 'ls', text)).not.toContain(old.id)
+      await upgrade(old)
+      await until(async () =>
+        (await old.ctl('verify', '--accept-loss', '--dry-run', text)).stdout.includes(String(block))
+      )
+      await run(old, 'verify', '--accept-loss', text)
+      await run(old, 'peers', 'drain', '--wait', '--wait-timeout=90s', old.id)
+      await run(old, 'ipfs', 'gc')
+      expect([await storesIntact(old, intact), await storesIntact(target, intact)]).toEqual([false, true])
+    },
+    TIMEOUT
+  )
 
   it('is not part of a backup', async () => {
     await using bed = await DamageBed.open('embedded')

@@ -87,10 +87,11 @@ export class DamageReports {
     )
     const keysOf = (pins: typeof recorded): Set<string> => new Set(pins.map(({ cid }) => pinKey(cid)))
     const accepted = keysOf(recorded.filter(({ damage }) => damage.state === 'accepted'))
-    const allocated = keysOf(recorded.filter(({ isAllocated }) => isAllocated)).difference(accepted)
+    const allocated = keysOf(recorded.filter(({ isAllocated }) => isAllocated))
     const damaged = held.difference(accepted)
-    const retained = [...new Set(holdings.retained).union(damaged.difference(allocated))]
-    const missing = [...new Set(holdings.missing).union(allocated)]
+    // The tracker omits a retained pin that the embedded node hides, which can also be one whose loss is accepted.
+    const retained = [...new Set(holdings.retained).union(held.difference(allocated))]
+    const missing = [...new Set(holdings.missing).union(allocated.difference(accepted))]
     const unlisted = missing.splice(Math.max(0, MAX_LISTED_HOLDINGS - holdings.unverified.length - retained.length))
     // The content of these pins was stored once, even if it was removed and pinned again since.
     const unfetched = holdings.unfetched?.filter((key) => !this.#damaged.entries.has(key))

@@ -2,7 +2,7 @@ import { Time } from '@ipfs-cluster/api'
 import { cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { scratchDatastore } from '@ipfs-cluster/testing/core/datastore'
-import { PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
@@ -151,6 +151,37 @@ it('counts a replica while the loss of all its blocks is accepted, also after a 
   const holdings = await new DamageReports({ damaged: restarted, ipfs: NO_BLOCKS }).holdings(noHoldings('down'))
   expect(holdings).toMatchObject({ missing: [], damaged: [], acceptedLoss: [pinKey(FIRST)] })
   expect(await isDamagedWith(restarted, [INTERIOR])).toBe(true)
+})
+
+it.each([[[]], [[LEAF]]])(
+  'reports a replica that it holds for other peers as retained (accepted: %s)',
+  async (lost) => {
+    const record = await open()
+    world.allocations = [OTHER_PEER]
+    accepted = lost
+    await record.add(FIRST, LEAF)
+    await record.complete(FIRST, 1)
+    const reports = new DamageReports({ damaged: record, ipfs: NO_BLOCKS })
+    expect(await reports.holdings(noHoldings('down'))).toMatchObject({ retained: [pinKey(FIRST)], missing: [] })
+  }
+)
+
+it('keeps an accepted loss while a release checks the pin that the embedded node still hides', async () => {
+  const record = await open()
+  accepted = [LEAF]
+  await record.accept(FIRST, { blocks: [LEAF], count: 1 })
+  const node: Pick<IpfsConnector, 'isEmbedded' | 'findPins' | 'pinStatus' | 'pin'> = {
+    isEmbedded: async () => true,
+    findPins: async (_, cids) => new Set(cids),
+    pinStatus: async () => 'unpinned',
+    pin: () => Promise.reject(new Error('another block is missing'))
+  }
+  const { ipfs } = new DamageGuard(node as IpfsConnector, record)
+  expect(await ipfs.pinStatus(testPin(FIRST), { incomplete: true })).toBe('recursive')
+  expect(record.has(FIRST)).toBe(false)
+
+  await expect(ipfs.pin(testPin(FIRST))).rejects.toThrow('another block')
+  expect(record.has(FIRST)).toBe(true)
 })
 
 it('keeps a partial entry damaged although the loss of its listed blocks is accepted', async () => {
