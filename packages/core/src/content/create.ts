@@ -9,7 +9,6 @@ import type { Consensus } from '../consensus/index.ts'
 import { isPinnedAs } from '../ipfs/index.ts'
 import type { IpfsConnector } from '../ipfs/index.ts'
 import { pinKey, pinKeyToCid } from '../state/codec/index.ts'
-import { isRemotePin } from '../tracker/index.ts'
 import type { PinTracker, PinTrackerEvents } from '../tracker/index.ts'
 import { Content } from './content.ts'
 import type { ClusterContent } from './content.ts'
@@ -38,7 +37,7 @@ export interface ContentDependencies {
   datastore: Datastore
   ipfs: IpfsConnector
   consensus: Pick<Consensus, 'state' | 'heads'>
-  tracker: Pick<PinTracker, 'track' | 'recover' | 'failedFirstFetches' | 'hasCompleted'>
+  tracker: Pick<PinTracker, 'recover' | 'failedFirstFetches' | 'hasCompleted'>
   damaged: DamageRecord
   losses: AcceptedLosses
 }
@@ -103,14 +102,9 @@ export function createContent(
   const finder = new ShardFinder(sources)
   const content = new Content(sources, finder)
   const shards = new LocalShards({ ...sources, recover: (cid, options) => tracker.recover(cid, options) }, finder)
-  // The embedded node hides a pin that has lost blocks, so a healed pin must be pinned again, or released.
-  const settle = async (cid: CID): Promise<void> => {
-    const pin = await state.get(cid)
-    if (pin !== undefined && isRemotePin(pin, peers.peerId)) tracker.track(pin, true)
-    else await tracker.recover(cid)
-  }
+  // The embedded node hides a pin that has lost blocks until it is pinned again, so a healed pin is recovered.
   damaged.events.on('healed', (key) => {
-    settle(pinKeyToCid(key)).catch((err: unknown) => log.debug(messageOf(err)))
+    tracker.recover(pinKeyToCid(key)).catch((err: unknown) => log.debug(messageOf(err)))
   })
   const checkPinnable: ContentParts['checkPinnable'] = async (pin, options) => {
     if (!damaged.mayHaveAcceptedLoss(pin) || !holdings.latest().hasAcceptedLoss(pinKey(pin.cid))) return

@@ -331,7 +331,8 @@ function consensusHooks({ cluster }: PeerInit, events: EventBus<ClusterEvents>, 
     onPut(pin) {
       const { tracker, blockWriter, damaged } = later.tracking()
       damaged.onPut(pin)
-      tracker.track(pin, blockWriter.has(pin.cid))
+      // The embedded node hides a pin that has lost blocks, so only the record shows that it may hold one.
+      tracker.track(pin, blockWriter.has(pin.cid) || damaged.hasEntry(pin.cid))
       events.emit('pin:put', { pin })
     },
     onDelete(cid) {

@@ -7,7 +7,6 @@ import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { isPinnedAs, overrideConnector } from '../../ipfs/index.ts'
 import type { Block, IpfsConnector, IpfsPinOptions, LostList, StoredBlocks } from '../../ipfs/index.ts'
-import { pinKey } from '../../state/codec/index.ts'
 import { isIntact, REPAIR_BATCH_BYTES } from '../shards/stored-blocks.ts'
 import { DamageFinder } from './damage-finder.ts'
 import type { DamageRecord } from './damage-record.ts'
@@ -86,10 +85,7 @@ export class DamageGuard {
       pinStatus: async (pin, options) => {
         const status = await ipfs.pinStatus(pin, options)
         if (options?.incomplete !== true || isPinnedAs(status, pin.maxDepth)) return status
-        if (!(await this.#isHeld(pin, options))) return status
-        // An accepted loss explains why the node hides a pin. Recording it again would block its release.
-        if (!damaged.entries.has(pinKey(pin.cid))) await this.#recordIfHidden(pin, options)
-        return typeOf(pin)
+        return (await this.#recordIfIncomplete(pin, options)) ? typeOf(pin) : status
       },
       putBlocks: (blocks, options) =>
         damaged.isEmpty ? ipfs.putBlocks(blocks, options) : this.#putBlocks(blocks, options)
@@ -218,11 +214,8 @@ export class DamageGuard {
   async #pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
     const { signal } = options
     let lookup: Promise<unknown> | undefined
-    const record = async (): Promise<void> => {
-      if (await this.#isHeld(pin, { signal })) await this.#recordIfHidden(pin, { signal })
-    }
     // Only a pin without progress incurs the lookup. A failure of the lookup is no evidence of damage, and is ignored.
-    const lookUp = (): Promise<unknown> => (lookup ??= record().catch(() => {}))
+    const lookUp = (): Promise<unknown> => (lookup ??= this.#recordIfIncomplete(pin, { signal }).catch(() => {}))
     const acceptsLoss = this.#damaged.mayHaveAcceptedLoss(pin)
     const restart = new AbortController()
     const onStall = (reason: string): void => {
@@ -254,17 +247,15 @@ export class DamageGuard {
     if (block !== undefined) await this.#damaged.link(pin, block)
   }
 
-  /** True if the embedded node holds a pin, even one that it hides because blocks are lost. */
-  async #isHeld(pin: Pick<Pin, 'cid' | 'maxDepth'>, { signal }: AbortOptions): Promise<boolean> {
+  /** Records a pin that has lost blocks, which the embedded node hides. @returns true for such a pin */
+  async #recordIfIncomplete(pin: Pick<Pin, 'cid' | 'maxDepth'>, { signal }: AbortOptions): Promise<boolean> {
     if ((await this.#ipfs.isEmbedded?.({ signal })) !== true) return false
     const found = await this.#ipfs.findPins(typeOf(pin), [cidToText(pin.cid)], { signal, incomplete: true })
-    return found.size > 0
-  }
-
-  /** Records a held pin as damaged, unless it has been completed just now. */
-  async #recordIfHidden(pin: Pick<Pin, 'cid' | 'maxDepth'>, { signal }: AbortOptions): Promise<void> {
+    if (found.size === 0) return false
+    // The pin can have been completed just now, so its status is read again.
     const isHidden = !isPinnedAs(await this.#ipfs.pinStatus(pin, { signal }), pin.maxDepth)
     if (isHidden && !this.#damaged.has(pin.cid)) await this.#damaged.add(pin.cid)
+    return true
   }
 }
 

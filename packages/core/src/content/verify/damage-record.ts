@@ -159,6 +159,21 @@ export class DamageRecord {
     return entry !== undefined && entry.state !== 'accepted'
   }
 
+  /** True if a pin is damaged, even if its loss is accepted. */
+  hasEntry(pin: CID): boolean {
+    return this.#pins.size > 0 && this.#pins.has(pinKey(pin))
+  }
+
+  /**
+   * Returns the damage of a pin whose loss is accepted. It stays valid while the pin is verified again, unless that
+   * finds another block. Each check of a pin that the embedded node hides starts such a verification.
+   */
+  acceptedLossOf(pin: CID): Damage | undefined {
+    const entry = this.#pins.size === 0 ? undefined : this.#pins.get(pinKey(pin))
+    if (entry === undefined || entry.state === 'accepted') return entry
+    return entry.lost > 0 && entry.blocks.size === entry.lost && this.#isExplained(entry) ? entry : undefined
+  }
+
   hasBlock(cid: CID): boolean {
     return this.#pins.size > 0 && (this.#linkedBy.has(blockKey(cid)) || this.#isLost(cid))
   }

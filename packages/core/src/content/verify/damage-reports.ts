@@ -19,7 +19,15 @@ const CHECK_DISK = 'Check the disk, and run "verify". If the loss is permanent, 
 export interface DamageReportsComponents {
   damaged: Pick<
     DamageRecord,
-    'entries' | 'unusedLosses' | 'isEmpty' | 'hasOverflowed' | 'list' | 'pinsInPinset' | 'findHeld' | 'heal'
+    | 'entries'
+    | 'acceptedLossOf'
+    | 'unusedLosses'
+    | 'isEmpty'
+    | 'hasOverflowed'
+    | 'list'
+    | 'pinsInPinset'
+    | 'findHeld'
+    | 'heal'
   >
   ipfs: Pick<IpfsConnector, 'getBlock' | 'isEmbedded'>
 }
@@ -121,8 +129,8 @@ export class DamageReports {
    * @returns undefined without an accepted loss; otherwise the reason to keep the replica, which is empty with proof
    */
   async doubtOfLoss(cid: CID, options: AbortOptions): Promise<string | undefined> {
-    const damage = this.#damaged.isEmpty ? undefined : this.#damaged.entries.get(pinKey(cid))
-    if (damage?.state !== 'accepted') return undefined
+    const damage = this.#damaged.acceptedLossOf(cid)
+    if (damage === undefined) return undefined
     if (damage.blocks.size < damage.lost) return `too many blocks are damaged to prove their loss. ${CHECK_DISK}`
     for (const block of [...damage.blocks.values()]) {
       const doubt = await this.#doubtOf(block, options)

@@ -166,24 +166,6 @@ it.each([[[]], [[LEAF]]])(
   }
 )
 
-it('keeps an accepted loss while a release checks the pin that the embedded node still hides', async () => {
-  const record = await open()
-  accepted = [LEAF]
-  await record.accept(FIRST, { blocks: [LEAF], count: 1 })
-  const node: Pick<IpfsConnector, 'isEmbedded' | 'findPins' | 'pinStatus' | 'pin'> = {
-    isEmbedded: async () => true,
-    findPins: async (_, cids) => new Set(cids),
-    pinStatus: async () => 'unpinned',
-    pin: () => Promise.reject(new Error('another block is missing'))
-  }
-  const { ipfs } = new DamageGuard(node as IpfsConnector, record)
-  expect(await ipfs.pinStatus(testPin(FIRST), { incomplete: true })).toBe('recursive')
-  expect(record.has(FIRST)).toBe(false)
-
-  await expect(ipfs.pin(testPin(FIRST))).rejects.toThrow('another block')
-  expect(record.has(FIRST)).toBe(true)
-})
-
 it('keeps a partial entry damaged although the loss of its listed blocks is accepted', async () => {
   const record = await open()
   await record.add(FIRST, LEAF)
@@ -287,6 +269,16 @@ it.each([
   const ipfs = { getBlock, isEmbedded: async () => isEmbedded }
   const reports = new DamageReports({ damaged: await withAcceptedLoss(block), ipfs })
   expect(await reports.doubtOfLoss(FIRST, {})).toMatch(doubt)
+})
+
+it('proves an accepted loss while the pin is verified again, until another block is found', async () => {
+  const damaged = await withAcceptedLoss(LEAF)
+  const getBlock = (): Promise<never> => Promise.reject(new KuboError('block/get', 500, 'ipld: could not find it'))
+  const reports = new DamageReports({ damaged, ipfs: { getBlock, isEmbedded: async () => true } })
+  await damaged.add(FIRST)
+  expect(await reports.doubtOfLoss(FIRST, {})).toBe('')
+  await damaged.add(FIRST, INTERIOR)
+  expect(await reports.doubtOfLoss(FIRST, {})).toBeUndefined()
 })
 
 /** The type makes a new query join this table. Each returns true if it takes the DAG for stored. */
