@@ -54,7 +54,10 @@ export function sweepFileErrors(select: (calls: readonly string[]) => readonly F
         let mayLoseManifest = false
         const hook: Hook = ({ name, args: [path] }) => {
           if (calls.push(name) - 1 !== fault?.position) return undefined
-          mayLoseManifest = name === 'sqlite' || fault.code === 'ENOENT' || String(path).startsWith(at('.cache'))
+          // A record that this account may not read belongs to another one, and so counts as missing.
+          const isForeign = fault.code === 'EACCES' && String(path).endsWith('seen-versions.json')
+          const isMissing = fault.code === 'ENOENT' || isForeign
+          mayLoseManifest = name === 'sqlite' || isMissing || String(path).startsWith(at('.cache'))
           // A removal that reports ENOENT has reached its goal, so the file is really removed.
           if (name === 'rm' && fault.code === 'ENOENT') fs.rmSync(String(path), { force: true })
           return fault.code
