@@ -41,8 +41,11 @@ export class Placement {
   #changedAt = 0
   #hasRebalanced = false
   #hasRetried = false
-  /** True if repair has moved an erasure-coded shard off a crowded peer since the rebalancing began. */
-  #hasSpreadShard = false
+  /**
+   * True if repair has moved an erasure-coded shard off a crowded peer, or a pin off a destroyed one, since the
+   * rebalancing began.
+   */
+  #hasRepaired = false
 
   constructor(world: World, durability: Durability) {
     this.#world = world
@@ -97,14 +100,14 @@ export class Placement {
     const move = plan.moves.find(({ cid }) => this.#holdersOf(cidToText(cid)).length > 0)
     if (move !== undefined && !this.#hasRebalanced) {
       this.#hasRebalanced = true
-      this.#hasSpreadShard = false
+      this.#hasRepaired = false
       timeline.record(first.name, 'step', `rebalance with ${plan.moves.length} moves`)
       await first.call(({ repair }) => repair.startRebalance(plan))
       return `${first.name} is still rebalancing`
     }
     const { reasons } = await first.call(({ repair }) => repair.rebalanceProgress())
     // Repair can make a move fail, or change the balance after the plan. The operator then rebalances again.
-    const wasDisturbed = this.#hasSpreadShard || reasons.some((reason) => /the pin (has|was) changed/.test(reason))
+    const wasDisturbed = this.#hasRepaired || reasons.some((reason) => /the pin (has|was) changed/.test(reason))
     if (move !== undefined && !this.#hasRetried && wasDisturbed) {
       this.#hasRetried = true
       this.#world.checks.applies('placement', { 'concurrent-repair': true })
@@ -172,7 +175,10 @@ export class Placement {
     if (pin === undefined || (before !== undefined && before.metadata?.policy !== pin.metadata?.policy))
       this.#hasRebalanced = false
     if (pin?.type !== 'pin' && pin?.type !== 'shard-pin') return void history.latest.delete(machine)
-    this.#hasSpreadShard ||= isCodedShard(pin) && controlOf(pin).leaving !== undefined
+    this.#hasRepaired ||= isCodedShard(pin) && controlOf(pin).leaving !== undefined
+    const hasLeft = ({ id, isDestroyed }: Machine): boolean =>
+      isDestroyed && before?.allocations?.includes(id) === true && pin.allocations?.includes(id) !== true
+    this.#hasRepaired ||= controlOf(before).rebalance === undefined && this.#world.all.some(hasLeft)
     const placement = [pin.timestamp.seconds, pin.allocations].join()
     // An upload chooses the peers of its shards at its start, and can then wait for a peer that has failed.
     const since =
