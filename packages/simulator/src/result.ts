@@ -40,7 +40,7 @@ export const EXEMPTIONS = {
   'concurrent-repair':
     'Repair changed a pin or moved a shard during the final rebalancing, which is then repeated once.',
   'late-owner': 'No majority had the owner or its extension before the previous one ended. The pin must still return.',
-  'canceled-replacement': 'The old pin was pinned or replaced again, or the new pin was removed.',
+  'canceled-replacement': 'The old pin was pinned or replaced again, or the new pin or its own successor was removed.',
   'restored-backup': 'A backup that had the pin or its owner was restored, and no removal has followed the restore.',
   'restored-trash': 'The content was restored from the trash, and no removal of the owner has followed the restore.',
   'accepted-loss':

@@ -38,6 +38,8 @@ export function checkReplaced(world: World, log: ChangeLog, pinset: Pinset): str
       const rivals = changes.filter((each) => each !== change && !hasSeen(change, each))
       const successor = lastSuccessor(log, change, pinset)
       const next = pinset.get(successor)
+      // A replacement is redirected along a chain, so the removal of the next pin in that chain cancels it too.
+      const onward = log.byCid.get(change.successor)?.flatMap((each) => each.successor ?? []) ?? []
       const isChecked = world.finalChecks.applies('replacement', {
         'lost-change': change.isLost === true,
         'failed-request': !isAcknowledged(change),
@@ -45,7 +47,9 @@ export function checkReplaced(world: World, log: ChangeLog, pinset: Pinset): str
         'canceled-replacement':
           next === undefined ||
           rivals.some(({ kind, isRepin }) => kind === 'pin' || kind === 'replacement' || isRepin) ||
-          [change.successor, successor].some((each) => log.byCid.get(each)?.some(({ kind }) => kind === 'unpin')),
+          [change.successor, successor, ...onward].some((each) =>
+            log.byCid.get(each)?.some(({ kind }) => kind === 'unpin')
+          ),
         'concurrent-unpin': rivals.some(({ kind, isLost }) => kind === 'unpin' && isLost),
         'missing-replicas': next !== undefined && !hasReplicas(world, next)
       })
