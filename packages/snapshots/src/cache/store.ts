@@ -238,9 +238,11 @@ function prepareFile(directory: string, name: string): string {
   // Closing any descriptor of a database releases the locks of the process, so an existing file is not opened.
   if (lstatSync(path, { throwIfNoEntry: false }) === undefined) closeSync(openSync(path, 'a', 0o600))
   utimesSync(path, new Date(), new Date())
+  // The file system dates each write by its own clock, which can differ from the clock of this process.
+  const now = Math.min(Date.now(), lstatSync(path).ctimeMs)
   for (const other of readdirSync(directory).filter((each) => each.endsWith('.db'))) {
     const { mtimeMs = Infinity } = lstatSync(join(directory, other), { throwIfNoEntry: false }) ?? {}
-    if (mtimeMs < Date.now() - MAX_AGE) removeDatabase(join(directory, other))
+    if (mtimeMs < now - MAX_AGE) removeDatabase(join(directory, other))
   }
   return path
 }
