@@ -17,8 +17,8 @@ needs('faketime').describe('the tests of npm test pass', () => {
     '%s',
     async (_name, time) => {
       const offset = `+${Math.round((time - Date.now()) / 1000)}`
-      // Timeouts use the monotonic clock.
-      const env = { FAKETIME_DONT_FAKE_MONOTONIC: '1' }
+      // Timeouts use the monotonic clock. The tests find npm as they do under `npm test`, because their PATH lacks it.
+      const env = { FAKETIME_DONT_FAKE_MONOTONIC: '1', npm_execpath: process.env['npm_execpath'] ?? '' }
       const { code, stderr } = await runProgram('faketime', ['-m', '-f', offset, process.execPath, ...TEST], { env })
       const failures = stderr.split('Summary of all failing tests').at(-1)
       expect({ code, ...(code !== 0 && { failures }) }).toEqual({ code: 0 })
