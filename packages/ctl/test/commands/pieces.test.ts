@@ -1,7 +1,7 @@
 /** What the pieces of an encrypted alias cost, and what they must not keep. */
 import { hash, randomBytes, randomUUID } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { INDEX_NAME } from '@ipfs-cluster/api'
 import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
@@ -125,7 +125,9 @@ describe('small files', () => {
     const rows = (await encrypted.rows(await succeed(`${JOB} ~/tree`))).filter(({ piece }) => piece !== undefined)
     await loseObject(`${rows[0]?.page}/${rows[0]?.piece?.name}`)
     expect((await run('get -o ~/out @NAME')).status).toBe(5)
-    expect(served.traffic.requests.filter((url) => url.includes('entries='))).toHaveLength(1)
+    // The random key decides whether the files span several pages, each of which has its own requests.
+    const ofPage = `below=${Buffer.from(basename(rows[0]?.page ?? '')).toString('base64url')}&entries=`
+    expect(served.traffic.requests.filter((url) => url.includes(ofPage))).toHaveLength(1)
   })
 
   it('appear in a dry run if a deletion makes their piece change', async () => {
