@@ -166,7 +166,7 @@ export class FailingDisks {
     // The fault that caused a canceled move still justifies one move, as long as it costs the pin a replica.
     const holders = this.#readableOn(cid).map(({ id }) => id)
     const leavesFault = before.resumed.some((peer) => !peers.includes(peer) && !holders.includes(peer))
-    const isRepeat = leavesFault && holders.length < pin.replicationFactorMin && newcomers.every(canStore)
+    const isRepeat = leavesFault && holders.length < pin.replicationFactorMax && newcomers.every(canStore)
     const repeats = before.repeats + (isRepeat && moves > before.moves ? 1 : 0)
     tracked.views.set(machine, { peers, leaving: leavingPeersOf(pin), resumed, moves, repeats })
     const causes = members.flatMap(({ id }, index) => (tracked.visited.has(id) ? (this.#episodes[index] ?? []) : []))
