@@ -196,7 +196,7 @@ export class Members implements ClusterMembers, Startable {
     // CRDT has no membership, so only a peer that is down can be removed.
     const isDown = !this.#isUp(peer)
     // A peer that was lost before this one saw it is known only by its allocations.
-    const hasPins = (await consensus.state.pinsPerPeer(options)).has(peer)
+    const hasPins = isCrdt && isDown && (await consensus.state.pinsPerPeer(options)).has(peer)
     await this.#components.pinning.reallocateFrom(peer, options)
     const isKnown = hasPins || peerTable.get(peer).liveness !== 'gone' || (await removalGate.expects(peer))
     if (isCrdt && isDown && isKnown) await schedulingStates.set({ peer, kind: 'left', until: 0, toMinimum: false })
