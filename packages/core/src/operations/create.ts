@@ -121,7 +121,7 @@ export function createOperations(
   })
   const placements = new Placements({ records, policies }, { replicationFactorMin, replicationFactorMax })
   const hasGoPeers = (): boolean => peerTable.trustedGoPeers().length > 0
-  const childPins = new ChildPins({ log, peerId, consensus, writer, ipfs, hasGoPeers })
+  const childPins = new ChildPins({ log, peerId, consensus, writer, ipfs, hasGoPeers, now: () => removalGate.now() })
   const pinning = new Pinning(
     {
       log,

@@ -18,12 +18,14 @@ const OTHER = testCid(13)
 let consensus: SyncingConsensus
 let ipfs: FakeIpfsNode
 let hasGoPeers: boolean
+let now: number
 let lost: Pin
 
 beforeEach(() => {
   consensus = new SyncingConsensus()
   ipfs = new FakeIpfsNode()
   hasGoPeers = false
+  now = Date.now()
   putShard(FIRST, 'photos-shard-0')
   putShard(SECOND, 'photos-shard-1', FIRST)
   lost = putClusterDag([FIRST, SECOND])
@@ -54,7 +56,15 @@ function putRoot({ cid }: Pin): void {
 async function leftOf(...cids: CID[]): Promise<CID[]> {
   const log = nullLogger.forComponent('cluster')
   const writer = new PinWriter(consensus)
-  await new ChildPins({ peerId: PEER, consensus, writer, ipfs, log, hasGoPeers: () => hasGoPeers }).sweep([lost], {})
+  await new ChildPins({
+    peerId: PEER,
+    consensus,
+    writer,
+    ipfs,
+    log,
+    hasGoPeers: () => hasGoPeers,
+    now: () => now
+  }).sweep([lost], {})
   return cids.filter((cid) => consensus.state.now(cid) !== undefined)
 }
 
@@ -89,6 +99,13 @@ describe('the sweep of a cluster DAG whose block is lost', () => {
       () => consensus.state.put(withAddLease(putShard(OTHER, 'photos-shard-0'), OTHER_PEER))
     ],
     ['a Go peer may be adding', putGoShard],
+    [
+      'the shards are old only on the clock of this peer',
+      () => {
+        hasGoPeers = true
+        now -= 2 * MAX_GO_SHARD_INTERVAL
+      }
+    ],
     [
       'the IPFS node is down',
       () => (ipfs.getBlock = () => Promise.reject(new ClusterError('ERR_IPFS_UNAVAILABLE', 'connection refused')))

@@ -37,6 +37,8 @@ export interface ChildPinsComponents {
   log: Logger
   /** True if a trusted Go peer is a member. Its adds take no leases. */
   hasGoPeers: () => boolean
+  /** Returns Unix milliseconds on the clocks of the majority. @default the local clock */
+  now?: () => number
 }
 
 /**
@@ -315,7 +317,7 @@ export class ChildPins {
    * DAG that a sharded pin needs, including this one
    */
   async #unusedNamesakes(clusterDag: Pin, failure: unknown, options: ReleaseOptions): Promise<CID[]> {
-    const { log, hasGoPeers } = this.#components
+    const { log, hasGoPeers, now = Date.now } = this.#components
     const name = addNameOf(clusterDag)
     const isNodeDown = failure instanceof Error && isNodeUnreachable(failure.cause)
     if (name === undefined || isNodeDown) throw failure
@@ -327,7 +329,7 @@ export class ChildPins {
       if (addingPeer(pin) !== undefined) throw failure
       if (pin.type !== 'shard-pin') continue
       childPins.set(cidToText(pin.cid), pin.cid)
-      if (Date.now() - pin.timestamp.toMilliseconds() < MAX_GO_SHARD_INTERVAL) recent.push(cidToText(pin.cid))
+      if (now() - pin.timestamp.toMilliseconds() < MAX_GO_SHARD_INTERVAL) recent.push(cidToText(pin.cid))
     }
     await this.#shared.exclude(childPins, { ...options, hasUnlistedShards: true })
     // The add of a Go peer takes no lease. Only its latest shard, which no sharded pin lists yet, shows that it runs.
