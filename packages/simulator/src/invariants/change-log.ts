@@ -68,6 +68,8 @@ export class ChangeLog {
   readonly #clusterDags = new Map<Change[], Map<Machine, string | undefined>>()
   /** The pending replacements on each machine: the successor by the old CID. */
   readonly #successors = new Map<Machine, Map<string, string>>()
+  /** Every successor that any machine has listed for a CID, including those after a redirection. */
+  readonly #listedSuccessors = new Map<string, Set<string>>()
   /**
    * The requests that have kept a pin by unpinning its successor, by CID. `seen` lists the changes of the pin that the
    * origin had applied.
@@ -170,6 +172,11 @@ export class ChangeLog {
     this.#confirmed.add(cid)
   }
 
+  /** Returns the successors that any machine has listed for a CID at some time. */
+  successorsOf(cid: string): string[] {
+    return [...(this.#listedSuccessors.get(cid) ?? [])]
+  }
+
   /** True if a pin request was acknowledged, and no removal is later or concurrent. */
   isWanted(pin: number): boolean {
     return lastingPin(this.#effective(this.#changesOf(pin))) !== undefined
@@ -253,8 +260,10 @@ export class ChangeLog {
   #onPinsetChange({ machine, cid, pin, replacedBy }: WorldEvents['pinset']): void {
     const changes = this.byCid.get(cid) ?? []
     if (replacedBy === undefined) this.#successors.get(machine)?.delete(cid)
-    else
+    else {
       this.#successors.set(machine, (this.#successors.get(machine) ?? new Map<string, string>()).set(cid, replacedBy))
+      this.#listedSuccessors.set(cid, (this.#listedSuccessors.get(cid) ?? new Set<string>()).add(replacedBy))
+    }
     if (pin === undefined) {
       // A removal can be attributed only if a single request explains it.
       const [removal, ...others] = changes.filter(
@@ -342,7 +351,7 @@ export function checkPin(
   if (winner === undefined) return `has the name "${name}", which no request has set`
   // A conversion writes its peer's version of the pin, which can undo a concurrent change.
   const mayBeUndone = (change: Change): boolean =>
-    changes.some((each) => each.kind === 'conversion' && !each.overrides.has(change) && !change.overrides.has(each))
+    changes.some((each) => each.kind === 'conversion' && areConcurrent(each, change))
   // An unpin also defeats concurrent updates. Otherwise, they would restore a pin whose content has been deleted.
   const pins = changes.filter(({ kind }) => kind === 'pin')
   // The pin can remain nevertheless: the withdrawal of such an update can outlive the unpin, and a pin request that the
@@ -355,10 +364,22 @@ export function checkPin(
         pins.some((pin) => unpin.overrides.has(pin) && update.overrides.has(pin) && !winner.overrides.has(pin))))
   const mayBeWithdrawn = (change: Change): boolean =>
     change.kind === 'update' && changes.some((each) => isRemoval(each) && mayWithdraw(each, change))
+  // A peer that has not seen an unpin merges its own re-pin with the version that the unpin removes. The re-pin then
+  // keeps the result of that merge.
+  const isDefeated = (change: Change): boolean =>
+    change.kind === 'unpin' &&
+    pins.some(
+      (pin) =>
+        pin !== winner &&
+        areConcurrent(pin, change) &&
+        areConcurrent(pin, winner) &&
+        winner.appliedOn.has(pin.origin) &&
+        !change.appliedOn.has(pin.origin)
+    )
   const later = acknowledged
     .filter((change) =>
       checks.applies('acknowledged', {
-        'concurrent-unpin': mayBeWithdrawn(change),
+        'concurrent-unpin': mayBeWithdrawn(change) || isDefeated(change),
         'concurrent-conversion': mayBeUndone(change)
       })
     )
@@ -378,6 +399,10 @@ function lastingPin(changes: readonly Change[]): Change | undefined {
   return changes.find(
     (pin) => pin.kind === 'pin' && isAcknowledged(pin) && removals.every((each) => survives(pin, each))
   )
+}
+
+function areConcurrent(a: Change, b: Change): boolean {
+  return !a.overrides.has(b) && !b.overrides.has(a)
 }
 
 function isRemoval({ kind }: Change): boolean {

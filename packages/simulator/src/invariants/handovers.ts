@@ -38,8 +38,8 @@ export function checkReplaced(world: World, log: ChangeLog, pinset: Pinset): str
       const rivals = changes.filter((each) => each !== change && !hasSeen(change, each))
       const successor = lastSuccessor(log, change, pinset)
       const next = pinset.get(successor)
-      // A replacement is redirected along a chain, so the removal of the next pin in that chain cancels it too.
-      const onward = log.byCid.get(change.successor)?.flatMap((each) => each.successor ?? []) ?? []
+      // Once a replacement has been redirected along a chain, the removal of its new successor cancels it.
+      const onward = log.successorsOf(cid)
       const isChecked = world.finalChecks.applies('replacement', {
         'lost-change': change.isLost === true,
         'failed-request': !isAcknowledged(change),

@@ -67,6 +67,18 @@ it('allows an unpin to defeat a concurrent update, even if another pin request s
   expect(allowedStates([pin, repin, change('update', 2, pin, repin), change('unpin', 3, pin)])).not.toContain('v1')
 })
 
+it('allows a re-pin to keep a removed update only if its peer has merged the update, and not the unpin', () => {
+  const update = change('update', 1, pin)
+  const unpin = change('unpin', 2, pin, update)
+  const repin = change('pin', 3, pin)
+  const changes = [pin, update, unpin, repin]
+  expect(allowedStates(changes)).not.toContain('v1')
+  update.appliedOn.add(repin.origin)
+  expect(allowedStates(changes)).toContain('v1')
+  unpin.appliedOn.add(repin.origin)
+  expect(allowedStates(changes)).not.toContain('v1')
+})
+
 it.each(['unpin', 'update'] as const)('lets a conversion undo only a concurrent %s', (kind) => {
   const conversion = change('conversion', 1, pin)
   expect(allowedStates([pin, conversion, change(kind, 2, pin)])).toContain('v0')
