@@ -14,7 +14,7 @@ export const INVARIANTS = {
   disks:
     'A replica on a failing disk is replaced in time if a free peer and an intact replica exist, and is kept otherwise.',
   moves:
-    'A pin moves at most once for each disk fault that outlasts the grace period, and never for a shared outage. A canceled move may be repeated to a working peer while its fault still costs a replica.',
+    'A pin moves at most once for each disk fault that outlasts the grace period, and never for a shared outage. A canceled move may be repeated to a working peer while its fault still costs a replica. A pin that loses a replica may try a failed peer again if no other is free.',
   surplus: 'No pin keeps leaving peers or more allocations than its maximum once its other peers have the content.',
   replacement:
     'An acknowledged replacement removes the old pin once the new one has its replicas, unless it is canceled.',
@@ -40,7 +40,8 @@ export const EXEMPTIONS = {
   'concurrent-repair':
     'Repair changed a pin or moved a shard during the final rebalancing, which is then repeated once.',
   'late-owner': 'No majority had the owner or its extension before the previous one ended. The pin must still return.',
-  'canceled-replacement': 'The old pin was pinned or replaced again, or the new pin or its own successor was removed.',
+  'canceled-replacement':
+    'The old pin was pinned or replaced again, or its successor, which a chain can change, was removed.',
   'restored-backup': 'A backup that had the pin or its owner was restored, and no removal has followed the restore.',
   'restored-trash': 'The content was restored from the trash, and no removal of the owner has followed the restore.',
   'accepted-loss':

@@ -42,6 +42,8 @@ interface View {
   readonly moves: number
   /** The number of those moves that repeated a canceled move, to a peer that can store the pin. */
   readonly repeats: number
+  /** The number of those moves that replaced a stored replica with a peer that had failed, as no other was free. */
+  readonly returns: number
 }
 
 interface TrackedPin {
@@ -153,7 +155,7 @@ export class FailingDisks {
     const { members, checks, timeline } = this.#world
     const tracked: TrackedPin = this.#pins.get(cid) ?? { pin, visited: new Set(), views: new Map(), replicas: 0 }
     const peers = stayingPeers(pin)
-    const before = tracked.views.get(machine) ?? { peers, leaving: [], resumed: [], moves: 0, repeats: 0 }
+    const before = tracked.views.get(machine) ?? { peers, leaving: [], resumed: [], moves: 0, repeats: 0, returns: 0 }
     const newcomers = members.filter(({ id }) => peers.includes(id) && !before.peers.includes(id))
     const added = newcomers.length
     const departed = before.peers.length + added - peers.length
@@ -168,7 +170,14 @@ export class FailingDisks {
     const leavesFault = before.resumed.some((peer) => !peers.includes(peer) && !holders.includes(peer))
     const isRepeat = leavesFault && holders.length < pin.replicationFactorMax && newcomers.every(canStore)
     const repeats = before.repeats + (isRepeat && moves > before.moves ? 1 : 0)
-    tracked.views.set(machine, { peers, leaving: leavingPeersOf(pin), resumed, moves, repeats })
+    // A peer that has failed a pin may have recovered, so the pin may try it again when its last alternative fails.
+    const losesReplica = members.some(
+      ({ id, node }) => before.peers.includes(id) && !peers.includes(id) && node.repository.holds(cid)
+    )
+    const hasFreePeer = members.some((each) => canStore(each) && pin.allocations?.includes(each.id) !== true)
+    const isReturn = losesReplica && !hasFreePeer && newcomers.some(({ id }) => tracked.visited.has(id))
+    const returns = before.returns + (isReturn && !newcomers.every(canStore) ? 1 : 0)
+    tracked.views.set(machine, { peers, leaving: leavingPeersOf(pin), resumed, moves, repeats, returns })
     const causes = members.flatMap(({ id }, index) => (tracked.visited.has(id) ? (this.#episodes[index] ?? []) : []))
     for (const peer of peers) tracked.visited.add(peer)
     if (moves === before.moves) return
@@ -178,7 +187,7 @@ export class FailingDisks {
       ({ start, end, isShared, isSilent }) =>
         !isShared && Math.min(isSilent ? Infinity : end, timeline.now) - start >= this.#grace
     )
-    if (checks.applies('moves') && moves - repeats > length)
+    if (checks.applies('moves') && moves - repeats - returns > length)
       timeline.fail(
         'moves',
         `${cid} has made ${moves} moves, but ${length} faults of its peers outlasted the grace period`

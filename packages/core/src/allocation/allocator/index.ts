@@ -15,7 +15,7 @@ import { MetricsAllocator } from './metrics-allocator.ts'
 
 export type { AllocationExplanation, Candidacy, Obstacle, PeerVerdict } from './explain.ts'
 export { verdictReason, verdictText } from './explain.ts'
-export type { AllocationRequest, Allocator, AllocatorComponents, AllocatorInit } from './interface.ts'
+export type { AllocationRequest, Allocator, AllocatorComponents, AllocatorInit, AllocatorOptions } from './interface.ts'
 export type { MetricsAllocator } from './metrics-allocator.ts'
 export type { PinSizes } from './pin-sizes.ts'
 export { estimatedSize, knownSize, replicaSize } from './pin-sizes.ts'

@@ -71,7 +71,7 @@ export const MAX_MOVES = 10_000
 /** Maximum number of scans of the pinset that select the moves of a plan. */
 export const MAX_PLAN_SCANS = 10
 
-/** Time for which a peer that failed to pin a shard gets no other shards, unless no other peer can store them. */
+/** Time for which repair avoids a peer that failed to store a shard or a replica, unless no other peer serves as well. */
 export const FAILURE_TTL = 60 * 60 * 1000
 
 /** Number of erasure-coded groups whose placement is checked in one scan. They take some megabytes. */

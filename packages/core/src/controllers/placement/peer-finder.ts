@@ -4,6 +4,8 @@ import { pinKey } from '../../state/codec/index.ts'
 import { MAX_SHARDS, placeShards } from '@ipfs-cluster/erasure'
 import type { ShardSite } from '@ipfs-cluster/erasure'
 import { orNone } from '../../allocation/allocator/index.ts'
+import type { AllocatorOptions } from '../../allocation/allocator/index.ts'
+import { spreadDeficit } from '../../allocation/policies/index.ts'
 import { FAILURE_TTL } from './defaults.ts'
 import { failureDomainsOf, peersWithMetrics } from '../../allocation/failure-domains.ts'
 import type { RepairComponents } from './interface.ts'
@@ -12,7 +14,7 @@ import type { PeerStates } from './peer-states.ts'
 /** Finds new peers for pins. */
 export class PeerFinder {
   readonly #components: RepairComponents & { states: PeerStates }
-  /** Times at which peers last failed to pin a shard. */
+  /** Times at which peers last failed to store a shard or a replica. */
   readonly #failed = new Map<PeerId, number>()
 
   constructor(components: RepairComponents & { states: PeerStates }) {
@@ -53,8 +55,8 @@ export class PeerFinder {
   }
 
   /**
-   * Records that a peer failed to pin a shard, for example because its disk is full. For a while, the peer gets other
-   * shards only if no other peer can store them.
+   * Records that a peer failed to store a shard or a replica, for example because its disk is full. For a while, the
+   * peer is chosen only if no other peer serves as well.
    */
   onFailure(peer: PeerId): void {
     this.#failed.set(peer, performance.now())
@@ -109,13 +111,31 @@ export class PeerFinder {
     options: AbortOptions
   ): Promise<PeerId[]> {
     const isTrusted = (peer: PeerId): boolean => this.#components.isTrustedToStore(peer, pin)
-    const ranked = await this.#allocate(pin, wanted, options, { staying })
+    const ranked = await this.#rank(pin, wanted, staying, options)
     if (ranked.length === 0 || [...staying, ...ranked].some(isTrusted)) return ranked
     const trusted = await this.#allocateTrusted(pin, 1, options)
     if (trusted.length > 0) return [...trusted, ...ranked].slice(0, wanted)
     return pin.allocations?.some(isTrusted) === true
       ? ranked.slice(0, Math.max(0, pin.replicationFactorMin - staying.length))
       : ranked
+  }
+
+  /**
+   * Ranks the peers that have failed last, unless they retain the content or the spread needs them. A peer that cannot
+   * fetch content stays empty, so the allocator prefers it.
+   */
+  async #rank(pin: Pin, wanted: number, staying: readonly PeerId[], options: AbortOptions): Promise<PeerId[]> {
+    const { policies, holdings } = this.#components
+    const ranked = await this.#allocate(pin, wanted, options, { staying })
+    const retainers = holdings.retainersOf(pinKey(pin.cid))
+    const failed = [...this.#failed.keys()].filter((peer) => this.hasFailed(peer) && !retainers.includes(peer))
+    if (!ranked.some((peer) => failed.includes(peer))) return ranked
+    const others = await this.#allocate(pin, wanted, { ...options, isTrial: true }, { staying, excluded: failed })
+    const preferred = [...new Set([...others, ...ranked])].slice(0, ranked.length)
+    const policy = policies.findFor(pin)
+    if (policy === undefined) return preferred
+    const deficitOf = (peers: PeerId[]): number => spreadDeficit(policy, policies.peers(), [...staying, ...peers])
+    return deficitOf(preferred) > deficitOf(ranked) ? ranked : preferred
   }
 
   async #allocateTrusted(pin: Pin, wanted: number, options: AbortOptions): Promise<PeerId[]> {
@@ -127,7 +147,7 @@ export class PeerFinder {
   async #allocate(
     pin: Pin,
     wanted: number,
-    options: AbortOptions,
+    options: AllocatorOptions,
     { excluded = [], staying = [] }: { excluded?: readonly PeerId[]; staying?: readonly PeerId[] }
   ): Promise<PeerId[]> {
     const { allocator, schedulingStates, states } = this.#components

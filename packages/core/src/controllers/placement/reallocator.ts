@@ -107,7 +107,8 @@ export class Reallocator implements Controller {
    * @throws Error if no other peer is available
    */
   async relocate(cid: CID, from: PeerId, { whole, ...options }: RelocateOptions): Promise<void> {
-    const { consensus, rules } = this.#components
+    const { consensus, rules, finder } = this.#components
+    if (whole !== undefined) finder.onFailure(from)
     const pin = await consensus.state.get(cid, options)
     if (pin?.allocations?.includes(from) !== true || rules.stateOf(pin, from) !== 'online' || !rules.isCoordinator(pin))
       return
