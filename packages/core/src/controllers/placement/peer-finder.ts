@@ -11,11 +11,20 @@ import { failureDomainsOf, peersWithMetrics } from '../../allocation/failure-dom
 import type { RepairComponents } from './interface.ts'
 import type { PeerStates } from './peer-states.ts'
 
+interface Constraints {
+  /** Peers that must not be chosen. */
+  excluded?: readonly PeerId[]
+  /** Current peers that keep the pin. */
+  staying?: readonly PeerId[]
+}
+
 /** Finds new peers for pins. */
 export class PeerFinder {
   readonly #components: RepairComponents & { states: PeerStates }
-  /** Times at which peers last failed to store a shard or a replica. */
-  readonly #failed = new Map<PeerId, number>()
+  /** Times at which peers last failed to pin a shard. */
+  readonly #shardFailures = new Map<PeerId, number>()
+  /** Times at which peers last had a replica that kept failing. Shards ignore them, because their spread matters more. */
+  readonly #replicaFailures = new Map<PeerId, number>()
 
   constructor(components: RepairComponents & { states: PeerStates }) {
     this.#components = components
@@ -51,26 +60,27 @@ export class PeerFinder {
   /** Peers that can store shards, best first. */
   async sites(pin: Pin, options: AbortOptions): Promise<ShardSite[]> {
     const able = await this.#allocateTrusted({ ...pin, allocations: [] }, MAX_SHARDS, options)
-    return able.filter((peer) => !this.hasFailed(peer)).map(this.#sites())
+    const failed = recentIn(this.#shardFailures)
+    return able.filter((peer) => !failed.includes(peer)).map(this.#sites())
   }
 
   /**
-   * Records that a peer failed to store a shard or a replica, for example because its disk is full. For a while, the
-   * peer is chosen only if no other peer serves as well.
+   * Records that a peer failed to pin a shard, for example because its disk is full. For a while, the peer gets other
+   * shards only if no other peer can store them.
    */
-  onFailure(peer: PeerId): void {
-    this.#failed.set(peer, performance.now())
+  onShardFailure(peer: PeerId): void {
+    this.#shardFailures.set(peer, performance.now())
+  }
+
+  /** Records that a replica keeps failing on a peer. For a while, other peers are preferred for replicas. */
+  onReplicaFailure(peer: PeerId): void {
+    this.#replicaFailures.set(peer, performance.now())
   }
 
   /** Forgets the failures of a peer that is back online: its IPFS node may only have been down. */
   onReturn(peer: PeerId): void {
-    this.#failed.delete(peer)
-  }
-
-  hasFailed(peer: PeerId): boolean {
-    const at = this.#failed.get(peer)
-    if (at !== undefined && performance.now() - at > FAILURE_TTL) this.#failed.delete(peer)
-    return this.#failed.has(peer)
+    this.#shardFailures.delete(peer)
+    this.#replicaFailures.delete(peer)
   }
 
   #sites(): (peer: PeerId) => ShardSite {
@@ -96,7 +106,8 @@ export class PeerFinder {
     const candidates = isLost ? able.filter((peer) => components.canRebuild(peer)) : able
     const freeSpace = new Map(components.latest('freespace').map(({ peer, value }) => [peer, Number(value)]))
     const hasSpace = (peer: PeerId): boolean => (freeSpace.get(peer) ?? Infinity) >= shardSize
-    const best = candidates.filter((peer) => !this.hasFailed(peer) && hasSpace(peer))
+    const failed = recentIn(this.#shardFailures)
+    const best = candidates.filter((peer) => !failed.includes(peer) && hasSpace(peer))
     return [best, candidates, able].find(({ length }) => length > 0) ?? []
   }
 
@@ -111,9 +122,9 @@ export class PeerFinder {
     options: AbortOptions
   ): Promise<PeerId[]> {
     const isTrusted = (peer: PeerId): boolean => this.#components.isTrustedToStore(peer, pin)
-    const ranked = await this.#rank(pin, wanted, staying, options)
+    const ranked = await this.#rank(pin, wanted, options, { staying })
     if (ranked.length === 0 || [...staying, ...ranked].some(isTrusted)) return ranked
-    const trusted = await this.#allocateTrusted(pin, 1, options)
+    const trusted = (await this.#rank(pin, 1, options, { excluded: this.#untrustedPeers(pin) })).filter(isTrusted)
     if (trusted.length > 0) return [...trusted, ...ranked].slice(0, wanted)
     return pin.allocations?.some(isTrusted) === true
       ? ranked.slice(0, Math.max(0, pin.replicationFactorMin - staying.length))
@@ -121,16 +132,22 @@ export class PeerFinder {
   }
 
   /**
-   * Ranks the peers that have failed last, unless they retain the content or the spread needs them. A peer that cannot
-   * fetch content stays empty, so the allocator prefers it.
+   * Selects peers for replicas. Those that have failed come last, unless they retain the content or the spread needs
+   * them. A peer that cannot fetch content stays empty, so the allocator prefers it.
    */
-  async #rank(pin: Pin, wanted: number, staying: readonly PeerId[], options: AbortOptions): Promise<PeerId[]> {
+  async #rank(
+    pin: Pin,
+    wanted: number,
+    options: AbortOptions,
+    { excluded = [], staying = [] }: Constraints
+  ): Promise<PeerId[]> {
     const { policies, holdings } = this.#components
-    const ranked = await this.#allocate(pin, wanted, options, { staying })
+    const ranked = await this.#allocate(pin, wanted, options, { excluded, staying })
     const retainers = holdings.retainersOf(pinKey(pin.cid))
-    const failed = [...this.#failed.keys()].filter((peer) => this.hasFailed(peer) && !retainers.includes(peer))
+    const failed = recentIn(this.#replicaFailures).filter((peer) => !retainers.includes(peer))
     if (!ranked.some((peer) => failed.includes(peer))) return ranked
-    const others = await this.#allocate(pin, wanted, { ...options, isTrial: true }, { staying, excluded: failed })
+    const withoutFailed = { excluded: [...excluded, ...failed], staying }
+    const others = await this.#allocate(pin, wanted, { ...options, isTrial: true }, withoutFailed)
     const preferred = [...new Set([...others, ...ranked])].slice(0, ranked.length)
     const policy = policies.findFor(pin)
     if (policy === undefined) return preferred
@@ -139,16 +156,19 @@ export class PeerFinder {
   }
 
   async #allocateTrusted(pin: Pin, wanted: number, options: AbortOptions): Promise<PeerId[]> {
-    const isTrusted = (peer: PeerId): boolean => this.#components.isTrustedToStore(peer, pin)
-    const untrusted = peersWithMetrics(this.#components).filter((peer) => !isTrusted(peer))
-    return (await this.#allocate(pin, wanted, options, { excluded: untrusted })).filter(isTrusted)
+    const peers = await this.#allocate(pin, wanted, options, { excluded: this.#untrustedPeers(pin) })
+    return peers.filter((peer) => this.#components.isTrustedToStore(peer, pin))
+  }
+
+  #untrustedPeers(pin: Pin): PeerId[] {
+    return peersWithMetrics(this.#components).filter((peer) => !this.#components.isTrustedToStore(peer, pin))
   }
 
   async #allocate(
     pin: Pin,
     wanted: number,
     options: AllocatorOptions,
-    { excluded = [], staying = [] }: { excluded?: readonly PeerId[]; staying?: readonly PeerId[] }
+    { excluded = [], staying = [] }: Constraints
   ): Promise<PeerId[]> {
     const { allocator, schedulingStates, states } = this.#components
     const refusing = this.#components.refusing()
@@ -162,4 +182,10 @@ export class PeerFinder {
     const request = { ...pin, allocations: [], replicationFactorMin: 1, replicationFactorMax: wanted }
     return orNone(allocator.allocate({ pin: request, exclude, staying }, options))
   }
+}
+
+/** Returns the peers whose failures are within {@link FAILURE_TTL}, and forgets the others. */
+function recentIn(failures: Map<PeerId, number>): PeerId[] {
+  for (const [peer, at] of failures) if (performance.now() - at > FAILURE_TTL) failures.delete(peer)
+  return [...failures.keys()]
 }

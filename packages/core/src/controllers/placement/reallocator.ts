@@ -108,7 +108,7 @@ export class Reallocator implements Controller {
    */
   async relocate(cid: CID, from: PeerId, { whole, ...options }: RelocateOptions): Promise<void> {
     const { consensus, rules, finder } = this.#components
-    if (whole !== undefined) finder.onFailure(from)
+    if (whole !== undefined) finder.onReplicaFailure(from)
     const pin = await consensus.state.get(cid, options)
     if (pin?.allocations?.includes(from) !== true || rules.stateOf(pin, from) !== 'online' || !rules.isCoordinator(pin))
       return

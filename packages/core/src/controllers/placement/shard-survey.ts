@@ -197,7 +197,7 @@ export class ShardSurvey implements Controller {
         if (peerStates.includes('expected')) continue
         const hasCopy = pin.allocations.some((each) => each !== peer && states.isOnline(each))
         if (!hasCopy && !(await this.canBeRebuilt(pin, options))) continue
-        if (hasCopy || this.#components.canRebuild(peer)) this.#finder.onFailure(peer)
+        if (hasCopy || this.#components.canRebuild(peer)) this.#finder.onShardFailure(peer)
         yield { cid, peer }
       }
     } catch (err) {

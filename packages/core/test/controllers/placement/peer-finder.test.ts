@@ -31,7 +31,7 @@ beforeEach(() => {
   const policies = Object.create(NO_POLICIES) as typeof NO_POLICIES
   Object.assign(policies, { findFor: () => policy, peers: () => profiles() })
   finder = new PeerFinder({ ...cluster.componentsOf(A), runtime: new TestRuntime(), policies, states })
-  finder.onFailure(B)
+  finder.onReplicaFailure(B)
   policy = undefined
 })
 
@@ -41,7 +41,7 @@ function profiles(): ReturnType<typeof NO_POLICIES.peers> {
 
 afterEach(() => void jest.useRealTimers())
 
-describe('a peer that has failed', () => {
+describe('a peer that has failed to store a replica', () => {
   it.each([
     [1, [C]],
     [3, [C, D, E]],
@@ -61,6 +61,17 @@ describe('a peer that has failed', () => {
     expect(await find(1)).toEqual([B])
     cluster.tags = { [B]: 'us', [C]: 'us' }
     expect(await find(1)).toEqual([C])
+  })
+
+  it('also comes last where a trusted peer is needed', async () => {
+    cluster.untrusted.add(A).add(C)
+    cluster.tags = Object.fromEntries(PEERS.map((peer) => [peer, 'eu']))
+    expect(await find(1)).toEqual([D])
+  })
+
+  it('still gets shards, whose spread could otherwise suffer', async () => {
+    const [shard] = cluster.shards(A, C, D, E)
+    expect(await finder.find(cluster.state.now(shard!)!, 1, [], {})).toEqual([B])
   })
 
   it('is chosen again once it has returned', async () => {
