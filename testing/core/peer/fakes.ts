@@ -217,6 +217,7 @@ export class TestPeer {
   readonly useCases: UseCases
   readonly lifecycle: Lifecycle
   readonly tracker: PinTracker
+  readonly facts: Facts
   readonly #components: Startable[]
 
   constructor(options: TestPeerOptions = {}) {
@@ -270,6 +271,7 @@ export class TestPeer {
       { ...shared, log: logger.forComponent('cluster'), connections: undefined, remembers: () => false },
       { trustedPeers: [], interval: 1000, isFollower: init.followerMode === true }
     )
+    this.facts = facts
     const peerTable = testPeerTable(
       () => metrics.latest('ping'),
       { facts, isTrusted: (peer) => peer === PEER || shared.consensus.isTrusted(peer) },

@@ -14,6 +14,7 @@ import {
 import type { Id, Metric, PinInfo, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { SAMPLED_FOLLOWERS } from '../../../src/members/defaults.ts'
+import { SchedulingStates } from '../../../src/members/scheduling-states.ts'
 import { SERVICES } from '../../../src/network/rpc/services.ts'
 import { rpcServices } from '../../../src/peer/rpc-services.ts'
 import { decodeStatusEntry } from '../../../src/peer/index.ts'
@@ -312,6 +313,22 @@ describe('a cluster with three members', () => {
     consensus.state.put(testPin(testCid(1), fields))
     await cluster.members.remove(OTHER_PEER)
     expect(peer.lines.at(-1)).toContain(`Peer removed ${OTHER_PEER}`)
+  })
+
+  it.each([
+    ['refuses to end', true, 'lost'],
+    ['completes', false, 'none']
+  ])('%s the move of imported pins when their peer is removed', async (_, disableRepinning, expected) => {
+    peer = await new TestPeer({ init: { disableRepinning } }).start()
+    const { cluster, consensus } = peer
+    await until('all metrics have arrived', () => cluster.metrics.names().length === 4)
+    const states = new SchedulingStates(peer.facts)
+    await states.set({ peer: OTHER_PEER, kind: 'lost', until: 0, toMinimum: false })
+    const fields = { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [OTHER_PEER] }
+    consensus.state.put(testPin(testCid(1), fields))
+    const removal = cluster.members.remove(OTHER_PEER)
+    await (disableRepinning ? expect(removal).rejects.toThrow('its imported pins have not moved yet') : removal)
+    expect(states.kindOf(OTHER_PEER)).toBe(expected)
   })
 
   it('reallocates many pins of a removed peer in parallel, so that one change contains many', async () => {

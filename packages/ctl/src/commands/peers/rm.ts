@@ -16,6 +16,9 @@ Only --revoke removes a running peer that has the last replica of a pin, or a
 stopped one whose drain is incomplete. Keep that peer running, or start it
 again, until its pins have other replicas.
 
+Outside a production cluster and without --revoke, the replicas of the peer
+are replaced only if cluster.disable_repinning is false.
+
 With Raft consensus, the removed peer shuts down. Make sure that the other
 peers are up, so that they all record the removal. If they are too few for a
 quorum, the peer is neither removed nor revoked.
