@@ -106,7 +106,7 @@ export const PLANTED_FAULTS: PlantedFault[] = [
     name: 'a damaged replica counts as missing, so a drain abandons it',
     file: 'core/src/content/verify/damage-reports.ts',
     from: 'const damaged = held.difference(accepted)',
-    to: 'const damaged = new Set<string>()',
+    to: 'held.clear(); const damaged = held',
     invariant: 'verification',
     workload: 'regressions/drain-of-damaged-replica'
   },
