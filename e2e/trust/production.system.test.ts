@@ -37,6 +37,14 @@ function untilListed(peer: Peer, cid: string): Promise<void> {
   return until(async () => (await localCtl(peer, 'pin', 'ls')).includes(cid))
 }
 
+/** Waits until two of three Raft members are left, with a leader. The third one can have been the leader. */
+function untilTwoHaveLeader(peer: Peer): Promise<void> {
+  return until(async () => {
+    const { stdout, stderr } = await tryCtl(peer, 'overview')
+    return stdout.includes('2 of 3 peers up') && !stderr.includes('no leader')
+  })
+}
+
 for (const consensus of ['crdt', 'raft'])
   needs('namespaces').describe(`a production cluster with ${consensus}`, () => {
     it('replaces a dead machine, whose key can no longer write, also through a peer that was down', async () => {
@@ -81,6 +89,7 @@ for (const consensus of ['crdt', 'raft'])
       await dead.killWithNode()
       // Raft needs the vote of the third peer for the removal.
       if (consensus === 'crdt') await absent.stop()
+      else await untilTwoHaveLeader(first)
       await localCtl(first, 'peers', 'rm', 'peer1')
       if (consensus === 'raft') await absent.stop()
       const token = await invite(first, '--tag', 'region=us')
