@@ -9,7 +9,7 @@
  * Restart: the survey starts again with the first groups.
  */
 import { setImmediate } from 'node:timers/promises'
-import { cidToText, emptyPin, parseCid, PinTypeBits, UNDEFINED_CID } from '@ipfs-cluster/api'
+import { cidToText, emptyPin, leavingPeersOf, parseCid, PinTypeBits, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { findMisplaced } from '@ipfs-cluster/erasure'
 import type { ShardSite } from '@ipfs-cluster/erasure'
@@ -197,7 +197,9 @@ export class ShardSurvey implements Controller {
         if (peerStates.includes('expected')) continue
         const hasCopy = pin.allocations.some((each) => each !== peer && states.isOnline(each))
         if (!hasCopy && !(await this.canBeRebuilt(pin, options))) continue
-        if (hasCopy || this.#components.canRebuild(peer)) this.#finder.onShardFailure(peer)
+        // The failure of a leaving peer is from before the move, when the shard may have had no copy to fetch.
+        const couldFetch = hasCopy && !leavingPeersOf(pin).includes(peer)
+        if (couldFetch || this.#components.canRebuild(peer)) this.#finder.onShardFailure(peer)
         yield { cid, peer }
       }
     } catch (err) {

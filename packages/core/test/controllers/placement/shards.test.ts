@@ -78,6 +78,27 @@ describe('shards of lost peers', () => {
     expect(await settledPeers(shards)).toEqual([D, B, C])
   })
 
+  it('return to a Go peer that could not rebuild them, even if its failure is still listed during the rebuild', async () => {
+    cluster.goPeers.add(D)
+    cluster.isFast = false
+    const shards = cluster.shards(D, B, C)
+    const lost = shards[0]!
+    cluster.removeContent(D, lost)
+    for (const peer of [A, E]) cluster.online.delete(peer)
+    const failedPins = async function* (peer: string): AsyncGenerator<CID> {
+      if (peer === D && !cluster.isFast) yield lost
+    }
+    // A Go peer does not report what it lacks, so it stays allocated until the shard is rebuilt.
+    const holdings = { ...cluster.componentsOf(B).holdings, lastMissing: () => new Set<string>() }
+    for (const peer of [B, C]) await cluster.startOne(peer, { failedPins, holdings })
+    await until('the shard has a new peer', async () => (await cluster.allocations(lost)).length === 2)
+    await cluster.scanAll()
+    cluster.isFast = true
+    cluster.addContent((await cluster.allocations(lost))[0]!, lost)
+    await until('the shard has returned', () => cluster.holders(lost).includes(D))
+    expect(await settledPeers(shards)).toEqual([D, B, C])
+  })
+
   it('are moved to peers with enough free space', async () => {
     cluster.freeSpace = { [D]: 99, [E]: 100 }
     const shards = cluster.shards(A, B, C)
