@@ -3,6 +3,7 @@ import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { pinKey } from '../../../src/state/codec/index.ts'
+import { isMoving } from '../../../src/state/index.ts'
 import { healthyHolders } from '../../peer/holders.ts'
 import { PEERS, Simulation } from './simulation.ts'
 
@@ -470,7 +471,10 @@ describe('a drain', () => {
     await cluster.start()
     await cluster.of(B).drains.drain(A)
     await until('the pin is allocated to another peer', async () => (await cluster.allocations(cid!)).length === 3)
+    expect(isMoving(cluster.state.now(cid!)!)).toBe(true)
     await cluster.of(B).drains.uncordon(A)
+    // A check that began during the drain would complete the move if the content arrived meanwhile.
+    await until('the move has ended', () => !isMoving(cluster.state.now(cid!)!))
     cluster.addContent((await cluster.allocations(cid!))[1]!, cid!)
     await until('the new replica is complete', () => cluster.isSettled([cid!], 3))
     await new Promise((resolve) => setTimeout(resolve, 50))
