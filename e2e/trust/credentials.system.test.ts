@@ -469,10 +469,12 @@ for (const consensus of ['crdt', 'raft']) {
     it('webhook: receives signed events until another peer removes it, and its secret opens no API', async () => {
       const requests: { path: string; body: string; headers: Record<string, string> }[] = []
       await using receiver = createServer((request, response) => {
-        void text(request).then((body) => {
+        const accept = (body: string): void => {
           requests.push({ path: request.url ?? '', body, headers: request.headers as Record<string, string> })
           response.writeHead(204, { connection: 'close' }).end()
-        })
+        }
+        // The removal of a webhook can abort a delivery.
+        void text(request).then(accept, () => response.destroy())
       })
       await once(receiver.listen(0, '127.0.0.1'), 'listening')
       const add = async (name: string): Promise<string> => {

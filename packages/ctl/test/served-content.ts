@@ -27,7 +27,7 @@ export class ServedContent {
     const { url = '', method, headers } = incoming
     this.traffic.requests.push(url)
     const upstream = request(this.peer.root.url('rest') + url, { method, headers }, (reply) => {
-      void buffer(reply).then(async (original) => {
+      const relay = async (original: Buffer): Promise<unknown> => {
         await this.hold(url)
         if (await this.isLimited(url)) {
           const headers = { 'content-type': 'application/json', [ERROR_CODE_HEADER]: 'ERR_RATE_LIMIT' }
@@ -45,7 +45,9 @@ export class ServedContent {
           .unpipe(upstream)
           .resume()
           .once('end', () => response.end())
-      })
+      }
+      // A request that the client cancels aborts the reply.
+      void buffer(reply).then(relay, () => response.destroy())
     })
     upstream.on('error', () => response.headersSent || response.destroy())
     response.on('close', () => response.writableFinished || upstream.destroy())

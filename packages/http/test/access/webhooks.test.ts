@@ -27,6 +27,17 @@ const add = async (settings: object = {}): Promise<{ secret: string }> =>
   (await served.root.rest('POST /webhooks', { name: 'ci', url, ...settings })).lines[0]
 const attempt = async (): Promise<unknown> => (await served.root.rest('POST /webhooks/ci/test')).lines[0]
 
+/** Accepts complete deliveries. The removal of a webhook can abort one. */
+function receiving(onBody: (body: string) => unknown): RequestListener {
+  return (request, response) => {
+    const accept = (body: string): void => {
+      onBody(body)
+      response.end()
+    }
+    void text(request).then(accept, () => response.destroy())
+  }
+}
+
 it.each([
   { url: '' },
   { url: 'file:///etc/passwd' },
@@ -83,7 +94,7 @@ it('disconnects from a receiver that never ends its response', async () => {
 it('sends only the selected events, for errors of the IPFS node and for failed requests', async () => {
   await add({ events: ['pin:failed'] })
   const received: unknown[] = []
-  respond = (request, response) => void text(request).then((body) => received.push(JSON.parse(body)) && response.end())
+  respond = receiving((body) => received.push(JSON.parse(body)))
   const user = await served.user()
   const { cid } = (await user.add('taken down')).lines[0]
   await served.root.rest(`POST /pins/${UNPINNABLE}?name=broken`)
@@ -120,11 +131,7 @@ it('reports a request for content that was pinned earlier', async () => {
   const nextSecond = Math.floor(Date.now() / 1000 + 1) * 1000
   await add()
   let received = ''
-  respond = (request, response) =>
-    void text(request).then((body) => {
-      received += body
-      if (received !== '') response.end()
-    })
+  respond = receiving((body) => (received += body))
   const user = await served.user()
   await until(() => Date.now() > nextSecond)
   await user.rest(`POST /pins/${cid}?name=later`)
