@@ -397,7 +397,7 @@ export const ERRORS = {
   ERR_SHUTTING_DOWN: { status: 500, next: 'Restart the peer, or send the request to another peer.' },
   /** The connection to another peer was interrupted during a call. */
   ERR_STREAM: { status: 500, next: 'Retry the request. If the connection fails again, check the logs of both peers.' },
-  /** A request tried to end a maintenance, cordon or drain, but the peer is in another of these states. */
+  /** A request tried to start or end a maintenance, cordon or drain, but the peer is in a conflicting state. */
   ERR_SCHEDULING_CONFLICT: { status: 409, next: 'End the state that the error message names.' },
   /** Too many peers are under maintenance, cordoned, drained or lost. */
   ERR_SCHEDULING_LIMIT: {

@@ -316,7 +316,7 @@ function repairView(
         removalGate.checkDeadline(options?.until ?? 0)
         return drains.setMaintenance(peer, options)
       }),
-    cordon: (peer, options) => call({ kind: 'cordon', peer }, options, () => drains.cordon(peer)),
+    cordon: (peer, options) => call({ kind: 'cordon', peer }, options, () => drains.cordon(peer, options)),
     drain: (peer, options) => call({ kind: 'drain', peer }, options, () => drains.drain(peer, options)),
     uncordon: (peer, options) => call({ kind: 'uncordon', peer }, options, () => drains.uncordon(peer, options)),
     startRebalance: (plan, options) =>

@@ -5,7 +5,7 @@
  * removed only if no pin is allocated to it, and it stores no last replica. Restart: that time starts again.
  */
 import { cidToText, ClusterError, peerIdToBytes } from '@ipfs-cluster/api'
-import type { PeerId, Pin, SchedulingAction } from '@ipfs-cluster/api'
+import type { PeerId, Pin, SchedulingAction, SchedulingKind } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { checkFault } from '../../consensus/check-fault.ts'
@@ -24,6 +24,11 @@ const RETAINED = 'retained until the allocated peers confirm their replicas'
 const UNCONFIRMED_ELSEWHERE = 'no remaining peer has confirmed a replica'
 
 type Components = RepairComponents & { states: PeerStates; repairs: Pick<Queue, 'failures'> }
+
+/** Returns the command that ends a state. No command starts `lost`, but the pins leave the peer as in a drain. */
+function actionOf(kind: SchedulingKind): SchedulingKind {
+  return kind === 'lost' ? 'drain' : kind
+}
 
 /** See `ClusterRepair` for the methods. */
 export class Drains implements Controller {
@@ -54,13 +59,18 @@ export class Drains implements Controller {
     return this.#components.schedulingStates.list()
   }
 
-  async setMaintenance(peer: PeerId, { until = 0 }: { until?: number } = {}): Promise<SchedulingState> {
+  async setMaintenance(
+    peer: PeerId,
+    { until = 0, ...options }: AbortOptions & { until?: number } = {}
+  ): Promise<SchedulingState> {
     this.#checkSchedulingChange(peer)
+    await this.#checkImportedPins(peer, options)
     return this.#components.schedulingStates.set({ peer, kind: 'maintenance', until, toMinimum: false })
   }
 
-  async cordon(peer: PeerId): Promise<SchedulingState> {
+  async cordon(peer: PeerId, options: AbortOptions = {}): Promise<SchedulingState> {
     this.#checkSchedulingChange(peer)
+    await this.#checkImportedPins(peer, options)
     return this.#components.schedulingStates.set({ peer, kind: 'cordon', until: 0, toMinimum: false })
   }
 
@@ -83,11 +93,24 @@ export class Drains implements Controller {
     checkFault(this.#components.consensus)
   }
 
+  async #checkImportedPins(peer: PeerId, options: AbortOptions): Promise<void> {
+    if (!(await this.hasImportedPins(peer, options))) return
+    const problem = `the imported pins of ${this.#components.label(peer)} are moving to other peers`
+    const next = `To leave them on that peer, first run "ipfs-cluster-ctl peers drain --cancel ${peer}"`
+    throw new ClusterError('ERR_SCHEDULING_CONFLICT', `${problem}. ${next}`)
+  }
+
+  /** True if the pins of an import still have to leave a peer. They stay there if its state `lost` is replaced. */
+  async hasImportedPins(peer: PeerId, options: AbortOptions): Promise<boolean> {
+    const { schedulingStates, states, consensus } = this.#components
+    if (schedulingStates.kindOf(peer) !== 'lost' || states.isKnown(peer)) return false
+    return (await consensus.state.pinsPerPeer(options)).has(peer)
+  }
+
   async uncordon(peer: PeerId, { kind, ...options }: AbortOptions & { kind?: SchedulingAction } = {}): Promise<void> {
     const { schedulingStates, consensus, label } = this.#components
     const current = schedulingStates.kindOf(peer)
-    // No command starts `lost`. As in a drain, the pins leave the peer.
-    const action = current === 'lost' ? 'drain' : current
+    const action = actionOf(current)
     if (kind !== undefined && action !== 'none' && action !== kind) {
       const next = `To return it to service, run "ipfs-cluster-ctl peers ${action} --cancel ${peer}"`
       throw new ClusterError(
@@ -106,6 +129,7 @@ export class Drains implements Controller {
   async progress(peer: PeerId, options: AbortOptions = {}): Promise<DrainProgress> {
     checkFault(this.#components.consensus)
     const schedulingState = this.#components.schedulingStates.get(peer)
+    const isLeaving = actionOf(schedulingState?.kind ?? 'none') === 'drain'
     const counts = { peer, total: schedulingState?.pins ?? 0, left: 0, moving: 0, everywhere: 0 }
     const otherHolders = new Set<PeerId>()
     const lacked = this.#lackedAtDrain.get(peer) ?? new Set()
@@ -123,7 +147,7 @@ export class Drains implements Controller {
         continue
       }
       counts.left++
-      if (schedulingState?.kind === 'drain' && waiting.length < MAX_NAMED_PINS) waiting.push(pin)
+      if (isLeaving && waiting.length < MAX_NAMED_PINS) waiting.push(pin)
       for (const each of allocations) if (each !== peer) otherHolders.add(each)
       // The new peers are allocated in addition, until one of them stores the content.
       if (allocations.length > pin.replicationFactorMax) counts.moving++

@@ -215,14 +215,14 @@ export interface ClusterRepair {
    *
    * @param options.until - Unix milliseconds at which the maintenance ends. If absent, it lasts until {@link uncordon}
    * @throws ClusterError `ERR_SCHEDULING_LIMIT` if too many peers have a scheduling state, `ERR_BAD_PEER_ID` if the
-   *   peer ID is malformed
+   *   peer ID is malformed, `ERR_SCHEDULING_CONFLICT` if the pins of an import are leaving the peer
    */
   setMaintenance(peer: PeerId, options?: AbortOptions & { until?: number }): Promise<SchedulingState>
   /**
    * Excludes a peer from new allocations. The peer keeps its pins.
    *
    * @throws ClusterError `ERR_SCHEDULING_LIMIT` if too many peers have a scheduling state, `ERR_BAD_PEER_ID` if the
-   *   peer ID is malformed
+   *   peer ID is malformed, `ERR_SCHEDULING_CONFLICT` if the pins of an import are leaving the peer
    */
   cordon(peer: PeerId, options?: AbortOptions): Promise<SchedulingState>
   /**

@@ -199,15 +199,14 @@ export class Members implements ClusterMembers, Startable {
     const hasPins = isCrdt && isDown && (await consensus.state.pinsPerPeer(options)).has(peer)
     await this.#components.pinning.reallocateFrom(peer, options)
     if (hasPins) await this.#checkImportedPins(peer, options)
-    const isKnown = hasPins || peerTable.get(peer).liveness !== 'gone' || (await removalGate.expects(peer))
+    const isListed = schedulingStates.kindOf(peer) !== 'none' || peerTable.get(peer).liveness !== 'gone'
+    const isKnown = hasPins || isListed || (await removalGate.expects(peer))
     if (isCrdt && isDown && isKnown) await schedulingStates.set({ peer, kind: 'left', until: 0, toMinimum: false })
     else await consensus.removePeer(peer, options)
   }
 
-  /** Refuses a removal that would replace the state `lost`, without which the pins of an import stay on the peer. */
   async #checkImportedPins(peer: PeerId, options: AbortOptions): Promise<void> {
-    const { consensus, schedulingStates } = this.#components
-    if (schedulingStates.kindOf(peer) !== 'lost' || !(await consensus.state.pinsPerPeer(options)).has(peer)) return
+    if (!(await this.#components.repair.drains.hasImportedPins(peer, options))) return
     const next = `Repeat the command after "ipfs-cluster-ctl peers drain --status --wait ${peer}", or use --revoke`
     throw new ClusterError('ERR_BAD_REQUEST', `the peer was not removed: its imported pins have not moved yet. ${next}`)
   }

@@ -1,4 +1,4 @@
-import { Time } from '@ipfs-cluster/api'
+import { SCHEDULING_ACTIONS, Time } from '@ipfs-cluster/api'
 import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
@@ -559,6 +559,36 @@ describe('an imported pinset', () => {
       const lists = await Promise.all(cids.map(async (cid) => cluster.allocations(cid)))
       return lists.every((peers) => peers.includes(A) && peers.includes(B))
     })
+  })
+
+  it.each(SCHEDULING_ACTIONS)('is reallocated even if an operator requests the %s of its peer', async (action) => {
+    cluster = new Simulation({ disableRepinning: true })
+    const cids = cluster.pin(5, [D], ONE_REPLICA)
+    cluster.isFast = false
+    await cluster.kill(...PEERS)
+    await cluster.markLost(D)
+    await cluster.startOne(A)
+    const { drains } = cluster.of(A)
+    const requests = {
+      maintenance: () => drains.setMaintenance(D),
+      cordon: () => drains.cordon(D),
+      drain: () => drains.drain(D)
+    }
+    const request = requests[action]()
+    await (action === 'drain' ? request : expect(request).rejects.toThrow(`peers drain --cancel ${D}`))
+    await until('the new peer is allocated', async () => (await first(cids)).every((peer) => peer === A))
+    await drains.uncordon(D, { kind: 'drain' })
+    await expect(requests[action]()).resolves.toMatchObject({ kind: action })
+  })
+
+  it('names the pins that cannot leave its peer', async () => {
+    cluster = new Simulation({ disableRepinning: true })
+    cluster.isFast = false
+    const [cid] = cluster.pin(1, [D], ONE_REPLICA)
+    await cluster.kill(...PEERS)
+    await cluster.markLost(D)
+    await cluster.startOne(A)
+    expect(await cluster.of(A).drains.progress(D)).toMatchObject({ left: 1, blocking: [{ cid }] })
   })
 
   async function first(cids: readonly CID[]): Promise<(string | undefined)[]> {

@@ -331,6 +331,14 @@ describe('a cluster with three members', () => {
     expect(states.kindOf(OTHER_PEER)).toBe(expected)
   })
 
+  it('removes the peer of imported pins once they have moved', async () => {
+    peer = await new TestPeer().start()
+    const states = new SchedulingStates(peer.facts)
+    await states.set({ peer: OTHER_PEER, kind: 'lost', until: 0, toMinimum: false })
+    await peer.cluster.members.remove(OTHER_PEER)
+    expect(states.list()).toEqual([])
+  })
+
   it('reallocates many pins of a removed peer in parallel, so that one change contains many', async () => {
     peer = await new TestPeer({ init: { disableRepinning: false } }).start()
     const { cluster, consensus } = peer

@@ -28,6 +28,7 @@ import * as schemas from '../openapi/schemas.ts'
 /** Largest plan in bytes. */
 const MAX_PLAN = 4 * 1024 * 1024
 
+const IMPORTED_PINS = 'The pins of an imported pinset are moving from the peer to others'
 const BUSY = 'Rebalancing is already in progress'
 
 const maintenanceTime = durationParameter(
@@ -126,7 +127,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     params: { peer: peerParameter },
     query: { time: maintenanceTime },
     responses: [{ status: 200, doc: 'The new scheduling state', type: SchedulingStateInfo }],
-    errors: { 400: BAD_ARGUMENT, 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 409: IMPORTED_PINS, 500: FAILED },
     handle: async ({ repair }, { peer, time }, { signal }) => {
       const until = time === undefined ? {} : { until: Date.now() + Math.round(time) }
       return schedulingReply(await repair.setMaintenance(peer, { signal, ...until }))
@@ -141,7 +142,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     summary: 'Cordons a peer, so that it keeps its pins but receives no new pins. The peer does not have to be up',
     params: { peer: peerParameter },
     responses: [{ status: 200, doc: 'The new scheduling state', type: SchedulingStateInfo }],
-    errors: { 400: BAD_ARGUMENT, 500: FAILED },
+    errors: { 400: BAD_ARGUMENT, 409: IMPORTED_PINS, 500: FAILED },
     handle: async ({ repair }, { peer }, { signal }) => schedulingReply(await repair.cordon(peer, { signal }))
   }),
   clusterRoute({
