@@ -74,7 +74,7 @@ export const DrainProgressInfo = struct('DrainProgress', {
   peer: field('peer', peerId),
   /** Number of pins that were allocated to the peer when the drain started, or 0 if unknown. */
   total: field('total', integer),
-  /** Number of pins that the peer still has to hand over. When it reaches 0, you can remove the peer. */
+  /** Number of pins that the peer still has to hand over. At 0, and without `reasons`, you can remove the peer. */
   left: field('left', integer),
   /** Total size of the pins that are still allocated to the peer. Omitted if there are none. */
   size: optional('size', absentable(SizeTotal)),
@@ -85,7 +85,7 @@ export const DrainProgressInfo = struct('DrainProgress', {
    * `left`.
    */
   everywhere: field('everywhere', integer),
-  /** Reasons why pins have not moved yet, with suggested fixes. */
+  /** Reasons why the drain is incomplete, with suggested fixes. */
   reasons: optional('reasons', list(text)),
   /** A sample of the remaining pins, each with the reason for its delay. */
   blocking: optional('blocking', list(BlockingPinInfo)),

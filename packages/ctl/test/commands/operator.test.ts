@@ -72,6 +72,15 @@ describe('peers drain', () => {
     expect(peer.requests.slice(1)).toEqual(new Array(3).fill(`GET /peers/${PEER}/drain`))
   })
 
+  it('is not complete while the peer reports a reason, even without pins', async () => {
+    const reason = 'the peer is not being drained'
+    await using peer = await cannedPeer(named(() => ({ document: { peer: PEER, left: 0, reasons: [reason] } })))
+    const words = ['--host', peer.host, 'peers', 'drain', '--status']
+    expect((await run([...words, PEER])).stdout).toBe(`node2: 0 of 0 pins moved\n-  ${reason}\n`)
+    const { status, stdout, stderr } = await run([...words, '--wait', '--wait-timeout', '1s', PEER])
+    expect([status === 0, stdout, stderr]).toEqual([false, '', expect.stringContaining(`delayed: ${reason}`)])
+  })
+
   it('prints each reason for a delay once, on standard error', async () => {
     let left = 3
     const reason = 'peer4 does not trust peer2'

@@ -152,13 +152,18 @@ export class Drains implements Controller {
       // The new peers are allocated in addition, until one of them stores the content.
       if (allocations.length > pin.replicationFactorMax) counts.moving++
     }
+    const notDrained = `the peer is not being drained. To start, run "ipfs-cluster-ctl peers drain ${peer}"`
+    const isOnline = this.#components.states.isOnline(peer)
+    const isRemoved = !isOnline && this.#components.schedulingStates.hasLeft(peer, 0)
+    // Without a drain, nothing has confirmed that other peers have the pins that are allocated everywhere.
+    if (counts.left === 0 && !isLeaving && !isRemoved)
+      return { ...counts, reasons: [notDrained], blocking: [], neverHeld }
     if (counts.left === 0) {
       const { everywhere = 0, ...held } = await this.#stillHeld(peer, options)
       return { ...counts, ...held, everywhere: Math.max(0, counts.everywhere - everywhere), neverHeld }
     }
     const reasons = [...(await this.#findDistrust(otherHolders, options)), ...this.#components.repairs.failures()]
-    if (schedulingState?.kind !== 'drain' && this.#components.states.isOnline(peer))
-      reasons.unshift(`the peer is not being drained. To start, run "ipfs-cluster-ctl peers drain ${peer}"`)
+    if (schedulingState?.kind !== 'drain' && isOnline) reasons.unshift(notDrained)
     const blocking = await Promise.all(
       waiting.map(async (pin) => ({ cid: pin.cid, reason: await whyBlocking(this.#components, pin, peer, options) }))
     )

@@ -170,8 +170,8 @@ export interface DrainProgress {
   /** Number of pins on the peer when the drain began; 0 if it is not drained. */
   total: number
   /**
-   * Number of pins still allocated to the peer, or, once there are none, of the pins that it retains. At 0, the peer
-   * can be removed.
+   * Number of pins still allocated to the peer, or, once there are none, of the pins that it retains. At 0, and without
+   * `reasons`, the peer can be removed.
    */
   left: number
   /** Size of the pins still allocated to the peer. Absent once the drain is complete. */

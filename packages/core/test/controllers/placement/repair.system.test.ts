@@ -1,7 +1,9 @@
 import { SCHEDULING_ACTIONS, Time } from '@ipfs-cluster/api'
+import type { PeerId, SchedulingAction } from '@ipfs-cluster/api'
 import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
+import type { Drains } from '../../../src/controllers/placement/drains.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
 import { isMoving } from '../../../src/state/index.ts'
 import { healthyHolders } from '../../peer/holders.ts'
@@ -19,6 +21,14 @@ afterEach(async () => {
   jest.useRealTimers()
   await cluster.stop()
 })
+
+function requestsOf(drains: Drains, peer: PeerId): Record<SchedulingAction, () => Promise<unknown>> {
+  return {
+    maintenance: () => drains.setMaintenance(peer),
+    cordon: () => drains.cordon(peer),
+    drain: () => drains.drain(peer)
+  }
+}
 
 describe('Repair', () => {
   it('restores all replicas after several peers have failed at once', async () => {
@@ -334,6 +344,20 @@ describe('maintenance', () => {
 })
 
 describe('a drain', () => {
+  it.each(SCHEDULING_ACTIONS)('is reported as missing once the %s of an empty peer has ended', async (kind) => {
+    cluster = new Simulation()
+    cluster.pin(1, [], { replicationFactorMin: -1, replicationFactorMax: -1 })
+    await cluster.start()
+    const { drains } = cluster.of(B)
+    const missing = { left: 0, reasons: [expect.stringContaining('not being drained')] }
+    await requestsOf(drains, A)[kind]()
+    if (kind !== 'drain') expect(await drains.progress(A)).toMatchObject(missing)
+    await drains.uncordon(A, { kind })
+    expect(await drains.progress(A)).toMatchObject(missing)
+    await cluster.kill(A)
+    expect(await drains.progress(A)).toMatchObject(missing)
+  })
+
   it('moves all pins of a peer, which never have fewer replicas', async () => {
     cluster = new Simulation({ disableRepinning: true })
     const cids = [...cluster.pin(10, [A, B]), ...cluster.pin(10, [A, C, D])]
@@ -569,11 +593,7 @@ describe('an imported pinset', () => {
     await cluster.markLost(D)
     await cluster.startOne(A)
     const { drains } = cluster.of(A)
-    const requests = {
-      maintenance: () => drains.setMaintenance(D),
-      cordon: () => drains.cordon(D),
-      drain: () => drains.drain(D)
-    }
+    const requests = requestsOf(drains, D)
     const request = requests[action]()
     await (action === 'drain' ? request : expect(request).rejects.toThrow(`peers drain --cancel ${D}`))
     await until('the new peer is allocated', async () => (await first(cids)).every((peer) => peer === A))
