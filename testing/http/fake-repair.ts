@@ -42,7 +42,7 @@ export class FakeRepair implements ClusterRepair {
 
   async drainProgress(peer: PeerId): Promise<DrainProgress> {
     this.#called(`drainProgress ${peer}`)
-    return { peer, total: 5, left: 3, moving: 2, everywhere: 1, reasons: [], ...this.drained }
+    return { peer, total: 5, left: 3, moving: 2, everywhere: 1, isInactive: false, reasons: [], ...this.drained }
   }
 
   async uncordon(peer: PeerId): Promise<void> {

@@ -74,8 +74,10 @@ export const DrainProgressInfo = struct('DrainProgress', {
   peer: field('peer', peerId),
   /** Number of pins that were allocated to the peer when the drain started, or 0 if unknown. */
   total: field('total', integer),
-  /** Number of pins that the peer still has to hand over. At 0, and without `reasons`, you can remove the peer. */
+  /** Number of pins that the peer still has to hand over. At 0, you can remove the peer, unless `inactive` is set. */
   left: field('left', integer),
+  /** True if no drain is running for the peer. The peer can then hold last replicas that `left` does not count. */
+  isInactive: optional('inactive', boolean),
   /** Total size of the pins that are still allocated to the peer. Omitted if there are none. */
   size: optional('size', absentable(SizeTotal)),
   /** Number of reallocated pins whose content is still being copied to the new peers. */
@@ -85,7 +87,7 @@ export const DrainProgressInfo = struct('DrainProgress', {
    * `left`.
    */
   everywhere: field('everywhere', integer),
-  /** Reasons why the drain is incomplete, with suggested fixes. */
+  /** Reasons why pins have not moved yet, with suggested fixes. */
   reasons: optional('reasons', list(text)),
   /** A sample of the remaining pins, each with the reason for its delay. */
   blocking: optional('blocking', list(BlockingPinInfo)),

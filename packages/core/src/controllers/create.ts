@@ -140,6 +140,7 @@ export function createControllers(
       space,
       sizes,
       schedulingStates,
+      removalGate,
       holdings
     },
     init

@@ -13,7 +13,7 @@ export function drainPrinter(nameOf: NameOf): Printer<DrainProgressInfo> {
       drainText(progress, nameOf),
       ...sizeSummary('Left to move', progress.size),
       { details: delays(progress).map((delay) => [['-'], delay]) },
-      ...nextStep(progress, nameOf)
+      nextStep(progress, nameOf)
     ]
   }
 }
@@ -44,19 +44,14 @@ function delays({ moving, reasons, blocking, neverHeld, left }: DrainProgressInf
   return [...waiting, ...reasons, ...named, ...more, ...empty]
 }
 
-/** True if the peer can be removed. A peer without pins has a reason if its drain has not started. */
-export function isDrained({ left, reasons }: DrainProgressInfo): boolean {
-  return left === 0 && reasons.length === 0
-}
-
-function nextStep(progress: DrainProgressInfo, nameOf: NameOf): string[] {
-  const { peer, left, reasons, blocking } = progress
+/** Returns the sentences that end the report of a drain. */
+export function nextStep({ peer, left, isInactive, reasons, blocking }: DrainProgressInfo, nameOf: NameOf): string {
   const peerWord = wordFor({ id: peer, peername: nameOf(peer) })
-  if (isDrained(progress))
-    return [`The drain is complete. You can now stop ${peerWord}. Then run "ipfs-cluster-ctl peers rm ${peerWord}".`]
+  if (isInactive) return `${peerWord} is not being drained. To start, run "ipfs-cluster-ctl peers drain ${peerWord}".`
   const wait = `To wait for the drain, run "ipfs-cluster-ctl peers drain --status --wait ${peerWord}".`
   if ([...reasons, ...blocking.map(({ reason }) => reason)].some((reason) => reason.includes('--to-minimum'))) {
-    return [`If too few peers remain, run "ipfs-cluster-ctl peers drain --to-minimum ${peerWord}". ${wait}`]
+    return `If too few peers remain, run "ipfs-cluster-ctl peers drain --to-minimum ${peerWord}". ${wait}`
   }
-  return left > 0 ? [wait] : []
+  if (left > 0) return wait
+  return `The drain is complete. You can now stop ${peerWord}. Then run "ipfs-cluster-ctl peers rm ${peerWord}".`
 }

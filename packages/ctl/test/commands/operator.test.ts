@@ -72,13 +72,12 @@ describe('peers drain', () => {
     expect(peer.requests.slice(1)).toEqual(new Array(3).fill(`GET /peers/${PEER}/drain`))
   })
 
-  it('is not complete while the peer reports a reason, even without pins', async () => {
-    const reason = 'the peer is not being drained'
-    await using peer = await cannedPeer(named(() => ({ document: { peer: PEER, left: 0, reasons: [reason] } })))
-    const words = ['--host', peer.host, 'peers', 'drain', '--status']
-    expect((await run([...words, PEER])).stdout).toBe(`node2: 0 of 0 pins moved\n-  ${reason}\n`)
-    const { status, stdout, stderr } = await run([...words, '--wait', '--wait-timeout', '1s', PEER])
-    expect([status === 0, stdout, stderr]).toEqual([false, '', expect.stringContaining(`delayed: ${reason}`)])
+  it.each([0, 2])('fails to wait for a drain that is not running, with %d pins left', async (left) => {
+    await using peer = await cannedPeer(named(() => ({ document: { peer: PEER, left, inactive: true } })))
+    const words = ['--host', peer.host, 'peers', 'drain', '--status', 'node2']
+    const advice = 'node2 is not being drained. To start, run "ipfs-cluster-ctl peers drain node2".\n'
+    expect((await run(words)).stdout).toBe(`node2: 0 of ${left} pins moved\n${advice}`)
+    expect(await run([...words, '--wait'])).toEqual({ status: 2, stdout: '', stderr: `error : ${advice}` })
   })
 
   it('prints each reason for a delay once, on standard error', async () => {

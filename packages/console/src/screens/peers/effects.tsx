@@ -46,7 +46,7 @@ export function DrainEffect({ peer }: { peer: PeerId }): JSX.Element {
             {counted(left, 'pin')} {size && `(${formatBytes(size.bytes)})`} will move. A pin stays until another peer
             can store it.
           </p>
-          <Notes lines={left > 0 ? reasons : []} />
+          <Notes lines={reasons} />
           <LossEffect peer={peer} label="If you stop the peer before the drain finishes" />
         </>
       )}

@@ -129,7 +129,8 @@ export class Drains implements Controller {
   async progress(peer: PeerId, options: AbortOptions = {}): Promise<DrainProgress> {
     checkFault(this.#components.consensus)
     const schedulingState = this.#components.schedulingStates.get(peer)
-    const isLeaving = actionOf(schedulingState?.kind ?? 'none') === 'drain'
+    const isRevoked = this.#components.consensus.isRevoked?.(peer) === true
+    const isLeaving = isRevoked || actionOf(schedulingState?.kind ?? 'none') === 'drain'
     const counts = { peer, total: schedulingState?.pins ?? 0, left: 0, moving: 0, everywhere: 0 }
     const otherHolders = new Set<PeerId>()
     const lacked = this.#lackedAtDrain.get(peer) ?? new Set()
@@ -152,22 +153,17 @@ export class Drains implements Controller {
       // The new peers are allocated in addition, until one of them stores the content.
       if (allocations.length > pin.replicationFactorMax) counts.moving++
     }
-    const notDrained = `the peer is not being drained. To start, run "ipfs-cluster-ctl peers drain ${peer}"`
-    const isOnline = this.#components.states.isOnline(peer)
-    const isRemoved = !isOnline && this.#components.schedulingStates.hasLeft(peer, 0)
-    // Without a drain, nothing has confirmed that other peers have the pins that are allocated everywhere.
-    if (counts.left === 0 && !isLeaving && !isRemoved)
-      return { ...counts, reasons: [notDrained], blocking: [], neverHeld }
+    const isRemoved = !this.#components.states.isOnline(peer) && this.#components.schedulingStates.hasLeft(peer, 0)
+    const isInactive = !isLeaving && !(isRemoved && counts.left === 0)
     if (counts.left === 0) {
       const { everywhere = 0, ...held } = await this.#stillHeld(peer, options)
-      return { ...counts, ...held, everywhere: Math.max(0, counts.everywhere - everywhere), neverHeld }
+      return { ...counts, ...held, everywhere: Math.max(0, counts.everywhere - everywhere), neverHeld, isInactive }
     }
     const reasons = [...(await this.#findDistrust(otherHolders, options)), ...this.#components.repairs.failures()]
-    if (schedulingState?.kind !== 'drain' && isOnline) reasons.unshift(notDrained)
     const blocking = await Promise.all(
       waiting.map(async (pin) => ({ cid: pin.cid, reason: await whyBlocking(this.#components, pin, peer, options) }))
     )
-    return { ...counts, reasons, blocking, neverHeld }
+    return { ...counts, reasons, blocking, neverHeld, isInactive }
   }
 
   /**
@@ -191,7 +187,7 @@ export class Drains implements Controller {
     peer: PeerId,
     options: AbortOptions
   ): Promise<Pick<DrainProgress, 'left' | 'reasons' | 'blocking'> & { everywhere?: number }> {
-    const { consensus, holdings, label, schedulingStates } = this.#components
+    const { consensus, holdings, label, schedulingStates, removalGate } = this.#components
     if (schedulingStates.kindOf(peer) !== 'drain') return { left: 0, reasons: [], blocking: [] }
     const named = (keys: Iterable<string>, reason: string): DrainProgress['blocking'] =>
       Array.from(Iterator.from(keys).take(MAX_NAMED_PINS), (key) => {
@@ -199,7 +195,8 @@ export class Drains implements Controller {
         return { cid, reason: `${reason}. For the cause, run "ipfs-cluster-ctl status --why ${cidToText(cid)}"` }
       })
     const holders = await holdings.refresh(options)
-    const state = this.#components.states.isOnline(peer) ? holders.peers.get(peer) : undefined
+    const isOnline = this.#components.states.isOnline(peer)
+    const state = isOnline ? holders.peers.get(peer) : undefined
     if (state?.node === 'unknown') {
       return { left: 1, reasons: [`${label(peer)} has not reported yet whether it retains any content`], blocking: [] }
     }
@@ -213,6 +210,12 @@ export class Drains implements Controller {
       state?.node === 'up'
         ? 'Keep it running until another peer has fetched them'
         : `Start it and its IPFS node. If it is lost, run "ipfs-cluster-ctl peers rm --revoke ${peer}", and add the content again`
+    // The last changes of a peer that is down can be pins that no other peer has received.
+    const outdated = count === 0 && !isOnline ? await removalGate.whyOutdated(options) : undefined
+    if (outdated !== undefined) {
+      const problem = `${label(peer)} may have pins that this peer has not received: ${outdated}`
+      return { left: 1, reasons: [`${problem}. ${next}`], blocking: [] }
+    }
     const reason =
       verifying.length > 0
         ? `the pins for every peer are still being verified on ${verifying.map(label).join(', ')}. For errors, run "ipfs-cluster-ctl health workers" there`

@@ -21,6 +21,7 @@ import type { ShardNeighbours } from '../../content/shards/index.ts'
 import type { MemberStatusOptions } from '../../members/member.ts'
 import type { Coordination } from '../../members/coordination.ts'
 import type { PeerTable } from '../../members/peer-table.ts'
+import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { SchedulingState, SchedulingStates } from '../../members/scheduling-states.ts'
 import type { Facts } from '../../members/trust/facts.ts'
 import type { ControllerRuntime } from '../runtime/index.ts'
@@ -97,6 +98,7 @@ export interface RepairComponents extends MemberCalls {
   sizes: PinSizes
   space: Pick<SpaceGuard, 'reserve' | 'free'>
   schedulingStates: SchedulingStates
+  removalGate: Pick<RemovalGate, 'whyOutdated'>
   holdings: Pick<
     ClusterHoldings,
     | 'failingFor'
@@ -170,10 +172,12 @@ export interface DrainProgress {
   /** Number of pins on the peer when the drain began; 0 if it is not drained. */
   total: number
   /**
-   * Number of pins still allocated to the peer, or, once there are none, of the pins that it retains. At 0, and without
-   * `reasons`, the peer can be removed.
+   * Number of pins still allocated to the peer, or, once there are none, of the pins that it retains. At 0, the peer
+   * can be removed, unless the drain is inactive.
    */
   left: number
+  /** True if no drain is running. The last replicas of pins on every peer are then not counted. */
+  isInactive: boolean
   /** Size of the pins still allocated to the peer. Absent once the drain is complete. */
   size?: SizeTotal | undefined
   /** Number of these pins that were reallocated, but whose new peers do not have the content yet. */

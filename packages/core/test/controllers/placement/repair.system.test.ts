@@ -344,18 +344,18 @@ describe('maintenance', () => {
 })
 
 describe('a drain', () => {
-  it.each(SCHEDULING_ACTIONS)('is reported as missing once the %s of an empty peer has ended', async (kind) => {
+  it.each(SCHEDULING_ACTIONS)('is reported as inactive once the %s of an empty peer has ended', async (kind) => {
     cluster = new Simulation()
     cluster.pin(1, [], { replicationFactorMin: -1, replicationFactorMax: -1 })
     await cluster.start()
     const { drains } = cluster.of(B)
-    const missing = { left: 0, reasons: [expect.stringContaining('not being drained')] }
+    const inactive = { left: 0, isInactive: true }
     await requestsOf(drains, A)[kind]()
-    if (kind !== 'drain') expect(await drains.progress(A)).toMatchObject(missing)
+    expect(await drains.progress(A)).toMatchObject({ isInactive: kind !== 'drain' })
     await drains.uncordon(A, { kind })
-    expect(await drains.progress(A)).toMatchObject(missing)
+    expect(await drains.progress(A)).toMatchObject(inactive)
     await cluster.kill(A)
-    expect(await drains.progress(A)).toMatchObject(missing)
+    expect(await drains.progress(A)).toMatchObject(inactive)
   })
 
   it('moves all pins of a peer, which never have fewer replicas', async () => {
@@ -367,6 +367,7 @@ describe('a drain', () => {
     await cluster.of(B).drains.drain(A)
     await until('no pins are left', async () => (await cluster.of(C).drains.progress(A)).left === 0)
     expect(await cluster.of(B).drains.progress(A)).toEqual({
+      isInactive: false,
       peer: A,
       total: 20,
       left: 0,
@@ -617,6 +618,20 @@ describe('an imported pinset', () => {
 })
 
 describe('a drain of an offline peer', () => {
+  it('is incomplete while the pinset may lack its changes', async () => {
+    cluster = new Simulation()
+    await cluster.kill(A)
+    await cluster.startOne(B)
+    const { drains } = cluster.of(B)
+    await drains.drain(A)
+    cluster.whyOutdated = 'no other member was reached'
+    expect(await drains.progress(A)).toMatchObject({ left: 1, reasons: [expect.stringContaining('rm --revoke')] })
+    expect(await drains.removeDrained(A, {})).toBe(false)
+    cluster.whyOutdated = undefined
+    expect(await drains.removeDrained(A, {})).toBe(true)
+    expect(await drains.progress(A)).toMatchObject({ left: 0, isInactive: false })
+  })
+
   it('reallocates its pins, also if repinning is disabled', async () => {
     cluster = new Simulation({ disableRepinning: true })
     const cids = cluster.pin(5, [A, B])

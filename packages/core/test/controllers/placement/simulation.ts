@@ -57,6 +57,8 @@ export class Simulation {
   readonly #init: RepairInit & RepairTimes
   /** Smallest number of online replicas that any pin has had. */
   fewestReplicas = Infinity
+  /** The reason why the pinset may lack changes. */
+  whyOutdated: string | undefined
   /** Peers that were queried for the content of a pin, in order. */
   readonly queried: string[] = []
   /** Peers fetch the content of their pins at once. Otherwise, see {@link addContent}. */
@@ -326,6 +328,7 @@ export class Simulation {
       isTrustedToStore: (peer) => !this.untrusted.has(peer),
       logger: this.#logger,
       schedulingStates: this.#schedulingStates,
+      removalGate: { whyOutdated: async () => this.whyOutdated },
       consensus: {
         state: this.state,
         peers: async () => [...this.online],

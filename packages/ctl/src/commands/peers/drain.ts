@@ -1,10 +1,11 @@
 import { cidToText, escapeControls } from '@ipfs-cluster/api'
 import type { DrainProgressInfo, PeerId } from '@ipfs-cluster/api'
-import { bool, LiveLine } from '@ipfs-cluster/cli-kit'
+import { bool, ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../../command.ts'
 import { peerArg, refuseTogether, waitFlags } from '../../arguments/flags.ts'
-import { drainPrinter, drainText, isDrained } from '../../output/drain.ts'
+import { EXIT } from '../../exit-status.ts'
+import { drainPrinter, drainText, nextStep } from '../../output/drain.ts'
 import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
 import type { NameOf } from '../../peer-names.ts'
@@ -50,7 +51,7 @@ Raft, it counts toward the quorum until you remove it.
     })
   }
 
-  /** Waits until the drain is complete, and prints each reason for a delay once. */
+  /** Waits until no pins are left on the peer, and prints each reason for a delay once. */
   async #wait(client: ClusterClient, peer: PeerId, nameOf: NameOf, timeout: number): Promise<DrainProgressInfo> {
     const line = new LiveLine(this.context.stderr)
     const reported = new Set<string>()
@@ -66,7 +67,8 @@ Raft, it counts toward the quorum until you remove it.
       { timeout, line },
       () => client.peerDrainProgress(peer),
       (progress) => {
-        if (isDrained(progress)) return undefined
+        if (progress.isInactive) throw new ExitError(`error : ${nextStep(progress, nameOf)}`, EXIT.refused)
+        if (progress.left === 0) return undefined
         for (const reason of progress.reasons) report(reason)
         if (progress.left !== last.left) last = { left: progress.left, at: performance.now() }
         const blocking = performance.now() - last.at >= STALL_TIME ? progress.blocking : []
