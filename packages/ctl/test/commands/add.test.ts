@@ -128,6 +128,25 @@ describe('add', () => {
     expect((await add([file])).requests).toContain('wrap-with-directory=true')
   })
 
+  it.each([
+    [0, ['suspect unpinned', 'repairing pinning', 'healthy pinned']],
+    [1, ['repairing pinning', 'suspect pin_error']],
+    [1, ['lost down']],
+    [62, ['repairing pinning']]
+  ])('exits with %d after waiting for a shard that is %j', async (expected, steps) => {
+    let count = 0
+    await using peer = await cannedPeer((request) => {
+      if (request.startsWith('POST')) return { stream: [LAST] }
+      if (!request.startsWith('GET /erasure')) return { document: { cid: LAST.cid, type: 'meta-pin', max_depth: -1 } }
+      const [state, status] = steps[Math.min(count++, steps.length - 1)]!.split(' ')
+      const shards = [{ shard: FIRST.cid, state, holders: [{ status }] }]
+      return { document: { cid: LAST.cid, state: state === 'healthy' ? 'crowded' : 'endangered', shards } }
+    })
+    const timeout = expected === 62 ? '100ms' : '0s'
+    const { status, stdout } = await run(['--host', peer.host, 'add', '-Q', '--wait', '--wait-timeout', timeout, file])
+    expect([status, stdout, count >= steps.length]).toEqual([expected, `${LAST.cid}\n`, true])
+  })
+
   it('waits for the number of replicas of the pin', async () => {
     const { status, requests } = await add(['--wait', '-Q'])
     expect(status).toBe(0)
