@@ -37,12 +37,9 @@ function untilListed(peer: Peer, cid: string): Promise<void> {
   return until(async () => (await localCtl(peer, 'pin', 'ls')).includes(cid))
 }
 
-/** Waits until two of three Raft members are left, with a leader. The third one can have been the leader. */
-function untilTwoHaveLeader(peer: Peer): Promise<void> {
-  return until(async () => {
-    const { stdout, stderr } = await tryCtl(peer, 'overview')
-    return stdout.includes('2 of 3 peers up') && !stderr.includes('no leader')
-  })
+/** Waits until a change of a pin is committed. Until its election timeout, a member can still name a dead leader. */
+function untilCommitting(peer: Peer, cid: string): Promise<void> {
+  return until(async () => (await tryCtl(peer, 'pin', 'set', '--name', 'renamed', cid)).code === 0)
 }
 
 for (const consensus of ['crdt', 'raft'])
@@ -89,7 +86,7 @@ for (const consensus of ['crdt', 'raft'])
       await dead.killWithNode()
       // Raft needs the vote of the third peer for the removal.
       if (consensus === 'crdt') await absent.stop()
-      else await untilTwoHaveLeader(first)
+      else await untilCommitting(first, cid)
       await localCtl(first, 'peers', 'rm', 'peer1')
       if (consensus === 'raft') await absent.stop()
       const token = await invite(first, '--tag', 'region=us')
