@@ -162,7 +162,7 @@ needs('namespaces', 'kubo', 'chromium', 'verified-fetch').describe('a public gat
     expect(await heading('/old/7')).toBe('v1 /users/7')
     await deploy('v2')
     expect(await heading('/users/8')).toBe('v2 /users/8')
-    await ctl(edge, 'alias rollback www')
+    await ctl(edge, 'alias rollback www --wait')
     expect(await heading('/')).toBe('v1 /')
     expect(await heading(`/ipfs/${first}/users/9`, 'gateway.test')).toBe('v1 /users/9')
     await until(async () => (await check()) === 'ok')
