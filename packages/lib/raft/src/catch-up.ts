@@ -38,8 +38,9 @@ async function untilReplicated(peer: PeerId, index: number, { core, isStopped, t
   for (;;) {
     const progress = isStopped() ? undefined : core.progressOf(peer)
     if (progress === undefined) throw new ClusterError('ERR_NO_LEADER', `leadership lost while ${peer} caught up`)
-    const { match, isReceivingSnapshot } = progress
-    if (match >= index) return
+    const { match, isProbing, isReceivingSnapshot } = progress
+    // Only an append tells the peer that it has caught up. Until then, its vote does not count (see `Ballot.isNew`).
+    if (match >= index && !isProbing) return
     if (match > best.match) best = { match, at: performance.now() }
     // The transfer of a snapshot has its own timeout, so this timeout does not apply during it.
     if (!isReceivingSnapshot && performance.now() - best.at > timeout) {

@@ -195,7 +195,9 @@ export class RaftCore {
   }
 
   /** Progress of the replication to another server; undefined unless this server is the leader and sends it the log. */
-  progressOf(server: ServerId): Readonly<Pick<Follower, 'match' | 'matchedAt' | 'isReceivingSnapshot'>> | undefined {
+  progressOf(
+    server: ServerId
+  ): Readonly<Pick<Follower, 'match' | 'matchedAt' | 'isProbing' | 'isReceivingSnapshot'>> | undefined {
     return this.#followers.get(server)
   }
 
@@ -634,7 +636,11 @@ export class RaftCore {
     if (!this.#has(previous) || !isContinuous(previous, entries)) return this.#reply(id, false)
     this.#appendNew(entries)
     this.#commitTo(Math.min(commit, previous.index + entries.length))
-    if (this.isCaughtUp) this.#identifyCluster(request.cluster)
+    // A snapshot may have advanced the commit index already, so this request need not have changed it.
+    if (this.isCaughtUp) {
+      this.#clearNewFlag()
+      this.#identifyCluster(request.cluster)
+    }
     this.#reply(id, true)
   }
 
@@ -755,9 +761,13 @@ export class RaftCore {
     const entries = this.#log.slice(this.#commit + 1, index)
     this.#commit = index
     this.#effect({ type: 'apply', entries })
-    const { isNew, ...ballot } = this.#ballot
-    if (isNew === true && this.isCaughtUp) this.#setBallot(ballot)
+    if (this.isCaughtUp) this.#clearNewFlag()
     this.#identifyCluster(undefined)
+  }
+
+  #clearNewFlag(): void {
+    const { isNew, ...ballot } = this.#ballot
+    if (isNew === true) this.#setBallot(ballot)
   }
 
   /**

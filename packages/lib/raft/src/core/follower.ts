@@ -25,10 +25,10 @@ export class Follower {
   leavesAt: number | undefined
   /** True while the server catches up before it becomes a member. */
   isJoining = false
+  /** True until the follower accepts an append, at first and after each failure. A snapshot does not count. */
+  isProbing = true
   #inFlight = 0
   #failures = 0
-  /** True while the end of the follower's log is unknown. */
-  #isProbing = true
 
   constructor(next: number, now: number) {
     this.next = next
@@ -39,11 +39,11 @@ export class Follower {
 
   /** True if the follower has responded to all requests, the last time with success. */
   get isIdle(): boolean {
-    return !this.isReceivingSnapshot && !this.#isProbing && this.#inFlight === 0
+    return !this.isReceivingSnapshot && !this.isProbing && this.#inFlight === 0
   }
 
   canSend(now: number): boolean {
-    return !this.isReceivingSnapshot && now >= this.retryAt && this.#inFlight < (this.#isProbing ? 1 : MAX_IN_FLIGHT)
+    return !this.isReceivingSnapshot && now >= this.retryAt && this.#inFlight < (this.isProbing ? 1 : MAX_IN_FLIGHT)
   }
 
   onSent({ previous, entries, commit }: AppendEntries): void {
@@ -55,7 +55,7 @@ export class Follower {
 
   onAccepted({ previous, entries }: AppendEntries): void {
     this.#onResponse()
-    this.#isProbing = false
+    this.isProbing = false
     this.matches(previous.index + entries.length)
   }
 
@@ -73,7 +73,7 @@ export class Follower {
     if (last < this.match) this.match = 0
     // The response to a superseded request contains no new information.
     if (previous.index <= this.match) return
-    this.#isProbing = true
+    this.isProbing = true
     this.sentCommit = 0
     this.next = Math.max(this.match + 1, Math.min(previous.index, last + 1))
   }
@@ -81,7 +81,7 @@ export class Follower {
   /** @param retryAfter - milliseconds, doubled with each consecutive failure */
   onFailure(now: number, retryAfter: number, maxRetry: number): void {
     this.#onResponse()
-    this.#isProbing = true
+    this.isProbing = true
     this.sentCommit = 0
     this.next = this.match + 1
     this.retryAt = now + Math.min(maxRetry, retryAfter * 2 ** this.#failures++)

@@ -76,7 +76,7 @@ class Player {
       words.flatMap((word) => [/^(\w+)=(.*)$/.exec(word)?.slice(1) as [string, string]]).filter(Boolean)
     )
     const get = (name: string): string => options.get(name) ?? ''
-    if (verb === 'server') return this.#start(words[0] ?? '', get)
+    if (verb === 'server') return this.#start(words, get)
     if (verb === 'wait') this.#now += Number(words[0])
     const effects = this.#running.step(this.#event(verb, words, get), this.#now)
     for (const effect of effects) {
@@ -98,7 +98,7 @@ class Player {
     return sent
   }
 
-  #start(id: ServerId, get: (name: string) => string): string[] {
+  #start([id = '', ...flags]: readonly string[], get: (name: string) => string): string[] {
     const first = { index: 1, term: 1, type: 5, data: NO_DATA, configuration: configurationOf(get('of') || 'abc') }
     const snapshot = get('snapshot') === '' ? undefined : snapshotOf(get('snapshot'), get('of') || 'abc')
     const log = new RaftLog(
@@ -108,6 +108,7 @@ class Player {
     const ballot = {
       term: Number(get('term') || 1),
       vote: get('vote') || undefined,
+      ...(flags.includes('new') && { isNew: true as const }),
       ...(get('cluster') !== '' && { cluster: get('cluster') })
     }
     const commit = Number(get('commit'))
@@ -206,7 +207,7 @@ function textOf(effect: Effect): string {
     case 'replicate':
       return `${effect.to} <- ${requestText(effect.request)}`
     case 'reply':
-      return `answer ${effect.response.success ? 'yes' : 'no'} term=${effect.response.term}`
+      return `answer ${effect.response.success ? 'yes' : 'no'} term=${effect.response.term}${effect.response.isNew ? ' new' : ''}`
     case 'roleChanged':
       return `is ${effect.role}${effect.leader ? `, led by ${effect.leader}` : ''}`
     case 'accepted':
