@@ -28,7 +28,7 @@ import type { Confirmations } from '../../operations/pin/confirmations.ts'
 import { MAX_PARALLEL_CHANGES, RELEASE_RETENTION } from '../../operations/pin/defaults.ts'
 import type { Pinning } from '../../operations/pin/pinning.ts'
 import type { Placements } from '../../operations/pin/placements.ts'
-import { hasReplicasOf } from '../../operations/pin/shared-placement.ts'
+import { hasMinimumOf, hasReplicasOf } from '../../operations/pin/shared-placement.ts'
 import { withRequests } from '../../operations/removal/owners.ts'
 import type { Owners } from '../../operations/removal/owners.ts'
 import type { Removals } from '../../operations/removal/removals.ts'
@@ -60,7 +60,7 @@ export interface PinRequestComponents {
   events: EventSource<ClusterEvents>
   requests: PinRequests
   pinning: Pick<Pinning, 'pinRequested' | 'follow'>
-  placements: Pick<Placements, 'share' | 'replicasFor'>
+  placements: Pick<Placements, 'share' | 'lacksReplicas' | 'replicasFor'>
   confirmations: Pick<Confirmations, 'confirm'>
   removals: Pick<Removals, 'release'>
   removalGate: Pick<RemovalGate, 'allows' | 'sync'>
@@ -177,7 +177,8 @@ async function followOwners(
   { signal, coordinates }: Attempt
 ): Promise<WorkResult> {
   const planned = await placements.share(pin)
-  if (isPlacedAs(pin, planned)) return
+  const mustRaise = pin.type === 'pin' && !hasMinimumOf(pin, planned) && (await placements.lacksReplicas(pin))
+  if (!mustRaise && isPlacedAs(pin, planned)) return
   if (!coordinates(pin.cid)) return 'wait'
   // This peer may lack the request that has raised the pin, so lowering it waits for the removal gate.
   const isLowered = !hasReplicasOf(planned, pin) || policyNameOf(planned) !== policyNameOf(pin)

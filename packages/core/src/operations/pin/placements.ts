@@ -66,11 +66,19 @@ export class Placements {
     const requests = (await this.#requests(pin.cid)).filter((each) => !ignoresDefaults || hasChosenPlacement(each))
     const own = this.#operatorPlacement(pin)
     if (requests.length === 0 && controlOf(pin).claimedPlacement === undefined) return pin
-    const owners = [...(own === undefined ? [] : [{ placement: own, created: pin.timestamp }]), ...requests]
-    const demands = owners.map((owner, i) => this.#demandOf(owner, i === 0 ? pin : undefined))
+    const demands = this.#demandsOf(pin, requests)
     const [leader, ...others] = demands.filter((demand) => demand !== undefined)
     if (leader === undefined || demands.includes(undefined)) return pin
     return this.#apply(pin, [leader, ...others], own)
+  }
+
+  /**
+   * True if a pin has a lower minimum than one of its owners demands. A merge of concurrent changes can cause that,
+   * because it takes the policy and the factors from different versions.
+   */
+  async lacksReplicas(pin: Pin): Promise<boolean> {
+    const demands = this.#demandsOf(pin, await this.#requests(pin.cid))
+    return demands.some((demand) => demand !== undefined && needsMoreThan(pin, demand))
   }
 
   /** Adds the demand of one request to a pin. That needs no other request, and never lowers the redundancy. */
@@ -166,9 +174,7 @@ export class Placements {
   #warningFor(demand: Demand, pin: Pin): string | undefined {
     if (!includesRules(this.#policies.find(policyNameOf(pin)), demand.policy)) return RULES_IGNORED
     if (isEverywhere(demand) && !isEverywhere(pin)) return NOT_EVERYWHERE
-    // A pin lags behind a changed policy until the operator rebalances, so a demand for that policy gets no warning.
-    const hasOwnPolicy = demand.policy !== undefined && demand.policy.name === policyNameOf(pin)
-    return hasOwnPolicy || hasMinimumOf(pin, demand) ? undefined : FEWER_REPLICAS
+    return needsMoreThan(pin, demand) ? FEWER_REPLICAS : undefined
   }
 
   #apply(pin: Pin, demands: readonly [Demand, ...Demand[]], own: Placement | undefined): Pin {
@@ -190,6 +196,13 @@ export class Placements {
     const name = this.#policies.isEnabled ? policyNameOf(pin) : undefined
     if (name !== undefined) return { policy: name, replicationFactorMin: 0, replicationFactorMax: 0 }
     return placementOf(withReplicationFactors(pin, this.#defaults))
+  }
+
+  /** The demands of the operator and of the requests, the leader first. */
+  #demandsOf(pin: Pin, requests: readonly PlacedRequest[]): (Demand | undefined)[] {
+    const own = this.#operatorPlacement(pin)
+    const owners = [...(own === undefined ? [] : [{ placement: own, created: pin.timestamp }]), ...requests]
+    return owners.map((owner, i) => this.#demandOf(owner, i === 0 ? pin : undefined))
   }
 
   /**
@@ -234,6 +247,12 @@ export class Placements {
 export function hasChosenPlacement(request: PinRequest): boolean {
   const { replicationFactorMin = 0, replicationFactorMax = 0 } = request.alias ?? {}
   return policyNameOf(request) !== undefined || replicationFactorMin !== 0 || replicationFactorMax !== 0
+}
+
+/** A demand for the policy of the pin does not count, because a pin lags behind that until the operator rebalances. */
+function needsMoreThan(pin: Pin, demand: Demand): boolean {
+  const hasOwnPolicy = demand.policy !== undefined && demand.policy.name === policyNameOf(pin)
+  return !hasOwnPolicy && !hasMinimumOf(pin, demand)
 }
 
 function demandOfPolicy(policy: Policy): Demand {
