@@ -112,7 +112,9 @@ export class UserWorkload {
           content.checkRequests(requests) ?? (i === 0 && (await content.check(machine, pinset.get(cid), requests)))
         if (problem) return `${cid} ${problem} (listed by ${machine.name})`
         const unmet = findUnmet(pinset.get(cid), requests)
-        if (unmet !== undefined) return `${cid} has a lower minimum than ${unmet.name} asks for`
+        const lacksPeers = this.#world.members.length < (unmet?.alias?.replicationFactorMin ?? 0)
+        if (unmet !== undefined && this.#world.finalChecks.applies('owners', { 'missing-replicas': lacksPeers }))
+          return `${cid} has a lower minimum than ${unmet.name} asks for`
       }
       const aliases = (await machine.call((cluster) => cluster.aliases.list())).filter(({ name }) =>
         ALIASES.includes(name)
