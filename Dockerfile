@@ -3,7 +3,7 @@
 
 # The image gets the same Node and native addons as the release archives. NODE only builds the programs.
 ARG BASE=debian:bookworm-slim
-ARG NODE=node:24.24.0-bookworm-slim
+ARG NODE=node:26.15.1-bookworm-slim
 
 # Nothing is compiled for the target platform, so this stage runs on the build platform.
 FROM --platform=${BUILDPLATFORM:-linux/amd64} ${NODE} AS programs
@@ -17,7 +17,7 @@ RUN --mount=type=cache,target=/root/.npm --mount=type=cache,target=/source/node_
 
 FROM ${BASE}
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates gosu libstdc++6 tini wget \
+    && apt-get install -y --no-install-recommends ca-certificates gosu libatomic1 libstdc++6 tini wget \
     && rm -rf /var/lib/apt/lists/* \
     && ln -s /usr/sbin/gosu /sbin/su-exec \
     && ln -s /usr/bin/tini /sbin/tini \

@@ -29,7 +29,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { os: ubuntu-latest, node: 20.19.0 }
+          - { os: ubuntu-latest, node: 26.0.0 }
           - { os: macos-latest, node-file: .node-version }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { defaultAddParams } from '@ipfs-cluster/api'
 import type { AddParams } from '@ipfs-cluster/api'
 import { afterAll, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { IncrementalUpload } from '../../packages/snapshots/src/writer/incremental.ts'
 import type { LocalEntry } from '../../packages/snapshots/src/files/interface.ts'
 import { PlainDag } from '../../packages/snapshots/src/writer/plain-dag.ts'
@@ -87,7 +87,7 @@ needs('bash', 'rsync').describe('an incremental upload to embedded nodes', () =>
   it('has the outputs of a multipart upload, with any import options', async () => {
     const client = clientOf(cluster.at(0))
     let compared = 0
-    const property = fc.asyncProperty(entries, options, async (all, chosen) => {
+    const property = fc.property(entries, options, async (all, chosen) => {
       const params: AddParams = { ...defaultAddParams(), ...chosen, local: true }
       const source = new PlainDag({ sample: [], wrap: params.wrap, entries: async () => ReadableStream.from(all) })
       const upload = await IncrementalUpload.plan(client, source, params)

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { needs } from '../../scripts/jest/needs.ts'
 import { shell } from '../cli/encryption.shared.ts'
 import { TestCluster } from '../harness/cluster.ts'
@@ -157,7 +157,7 @@ needs('root', 'bash', 'rsync').describe('a snapshot', () => {
   ])(
     'of a random tree restores exactly after edits, kills and cache losses, with "%s"',
     async (flag, compared) => {
-      const property = fc.asyncProperty(fc.array(night, { minLength: 4, maxLength: 4 }), async (nights) => {
+      const property = fc.property(fc.array(night, { minLength: 4, maxLength: 4 }), async (nights) => {
         const tree = `tree${trees++}`
         const job = `$CTL add --archive ${flag} --alias ${tree} --keep 10 --allow-shrink --wait -Q ${tree}`
         // A small tree would not use the cache.

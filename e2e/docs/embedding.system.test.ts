@@ -11,7 +11,7 @@ import { Program, runProgram } from '../harness/process.ts'
 
 const TSCONFIG = {
   compilerOptions: {
-    target: 'es2024',
+    target: 'es2025',
     module: 'nodenext',
     strict: true,
     skipLibCheck: true,

@@ -59,7 +59,7 @@ needs('linux').describe('hostile content', () => {
     let root = ''
     for (const { cid, bytes, codec } of build()) {
       const body = new FormData()
-      body.append('file', new Blob([bytes]))
+      body.append('file', new Blob([Buffer.from(bytes)]))
       const { Key } = JSON.parse(String(await call(peer.ipfsRpc, `block/put?cid-codec=${codec}`, body))) as {
         Key: string
       }

@@ -76,7 +76,7 @@ needs('linux').it(`a daemon is unaffected by hostile input on all protocols (see
   const lines = peer.daemon.stderr.split('\n').length
   const target = { address: peer.swarmAddress, secret: Buffer.from(SECRET, 'hex'), clusterName: CLUSTER_NAME }
   for (const each of [...UNTRUSTED_ATTACKS, ...TRUSTED_ATTACKS]) {
-    const some = each.inputs(SEED, COUNT).filter((_, i) => i % STEP === SEED % STEP)
+    const some = (await each.inputs(SEED, COUNT)).filter((_, i) => i % STEP === SEED % STEP)
     await attack(target, each, some, expectAlive)
   }
   // A member may add pins, and some of the inputs do.

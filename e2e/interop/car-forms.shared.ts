@@ -85,7 +85,7 @@ export const CAR_FORMS: readonly CarForm[] = [
 /** Uploads a CAR. @returns true if the response confirms its root */
 export async function accepts(url: string, { bytes, root }: CarForm): Promise<boolean> {
   const body = new FormData()
-  body.append('file', new Blob([bytes]), 'test.car')
+  body.append('file', new Blob([Buffer.from(bytes)]), 'test.car')
   // A server that rejects a large upload may close the connection first.
   const response = await fetch(url, { method: 'POST', body }).catch(() => undefined)
   const text = (await response?.text().catch(() => '')) ?? ''

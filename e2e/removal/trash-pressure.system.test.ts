@@ -11,7 +11,7 @@ const MB = 1_000_000
 
 async function add(peer: Peer, bytes: Uint8Array): Promise<string> {
   const body = new FormData()
-  body.append('file', new Blob([bytes]))
+  body.append('file', new Blob([Buffer.from(bytes)]))
   const response = await fetch(`${peer.rest}/add?stream-channels=false`, { method: 'POST', body })
   const added = (await response.json()) as [{ cid: string }]
   expect(added).toMatchObject([{ cid: expect.any(String) }])

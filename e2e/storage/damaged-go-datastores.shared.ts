@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readGoDatastore, UnreadableDatastoreError } from '../../packages/lib/go-datastores/src/index.ts'
 import type { GoEngine } from '../../packages/lib/go-datastores/src/index.ts'
 import { unpackFixtures } from '../../packages/lib/go-datastores/test-suites/fixtures.ts'
@@ -91,7 +91,7 @@ export function testDamage({ flips, truncations }: { flips: number; truncations:
       (file) => !UNUSED.test(file) && readFileSync(join(location, file)).length
     )
 
-    it('with a flipped bit is refused or read without loss, except for the last write of a log', () => {
+    it('with a flipped bit is refused or read without loss, except for the last write of a log', async () => {
       const before = read(engine, location)
       const damaged = copy()
       const anywhere = fc.record({
@@ -99,7 +99,7 @@ export function testDamage({ flips, truncations }: { flips: number; truncations:
         place: fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
         bit: fc.nat(7)
       })
-      fc.assert(
+      await fc.assert(
         fc.property(anywhere, ({ file, place, bit }) => {
           const whole = readFileSync(join(damaged, file))
           const bytes = Buffer.from(whole)
@@ -116,14 +116,14 @@ export function testDamage({ flips, truncations }: { flips: number; truncations:
       )
     })
 
-    it('is refused if a file is truncated, except for the last log', () => {
+    it('is refused if a file is truncated, except for the last log', async () => {
       const before = read(engine, location)
       const damaged = copy()
       const anywhere = fc.record({
         file: fc.constantFrom(...files),
         share: fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true })
       })
-      fc.assert(
+      await fc.assert(
         fc.property(anywhere, ({ file, share }) => {
           const whole = readFileSync(join(damaged, file))
           const lostAt = (length: number): number => {

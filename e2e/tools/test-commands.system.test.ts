@@ -113,7 +113,7 @@ describe('plain Jest', () => {
     const source = `
       import { expect, it, jest } from '@jest/globals'
       import { AsyncLocalStorage } from 'node:async_hooks'
-      import fc from 'fast-check'
+      import * as fc from 'fast-check'
       import { state } from './helper.ts'
       it('starts clean', () => {
         expect([state.length, process.env.LEAK, Date.now() === 0]).toEqual([0, undefined, false])

@@ -70,7 +70,7 @@ const ESBUILD: BuildOptions = {
   bundle: true,
   platform: 'node',
   format: 'esm',
-  target: 'node24.24',
+  target: 'node26.15',
   conditions: [SOURCE_CONDITION],
   // Native addons are loaded from node_modules at run time, and oclif needs TypeScript only for uncompiled commands.
   external: ['@node-rs/crc32', 'classic-level', 'typescript'],

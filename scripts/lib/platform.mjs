@@ -37,7 +37,7 @@ export function checkPlatform() {
   }
 }
 
-/** True if this Node is older than a version such as `20.19` or `22.1.0`. */
+/** True if this Node is older than a version such as `26` or `26.1.0`. */
 function isOlderThan(version) {
   return process.versions.node.localeCompare(version, 'en', { numeric: true }) < 0
 }

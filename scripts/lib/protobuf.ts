@@ -5,7 +5,7 @@ import { generate } from 'protons'
 import ts from 'typescript'
 import { root } from './project.ts'
 
-const compilerOptions = { target: ts.ScriptTarget.ES2024, module: ts.ModuleKind.ESNext }
+const compilerOptions = { target: ts.ScriptTarget.ES2025, module: ts.ModuleKind.ESNext }
 
 /**
  * Generates the code for the schemas in the `proto` directories of all packages. protons writes namespaces, which Node

@@ -8,7 +8,7 @@ export function schemaDescriptions(): string {
   const entry = join(root, 'packages/api/src/index.ts')
   const program = ts.createProgram([entry], {
     module: ts.ModuleKind.NodeNext,
-    lib: ['lib.es2024.d.ts'],
+    lib: ['lib.es2025.d.ts'],
     types: [],
     strict: true
   })

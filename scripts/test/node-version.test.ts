@@ -21,7 +21,7 @@ it.each<[string, string[], RegExp, string[]]>([
   ['the bundles', ['scripts/lib/*.ts'], /target: 'node(.*)'/g, [MINIMUM]],
   ['the image', ['Dockerfile', ...PAGES], /\bnode:([\d.]+)-/g, [PINNED]],
   ['the documentation', PAGES, /Node(?:\.js)?\s([\d.]+)\sor\s(?:newer|later)/g, [MINIMUM, INSTALLER]],
-  ['the workflows', ['.github/**/*.yml'], /\bnode[a-z-]*: ([^$\s]+)/g, ['.node-version', `${INSTALLER}.0`]]
+  ['the workflows', ['.github/**/*.yml'], /\bnode[a-z-]*: ([^$\s]+)/g, ['.node-version', `${INSTALLER}.0.0`]]
 ])('the Node version of %s matches .node-version', (_name, files, pattern, allowed) => {
   const found = globSync(files, { cwd: root }).flatMap((file) =>
     Array.from(read(file).matchAll(pattern), ([, version = '']) => ({ file, version }))
@@ -68,6 +68,14 @@ it.each(['service', 'follow'])('the launcher of %s reports an archive for anothe
   expect(launch(program, { [IN_ARCHIVE]: FOREIGN, [ON_PATH]: node(PINNED) })).toMatchObject({
     status: 1,
     stderr: expect.stringMatching(/^.* on this platform\. Use .* the container image\n$/)
+  })
+})
+
+it.each(['service', 'follow'])('the launcher of %s names a library that the Node of an archive lacks', (program) => {
+  const error = 'error while loading shared libraries: libatomic.so.1: cannot open shared object file'
+  expect(launch(program, { [IN_ARCHIVE]: `#!/bin/sh\necho '${error}' >&2\nexit 127\n` })).toMatchObject({
+    status: 1,
+    stderr: expect.stringMatching(/^.* without the library libatomic\. Install the package .*\n$/)
   })
 })
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parse } from 'yaml'
 import { root } from '../lib/project.ts'
 import { describeFailures, selectFiles } from '../lib/testing/selection.ts'
@@ -47,8 +47,8 @@ it('findDifferences reports both names of a renamed file', () => {
   ])
 })
 
-it('splitIntoShards puts each file into one shard, whatever their order, and balances the shards', () => {
-  fc.assert(
+it('splitIntoShards puts each file into one shard, whatever their order, and balances the shards', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 600 })), fc.integer({ min: 1, max: 8 }), (times, count) => {
       const files = times.map((_, i) => `file${i}`)
       const table = tableOf(...times.map((wall, i) => `full ${wall} 1 ${files[i]}`))

@@ -68,7 +68,7 @@ export function urlOf(multiaddr: string): string {
 export function form(files: Record<string, Uint8Array | string>): FormData {
   const data = new FormData()
   for (const [name, content] of Object.entries(files))
-    data.append('file', new Blob([content]), encodeURIComponent(name))
+    data.append('file', new Blob([Buffer.from(content)]), encodeURIComponent(name))
   return data
 }
 

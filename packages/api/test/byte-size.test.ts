@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { formatByteSize, parseByteSize, readableSize } from '../src/index.ts'
 
 describe('byte sizes', () => {
@@ -22,10 +22,12 @@ describe('byte sizes', () => {
     expect(() => parseByteSize(text)).toThrow(`invalid size "${text}"`)
   })
 
-  it('round-trip exactly', () => {
+  it('round-trip exactly', async () => {
     const units = fc.constantFrom(1e3, 1e6, 1e9, 1e12, 2 ** 10, 2 ** 20, 2 ** 30, 2 ** 40)
     const round = fc.tuple(fc.nat(8000), units).map(([number, unit]) => number * unit)
-    fc.assert(fc.property(fc.oneof(fc.maxSafeNat(), round), (bytes) => parseByteSize(formatByteSize(bytes)) === bytes))
+    await fc.assert(
+      fc.property(fc.oneof(fc.maxSafeNat(), round), (bytes) => parseByteSize(formatByteSize(bytes)) === bytes)
+    )
   })
 })
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { formatGoDuration, parseDuration, parseGoDuration } from '../src/duration.ts'
 
 describe('Go durations', () => {
@@ -54,16 +54,16 @@ describe('Go durations', () => {
     expect(() => parseDuration(text)).toThrow(message)
   })
 
-  it('are exact to the millisecond, up to the longest duration of Go', () => {
-    fc.assert(
+  it('are exact to the millisecond, up to the longest duration of Go', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -9_223_372_036_854, max: 9_223_372_036_854 }), (milliseconds) => {
         expect(parseGoDuration(formatGoDuration(milliseconds))).toBe(milliseconds)
       })
     )
   })
 
-  it('survive a round trip', () => {
-    fc.assert(
+  it('survive a round trip', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -1e15, max: 1e15 }), (nanoseconds) => {
         expect(Math.round(parseGoDuration(formatGoDuration(nanoseconds / 1e6)) * 1e6)).toBe(nanoseconds)
       })

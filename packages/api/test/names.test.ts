@@ -1,13 +1,13 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { encodeName, escapeBytes, nameFromBytes, nameToBytes } from '../src/index.ts'
 
-it('converts any bytes to text and back', () => {
+it('converts any bytes to text and back', async () => {
   const piece = fc.oneof(
     fc.uint8Array({ maxLength: 3 }),
     fc.constantFrom('é', '\ufffd', '\ufeff', '𐂀').map((text) => Buffer.from(text))
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece), (pieces) => {
       const bytes = Buffer.concat(pieces)
       expect(bytes.equals(nameToBytes(nameFromBytes(bytes)))).toBe(true)

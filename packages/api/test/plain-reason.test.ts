@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { plainReason } from '../src/plain-reason.ts'
 
 const CID = 'bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi'
@@ -44,7 +44,9 @@ describe('plainReason', () => {
     expect(plainReason(message)).toBe(reason)
   })
 
-  it('leaves other messages as they are', () => {
-    fc.assert(fc.property(fc.stringMatching(/^[a-z ]*$/), (message) => expect(plainReason(message)).toBe(message)))
+  it('leaves other messages as they are', async () => {
+    await fc.assert(
+      fc.property(fc.stringMatching(/^[a-z ]*$/), (message) => expect(plainReason(message)).toBe(message))
+    )
   })
 })

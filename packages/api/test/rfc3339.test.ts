@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { formatRfc3339, localOffsetMinutes } from '../src/rfc3339.ts'
 import { Time } from '../src/time.ts'
 
 describe('RFC 3339', () => {
-  it('is formatted as by Date', () => {
-    fc.assert(
+  it('is formatted as by Date', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -62_167_219_200, max: 253_402_300_799 }), (seconds) => {
         expect(formatRfc3339(seconds, 0, 0)).toBe(new Date(seconds * 1000).toISOString().replace('.000', ''))
       })

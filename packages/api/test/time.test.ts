@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Time } from '../src/time.ts'
 
 describe('Time', () => {
@@ -19,8 +19,8 @@ describe('Time', () => {
     }
   )
 
-  it('survives a round trip, to the nanosecond', () => {
-    fc.assert(
+  it('survives a round trip, to the nanosecond', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: -62135596799, max: 253402300799 - 86400 }),
         fc.integer({ min: 0, max: 999_999_999 }),

@@ -1,7 +1,7 @@
 import { readBody, sendJson, sendStream, serve } from '@ipfs-cluster/testing/client/server'
 import { describe, expect, it } from '@jest/globals'
 import { parseCid, Time } from '@ipfs-cluster/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { TransportError } from '../src/index.ts'
 import { batchLines } from '../src/batch.ts'
 import type { BatchChange, BatchPin, ClusterClient, ClusterEvent } from '../src/index.ts'
@@ -370,7 +370,7 @@ describe('events', () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'é', ':', ' ', '{') }).filter((each) => !each.startsWith(' '))
     const event = fc.record({ id: fc.nat(99).map(String), event: fc.constantFrom('x', 'y'), data: text })
     await fc.assert(
-      fc.asyncProperty(fc.array(event), fc.integer({ min: 1, max: 20 }), async (events, size) => {
+      fc.property(fc.array(event), fc.integer({ min: 1, max: 20 }), async (events, size) => {
         const bytes = Buffer.from(
           events.map(({ id, event: name, data }) => `id: ${id}\nevent: ${name}\ndata: ${data}\n\n`).join('')
         )

@@ -40,7 +40,7 @@ function join(stream: Stream, port: number): void {
   })
   stream.addEventListener('remoteCloseWrite', () => socket.end())
   stream.addEventListener('close', () => socket.destroy())
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     if (stream.writeStatus === 'writable') stream.send(chunk)
   })
   // Bytes received before a failure still have to arrive, as with TCP.

@@ -1,12 +1,12 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseNdjson } from '../src/index.ts'
 
 describe('parseNdjson', () => {
   it('yields the same documents for any chunking', async () => {
     const documents = fc.array(fc.jsonValue({ maxDepth: 2 }).map((value) => withoutLongIntegers(JSON.stringify(value))))
     await fc.assert(
-      fc.asyncProperty(documents, fc.integer({ min: 1, max: 7 }), fc.boolean(), async (values, size, isClosed) => {
+      fc.property(documents, fc.integer({ min: 1, max: 7 }), fc.boolean(), async (values, size, isClosed) => {
         const lines = values.map((value) => JSON.stringify(value)).join('\n')
         const all = Buffer.from(isClosed ? `${lines}\n` : lines)
         expect(await collect(pieces(all, size))).toEqual(values)

@@ -1,6 +1,6 @@
 import { FRAME_PREFIX_SIZE } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { TransportError } from '../src/errors.ts'
 import { unframe } from '../src/unframe.ts'
 
@@ -19,7 +19,7 @@ async function* inChunks(bytes: Buffer, size: number): AsyncGenerator<Uint8Array
 
 it('returns content and errors, however the stream is split', async () => {
   await fc.assert(
-    fc.asyncProperty(frames, errors, chunkSize, async (contents, messages, size) => {
+    fc.property(frames, errors, chunkSize, async (contents, messages, size) => {
       async function* read(): AsyncGenerator<Uint8Array> {
         expect(yield* unframe(inChunks(encode(contents, messages), size))).toEqual({ errors: messages })
       }

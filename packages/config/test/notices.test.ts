@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from '@jest/globals'
 import { noticesOf, parseServiceConfig, settingsOf } from '@ipfs-cluster/config'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keysOf, lineOf } from '../src/schema/json-keys.ts'
 
 function fixture(name: string): string {
@@ -47,8 +47,8 @@ describe('notices', () => {
 })
 
 describe('keys of a document', () => {
-  it('are found with their lines', () => {
-    fc.assert(
+  it('are found with their lines', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         const text = JSON.stringify(value, null, 2)
         for (const { path, line } of keysOf(text)) {

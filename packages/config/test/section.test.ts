@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ConfigError } from '../src/errors.ts'
 import { overrideFromEnv, variablesOf } from '../src/env.ts'
 import { bool, duration, int, list, map, secret, text } from '../src/schema/kinds.ts'
@@ -147,7 +147,7 @@ describe('a section of the configuration', () => {
     expect(error.hint).toContain(hint)
   })
 
-  it('round-trips', () => {
+  it('round-trips', async () => {
     const configs = fc.record({
       userName: fc.string({ minLength: 1 }),
       strict: fc.boolean(),
@@ -160,7 +160,7 @@ describe('a section of the configuration', () => {
       key: fc.option(fc.uint8Array({ minLength: 32, maxLength: 32 }), { nil: undefined }),
       nested: fc.record({ limit: fc.integer({ min: -5, max: 5 }) })
     })
-    fc.assert(
+    await fc.assert(
       fc.property(configs, (config) => {
         expect(readSection(sample, JSON.parse(JSON.stringify(writeSection(sample, config))))).toEqual(config)
       })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { plainText } from '../src/logic/plain-text.ts'
 
 describe('text of others', () => {
@@ -15,8 +15,8 @@ describe('text of others', () => {
     expect(plainText('abc😀', 4)).toBe('abc…')
   })
 
-  it('has no character that reorders what follows', () => {
-    fc.assert(
+  it('has no character that reorders what follows', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         expect(plainText(text, 50)).not.toMatch(/[\u0000-\u001f\u202a-\u202e\u2066-\u2069]/)
       })

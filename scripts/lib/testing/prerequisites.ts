@@ -248,8 +248,12 @@ function debian(name: string, first = name, ...others: string[]): Prerequisite {
 
 function locateArmLibraries(): string | Missing {
   const prefix = '/usr/aarch64-linux-gnu'
-  if (findProgram('qemu-aarch64') !== undefined && existsSync(join(prefix, 'lib/libstdc++.so.6'))) return prefix
-  return { problem: 'programs for arm64 cannot run', packages: ['qemu-user', 'libstdc++6-arm64-cross'] }
+  const hasLibraries = ['libstdc++.so.6', 'libatomic.so.1'].every((name) => existsSync(join(prefix, 'lib', name)))
+  if (findProgram('qemu-aarch64') !== undefined && hasLibraries) return prefix
+  return {
+    problem: 'programs for arm64 cannot run',
+    packages: ['qemu-user', 'libstdc++6-arm64-cross', 'libatomic1-arm64-cross']
+  }
 }
 
 function condaForge(directory: string, spec: string): Fix & { command: string } {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { MapBlocks } from '../../merkle-crdt/support.ts'
 import { HostilePeer } from './hostile-peer.ts'
 import type { Target } from './port.ts'
@@ -14,7 +14,7 @@ export interface Attack {
    */
   readonly verifyDelivery: (peer: HostilePeer) => Promise<void>
   /** Malformed or hostile inputs, reproducible by the seed. */
-  readonly inputs: (seed: number, count: number) => readonly Input[]
+  readonly inputs: (seed: number, count: number) => Promise<readonly Input[]>
 }
 
 /** One input. */
@@ -114,7 +114,7 @@ class Attacker {
 }
 
 /** Generates the same inputs for the same seed. */
-export function sample<T>(arbitrary: fc.Arbitrary<T>, seed: number, count: number): T[] {
+export function sample<T>(arbitrary: fc.Arbitrary<T>, seed: number, count: number): Promise<T[]> {
   return fc.sample(arbitrary, { seed, numRuns: count })
 }
 

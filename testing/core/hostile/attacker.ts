@@ -16,6 +16,6 @@ const { target, name, seed, count } = job
 const chosen = [...UNTRUSTED_ATTACKS, ...TRUSTED_ATTACKS].find((each) => each.name === name)
 if (chosen === undefined) throw new Error(`unknown attack "${name}"`)
 // The parent process checks the target continuously.
-const inputs = chosen.inputs(seed, count)
+const inputs = await chosen.inputs(seed, count)
 await attack(target, chosen, inputs, async () => {})
 process.send?.(inputs.length, () => process.exit())

@@ -11,7 +11,7 @@ const MAX_GROWTH = 400 * 1024 * 1024
 
 /** Runs an attack, and expects the target to keep its pins, to respond, and to use little memory. */
 export async function expectNoHarm(victim: Victim, one: Attack): Promise<void> {
-  const all = one.inputs(SEED, COUNT)
+  const all = await one.inputs(SEED, COUNT)
   expect(all.length).toBeGreaterThanOrEqual(COUNT)
   await victim.takeSnapshot()
   const before = process.memoryUsage().rss

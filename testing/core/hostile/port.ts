@@ -69,7 +69,7 @@ export class Port {
   async expectResponse(plain: Uint8Array, expected: Uint8Array): Promise<void> {
     const socket = await this.#connect()
     let answer = Buffer.alloc(0)
-    socket?.on('data', (data) => (answer = Buffer.concat([answer, data])))
+    socket?.on('data', (data: Buffer) => (answer = Buffer.concat([answer, data])))
     socket?.write(this.#sealed(plain))
     await until('the port responds', () => {
       const nonce = answer.subarray(0, NONCE_SIZE)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { base32, base32upper } from 'multiformats/bases/base32'
 import { base58btc } from 'multiformats/bases/base58'
 import { decodeBase32, decodeBase58, encodeBase32, encodeBase32Upper, encodeBase58 } from '../../src/index.ts'
@@ -7,8 +7,8 @@ import { decodeBase32, decodeBase58, encodeBase32, encodeBase32Upper, encodeBase
 const bytes = fc.uint8Array({ maxLength: 80 })
 
 describe('base32', () => {
-  it('encodes as multiformats does, and decodes either case', () => {
-    fc.assert(
+  it('encodes as multiformats does, and decodes either case', async () => {
+    await fc.assert(
       fc.property(bytes, (data) => {
         expect(encodeBase32(data)).toBe(base32.encode(data).slice(1))
         expect(encodeBase32Upper(data)).toBe(base32upper.encode(data).slice(1))
@@ -24,8 +24,8 @@ describe('base32', () => {
 })
 
 describe('base58', () => {
-  it('encodes as multiformats does, leading zeros included', () => {
-    fc.assert(
+  it('encodes as multiformats does, leading zeros included', async () => {
+    await fc.assert(
       fc.property(fc.nat(4), bytes, (zeros, data) => {
         const padded = Uint8Array.from([...new Uint8Array(zeros), ...data])
         expect(encodeBase58(padded)).toBe(base58btc.encode(padded).slice(1))

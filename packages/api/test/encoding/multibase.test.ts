@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { base16, base16upper } from 'multiformats/bases/base16'
 import { base32, base32hex, base32hexupper, base32upper } from 'multiformats/bases/base32'
 import { base36, base36upper } from 'multiformats/bases/base36'
@@ -24,8 +24,8 @@ const BASES = [
 ]
 
 describe('multibase', () => {
-  it.each(BASES.map((base) => [base.name, base.encode.bind(base)] as const))('reads %s', (_name, encode) => {
-    fc.assert(
+  it.each(BASES.map((base) => [base.name, base.encode.bind(base)] as const))('reads %s', async (_name, encode) => {
+    await fc.assert(
       fc.property(fc.nat(4), fc.uint8Array({ maxLength: 80 }), (zeros, data) => {
         const padded = Uint8Array.from([...new Uint8Array(zeros), ...data])
         expect(decodeMultibase(encode(padded))).toEqual(padded)

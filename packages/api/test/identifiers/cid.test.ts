@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { base16 } from 'multiformats/bases/base16'
 import { base36 } from 'multiformats/bases/base36'
 import { base58btc } from 'multiformats/bases/base58'
@@ -30,8 +30,8 @@ const cids = fc
   )
 
 describe('CIDs', () => {
-  it('are parsed and formatted as by multiformats', () => {
-    fc.assert(
+  it('are parsed and formatted as by multiformats', async () => {
+    await fc.assert(
       fc.property(cids, (cid) => {
         expect(cidToText(cid)).toBe(cid.toString())
         expect(cidBytesToText(cid.bytes)).toBe(cid.toString())
@@ -74,8 +74,8 @@ describe('CIDs', () => {
     expect(tryParseCid(text)).toBeUndefined()
   })
 
-  it('throw a ClusterError for any other bytes', () => {
-    fc.assert(
+  it('throw a ClusterError for any other bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         try {
           expect(cidFromBytes(bytes).bytes).toEqual(bytes)

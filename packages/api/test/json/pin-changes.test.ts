@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   emptyPin,
   parseCid,
@@ -33,7 +33,7 @@ describe('changes of a pin', () => {
     expect(withPinChanges({ ...PIN, maxDepth: 1 }, { mode: 'recursive' })).toMatchObject({ maxDepth: 1 })
   })
 
-  it('survive a round trip through JSON', () => {
+  it('survive a round trip through JSON', async () => {
     const changes = fc.record<PinChanges>(
       {
         name: fc.string(),
@@ -46,7 +46,7 @@ describe('changes of a pin', () => {
       },
       { requiredKeys: [] }
     )
-    fc.assert(
+    await fc.assert(
       fc.property(changes, (made) => {
         const read = pinChangesFromJSON(parseJSON(stringify(pinChangesToJSON(made))) as JsonObject)
         expect(Object.keys(read).sort()).toEqual(Object.keys(made).sort())

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { compareText, parseJSON, quote, stringify } from '../../src/index.ts'
 import type { JsonValue } from '../../src/index.ts'
 
@@ -36,14 +36,14 @@ describe('stringify', () => {
     expect(() => stringify([Infinity])).toThrow(TypeError)
   })
 
-  it('writes what JSON.parse can read', () => {
-    fc.assert(
+  it('writes what JSON.parse can read', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => expect(JSON.parse(stringify(value as JsonValue, 2))).toEqual(value))
     )
   })
 
-  it('quotes any text so that it reads back', () => {
-    fc.assert(
+  it('quotes any text so that it reads back', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         expect(JSON.parse(quote(text))).toBe(text.toWellFormed())
         expect(quote(text)).not.toMatch(/[<>&\u2028\u2029]/)
@@ -69,13 +69,13 @@ describe('parseJSON', () => {
     ])
   })
 
-  it('reads every key as it was written, whatever was read before', () => {
+  it('reads every key as it was written, whatever was read before', async () => {
     const texts = fc.string({ unit: fc.constantFrom('\\', '"', '\n', 'a', ':') })
     const keys = fc.oneof(texts, fc.constant('__proto__'))
     const objects = fc.array(fc.dictionary(keys, fc.oneof(texts, fc.dictionary(keys, fc.nat()))))
     parseJSON('{"a":0,"\\\\":0}')
     expect(parseJSON('{"a":0,"\\"":0}')).toEqual({ a: 0, '"': 0 })
-    fc.assert(
+    await fc.assert(
       fc.property(objects, fc.constantFrom(0, 2), (value, indent) => {
         expect(JSON.stringify(parseJSON(JSON.stringify(value, null, indent)))).toBe(JSON.stringify(value))
       })
@@ -87,8 +87,8 @@ describe('parseJSON', () => {
       expect(() => parseJSON(text)).toThrow(SyntaxError)
   })
 
-  it('reads back any integer of 64 bits', () => {
-    fc.assert(
+  it('reads back any integer of 64 bits', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 64n }), (value) => {
         expect(BigInt(parseJSON(stringify(value)) as bigint | number)).toBe(value)
       })
@@ -97,8 +97,8 @@ describe('parseJSON', () => {
 })
 
 describe('compareText', () => {
-  it('orders as the bytes do', () => {
-    fc.assert(
+  it('orders as the bytes do', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), fc.string({ unit: 'grapheme' }), (a, b) => {
         expect(Math.sign(compareText(a, b))).toBe(Buffer.compare(Buffer.from(a), Buffer.from(b)))
       })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   matchesFilter,
   parsePinTypeFilter,
@@ -38,9 +38,9 @@ describe('status filters', () => {
     expect(statusFilterNames(bits)).toBe(text)
   })
 
-  it('reads back what it writes', () => {
+  it('reads back what it writes', async () => {
     const words = fc.uniqueArray(fc.constantFrom(...STATUS_FILTER_WORDS), { minLength: 1 })
-    fc.assert(
+    await fc.assert(
       fc.property(words, (chosen) => {
         const bits = parseStatusFilter(chosen.join(','))
         expect(parseStatusFilter(statusFilterNames(bits))).toBe(bits)

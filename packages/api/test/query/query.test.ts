@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   addParamsFromQuery,
   addParamsToQuery,
@@ -62,9 +62,9 @@ describe('queries', () => {
     expect(addParamsFromQuery(parseQuery('name=%EF%BF%BD&x=%FF')).name).toBe('\ufffd')
   })
 
-  it('reads back what it writes', () => {
+  it('reads back what it writes', async () => {
     const text = fc.string({ unit: 'grapheme' })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.tuple(text, text), { selector: ([name]) => name }), (params) => {
         fc.pre(params.every(([name, value]) => name + value !== ''))
         expect(new Map(parseQuery(encodeQuery(params)))).toEqual(new Map(params))

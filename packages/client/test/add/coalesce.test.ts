@@ -1,5 +1,5 @@
 import { describe, expect, it, jest } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { coalesce } from '../../src/add/coalesce.ts'
 
 async function* from(pieces: Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -13,7 +13,7 @@ describe('coalesce', () => {
       fc.nat(20_000).map((size) => new Uint8Array(size).fill(size))
     )
     await fc.assert(
-      fc.asyncProperty(fc.array(piece, { maxLength: 30 }), async (pieces) => {
+      fc.property(fc.array(piece, { maxLength: 30 }), async (pieces) => {
         const chunks = await Array.fromAsync(coalesce(from(pieces)))
         expect(Buffer.concat(chunks).equals(Buffer.concat(pieces))).toBe(true)
         expect(chunks.length).toBeLessThanOrEqual(Math.max(1, pieces.length))

@@ -1,7 +1,7 @@
 import type { Operation } from '@ipfs-cluster/testing/core/consensus/history'
 import { History, isLinearizable } from '@ipfs-cluster/testing/core/consensus/history'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const write = (value: string | undefined, invokedAt: number, returnedAt = Infinity): Operation => ({
   type: 'write',
@@ -59,9 +59,9 @@ describe('a history is not linearizable', () => {
   })
 })
 
-it('every history of a single copy is linearizable', () => {
+it('every history of a single copy is linearizable', async () => {
   const step = fc.record({ isWrite: fc.boolean(), isRemoval: fc.boolean(), early: fc.nat(5), late: fc.nat(5) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       let value: string | undefined
       const operations = steps.map(({ isWrite, isRemoval, early, late }, i) => {

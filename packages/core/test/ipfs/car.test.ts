@@ -1,7 +1,7 @@
 import { encodeCarHeader } from '@ipfs-cluster/dag'
 import { CarBlockIterator } from '@ipld/car'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { encodeCar } from '../../src/ipfs/car.ts'
 import { rawBlock } from '../../test-suites/ipfs-connector.ts'
 import type { Block } from '@ipfs-cluster/core/ipfs'
@@ -11,7 +11,7 @@ describe('encodeCar', () => {
   it('can be decoded by @ipld/car', async () => {
     const sizes = fc.array(fc.oneof(fc.nat(200), fc.integer({ min: 60_000, max: 70_000 })), { maxLength: 20 })
     await fc.assert(
-      fc.asyncProperty(sizes, async (lengths) => {
+      fc.property(sizes, async (lengths) => {
         const blocks = lengths.map((length, i) => rawBlock(String(i).padEnd(length, '.')))
         const stats = { blocks: 0, bytes: 0, roots: [] }
         const car = await CarBlockIterator.fromBytes(

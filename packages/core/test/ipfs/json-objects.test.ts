@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { JsonObjects } from '../../src/ipfs/json-objects.ts'
 
 /** Returns the objects in a text that arrives in chunks with these end offsets. */
@@ -21,9 +21,9 @@ const cuts = fc.array(fc.nat(), { maxLength: 10 })
 const object = fc.dictionary(fc.string({ unit: 'grapheme' }), fc.jsonValue())
 
 describe('JsonObjects', () => {
-  it('splits a stream into objects, with any white space and chunks', () => {
+  it('splits a stream into objects, with any white space and chunks', async () => {
     const space = fc.constantFrom('', '\n', '\r\n', ' \t')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(object), space, cuts, (items, between, places) => {
         const documents = items
           .filter((item) => !('Keys' in item))
@@ -34,9 +34,9 @@ describe('JsonObjects', () => {
     )
   })
 
-  it('splits the map of an older node into its members', () => {
+  it('splits the map of an older node into its members', async () => {
     const members = fc.uniqueArray(fc.tuple(fc.string(), object), { selector: ([key]) => key })
-    fc.assert(
+    await fc.assert(
       fc.property(members, fc.constantFrom(undefined, 1, '\t'), cuts, (items, indent, places) => {
         const entries = items.map(
           ([key, value]) => JSON.parse(JSON.stringify({ [key]: value })) as Record<string, unknown>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { base58btc } from 'multiformats/bases/base58'
 import { create } from 'multiformats/hashes/digest'
@@ -33,7 +33,7 @@ async function parse(text: string, cuts: readonly number[]): Promise<string[]> {
 describe('parsePinList', () => {
   it('parses lines of any form, split anywhere', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(lines), fc.array(fc.nat(2000)), async (items, cuts) => {
+      fc.property(fc.array(lines), fc.array(fc.nat(2000)), async (items, cuts) => {
         expect(await parse(items.map(({ line }) => line).join(''), cuts)).toEqual(items.map(({ pin }) => pin))
       })
     )

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { Uint8ArrayList } from 'uint8arraylist'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { signingKey } from '../../src/network/signing-key.ts'
 
 describe('signingKey', () => {
@@ -9,7 +9,7 @@ describe('signingKey', () => {
     const key = await generateKeyPair('Ed25519')
     const quick = signingKey(key)
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), fc.nat(200), async (message, cut) => {
+      fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(200), async (message, cut) => {
         const expected = Buffer.from(await key.sign(message))
         expect(Buffer.from(await quick.sign(message))).toEqual(expected)
         const list = new Uint8ArrayList(message.subarray(0, cut), message.subarray(cut))

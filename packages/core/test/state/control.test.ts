@@ -4,7 +4,7 @@ import { testReplica } from '@ipfs-cluster/testing/core/consensus/crdt/support'
 import { TestPeer } from '@ipfs-cluster/testing/core/peer/fakes'
 import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { decodePin, encodePin } from '../../src/state/codec/index.ts'
 import { importState, isRequested } from '../../src/state/index.ts'
@@ -15,7 +15,7 @@ const STATE = { replicas: 2, replacedBy: { cid: B, timesPinned: 1, timestamp: 0 
 const PIN = withControl(testPin(A, { metadata: { app: 'x' } }), STATE)
 
 describe('control state', () => {
-  it('survives the encoding of its pin, and is removed without a trace', () => {
+  it('survives the encoding of its pin, and is removed without a trace', async () => {
     const peer = fc.constantFrom(PEER, OTHER_PEER)
     const cid = fc.nat(9).map(testCid)
     const count = fc.nat(999_999_999)
@@ -36,7 +36,7 @@ describe('control state', () => {
       },
       { requiredKeys: [] }
     )
-    fc.assert(
+    await fc.assert(
       fc.property(states, fc.option(cid), (state, pinUpdate) => {
         const stored = decodePin(encodePin(withControl(testPin(A, { metadata: { app: 'x' }, pinUpdate }), state)))
         expect(controlOf(stored)).toEqual(state)

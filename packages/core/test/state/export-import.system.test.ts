@@ -15,7 +15,7 @@ import { exportState, importState, linesOfPins } from '@ipfs-cluster/core/intern
 import type { PinLines, StoredPin } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { levelDatastore, memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { jsonDocuments } from '../../src/state/json-documents.ts'
 
 const OLDER = 'QmPNFLwQfFUZ4KutUs6iYsFdTVYJ9mUK47uFqRJsc7t6ci'
@@ -369,7 +369,7 @@ describe('an export of whatever is stored', () => {
 
   it('is imported as the same pins', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(storedPins, { minLength: 1, maxLength: 5 }), async (pins) => {
+      fc.property(fc.array(storedPins, { minLength: 1, maxLength: 5 }), async (pins) => {
         const { imported } = await passOn(pins.map((pin) => ({ key: pinKey(pin.cid), value: encodePin(pin) })))
         expect(imported.map(({ key }) => key)).toEqual(pins.map(({ cid }) => pinKey(cid)))
         expect(imported.map(({ key, value }) => decodePin(value, pinKeyToCid(key)))).toEqual(pins)
@@ -384,7 +384,7 @@ describe('an export of whatever is stored', () => {
       anyFields.map((options) => field(6, options))
     )
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.tuple(cids, values), { minLength: 1, maxLength: 5 }), async (entries) => {
+      fc.property(fc.array(fc.tuple(cids, values), { minLength: 1, maxLength: 5 }), async (entries) => {
         const { file, imported } = await passOn(entries.map(([cid, value]) => ({ key: pinKey(cid), value })))
         expect(imported).toHaveLength(file.split('\n').length - 1)
         // Absurd values have been limited by then.
@@ -412,7 +412,7 @@ describe('jsonDocuments', () => {
     const object = fc.dictionary(fc.string(), fc.jsonValue())
     const between = fc.stringMatching(/^[ \n\r\t]*$/)
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.tuple(object, between)),
         fc.integer({ min: 1, max: 9 }),
         fc.boolean(),
@@ -429,7 +429,7 @@ describe('jsonDocuments', () => {
   it('finds the items of a list as well', async () => {
     const object = fc.dictionary(fc.string(), fc.jsonValue())
     await fc.assert(
-      fc.asyncProperty(fc.array(object), fc.integer({ min: 1, max: 9 }), fc.nat(2), async (objects, size, indent) => {
+      fc.property(fc.array(object), fc.integer({ min: 1, max: 9 }), fc.nat(2), async (objects, size, indent) => {
         const text = ` ${JSON.stringify(objects, null, indent)}\n`
         const found = (await Array.fromAsync(jsonDocuments(pieces(text, size), parseJSON))).flat()
         expect(found.map(({ value }) => value)).toEqual(parseJSON(text))

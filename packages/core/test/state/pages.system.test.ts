@@ -9,7 +9,7 @@ import type { ListOptions, PinLines, PinState } from '@ipfs-cluster/core/interna
 import { memoryDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore, Write } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { compactPages } from '../../src/state/pages/compaction.ts'
 import { PAGE_SIZE, PageCodec } from '../../src/state/pages/page.ts'
 
@@ -147,7 +147,7 @@ afterEach(() => datastore.close())
 describe('the pages of a pinset', () => {
   it('stay consistent after any changes, crashes or log truncation', async () => {
     await fc.assert(
-      fc.asyncProperty(steps, fc.double({ min: 0, max: 1, noNaN: true }), async (all, share) => {
+      fc.property(steps, fc.double({ min: 0, max: 1, noNaN: true }), async (all, share) => {
         const store = memoryDatastore()
         await store.open()
         const log = jest.spyOn(store, 'batch')
@@ -192,7 +192,7 @@ describe('the pages of a pinset', () => {
     await pins.compact()
     await pins.change([{ n: 3, to: 'removed' }, ...range(30, 7).slice(20)])
     await fc.assert(
-      fc.asyncProperty(options, (part) => pins.expectRight(part)),
+      fc.property(options, (part) => pins.expectRight(part)),
       { numRuns: 50 }
     )
   })
@@ -245,7 +245,7 @@ describe('the pages of a pinset', () => {
       { selector: ({ n }) => n, maxLength: 30 }
     )
     await fc.assert(
-      fc.asyncProperty(loaded, fc.integer({ min: 1, max: 9 }), fc.nat(30), async (all, size, sortedCount) => {
+      fc.property(loaded, fc.integer({ min: 1, max: 9 }), fc.nat(30), async (all, size, sortedCount) => {
         const store = memoryDatastore()
         await store.open()
         const ordered = [...all.slice(0, sortedCount).sort(byKey), ...all.slice(sortedCount)]

@@ -9,7 +9,7 @@ import { nullLogger } from '@ipfs-cluster/runtime'
 import { PEER_A, PEER_B, pinOf } from '@ipfs-cluster/testing/core/consensus/crdt/support'
 import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it, jest } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { countReplicas, Holders, listByReplicas } from '../../src/content/replicas/index.ts'
 import type { HolderState } from '../../src/content/replicas/index.ts'
 
@@ -204,7 +204,7 @@ async function place(pins: IndexedPins, batches: readonly (readonly Placement[])
 describe('the replicas of a pinset', () => {
   it('are counted as by a full scan, whatever peers are online', async () => {
     await fc.assert(
-      fc.asyncProperty(placements, fc.subarray(PEERS), async (batches, alive) => {
+      fc.property(placements, fc.subarray(PEERS), async (batches, alive) => {
         const pins = new IndexedPins()
         await place(pins, batches)
         expect(await pins.counted(alive)).toEqual(pins.replicas(alive))
@@ -216,7 +216,7 @@ describe('the replicas of a pinset', () => {
 
   it('are never reported as complete when they are not, with more sets of peers than are counted', async () => {
     await fc.assert(
-      fc.asyncProperty(placements, fc.subarray(PEERS), async (batches, alive) => {
+      fc.property(placements, fc.subarray(PEERS), async (batches, alive) => {
         const pins = new IndexedPins(2)
         await place(pins, batches)
         const { byReplicas, uncertain, ...counts } = await pins.counted(alive)
@@ -238,7 +238,7 @@ describe('the replicas of a pinset', () => {
 describe('a list of pins that lack replicas', () => {
   it('has as many as are counted, and reads no pins if there are none', async () => {
     await fc.assert(
-      fc.asyncProperty(placements, fc.subarray(PEERS, { minLength: 1 }), async (batches, alive) => {
+      fc.property(placements, fc.subarray(PEERS, { minLength: 1 }), async (batches, alive) => {
         const pins = new IndexedPins()
         await place(pins, batches)
         const reads = jest.spyOn(pins.state, 'listLines')
@@ -280,7 +280,7 @@ describe('the counts of replicas', () => {
 describe('the index of a pinset', () => {
   it('lists and counts the pinset correctly after any changes', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.array(change, { maxLength: 8 }), { maxLength: 12 }),
         fc.array(fc.record({ before: bound, after: bound }), { minLength: 1, maxLength: 4 }),
         fc.constantFrom('newest' as const, 'oldest' as const),

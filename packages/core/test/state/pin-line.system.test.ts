@@ -2,7 +2,7 @@ import { storedPins } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
 import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { compareText, emptyPin, Pin, Time } from '@ipfs-cluster/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { encodePin, LineBuffer, pinKey, putStoredPin } from '../../src/state/codec/index.ts'
 import { joinPinLines, keyOfLine, searchTextOf, seekPinLine, splitPinLines } from '../../src/state/pages/pin-line.ts'
 
@@ -40,8 +40,8 @@ function expectValues(pins: readonly Pin[]): void {
 }
 
 describe('lines of pins', () => {
-  it('have the values that a JSON parser finds, whatever texts the pins have', () => {
-    fc.assert(fc.property(fc.array(storedPins, { maxLength: 4 }), expectValues), { numRuns: 300 })
+  it('have the values that a JSON parser finds, whatever texts the pins have', async () => {
+    await fc.assert(fc.property(fc.array(storedPins, { maxLength: 4 }), expectValues), { numRuns: 300 })
   })
 
   it('are split if texts look like the members that follow them', () => {
@@ -67,9 +67,9 @@ describe('lines of pins', () => {
     expect(keyOfLine(Buffer.concat([bytes, bytesOf([emptyPin(testCid(3))])]), bytes.length)).toBe(pinKey(testCid(1)))
   })
 
-  it('are found by key from any line on, whatever their lengths', () => {
+  it('are found by key from any line on, whatever their lengths', async () => {
     const pins = fc.array(storedPins, { maxLength: 40, size: 'max' })
-    fc.assert(
+    await fc.assert(
       fc.property(pins, fc.nat(), (unsorted, n) => {
         const sorted = unsorted.toSorted((a, b) => compareText(pinKey(a.cid), pinKey(b.cid)))
         const keys = sorted.map(({ cid }) => pinKey(cid))

@@ -2,7 +2,7 @@ import { Time } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { asNewRequest, requestTimeOf, withRequestTimeOf } from '../../src/state/index.ts'
 
 const seconds = fc.integer({ min: 0, max: 20 })
@@ -11,9 +11,9 @@ function pinAt(time: number): Pin {
   return testPin(testCid(1), { timestamp: new Time(time, 0, 0) })
 }
 
-it('covers a pin through moves, and never after a new request, whatever the clocks of the peers show', () => {
+it('covers a pin through moves, and never after a new request, whatever the clocks of the peers show', async () => {
   const changes = fc.array(fc.record({ time: seconds, isRequest: fc.boolean() }))
-  fc.assert(
+  await fc.assert(
     fc.property(seconds, seconds, changes, (created, loss, steps) => {
       let pin = pinAt(created)
       let isCovered = created <= loss

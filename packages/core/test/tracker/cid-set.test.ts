@@ -1,7 +1,7 @@
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { create } from 'multiformats/hashes/digest'
@@ -17,8 +17,8 @@ const cids: fc.Arbitrary<CID> = fc.oneof(
 )
 
 describe.each([0, 2049])('FingerprintSet with a capacity of %d', (capacity) => {
-  it('maps CIDs to small numbers, of which the greater one is kept', () => {
-    fc.assert(
+  it('maps CIDs to small numbers, of which the greater one is kept', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(cids, fc.integer({ min: 1, max: 3 }))), fc.array(cids), (entries, others) => {
         const set = new FingerprintSet(capacity)
         const model = new Map<string, number>()
@@ -64,7 +64,7 @@ it('a set takes many CIDs that differ in only a few characters', () => {
 })
 
 describe('a CID as key', () => {
-  it('survives a round trip', () => {
-    fc.assert(fc.property(cids, (cid) => expect(cidOfKey(keyOfCid(cid)).toString()).toBe(cid.toString())))
+  it('survives a round trip', async () => {
+    await fc.assert(fc.property(cids, (cid) => expect(cidOfKey(keyOfCid(cid)).toString()).toBe(cid.toString())))
   })
 })

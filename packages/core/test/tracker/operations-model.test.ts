@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import type { TrackerStatus } from '@ipfs-cluster/api'
 import { Time } from '@ipfs-cluster/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keyOfBytes } from '../../src/state/cid-key.ts'
 import type { CidKey } from '../../src/state/cid-key.ts'
 import { MAX_OVERCOMMIT } from '../../src/tracker/defaults.ts'
@@ -166,8 +166,8 @@ class Model {
   }
 }
 
-it('never loses or duplicates operations or exceeds its limits, for any history', () => {
-  fc.assert(
+it('never loses or duplicates operations or exceeds its limits, for any history', async () => {
+  await fc.assert(
     fc.property(
       fc.array(command, { maxLength: 80 }),
       fc.double({ min: 0, max: 0.999, noNaN: true }),

@@ -14,7 +14,7 @@ import type { Datastore } from '@ipfs-cluster/datastore'
 import { abortable, nullLogger } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { encodePin, pinKey } from '../../src/state/codec/index.ts'
 import type { IpfsPin, IpfsPinStatus } from '../../src/ipfs/interface.ts'
 import type { PinTrackerComponents } from '../../src/tracker/index.ts'
@@ -199,7 +199,7 @@ afterAll(async () => datastore.close())
 
 it('the IPFS node converges on the pinset and keeps foreign pins across any restarts', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(command, { maxLength: 40, size: 'max' }), async (commands) => {
+    fc.property(fc.array(command, { maxLength: 40, size: 'max' }), async (commands) => {
       await datastore.deleteRange({ prefix: '/' })
       const peer = new Peer(datastore)
       await peer.life.tracker.start()

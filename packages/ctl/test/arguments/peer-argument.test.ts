@@ -1,7 +1,7 @@
 import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import type { CannedResponse } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { findPeer } from '../../src/arguments/peer-argument.ts'
 import { nameOfPeers } from '../../src/peer-names.ts'
 import { run } from '../run.ts'
@@ -34,9 +34,9 @@ describe('findPeer', () => {
     expect(findPeer(text, PEERS)).toEqual({ problem })
   })
 
-  it('finds every peer by its displayed name', () => {
+  it('finds every peer by its displayed name', async () => {
     const names = fc.array(fc.constantFrom('', 'node1', 'node2', 'node3'), { minLength: 3, maxLength: 3 })
-    fc.assert(
+    await fc.assert(
       fc.property(names, (peernames) => {
         const peers = [A, B, C].map((id, i) => ({ id, peername: peernames[i] ?? '' }))
         const nameOf = nameOfPeers(peers)

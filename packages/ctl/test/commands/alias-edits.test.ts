@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals
 import { PAGE_LIMITS } from '../../../snapshots/src/format/boundaries.ts'
 import { EncryptedContent } from '../encrypted-content.ts'
 import { ServedContent } from '../served-content.ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const served = new ServedContent()
 const { at, ctl, outputOf } = served
@@ -277,7 +277,7 @@ describe('an encrypted alias', () => {
   it('has the files of a model after random edits, and the pages of a whole upload', async () => {
     jest.replaceProperty(PAGE_LIMITS, 'average', 4)
     jest.replaceProperty(PAGE_LIMITS, 'rows', 3)
-    const property = fc.asyncProperty(tree, fc.array(edit, { minLength: 8, maxLength: 8 }), async (files, edits) => {
+    const property = fc.property(tree, fc.array(edit, { minLength: 8, maxLength: 8 }), async (files, edits) => {
       alias = `a${randomUUID()}`
       write('tree', files)
       await succeed(`${job} ~/tree`)

@@ -1,6 +1,6 @@
 import { emptyPin } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { usableAddresses } from '../../src/import/sources/origins.ts'
 import { listService } from '../../src/import/sources/pinning-service.ts'
 import { Spool } from '../../src/import/spool.ts'
@@ -30,7 +30,7 @@ const times = fc.array(fc.integer({ min: 1, max: 12 }), { maxLength: 30, size: '
 
 it('lists every pin of a service once, unless more than a page has the same time', async () => {
   await fc.assert(
-    fc.asyncProperty(times, fc.integer({ min: 1, max: 8 }), fc.boolean(), async (all, size, isInclusive) => {
+    fc.property(times, fc.integer({ min: 1, max: 8 }), fc.boolean(), async (all, size, isInclusive) => {
       const fits = Map.groupBy(all, (time) => time)
         .values()
         .every(({ length }) => length <= size)
@@ -46,7 +46,7 @@ it('lists every pin of a service once, unless more than a page has the same time
 
 it('lists a service that does not sort its pins but accepts any limit', async () => {
   await fc.assert(
-    fc.asyncProperty(times, async (all) => {
+    fc.property(times, async (all) => {
       expect(await list(all, (limit) => (limit > 1000 ? limit : 3), true)).toBe(all.length)
     })
   )

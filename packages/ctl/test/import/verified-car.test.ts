@@ -2,7 +2,7 @@ import { Readable } from 'node:stream'
 import { cborBlock, parseCar } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { verifiedCar } from '../../src/import/verified-car.ts'
@@ -31,7 +31,7 @@ function* endless(first: Block[], next: () => Block): Generator<Block> {
 it('copies exactly the DAG from blocks in any order, and rejects any incomplete selection', async () => {
   const expected = [...DAG.map(({ cid }) => cid), inline].map(String).sort()
   await fc.assert(
-    fc.asyncProperty(fc.shuffledSubarray([...DAG, ...DAG, unrelated]), async (blocks) => {
+    fc.property(fc.shuffledSubarray([...DAG, ...DAG, unrelated]), async (blocks) => {
       const isComplete = DAG.every((block) => blocks.includes(block))
       expect(await copy(blocks).catch(String)).toEqual(isComplete ? expected : expect.stringContaining('incomplete'))
     })

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import stringWidth from 'string-width'
 import { peerList } from '../../src/output/peer-list.ts'
 import type { Block, Cell, Columns, Printer } from '../../src/output/printer.ts'
@@ -33,11 +33,11 @@ describe('a table', () => {
     expect(render(Infinity, table, { isWide: true })[1]).toContain('error  x     disk full')
   })
 
-  it('stays aligned and within the width for any names, and keeps each CID', () => {
+  it('stays aligned and within the width for any names, and keeps each CID', async () => {
     const unit = fc.constantFrom('a', ' ', '写', '👩‍👩‍👧', 'e\u0301', '\n', '\t', '\u001b[31m', '\u202e', '\u009b')
     const names = fc.array(fc.string({ unit, size: 'medium' }), { minLength: 1 })
     const paint = { ...PLAIN, good: (text: string) => `\u001b[32m${text}\u001b[0m` }
-    fc.assert(
+    await fc.assert(
       fc.property(names, fc.integer({ min: 20, max: 200 }), (texts, width) => {
         const rows = texts.map((text): Cell[] => [CID, 1, { text, tone: 'good' }, 'STATE'])
         const lines = render(width, { columns, rows })
@@ -108,9 +108,9 @@ describe('details', () => {
   })
 })
 
-it('never wraps a quoted command', () => {
+it('never wraps a quoted command', async () => {
   const command = '"ipfs-cluster-ctl peers drain --wait node2".'
-  fc.assert(
+  await fc.assert(
     fc.property(fc.lorem({ maxCount: 30 }), fc.integer({ min: 1, max: 120 }), (words, width) => {
       const text = `${words} ${command} ${words}`
       const blocks: Block[] = [text, { details: [[['Fix:'], text]] }, { columns, rows: [[CID, 1, '', '', '', text]] }]

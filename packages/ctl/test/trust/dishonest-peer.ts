@@ -9,7 +9,7 @@ import type { TrustRecord } from '@ipfs-cluster/snapshots/trust'
 import { NO_RECORD } from '@ipfs-cluster/snapshots/trust'
 import { until } from '@ipfs-cluster/testing/until'
 import { expect } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { EncryptedContent, fileIn, pieceOf } from '../encrypted-content.ts'
 import type { ServedContent, Tamper } from '../served-content.ts'
 import { Machine } from './machine.ts'
@@ -308,7 +308,7 @@ export async function checkDishonestPeer(served: ServedContent, numRuns: number)
   for (const holder of HOLDERS) keys[holder] = await served.outputOf(['key', 'add', '--key-file', served.at(holder)])
   const counts = Object.fromEntries([...EXCEPTIONS, 'succeeded', 'failed'].map((name) => [name, 0])) as Counts
   const steps = fc.array(step, { minLength: 25, maxLength: 25 })
-  const property = fc.asyncProperty(steps, (each) => new Scenario(served, keys, counts).run(each))
+  const property = fc.property(steps, (each) => new Scenario(served, keys, counts).run(each))
   await fc.assert(property, { numRuns, endOnFailure: true })
   return counts
 }

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto'
 import { readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { until } from '@ipfs-cluster/testing/until'
 import { expect } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Index } from '../../../snapshots/src/format/pages.ts'
 import { readKeyFile } from '../../../snapshots/src/index.ts'
 import { EncryptedContent } from '../encrypted-content.ts'
@@ -205,7 +205,7 @@ function contentsOf(machine: Driver, directory = 'tree'): string[] {
 /** Checks that the teammate learns no name and no content of an alias that was not shared. */
 export async function checkDishonestTeammate(served: ServedContent, numRuns: number): Promise<TeammateCounts> {
   const counts = { decrypted: 0, followed: 0 }
-  const property = fc.asyncProperty(rounds, async ([attacks, all]) => {
+  const property = fc.property(rounds, async ([attacks, all]) => {
     const world = await World.create(served, CtlDriver)
     const loot = await Loot.create(world)
     const mallory = await world.person()

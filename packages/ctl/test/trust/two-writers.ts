@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync, renameSync, rmSync } from 'node:fs'
 import { expect } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { ServedContent } from '../served-content.ts'
 import { JOB, Machine } from './machine.ts'
 
@@ -156,7 +156,7 @@ export async function checkTwoWriters(served: ServedContent, setup: Setup, numRu
   const keyFile = served.at('key.txt')
   await served.outputOf(['key', 'add', '--key-file', keyFile])
   const steps = fc.array(step, { minLength: 20, maxLength: 20 })
-  const property = fc.asyncProperty(steps, async (each) => {
+  const property = fc.property(steps, async (each) => {
     const team = setup === 'team' ? [await served.peer.user(), await served.peer.user()] : []
     await new Writers(served, keyFile, setup, team).run(each)
   })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readSource, throughGateway, withScheme } from '../../src/template/source.ts'
 
 const CID_V0 = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
@@ -33,8 +33,8 @@ describe('the source of a configuration', () => {
     )
   })
 
-  it('always leads to a valid URL', () => {
-    fc.assert(
+  it('always leads to a valid URL', async () => {
+    await fc.assert(
       fc.property(fc.string({ minLength: 1 }), (given) => {
         expect(readSource(given, '127.0.0.1:8080').url).toMatch(/^https?:\/\//)
       })

@@ -3,7 +3,7 @@ import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import type { Session } from '@ipfs-cluster/testing/http/access/served-peer'
 import { until } from '@ipfs-cluster/testing/until'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 
@@ -123,7 +123,7 @@ it('stores only what it can list, back up and restore', async () => {
   const alice = await source.user({ maxInProgress: 0 })
   const { name: subject } = await source.user()
   await fc.assert(
-    fc.asyncProperty(call, fc.boolean(), async (send, isUser) => {
+    fc.property(call, fc.boolean(), async (send, isUser) => {
       await (isUser ? send(alice, alice.name) : send(source.root, subject))
     }),
     { numRuns: 400, endOnFailure: true }

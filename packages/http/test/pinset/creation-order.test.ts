@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CreationPlace } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { compareNewest, TopK, pageOf } from '../../src/pinset/creation-order.ts'
 
@@ -14,8 +14,8 @@ function newestOf(items: readonly CreationPlace[], size: number): readonly Creat
 }
 
 describe('TopK', () => {
-  it('keeps the first items in order', () => {
-    fc.assert(
+  it('keeps the first items in order', async () => {
+    await fc.assert(
       fc.property(pins, fc.nat(10), (items, size) => {
         expect(newestOf(items, size)).toEqual([...items].sort(compareNewest).slice(0, size))
       })
@@ -24,8 +24,8 @@ describe('TopK', () => {
 })
 
 describe('pageOf', () => {
-  it('lets clients page by the time of the last pin, unless more pins than fit on a page share a time', () => {
-    fc.assert(
+  it('lets clients page by the time of the last pin, unless more pins than fit on a page share a time', async () => {
+    await fc.assert(
       fc.property(pins, fc.integer({ min: 1, max: 8 }), (items, limit) => {
         const perTime = new Map<number, number>()
         for (const { created } of items) perTime.set(created, (perTime.get(created) ?? 0) + 1)

@@ -3,7 +3,7 @@ import { emptyPin, Time } from '@ipfs-cluster/api'
 import { encodePin, pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import { linesOfPins, searchTextOf } from '@ipfs-cluster/core/internal-do-not-import/state'
 import type { LineOptions, PinLines } from '@ipfs-cluster/core/internal-do-not-import/state'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { MATCHES, pinPredicate } from '../../src/pinset/pin-predicate.ts'
@@ -27,7 +27,7 @@ const filters = fc.record({
 describe('a scan of the lines of pins', () => {
   it('finds the pins that match, whatever their texts', async () => {
     await fc.assert(
-      fc.asyncProperty(pins, filters, async (all, filter) => {
+      fc.property(pins, filters, async (all, filter) => {
         const stored = all.map((texts, i) => {
           const cid = CID.createV1(0x55, Digest.create(0x12, new Uint8Array(32).fill(i)))
           return { ...emptyPin(cid), ...texts, type: 'pin' as const, timestamp: new Time(i) }

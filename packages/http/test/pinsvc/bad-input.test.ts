@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cidTextOf, pinOf, servePinsvc } from './service.ts'
 import type { ServedPinsvc } from './service.ts'
 
@@ -53,7 +53,7 @@ const request = fc.oneof(
 
 it('responds to malformed requests with the reason, and stays up', async () => {
   await fc.assert(
-    fc.asyncProperty(request, async (each) => {
+    fc.property(request, async (each) => {
       const { status, body: response } = await served.send(each)
       expect([200, 202, 307, 308, 400, 404, 405]).toContain(status)
       if (response.startsWith('{"error"')) {

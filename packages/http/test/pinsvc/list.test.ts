@@ -1,7 +1,7 @@
 import { PEER, rowOf } from '@ipfs-cluster/testing/http/fake-cluster'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { emptyPin } from '@ipfs-cluster/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cidOf, cidTextOf, pinOf, servePinsvc } from './service.ts'
 import type { Results, ServedPinsvc } from './service.ts'
 
@@ -45,16 +45,12 @@ describe('a list of pins', () => {
 
   it('has every pin on one page, even if many were created in the same second', async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.nat(3), { maxLength: 60 }),
-        fc.integer({ min: 3, max: 20 }),
-        async (times, limit) => {
-          served.cluster.stored.clear()
-          times.forEach((second, n) => served.cluster.put(pinOf(n, NOW + second)))
-          const cids = await allPages({ limit: String(limit) })
-          expect([...cids].sort()).toEqual(times.map((_, n) => cidTextOf(n)).sort())
-        }
-      ),
+      fc.property(fc.array(fc.nat(3), { maxLength: 60 }), fc.integer({ min: 3, max: 20 }), async (times, limit) => {
+        served.cluster.stored.clear()
+        times.forEach((second, n) => served.cluster.put(pinOf(n, NOW + second)))
+        const cids = await allPages({ limit: String(limit) })
+        expect([...cids].sort()).toEqual(times.map((_, n) => cidTextOf(n)).sort())
+      }),
       { numRuns: 20 }
     )
   })

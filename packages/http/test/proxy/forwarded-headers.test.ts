@@ -1,13 +1,13 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { relayedHeaders } from '../../src/proxy/forwarded-headers.ts'
 
 const name = fc.constantFrom('A', 'b', 'Connection', 'Keep-Alive', 'TE', 'Transfer-Encoding', 'Trailer', 'Upgrade')
 const value = fc.constantFrom('a', 'A, b', 'close', 'keep-alive, B')
 
 describe('relayed headers', () => {
-  it('keep their order and case, and exclude hop-by-hop headers', () => {
-    fc.assert(
+  it('keep their order and case, and exclude hop-by-hop headers', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(name, value)), fc.boolean(), (headers, isChunked) => {
         const named = headers
           .filter(([key]) => key === 'Connection')

@@ -8,7 +8,7 @@ import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import { open, parse, send } from '@ipfs-cluster/testing/http/raw-client'
 import { until } from '@ipfs-cluster/testing/http/serve'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FakeNode } from './fake-node.ts'
 import { header, serveProxy } from './serve-proxy.ts'
 
@@ -112,7 +112,7 @@ describe('a request for the node', () => {
     await using served = await serveProxy()
     const spellings = fc.array(fc.boolean(), { minLength: 24, maxLength: 24 })
     await fc.assert(
-      fc.asyncProperty(spellings, async (escaped) => {
+      fc.property(spellings, async (escaped) => {
         const path = [...'/api/v0/pin/ls']
           .map((letter, i) => (escaped[i] === true && i > 0 ? hex(letter) : letter))
           .join('')

@@ -3,7 +3,7 @@ import { serve, until } from '@ipfs-cluster/testing/http/serve'
 import { describe, expect, it } from '@jest/globals'
 import { once } from 'node:events'
 import { pinWithOptions } from '@ipfs-cluster/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { textLines } from '../../src/rest/text-lines.ts'
 
 const HELLO = 'bafkqabtimvwgy3yk'
@@ -145,23 +145,19 @@ describe('a batch', () => {
 describe('lines of a text', () => {
   it('do not depend on the chunks', async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.string({ unit: fc.constantFrom('a', 'é', ' ', '\n', '\r') }),
-        fc.nat(9),
-        async (text, size) => {
-          const bytes = Buffer.from(text)
-          async function* pieces(): AsyncGenerator<Uint8Array> {
-            for (let at = 0; at < bytes.length; at += size + 1) yield bytes.subarray(at, at + size + 1)
-          }
-          const lines: unknown[] = []
-          for await (const line of textLines(pieces(), 6)) lines.push(line)
-          const expected = text.split('\n').flatMap((line, i) => {
-            if (Buffer.byteLength(line) > 6) return [{ number: i + 1 }]
-            return line.trim() === '' ? [] : [{ number: i + 1, text: line }]
-          })
-          expect(lines).toEqual(expected)
+      fc.property(fc.string({ unit: fc.constantFrom('a', 'é', ' ', '\n', '\r') }), fc.nat(9), async (text, size) => {
+        const bytes = Buffer.from(text)
+        async function* pieces(): AsyncGenerator<Uint8Array> {
+          for (let at = 0; at < bytes.length; at += size + 1) yield bytes.subarray(at, at + size + 1)
         }
-      )
+        const lines: unknown[] = []
+        for await (const line of textLines(pieces(), 6)) lines.push(line)
+        const expected = text.split('\n').flatMap((line, i) => {
+          if (Buffer.byteLength(line) > 6) return [{ number: i + 1 }]
+          return line.trim() === '' ? [] : [{ number: i + 1, text: line }]
+        })
+        expect(lines).toEqual(expected)
+      })
     )
   })
 })

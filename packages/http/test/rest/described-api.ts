@@ -3,7 +3,7 @@ import type { RawResponse, RawRequest } from '@ipfs-cluster/testing/http/raw-cli
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import type { ValidateFunction } from 'ajv/dist/2020.js'
 import addFormats from 'ajv-formats'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 export const HELLO = 'bafkqabtimvwgy3yk'
 export const NDJSON = 'application/x-ndjson'
@@ -69,7 +69,7 @@ export class DescribedApi {
    */
   async tryOut(operation: Operation, { runs, mayFail }: { runs: number; mayFail: boolean }): Promise<void> {
     await fc.assert(
-      fc.asyncProperty(requestFor(operation), async (request) => {
+      fc.property(requestFor(operation), async (request) => {
         const response = await this.#ask(request)
         // Some random paths are redirected, or belong to another route.
         const isMoved = [307, 308, 404, 405].includes(response.status)

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/glo
 import { emptyPin, parseStatusFilter, Time } from '@ipfs-cluster/api'
 import { pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import type { HolderState } from '@ipfs-cluster/core/internal-do-not-import/content/replicas'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 
@@ -160,7 +160,7 @@ describe.each(['/allocations', '/pins'])('pages of %s', (path) => {
 
   it('keep their position when pins are added and removed', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.uniqueArray(fc.nat(500), { minLength: 1, maxLength: 40 }),
         fc.array(fc.record({ add: fc.nat(500), remove: fc.nat(500) }), { maxLength: 10 }),
         fc.integer({ min: 1, max: 7 }),

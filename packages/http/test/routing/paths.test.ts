@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { normalizeTarget } from '../../src/routing/paths.ts'
 
 describe('normalizeTarget', () => {
@@ -37,9 +37,9 @@ describe('normalizeTarget', () => {
     expect(normalizeTarget('/pins/%zz', 'GET').redirect).toMatchObject({ status: 400, body: '400 Bad Request' })
   })
 
-  it('never redirects to another host', () => {
+  it('never redirects to another host', async () => {
     const segment = fc.constantFrom('/', '//', '/.', '/..', 'evil.example', '%2f', '%5c', '\\', '@', 'a')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(segment, { maxLength: 8 }), (parts) => {
         const headers = normalizeTarget(`/${parts.join('')}`, 'GET').redirect?.headers ?? []
         const location = headers[headers.indexOf('Location') + 1] ?? '/'

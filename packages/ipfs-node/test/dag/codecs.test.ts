@@ -2,7 +2,7 @@ import * as dagPb from '@ipld/dag-pb'
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import { codecByCode, isPbLeaf, linksOf, pbLink } from '@ipfs-cluster/dag/read'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { digest, matches } from '../../src/store/hashes.ts'
 import { KuboError } from '../../src/errors.ts'
@@ -11,10 +11,10 @@ const SHA2_256 = 0x12
 const cidOf = (bytes: Uint8Array, code = 0x55): CID => CID.createV1(code, digest(bytes, SHA2_256))
 
 describe('isPbLeaf', () => {
-  it('is true exactly for blocks without links', () => {
+  it('is true exactly for blocks without links', async () => {
     const links = fc.array(fc.uint8Array({ maxLength: 8 }), { maxLength: 3 })
     const data = fc.option(fc.uint8Array({ maxLength: 40_000 }), { nil: undefined })
-    fc.assert(
+    await fc.assert(
       fc.property(data, links, (Data, targets) => {
         const Links = targets.map((target) => ({ Name: '', Hash: cidOf(target), Tsize: 1 }))
         const bytes = dagPb.encode({ ...(Data === undefined ? {} : { Data }), Links })
@@ -46,10 +46,10 @@ describe('linksOf', () => {
     expect([...linksOf(cidOf(bytes), bytes)]).toEqual([])
   })
 
-  it('has the same result for dag-pb as @ipld/dag-pb, also for damaged blocks', () => {
+  it('has the same result for dag-pb as @ipld/dag-pb, also for damaged blocks', async () => {
     const links = fc.array(fc.record({ Name: fc.string(), target: fc.nat(9) }), { maxLength: 5 })
     const damage = fc.option(fc.record({ at: fc.nat(), byte: fc.nat(255) }), { nil: undefined })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array(), links, fc.boolean(), damage, (Data, entries, dataFirst, change) => {
         const Links = entries.map(({ Name, target }) => ({ Name, Hash: cidOf(Buffer.from(`${target}`)), Tsize: 1 }))
         const parts = [dagPb.encode(dagPb.prepare({ Links })), dagPb.encode({ Data, Links: [] })]
@@ -85,9 +85,9 @@ describe('linksOf', () => {
 describe('pbLink', () => {
   const names = fc.oneof(fc.constantFrom('a', 'b', 'ab', ''), fc.string({ unit: 'grapheme' }))
 
-  it('finds the same link as @ipld/dag-pb', () => {
+  it('finds the same link as @ipld/dag-pb', async () => {
     const links = fc.array(fc.record({ Name: fc.option(names, { nil: undefined }), target: fc.nat(9) }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array(), links, fc.boolean(), names, (Data, entries, dataFirst, name) => {
         const Links = entries.map(({ Name, target }) => ({ Name, Hash: cidOf(Buffer.from(`${target}`)), Tsize: 1 }))
         const parts = [dagPb.encode(dagPb.prepare({ Links })), dagPb.encode({ Data, Links: [] })]
@@ -107,9 +107,9 @@ describe('pbLink', () => {
     expect(() => pbLink(cidOf(bytes, dagPb.code), bytes, 'bad')).toThrow(KuboError)
   })
 
-  it('throws only KuboErrors for damaged blocks', () => {
+  it('throws only KuboErrors for damaged blocks', async () => {
     const block = dagPb.encode(dagPb.prepare({ Links: [{ Name: 'name', Hash: cidOf(Buffer.from('x')), Tsize: 1 }] }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(block.length - 1), fc.nat(255), fc.nat(block.length), (at, byte, length) => {
         const bytes = Uint8Array.from(block).subarray(0, length)
         if (at < length) bytes[at] = byte
@@ -147,8 +147,8 @@ describe('hashes', () => {
 })
 
 describe('FingerprintSet', () => {
-  it('behaves as a set', () => {
-    fc.assert(
+  it('behaves as a set', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 6 }), { maxLength: 400 }), (entries) => {
         const set = new FingerprintSet()
         const reference = new Set<string>()
@@ -163,8 +163,8 @@ describe('FingerprintSet', () => {
     )
   })
 
-  it('adds all entries of another set', () => {
-    fc.assert(
+  it('adds all entries of another set', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(500)), fc.array(fc.nat(500)), (own, others) => {
         const set = new FingerprintSet()
         const other = new FingerprintSet()

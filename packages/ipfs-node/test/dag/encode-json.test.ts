@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import * as dagJson from '@ipld/dag-json'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { encodeDagJson } from '../../src/dag/encode-json.ts'
 
@@ -10,7 +10,7 @@ it('encodeDagJson returns DAG-JSON with the same value', async () => {
   const number = fc.double({ noNaN: true, min: -1e15, max: 1e15 }).filter((value) => !Object.is(value, -0))
   const values = [key, number, fc.uint8Array(), fc.constantFrom(null, true, 2n ** 60n, CID.parse('bafkqaaa'))]
   await fc.assert(
-    fc.asyncProperty(fc.anything({ key, values }), async (value) => {
+    fc.property(fc.anything({ key, values }), async (value) => {
       expect(dagJson.format(dagJson.decode(await encodeDagJson(value)))).toBe(dagJson.format(value))
     })
   )

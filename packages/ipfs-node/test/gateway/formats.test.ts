@@ -5,7 +5,7 @@ import * as dagCbor from '@ipld/dag-cbor'
 import { describe, expect, it } from '@jest/globals'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createIPNSRecord, marshalIPNSRecord } from 'ipns'
 import { CID } from 'multiformats/cid'
 import { negotiate } from '../../src/gateway/formats.ts'
@@ -51,7 +51,7 @@ describe('a CAR response', () => {
     const leaves = fc.constantFrom<[CID, number]>([a, 4], [b, 4])
     const parents = (parts: typeof leaves): typeof leaves => fc.array(parts, { minLength: 1, maxLength: 3 }).map(fileOf)
     await fc.assert(
-      fc.asyncProperty(parents(parents(parents(leaves))), fc.nat(30), fc.nat(60), async ([top], from, extra) => {
+      fc.property(parents(parents(parents(leaves))), fc.nat(30), fc.nat(60), async ([top], from, extra) => {
         const needed = new Set<string>()
         const get = (cid: CID): Promise<Uint8Array> => dag.blocks.get(cid).finally(() => needed.add(cid.toString()))
         await collect(readFile({ get }, await unixfsNode({ get }, top), { offset: from, length: extra + 1 }))

@@ -1,7 +1,7 @@
 import { connect } from 'node:net'
 import { joined } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it, jest } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { GatewayError } from '../../src/gateway/errors.ts'
 import type { GatewayInit } from '../../src/gateway/interface.ts'
 import { applyRules } from '../../src/gateway/redirects.ts'
@@ -135,13 +135,13 @@ describe('_redirects', () => {
     })
   })
 
-  it('never lets a client choose another host', () => {
+  it('never lets a client choose another host', async () => {
     const rules = [
       { from: '/:a/*', to: '/:splat/:a', status: 301 },
       { from: '/:a', to: '/:splat/:a', status: 301 }
     ]
     const segment = fc.oneof(fc.constantFrom('\\', '\t', 'evil.example'), fc.string({ minLength: 1 }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(segment, { minLength: 1 }), (segments) => {
         const { to } = applyRules(rules, segments, new URLSearchParams())!
         expect(new URL(to, 'http://www.example').host).toBe('www.example')

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { positionOf, regionAround, sharedBits } from '../../src/network/key-space.ts'
 
 const K = 20
@@ -22,8 +22,8 @@ describe('regionAround', () => {
 })
 
 describe('sharedBits', () => {
-  it('gives each key of the region at least a quarter of its closest servers', () => {
-    fc.assert(
+  it('gives each key of the region at least a quarter of its closest servers', async () => {
+    await fc.assert(
       fc.property(position, position, (key, offset) => {
         const found = closest(key)
         const { first, last } = regionAround(key, sharedBits(key, found))

@@ -6,7 +6,7 @@ import { collect, temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/sup
 import { CarBlockIterator } from '@ipld/car/iterator'
 import { describe, expect, it, jest } from '@jest/globals'
 import { ClassicLevel } from 'classic-level'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { digest } from '../../src/store/hashes.ts'
 import { decodeSectionHeader, encodeSectionHeader } from '../../src/store/car-section.ts'
 import { compact } from '../../src/store/compact.ts'
@@ -191,8 +191,8 @@ describe('BlockStore', () => {
 })
 
 describe('a section header', () => {
-  it('is decoded at any offset', () => {
-    fc.assert(
+  it('is decoded at any offset', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 64 }),
         fc.nat(5_000_000),

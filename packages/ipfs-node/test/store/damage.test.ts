@@ -4,7 +4,7 @@ import type { TestBlock } from '@ipfs-cluster/testing/ipfs-node/store/support'
 import { block, damage, openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
 import { collect, temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { BlockStore } from '../../src/store/block-store.ts'
 import { compact } from '../../src/store/compact.ts'
 import { scanSegment } from '../../src/store/scan.ts'
@@ -98,7 +98,7 @@ describe('a damaged block', () => {
 
   it('is never returned, whatever bits are flipped, with or without the index', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.integer({ min: 0, max: 400 }), { minLength: 1, maxLength: 12 }),
         fc.array(fc.record({ at: fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), bit: fc.nat(7) }), {
           maxLength: 4

@@ -2,7 +2,7 @@ import { readdir } from 'node:fs/promises'
 import { block, openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
 import { temporaryDirectory } from '@ipfs-cluster/testing/ipfs-node/support'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { compact } from '../../src/store/compact.ts'
 
 it('keeps a bounded number of files open, however many it writes and reads', async () => {
@@ -17,7 +17,7 @@ it('keeps a bounded number of files open, however many it writes and reads', asy
 
 it('has running totals that match its segments after any changes', async () => {
   const step = fc.tuple(fc.constantFrom('put', 'put', 'remove', 'compact', 'restart'), fc.integer({ min: 1, max: 8 }))
-  const property = fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 30 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 10, maxLength: 30 }), async (steps) => {
     const directory = await temporaryDirectory()
     let opened = await openStore(directory, { segmentSize: 3500 })
     for (const [action, seed] of steps) {

@@ -4,7 +4,7 @@ import { joined } from '@ipfs-cluster/testing/ipfs-node/support'
 import { describe, expect, it } from '@jest/globals'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { DagBuilder } from './support.ts'
 
@@ -27,7 +27,7 @@ describe('a file', () => {
   it('can be read in any range, with any shape of its DAG', async () => {
     const texts = fc.array(fc.string({ unit: 'grapheme-ascii', maxLength: 9 }), { maxLength: 9 })
     await fc.assert(
-      fc.asyncProperty(texts, fc.nat(40), fc.nat(40), fc.nat(8), async (leaves, offset, length, split) => {
+      fc.property(texts, fc.nat(40), fc.nat(40), fc.nat(8), async (leaves, offset, length, split) => {
         const dag = new DagBuilder()
         const parts = leaves.map((text) => [dag.raw(text), text.length] as const)
         const inner = parts.slice(split)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { arg, bool, duration, HelpRequest, int, parseGo, string, strings, uint, UsageError } from '../src/index.ts'
 
 const flags = {
@@ -142,7 +142,7 @@ describe('the flag grammar of Go', () => {
 
   it('returns any string unchanged', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.string(), fc.array(fc.string()), async (name, rest) => {
+      fc.property(fc.string(), fc.array(fc.string()), async (name, rest) => {
         expect(await parse(['--name', name, '--', ...rest])).toMatchObject({ flags: { name }, argv: rest })
         expect((await parse([`-n=${name}`])).flags.name).toBe(name)
       })

@@ -70,7 +70,7 @@ async function run(
   const stdout = new PassThrough()
   const stderr = new PassThrough()
   const status = await runProgram(program(options.service), argv, { env: options.env ?? {}, stdin, stdout, stderr })
-  const read = (stream: PassThrough): string => String(stream.read() ?? '')
+  const read = (stream: PassThrough): string => String(stream.read(stream.readableLength) ?? '')
   return { status, out: read(stdout), err: read(stderr) }
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { bool, GoCommand, splitGlobals, string } from '../src/index.ts'
 import type { Program } from '../src/index.ts'
 
@@ -36,7 +36,7 @@ it('finds a long global flag with any value in any position', async () => {
     value.map((name) => ['--name', name])
   )
   await fc.assert(
-    fc.asyncProperty(fc.array(own), value, fc.nat(12), async (rest, host, position) => {
+    fc.property(fc.array(own), value, fc.nat(12), async (rest, host, position) => {
       const units = [['pin'], ['add'], ...rest]
       const split = await splitGlobals(program, units.toSpliced(position, 0, ['--host', host]).flat())
       expect(split).toEqual({ globals: ['--host', host], words: units.flat() })

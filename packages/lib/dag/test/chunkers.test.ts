@@ -1,6 +1,6 @@
 import { noise } from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ChunkBuffer } from '../src/chunkers/chunk-buffer.ts'
 import { parseChunker } from '../src/chunkers/parse.ts'
 import type { Chunker } from '../src/chunkers/chunker.ts'
@@ -36,9 +36,9 @@ function fingerprint(bytes: Uint8Array): bigint {
 describe('chunks', () => {
   const chunkers = ['size-1000', 'rabin-512', 'rabin-16-32-64', 'rabin-16-300-4000']
 
-  it.each(chunkers)('of %s do not depend on the pieces in which the content arrives', (name) => {
+  it.each(chunkers)('of %s do not depend on the pieces in which the content arrives', async (name) => {
     const pieces = fc.array(fc.integer({ min: 1, max: 3000 }), { minLength: 1, maxLength: 10 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 20_000 }), fc.integer(), pieces, (length, seed, lengths) => {
         const content = noise(length, seed)
         const whole = chunkSizes(parseChunker(name), content, [length + 1])

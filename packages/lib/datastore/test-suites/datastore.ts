@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { liveKeys } from '@ipfs-cluster/datastore'
 import type { Datastore, DatastoreReader, ForwardRange, KeyRange, Write } from '@ipfs-cluster/datastore'
 
@@ -229,7 +229,7 @@ export function datastoreSuite(name: string, fixture: DatastoreFixture): void {
         fc.record({ type: fc.constant('del' as const), key })
       )
       await fc.assert(
-        fc.asyncProperty(fc.array(fc.array(write, { maxLength: 5 }), { maxLength: 8 }), async (batches) => {
+        fc.property(fc.array(fc.array(write, { maxLength: 5 }), { maxLength: 8 }), async (batches) => {
           await store.deleteRange({})
           const model = new Map<string, string>()
           await Promise.all(batches.map((batch) => store.batch(batch)))

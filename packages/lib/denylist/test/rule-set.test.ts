@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { digestByCode } from '@ipfs-cluster/dag'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { bases } from 'multiformats/basics'
 import { CID } from 'multiformats/cid'
 import { create as createDigest } from 'multiformats/hashes/digest'
@@ -74,10 +74,10 @@ it.each([V0, '!', '/ipfs/', `/ipfs/${V1.slice(0, -8)}`, `/ipfs/${V0}/%zz`, '//ab
   (line) => expect(new RuleSet().add(line)).toBeDefined()
 )
 
-it('applies the last matching rule', () => {
+it('applies the last matching rule', async () => {
   const path = fc.stringMatching(/^[ab]{0,3}$/)
   const rule = fc.record({ sign: fc.constantFrom('', '!'), path, star: fc.constantFrom('', '*') })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(rule), path, (list, wanted) => {
       const rules = rulesOf(list.map((each) => `${each.sign}/ipfs/${V1}/${each.path}${each.star}`).join('\n'))
       const last = list.findLast((each) => (each.star === '' ? wanted === each.path : wanted.startsWith(each.path)))

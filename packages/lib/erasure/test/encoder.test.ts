@@ -5,7 +5,7 @@ import { describe, expect, it } from '@jest/globals'
 import { decodeManifest, ErasureEncoder, readIndex, readLists } from '@ipfs-cluster/erasure'
 import type { CodedBlock } from '@ipfs-cluster/erasure'
 import * as dagPb from '@ipld/dag-pb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
@@ -72,10 +72,10 @@ describe('the shards of a file', () => {
   })
 })
 
-it('every block is in one shard, which ends with the node that lists it; no shard is too large', () => {
+it('every block is in one shard, which ends with the node that lists it; no shard is too large', async () => {
   const sizes = fc.array(fc.oneof(fc.nat(2000), fc.nat(300 * KIB)), { maxLength: 60 })
   const codes = fc.record({ data: fc.integer({ min: 1, max: 9 }), parity: fc.integer({ min: 1, max: 4 }) })
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, codes, fc.integer({ min: 300 * KIB, max: 900 * KIB }), (list, code, shardSize) => {
       const blocks = list.map((size, i) => rawBlock(noise(size, i + 1)))
       const { placed, manifest } = new StoredContent(blocks, code, { shardSize })

@@ -1,7 +1,7 @@
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
 import { range, StoredContent } from '@ipfs-cluster/testing/erasure/shards'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { GroupFilter, GroupLayout } from '../src/group-layout.ts'
 import { ShardList } from '../src/shard-list.ts'
 
@@ -11,7 +11,7 @@ const blockOf = (number: number, size = 8): ReturnType<typeof rawBlock> =>
 
 it('ranks the data blocks in the order of the add, and finds no others', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.integer({ min: 4, max: 300 }), { minLength: 1, maxLength: 60 }), async (sizes) => {
+    fc.property(fc.array(fc.integer({ min: 4, max: 300 }), { minLength: 1, maxLength: 60 }), async (sizes) => {
       const blocks = sizes.map((size, i) => blockOf(i, size))
       const lists = await new StoredContent(blocks, CODE).lists(0)
       const layout = new GroupLayout({ code: CODE, list: new ShardList() }, lists)

@@ -6,7 +6,7 @@ import { range, StoredContent } from '@ipfs-cluster/testing/erasure/shards'
 import * as dagCbor from '@ipld/dag-cbor'
 import { describe, expect, it } from '@jest/globals'
 import { decodeManifest, ERASURE_FORMAT, readIndex, readLists } from '@ipfs-cluster/erasure'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import { encodeManifest } from '../src/manifest.ts'
@@ -70,7 +70,7 @@ describe('a manifest', () => {
 it('damaged nodes are rejected, unless they are valid by chance', async () => {
   const nodes = [encodeManifest(manifest).data, ...[...coded.groups[0]![6]!.values()].slice(0, 6)]
   const damage = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 })), { minLength: 1, maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(nodes.length - 1), damage, fc.nat(), (which, changes, cut) => {
       const node = Buffer.from(nodes[which]!).subarray(0, cut % 3 === 0 ? cut % nodes[which]!.length : undefined)
       for (const [where, byte] of changes) if (node.length > 0) node[where % node.length] = byte

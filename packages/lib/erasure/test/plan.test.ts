@@ -9,7 +9,7 @@ import {
   whyReplicas
 } from '@ipfs-cluster/erasure'
 import type { ShardSite, ShardState } from '@ipfs-cluster/erasure'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /** @param regions - number of peers in each region */
 function sites(regions: readonly number[]): ShardSite[] {
@@ -113,13 +113,13 @@ describe('shards of a group', () => {
     expect({ regions, zones, inRacks }).toEqual({ regions: [2, 2], zones: [1, 1, 1, 1], inRacks: [1, 1, 1, 1] })
   })
 
-  it('survive all losses that the plan tolerates, in any cluster', () => {
+  it('survive all losses that the plan tolerates, in any cluster', async () => {
     const levels = ['standard', 'strong', 'max'] as const
     const clusters = fc.array(fc.tuple(fc.integer({ min: 0, max: 2 }), fc.integer({ min: 0, max: 3 })), {
       minLength: 5,
       maxLength: 9
     })
-    fc.assert(
+    await fc.assert(
       fc.property(clusters, fc.constantFrom(...levels), (tags, level) => {
         const all = tags.map(([region, zone], peer) => ({
           peer: String(peer),
@@ -150,11 +150,11 @@ describe('shards of a group', () => {
     expect(findMisplaced([a, b, c], [a, b, c, d], 2)).toEqual([])
   })
 
-  it('do not share a peer needlessly once they have moved, and do not move again', () => {
+  it('do not share a peer needlessly once they have moved, and do not move again', async () => {
     const all = sites([4, 3, 2, 1])
     const holders = fc.array(fc.constantFrom(...all), { minLength: 2, maxLength: 8 })
     const able = fc.subarray(all, { minLength: 1 })
-    fc.assert(
+    await fc.assert(
       fc.property(holders, able, fc.integer({ min: 1, max: 4 }), (before, candidates, limit) => {
         const places = [...before]
         for (const i of findMisplaced(before, candidates, limit)) {

@@ -4,7 +4,7 @@ import { describe, expect, it } from '@jest/globals'
 import type { AddParams } from '@ipfs-cluster/api'
 import { rebuildBlocks } from '@ipfs-cluster/erasure'
 import type { RebuildRequest } from '@ipfs-cluster/erasure'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { blockKey, rawBlock } from '@ipfs-cluster/dag'
 import type { Block } from '@ipfs-cluster/dag'
 
@@ -54,7 +54,7 @@ describe('any blocks with any code', () => {
 
   it('are rebuilt when as many shards are lost as there are parity shards', async () => {
     await fc.assert(
-      fc.asyncProperty(items, async ({ sizes, code, shardSize, seed }) => {
+      fc.property(items, async ({ sizes, code, shardSize, seed }) => {
         const coded = new StoredContent(blocksOf(sizes), code, { shardSize })
         const shards = range(0, code.data + code.parity)
         const lost = shards.toSorted((a, b) => ((a * 7 + seed) % 11) - ((b * 7 + seed) % 11)).slice(0, code.parity)
@@ -68,7 +68,7 @@ describe('any blocks with any code', () => {
 
   it('are never yielded with wrong bytes when one byte of a holder has changed', async () => {
     await fc.assert(
-      fc.asyncProperty(items, fc.nat(), fc.nat(), async ({ sizes, code, shardSize }, where, bit) => {
+      fc.property(items, fc.nat(), fc.nat(), async ({ sizes, code, shardSize }, where, bit) => {
         const coded = new StoredContent(blocksOf([...sizes, 1]), code, { shardSize })
         const damaged = where % (code.data + code.parity)
         const lost = (where + 1) % (code.data + code.parity)

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { crc32c, findChecksum, mask } from '../src/crc32c.ts'
 
 /** Bit by bit, as the polynomial defines it. */
@@ -18,18 +18,18 @@ it('computes the checksums of RFC 3720, masked as LevelDB stores them', () => {
   expect(mask(0)).toBe(0xa282ead8)
 })
 
-it('is correct for slices of any length', () => {
+it('is correct for slices of any length', async () => {
   const bytes = Uint8Array.from({ length: 200_000 }, (_, i) => (i * i) >>> 5)
   const length = fc.oneof(fc.nat(2000), fc.integer({ min: 64 * 1024 - 20, max: 66 * 1024 }), fc.nat(190_000))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(10_000), length, (start, size) => {
       expect(crc32c(bytes, start, start + size)).toBe(expected(bytes.subarray(start, start + size)))
     })
   )
 })
 
-it('finds the end of a block by its checksum', () => {
-  fc.assert(
+it('finds the end of a block by its checksum', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 300 }), (block) => {
       const bytes = Buffer.concat([Buffer.from('..'), block, Buffer.alloc(8)])
       bytes.writeUInt32LE(mask(expected(block)), 2 + block.length)

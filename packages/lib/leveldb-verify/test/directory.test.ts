@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { ClassicLevel } from 'classic-level'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { checkDirectory, copyIntact } from '../src/index.ts'
 import type { CopyOptions } from '../src/index.ts'
 
@@ -143,7 +143,7 @@ describe('checkDirectory', () => {
       bit: fc.nat(7)
     })
     await fc.assert(
-      fc.asyncProperty(arbitrary, async ({ file, place, bit }) => {
+      fc.property(arbitrary, async ({ file, place, bit }) => {
         const path = files[file] ?? ''
         const before = await readFile(path)
         const after = Buffer.from(before)

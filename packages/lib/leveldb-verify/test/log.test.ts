@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readLog, makeLog } from '../src/log.ts'
 
 /** Small records, and some that span several blocks. */
@@ -10,8 +10,8 @@ const record = fc.oneof(
 const toBytes = (records: readonly Uint8Array[]): Uint8Array => makeLog(records)
 
 describe('a log', () => {
-  it('survives a round trip', () => {
-    fc.assert(
+  it('survives a round trip', async () => {
+    await fc.assert(
       fc.property(fc.array(record, { maxLength: 20 }), (records) => {
         const { records: read, damaged } = readLog(toBytes(records))
         expect(damaged).toBe(0)
@@ -22,11 +22,11 @@ describe('a log', () => {
     )
   })
 
-  it('loses one record to a damaged byte, and reports it', () => {
+  it('loses one record to a damaged byte, and reports it', async () => {
     const records = Array.from({ length: 200 }, (_, n) => new Uint8Array(400 + n).fill(n))
     const whole = toBytes(records)
     const anywhere = fc.record({ at: fc.nat(whole.length - 1000), by: fc.integer({ min: 1, max: 255 }) })
-    fc.assert(
+    await fc.assert(
       fc.property(anywhere, ({ at, by }) => {
         const bytes = Uint8Array.from(whole)
         bytes[at] = (bytes[at] ?? 0) ^ by
@@ -38,10 +38,10 @@ describe('a log', () => {
     )
   })
 
-  it('may end anywhere, or in pages of zeroes', () => {
+  it('may end anywhere, or in pages of zeroes', async () => {
     const records = Array.from({ length: 300 }, (_, n) => new Uint8Array(400).fill(n))
     const whole = toBytes(records)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(whole.length), (length) => {
         expect(readLog(whole.subarray(0, length)).damaged).toBe(0)
         const page = length - (length % 4096)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { PrometheusMetrics } from '../src/index.ts'
 
 /** Lines of a family without its description. */
@@ -45,7 +45,7 @@ describe('the metrics of a peer', () => {
 
   it('stay one line for each series, whatever other peers are called', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.string({ unit: 'binary', maxLength: 1000 }), async (name) => {
+      fc.property(fc.string({ unit: 'binary', maxLength: 1000 }), async (name) => {
         const metrics = new PrometheusMetrics()
         metrics.registerMetricGroup('ipfscluster_peer_last_seen_timestamp_seconds').update({ [`id ${name}`]: 1 })
         const [line = '', ...more] = await samples(metrics, 'ipfscluster_peer')

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createBoundary, encodeMultipart, parseMultipart } from '../src/index.ts'
 import type { PartToEncode } from '../src/index.ts'
 
@@ -26,7 +26,7 @@ describe('encodeMultipart', () => {
 
   it('can be parsed again', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(part, { maxLength: 5 }), async (parts) => {
+      fc.property(fc.array(part, { maxLength: 5 }), async (parts) => {
         const boundary = createBoundary()
         const parsed: unknown[] = []
         for await (const { headers, body } of parseMultipart(encodeMultipart<Uint8Array>(parts, boundary), boundary)) {

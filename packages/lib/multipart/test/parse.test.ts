@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseMultipart } from '../src/index.ts'
 
 const BOUNDARY = 'XXcapXX'
@@ -66,7 +66,7 @@ const sizes = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1, maxLengt
 describe('parseMultipart', () => {
   it('yields the same parts for any chunking', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(trickyBody, { maxLength: 5 }), sizes, async (bodies, cuts) => {
+      fc.property(fc.array(trickyBody, { maxLength: 5 }), sizes, async (bodies, cuts) => {
         const expected = bodies.map((body, i) => ({ headers: { 'x-part': String(i) }, body }))
         expect(await readAll(chunksOf(encode(bodies), cuts))).toEqual(expected)
         expect(await readAll(batchesOf(encode(bodies), cuts))).toEqual(expected)

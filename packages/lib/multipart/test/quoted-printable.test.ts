@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeQuotedPrintable } from '../src/quoted-printable.ts'
 
 async function decode(text: string, size: number = text.length): Promise<string> {
@@ -24,7 +24,7 @@ function encode(bytes: Uint8Array): string {
 describe('quoted-printable content', () => {
   it('survives a round trip with any chunking', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), fc.integer({ min: 1, max: 90 }), async (bytes, size) => {
+      fc.property(fc.uint8Array({ maxLength: 200 }), fc.integer({ min: 1, max: 90 }), async (bytes, size) => {
         expect(await decode(encode(bytes), size)).toBe(Buffer.from(bytes).toString('latin1'))
       })
     )

@@ -2,12 +2,12 @@ import { multiaddrs } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
 import { fromHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { multiaddrFromBytes, multiaddrToBytes } from '../src/multiaddr/index.ts'
 
 describe('multiaddresses in binary', () => {
-  it('round-trip', () => {
-    fc.assert(fc.property(multiaddrs, (text) => expect(multiaddrFromBytes(multiaddrToBytes(text))).toBe(text)))
+  it('round-trip', async () => {
+    await fc.assert(fc.property(multiaddrs, (text) => expect(multiaddrFromBytes(multiaddrToBytes(text))).toBe(text)))
   })
 
   it('are the same when they are cached', () => {
@@ -31,8 +31,8 @@ describe('multiaddresses in binary', () => {
     }
   })
 
-  it('fails on any bytes in no other way', () => {
-    fc.assert(
+  it('fails on any bytes in no other way', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 30 }), (bytes) => {
         try {
           multiaddrFromBytes(bytes)

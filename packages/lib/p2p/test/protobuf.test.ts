@@ -1,6 +1,6 @@
 import { fromHex, toHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ProtobufReader, ProtobufWriter } from '../src/protobuf/index.ts'
 
 /** Reads the only field of a message with `read`. */
@@ -24,8 +24,8 @@ describe('protobuf', () => {
     expect(toHex(new ProtobufWriter().uint64(1, value).finish())).toBe(hex)
   })
 
-  it('reads back numbers of every kind', () => {
-    fc.assert(
+  it('reads back numbers of every kind', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 }), (large, small) => {
         fc.pre(large !== 0 && small !== 0)
         expect(only(new ProtobufWriter().int64(1, large).finish(), (reader) => reader.int64())).toBe(large)
@@ -42,8 +42,8 @@ describe('protobuf', () => {
     expect(only(fromHex('08ffffffffffffffffff01'), (reader) => reader.uint64())).toBe(2 ** 64)
   })
 
-  it('reads back nested messages of any size', () => {
-    fc.assert(
+  it('reads back nested messages of any size', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: 'grapheme', maxLength: 300 }),
         fc.uint8Array({ maxLength: 20_000 }),

@@ -1,6 +1,6 @@
 import { until } from '@ipfs-cluster/testing/until'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { membersWithout, RemovalDetector } from '../src/removal-detector.ts'
 
 /** Knowledge of the server `x`. */
@@ -32,10 +32,10 @@ it('a cluster founded by a single member proves nothing, unless it was forced fr
   expect(membersWithout(known(['a', 'b', 'x'], 'b'), answers)).toBe('b')
 })
 
-it('a voter never believes that it was removed, however far the others are behind', () => {
+it('a voter never believes that it was removed, however far the others are behind', async () => {
   const toggles = fc.array(fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f'), { maxLength: 8 })
   const behind = fc.array(fc.nat(20), { minLength: 6, maxLength: 6 })
-  fc.assert(
+  await fc.assert(
     fc.property(toggles, toggles, behind, fc.subarray([...'abcdef']), (before, after, seen, wiped) => {
       // Successive configurations differ by one server, and `x` is a member from some index on.
       const history = [['a', 'b', 'c']]

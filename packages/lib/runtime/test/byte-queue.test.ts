@@ -1,6 +1,6 @@
 import { noise } from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ByteQueue } from '../src/byte-queue.ts'
 import { joined } from '../../dag/src/pieces.ts'
 
@@ -13,8 +13,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 )
 
 describe('the chunks of a ByteQueue', () => {
-  it('return all bytes in order, and do not overwrite them later', () => {
-    fc.assert(
+  it('return all bytes in order, and do not overwrite them later', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const pieces = new ByteQueue()
         let expected = Buffer.alloc(0)

@@ -1,10 +1,10 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { PrefixSums } from '../src/prefix-sums.ts'
 
-it('sums the values before an index', () => {
+it('sums the values before an index', async () => {
   const changes = fc.array(fc.record({ place: fc.nat(99), by: fc.integer({ min: -5, max: 5 }) }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(100), changes, (ones, all) => {
       const sums = new PrefixSums(100, ones)
       const model = Array.from({ length: 100 }, (_, i) => Number(i < ones))

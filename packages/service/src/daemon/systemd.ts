@@ -53,5 +53,5 @@ async function run(program: string, args: string[], env: Env): Promise<string> {
 }
 
 function reasonOf({ code, stderr = '', message }: ExecFileException): string {
-  return code === 'ENOENT' ? 'systemd-notify is not installed' : stderr.trim() || message
+  return code === 'ENOENT' ? 'systemd-notify is not installed' : stderr.toString().trim() || message
 }

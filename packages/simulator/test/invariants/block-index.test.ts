@@ -1,7 +1,7 @@
 import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import { ErasureEncoder } from '@ipfs-cluster/erasure'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { BlockIndex } from '../../src/invariants/block-index.ts'
 import { Repository } from '../../src/ipfs/repository.ts'
 
@@ -37,8 +37,8 @@ it('does not count blocks that are stored but not pinned', () => {
   expect(index.isReadable(content, [node])).toBe(false)
 })
 
-it('tolerates fewer losses than there are replicas', () => {
-  fc.assert(
+it('tolerates fewer losses than there are replicas', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(['a'], ['a', 'b']), fc.nat(4), fc.nat(4), (blocks, replicas, losses) => {
       const nodes = [nodeWith(['b']), ...Array.from({ length: replicas }, () => nodeWith(blocks))]
       expect(index.tolerates(blocks, nodes, losses)).toBe(losses < replicas)
@@ -46,8 +46,8 @@ it('tolerates fewer losses than there are replicas', () => {
   )
 })
 
-it('tolerates losses while enough shards remain', () => {
-  fc.assert(
+it('tolerates losses while enough shards remain', async () => {
+  await fc.assert(
     fc.property(fc.subarray(SHARDS), fc.nat(3), (shards, losses) => {
       const nodes = shards.map((shard) => nodeWithShards(shard, 5))
       expect(index.tolerates(content, nodes, losses)).toBe(shards.length - losses >= CODE.data)

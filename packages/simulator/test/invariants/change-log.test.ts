@@ -2,7 +2,7 @@ import { emptyPin } from '@ipfs-cluster/api'
 import { rawBlock } from '@ipfs-cluster/dag'
 import { CrdtKeys, DEFAULT_NAMESPACE } from '@ipfs-cluster/merkle-crdt'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Machine } from '../../src/cluster/machine.ts'
 import { World } from '../../src/cluster/world.ts'
 import { ChangeLog, checkPin } from '../../src/invariants/change-log.ts'
@@ -85,8 +85,8 @@ it.each(['unpin', 'update'] as const)('lets a conversion undo only a concurrent 
   expect(allowedStates([pin, conversion, change(kind, 2, pin, conversion)])).not.toContain('v0')
 })
 
-it('allows only the result of the last of sequential changes', () => {
-  fc.assert(
+it('allows only the result of the last of sequential changes', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom('pin', 'unpin'), { minLength: 1 }), (kinds) => {
       const changes: Change[] = []
       for (const [time, kind] of kinds.entries()) changes.push(change(kind, time, ...changes))

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Endpoint, Fabric } from '../../src/network/fabric.ts'
 import { Scheduler } from '../../src/platform/scheduler.ts'
 
@@ -43,7 +43,7 @@ it('delivers data once and in order, despite jitter and cuts', async () => {
     cut: fc.constantFrom(0, 0, 5, 3000)
   })
   await fc.assert(
-    fc.asyncProperty(fc.array(write), async (writes) => {
+    fc.property(fc.array(write), async (writes) => {
       const { onServer, fabric } = await Link.run(async (link) => {
         for (const [i, { size, pause, cut }] of writes.entries()) {
           if (cut > 0) link.cutFor(cut)

@@ -1,10 +1,10 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ProcessExited, Scheduler } from '../../src/platform/scheduler.ts'
 
 it('runs events by time, and simultaneous events in the order of scheduling', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(5)), async (delays) => {
+    fc.property(fc.array(fc.nat(5)), async (delays) => {
       const scheduler = new Scheduler(1)
       const ran: [number, number][] = []
       delays.forEach((delay, i) => scheduler.schedule(delay, scheduler.kernel, () => ran.push([i, scheduler.now])))

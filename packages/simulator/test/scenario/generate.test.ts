@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { stepsOf } from '../../src/scenario/generate.ts'
 import { SCENARIO } from '../../src/scenario/scenario.ts'
 import { FAULT_KINDS, REQUEST_KINDS } from '../../src/scenario/steps.ts'
@@ -15,8 +15,8 @@ const scenarios = fc
   })
   .map((settings) => SCENARIO.parse(settings))
 
-it('generates reproducible, sorted steps within the duration and the cluster', () => {
-  fc.assert(
+it('generates reproducible, sorted steps within the duration and the cluster', async () => {
+  await fc.assert(
     fc.property(scenarios, (scenario) => {
       const steps = stepsOf(scenario)
       expect(stepsOf(scenario)).toEqual(steps.toSorted((a, b) => a.at - b.at))
@@ -26,8 +26,8 @@ it('generates reproducible, sorted steps within the duration and the cluster', (
   )
 })
 
-it('erases the disks of only a minority of the peers', () => {
-  fc.assert(
+it('erases the disks of only a minority of the peers', async () => {
+  await fc.assert(
     fc.property(scenarios, (scenario) => {
       const losses = stepsOf(scenario).filter((step) => step.do === 'destroy' || step.do === 'disk-loss')
       expect(losses.length).toBeLessThan(scenario.peers / 2)

@@ -1,6 +1,6 @@
 import { datastoreSuite } from '@ipfs-cluster/datastore/test-suites/datastore'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Random } from '../../src/platform/random.ts'
 import { Database, VirtualDatastore } from '../../src/storage/datastore.ts'
 import { WRITEBACK_DELAY } from '../../src/storage/disk.ts'
@@ -35,7 +35,7 @@ it('returns to a state since the last sync in a power loss', async () => {
   })
   const batch = fc.record({ writes: fc.array(write, { minLength: 1 }), sync: fc.boolean() })
   await fc.assert(
-    fc.asyncProperty(fc.array(batch), fc.string(), async (batches, seed) => {
+    fc.property(fc.array(batch), fc.string(), async (batches, seed) => {
       const { database, store } = await open()
       let allowed = [database.tree.toArray()]
       for (const { writes, sync } of batches) {

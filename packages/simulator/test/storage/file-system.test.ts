@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Random } from '../../src/platform/random.ts'
 import { FileSystem } from '../../src/storage/file-system.ts'
 import { File } from '../../src/storage/inodes.ts'
@@ -39,9 +39,9 @@ it('tears an unsynced write at sector boundaries', async () => {
   expect(outcomes).toEqual(['aa', 'ab', 'ba', 'bb'])
 })
 
-it('keeps synced bytes that were not overwritten, and fills holes with zeros', () => {
+it('keeps synced bytes that were not overwritten, and fills holes with zeros', async () => {
   const writes = fc.array(fc.tuple(fc.uint8Array({ minLength: 1, maxLength: 600 }), fc.nat(2000)))
-  fc.assert(
+  await fc.assert(
     fc.property(writes, writes, fc.string(), (synced, unsynced, seed) => {
       const file = new File()
       const expected = Buffer.alloc(Math.max(0, ...synced.map(([data, position]) => position + data.length)))

@@ -52,7 +52,8 @@ export async function* transformPayload(
     const iv = Buffer.alloc(12)
     iv.writeUIntBE(index, 5, 6)
     iv[11] = isLast ? 1 : 0
-    const output = await subtle[direction]({ name: CIPHER, iv }, key, chunk).catch((error: unknown) => {
+    const data = chunk as Uint8Array<ArrayBuffer>
+    const output = await subtle[direction]({ name: CIPHER, iv }, key, data).catch((error: unknown) => {
       throw direction === 'decrypt' ? corrupt(`chunk ${index + 1} has an invalid authentication tag`) : error
     })
     if (output.byteLength === 0 && index > 0) throw corrupt('the last chunk is empty')

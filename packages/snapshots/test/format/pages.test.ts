@@ -1,7 +1,7 @@
 import { createHmac, hkdfSync } from 'node:crypto'
 import { compareText, nameFromBytes, parseCid } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   formatIndex,
   formatPage,
@@ -47,13 +47,13 @@ const index: Index = {
   ]
 }
 
-it('reads the rows that it has written, with any bytes as names and any time', () => {
+it('reads the rows that it has written, with any bytes as names and any time', async () => {
   const row = fc.record({
     path,
     target: name,
     mtimeNs: fc.option(fc.bigInt(-(10n ** 19n), 10n ** 19n), { nil: undefined })
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(row, { selector: (each) => each.path }), (some) => {
       const rows = some.map((each): Row => ({ type: 'symlink', mode: 0o777, uid: 0, gid: 0, size: 0, ...each }))
       rows.sort((a, b) => byKey(a.path, b.path))
@@ -62,8 +62,8 @@ it('reads the rows that it has written, with any bytes as names and any time', (
   )
 })
 
-it('sorts a directory before its entries, and gives its subtree one prefix', () => {
-  fc.assert(
+it('sorts a directory before its entries, and gives its subtree one prefix', async () => {
+  await fc.assert(
     fc.property(path, path, (a, b) => {
       expect(byKey(a, `${a}/${b}`)).toBeLessThan(0)
       for (const other of [b, `${a}/${b}`, `${a}${b}`])
@@ -72,9 +72,9 @@ it('sorts a directory before its entries, and gives its subtree one prefix', () 
   )
 })
 
-it('sorts rows by their paths, and the parts of a file by their positions', () => {
+it('sorts rows by their paths, and the parts of a file by their positions', async () => {
   const place = fc.record({ path, position: fc.maxSafeNat() })
-  fc.assert(
+  await fc.assert(
     fc.property(place, place, (a, b) => {
       const order = (x: typeof a, y: typeof a): number => Math.sign(compareText(rowKey(x), rowKey(y)))
       expect(order(a, b)).toBe(Math.sign(byKey(a.path, b.path) || a.position - b.position))

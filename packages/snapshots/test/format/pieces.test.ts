@@ -1,7 +1,7 @@
 import { hash, randomBytes } from 'node:crypto'
 import { zstdCompressSync } from 'node:zlib'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Cutter, SHARED_PIECE, startsPiece } from '../../src/format/boundaries.ts'
 import { compress, decompress, padme } from '../../src/format/compression.ts'
 
@@ -55,8 +55,8 @@ it.each([2 * KIB, 9000, 64 * KIB])('starts a shared piece after about 128 KiB of
 })
 
 describe('compression', () => {
-  it('returns the content, from data of a Padmé length', () => {
-    fc.assert(
+  it('returns the content, from data of a Padmé length', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 300_000 }), fc.boolean(), (size, isRandom) => {
         const content = isRandom ? randomBytes(size) : Buffer.alloc(size, 'text')
         const data = compress(content)
@@ -66,9 +66,9 @@ describe('compression', () => {
     )
   })
 
-  it('has the lengths of the Padmé paper, which add at most 3.2% to a piece of a large file', () => {
+  it('has the lengths of the Padmé paper, which add at most 3.2% to a piece of a large file', async () => {
     expect([8, 9, 11, 17, 1000, 65_537].map(padme)).toEqual([8, 10, 12, 18, 1024, 67_584])
-    fc.assert(fc.property(fc.integer({ min: 64 * KIB, max: 3 * MIB }), (size) => padme(size) <= 1.032 * size))
+    await fc.assert(fc.property(fc.integer({ min: 64 * KIB, max: 3 * MIB }), (size) => padme(size) <= 1.032 * size))
   })
 
   it('stops at the declared size, even for data that expands to 64 GiB', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SnapshotError } from '../../src/errors.ts'
 import { chooseRecipients, isKey, NO_RECORD, RECIPIENT_STATES, withIndex, withStates } from '../../src/trust/index.ts'
 import type { RecipientInputs, RecipientState } from '../../src/trust/index.ts'
@@ -166,7 +166,7 @@ const situations = fc.record({
   trusted: keysByUser
 }) as fc.Arbitrary<Required<Omit<Situation, 'owner' | 'omitted' | 'writers'>>>
 
-it('adds only typed keys and the trusted keys of typed users, and keeps each typed key, whatever the peer reports', () => {
+it('adds only typed keys and the trusted keys of typed users, and keeps each typed key, whatever the peer reports', async () => {
   const property = fc.property(situations, (situation) => {
     const { to, drop, recorded, trusted } = situation
     const choice = choose(situation)
@@ -181,7 +181,7 @@ it('adds only typed keys and the trusted keys of typed users, and keeps each typ
     expect(keys).toEqual(expect.arrayContaining(['age1own', ...typedKeys]))
     expect(['age1own', ...typedKeys, ...ofUsers]).toEqual(expect.arrayContaining(keys))
   })
-  fc.assert(property, { numRuns: 3000 })
+  await fc.assert(property, { numRuns: 3000 })
 })
 
 it('names a value of "to" that ends the refusal, and replaces no recipient', () => {

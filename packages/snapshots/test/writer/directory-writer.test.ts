@@ -6,7 +6,7 @@ import { rawBlock } from '@ipfs-cluster/dag'
 import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isRacy } from '../../src/cache/stamp.ts'
 import { UploadCache } from '../../src/cache/upload-cache.ts'
 import type { Link } from '../../src/cache/upload-cache.ts'
@@ -138,7 +138,7 @@ it('has exactly the bytes of the files after any changes and losses, and writes 
   const change = fc.record({ name: fc.constantFrom(...'abcdefghijkl'), size: fc.option(size), isUniform: fc.boolean() })
   const night = fc.record({ changes: fc.array(change, { maxLength: 10 }), lost: fc.option(fc.nat()) })
   const key = fc.uint8Array({ minLength: 32, maxLength: 32 }).map((bytes) => Buffer.from(bytes).toString('hex'))
-  const property = fc.asyncProperty(key, fc.array(night, { minLength: 3, maxLength: 3 }), async (pageKey, nights) => {
+  const property = fc.property(key, fc.array(night, { minLength: 3, maxLength: 3 }), async (pageKey, nights) => {
     const job = new Job(pageKey)
     for (const { changes, lost } of nights) {
       const files: Record<string, Buffer> = {}

@@ -1,7 +1,7 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { AddParams } from '@ipfs-cluster/api'
 import { beforeAll, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { file, noise, runAdd } from './support.ts'
 
 /** Sizes of the files in a directory `d`, by path. */
@@ -38,7 +38,7 @@ export function testSameCids(open: () => Promise<Oracle>, numRuns: number): void
 
   it('has the same CIDs for any directory', async () => {
     await fc.assert(
-      fc.asyncProperty(trees, options, async (tree, params) => {
+      fc.property(trees, options, async (tree, params) => {
         const entries = Object.entries(tree).map(([path, length]) => file(`d/${path}`, noise(length, length)))
         const { outputs, error } = await runAdd(entries, params)
         expect(error).toBeUndefined()

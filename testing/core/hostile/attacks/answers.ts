@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { blockIdOf } from '@ipfs-cluster/merkle-crdt'
 import { encodeResponse, EndStatus } from '../../../../packages/lib/merkle-crdt/src/exchange/messages.ts'
 import { until } from '../../../until.ts'
@@ -44,11 +44,11 @@ export const responsesAttack: Attack = {
     await peer.respondWith(framed(encodeResponse({ heads: [head], end: EndStatus.DONE })))
     await until('the target requests the head', () => peer.blocks.read.includes(blockIdOf(head)))
   },
-  inputs: (seed, count) => {
+  inputs: async (seed, count) => {
     const random = fc.oneof(anyBytes, anyFields.map(framed), mutated([good]).map(framed), mutated([framed(good)]))
     const several = MALFORMED.map((message) => Buffer.concat([framed(good), framed(message)]))
     const made = [...MALFORMED.map(framed), ...several, repeat(framed(good), 1000)]
-    return [...made, ...sample(random, seed, Math.max(0, count - made.length))].map((bytes) => ({
+    return [...made, ...(await sample(random, seed, Math.max(0, count - made.length)))].map((bytes) => ({
       description: `response: ${preview(bytes)}`,
       send: (peer) => peer.respondWith(bytes)
     }))

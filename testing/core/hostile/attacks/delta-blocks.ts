@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { code as RAW } from 'multiformats/codecs/raw'
 import { RPC_PROTOCOL } from '@ipfs-cluster/gorpc'
@@ -106,7 +106,7 @@ async function verifyDelivery(peer: HostilePeer): Promise<void> {
 export const deltaBlocksAttack: Attack = {
   name: 'delta blocks',
   verifyDelivery,
-  inputs: (seed, count) => {
+  inputs: async (seed, count) => {
     const made = blocks()
     const good = delta(element(text('/CIQA'), text('v')), tombstone(text('/CIQB'), text('/CIQC')))
     const random = fc.oneof(
@@ -115,7 +115,7 @@ export const deltaBlocksAttack: Attack = {
       anyFields.map((data) => dagBlock(data).bytes),
       mutated([good])
     )
-    const all = [...made, ...sample(random, seed, Math.max(0, count - made.length))]
+    const all = [...made, ...(await sample(random, seed, Math.max(0, count - made.length)))]
     return all.map((bytes, i): Input => ({
       description: `delta: ${preview(bytes)}`,
       send: async (peer) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Metric } from '@ipfs-cluster/api'
 import { RPC_PROTOCOL } from '@ipfs-cluster/gorpc'
 import { encodeBroadcast } from '../../../../packages/lib/merkle-crdt/src/sync/broadcast.ts'
@@ -163,7 +163,7 @@ export const pubsubAttack: Attack = {
     await expectMetricAccepted(peer)
     await expectHeadRequested(peer)
   },
-  inputs: (seed, count) => {
+  inputs: async (seed, count) => {
     const made = (peer: HostilePeer): string[] => [METRICS_TOPIC, crdtTopic(peer.target.clusterName), 'another topic']
     const inputs: Input[] = []
     const add = (which: number, data: Uint8Array, flaw: Flaw = 'none'): void => {
@@ -179,7 +179,7 @@ export const pubsubAttack: Attack = {
     for (const which of [0, 1, 2]) add(which, new Uint8Array(1_200_000))
     const rest = Math.max(30, count - inputs.length)
     const random = fc.oneof(anyBytes, anyFields, mutated([metric({})]), mutated([encodeBroadcast([missingCid(3)])]))
-    for (const [data, which] of sample(fc.tuple(random, fc.nat(2)), seed, rest)) add(which, data)
+    for (const [data, which] of await sample(fc.tuple(random, fc.nat(2)), seed, rest)) add(which, data)
     return inputs
   }
 }
@@ -188,9 +188,9 @@ export const pubsubAttack: Attack = {
 export const meshAttack: Attack = {
   name: 'mesh',
   verifyDelivery: expectHeadRequested,
-  inputs: (seed, count) => {
+  inputs: async (seed, count) => {
     const made = controls(METRICS_TOPIC).map(framed)
-    const random = sample(fc.oneof(anyBytes, anyFields.map(framed)), seed, Math.max(0, count - made.length))
+    const random = await sample(fc.oneof(anyBytes, anyFields.map(framed)), seed, Math.max(0, count - made.length))
     return [...made, ...random].map((bytes) => ({
       description: `on the stream: ${preview(bytes)}`,
       send: (peer) => peer.send(MESHSUB, bytes, 'leave')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Attack, Input } from '../attack.ts'
 import { sample } from '../attack.ts'
 import { anyBytes, anyFields, framed, HUGE_NUMBERS, mutated, preview, varint } from '../bytes.ts'
@@ -40,9 +40,9 @@ export function streamAttack({ name, verifyDelivery, protocol, isFramed, valid, 
   return {
     name,
     verifyDelivery,
-    inputs: (seed, count) => [
+    inputs: async (seed, count) => [
       ...made.map((bytes, i) => input(bytes, ENDINGS[i % ENDINGS.length] ?? 'abort')),
-      ...sample(fc.tuple(random, fc.constantFrom(...ENDINGS)), seed, Math.max(0, count - made.length)).map(
+      ...(await sample(fc.tuple(random, fc.constantFrom(...ENDINGS)), seed, Math.max(0, count - made.length))).map(
         ([bytes, ending]) => input(bytes, ending)
       )
     ]

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Attack, Input } from '../attack.ts'
 import { sample } from '../attack.ts'
 import { anyBytes, framed, HUGE_NUMBERS, mutated, preview, repeat, text, varint } from '../bytes.ts'
@@ -99,10 +99,10 @@ export const portAttack: Attack = {
     const greeting = Buffer.concat([HELLO, line('/noise')])
     await port.expectResponse(greeting, greeting)
   },
-  inputs: (seed, count) => {
+  inputs: async (seed, count) => {
     const endings = fc.constantFrom(...SOCKET_ENDINGS)
-    const without = sample(fc.tuple(anyBytes, endings), seed, count)
-    const within = sample(fc.tuple(fc.oneof(anyBytes, mutated(ENCRYPTED)), endings), seed, count)
+    const without = await sample(fc.tuple(anyBytes, endings), seed, count)
+    const within = await sample(fc.tuple(fc.oneof(anyBytes, mutated(ENCRYPTED)), endings), seed, count)
     const made = (inputs: readonly Uint8Array[]): [Uint8Array, (typeof SOCKET_ENDINGS)[number]][] =>
       inputs.map((bytes, i) => [bytes, SOCKET_ENDINGS[i % SOCKET_ENDINGS.length] ?? 'end'])
     return [
@@ -122,8 +122,8 @@ export const portAttack: Attack = {
 export const muxerAttack: Attack = {
   name: 'yamux',
   verifyDelivery: ({ port }) => port.expectFrames(yamuxFrame(PING, SYN, 0, 7), yamuxFrame(PING, ACK, 0, 7)),
-  inputs: (seed, count) => {
-    const random = sample(fc.oneof(anyBytes, mutated(FRAMES)), seed, Math.max(0, count - FRAMES.length))
+  inputs: async (seed, count) => {
+    const random = await sample(fc.oneof(anyBytes, mutated(FRAMES)), seed, Math.max(0, count - FRAMES.length))
     return [...FRAMES, ...random].map((bytes) => ({
       description: `yamux frames: ${preview(bytes)}`,
       send: ({ port }) => port.sendToMuxer(bytes)

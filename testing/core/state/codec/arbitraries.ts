@@ -1,6 +1,6 @@
 import { cidFromBytes, peerIdFromBytes, Time } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 
 const digest = fc.uint8Array({ minLength: 32, maxLength: 32 })

@@ -2,7 +2,7 @@ import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import type { Metric, PeerId } from '@ipfs-cluster/api'
 import { defaultPinOptions, pinWithOptions } from '@ipfs-cluster/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { metricsAllocator } from '../../../src/allocation/allocator/index.ts'
 import { MetricStore } from '../../../src/allocation/monitor/index.ts'
 import { metric, peer, published } from './metrics.ts'
@@ -106,7 +106,7 @@ describe('metricsAllocator', () => {
       expire: fc.bigInt(0n, 20n)
     })
     await fc.assert(
-      fc.asyncProperty(fc.array(sent, { maxLength: 40 }), async (all) => {
+      fc.property(fc.array(sent, { maxLength: 40 }), async (all) => {
         const store = new MetricStore()
         const newest = new Map<string, boolean>()
         for (const { of, name, valid, expire } of all) {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { PlacementInput } from '../../../src/allocation/allocator/index.ts'
 import { placePin } from '../../../src/allocation/allocator/index.ts'
 import type { Placement } from '../../../src/allocation/allocator/index.ts'
@@ -53,12 +53,12 @@ describe('placePin', () => {
     expect(place({ factors: [2, 3], able: [1, 2], stored: [1, 1] }).numbers).toEqual([1, 2])
   })
 
-  it('allocates the right number of distinct peers, and removes none without need', () => {
+  it('allocates the right number of distinct peers, and removes none without need', async () => {
     const peers = fc.uniqueArray(fc.nat(40), { maxLength: 12 })
     const factors = fc
       .tuple(fc.integer({ min: 1, max: 6 }), fc.nat(4))
       .map(([min, more]): [number, number] => [min, min + more])
-    fc.assert(
+    await fc.assert(
       fc.property(peers, peers, peers, factors, (able, stored, preferred, [min, max]) => {
         const { outcome, numbers } = place({ factors: [min, max], able, stored, preferred })
         const current = stored.filter((n) => able.includes(n))
@@ -75,19 +75,24 @@ describe('placePin', () => {
     )
   })
 
-  it('does not depend on the order of its input', () => {
+  it('does not depend on the order of its input', async () => {
     const peers = fc.uniqueArray(fc.nat(40), { minLength: 1, maxLength: 12 })
-    fc.assert(
-      fc.property(peers, fc.infiniteStream(fc.nat(1000)), fc.integer({ min: 1, max: 5 }), (able, chance, max) => {
-        const shuffled = able
-          .map((n) => ({ n, at: chance.next().value ?? 0 }))
-          .sort((a, b) => a.at - b.at)
-          .map(({ n }) => n)
-        const preferred = able.slice(0, 3)
-        const first = place({ factors: [1, max], able, preferred })
-        const second = place({ factors: [1, max], able: shuffled, preferred: [...preferred].reverse() })
-        expect(second.numbers).toEqual(first.numbers)
-      })
+    await fc.assert(
+      fc.property(
+        peers,
+        fc.iterator(fc.nat(1000), { minLength: Infinity }),
+        fc.integer({ min: 1, max: 5 }),
+        (able, chance, max) => {
+          const shuffled = able
+            .map((n) => ({ n, at: chance.next().value ?? 0 }))
+            .sort((a, b) => a.at - b.at)
+            .map(({ n }) => n)
+          const preferred = able.slice(0, 3)
+          const first = place({ factors: [1, max], able, preferred })
+          const second = place({ factors: [1, max], able: shuffled, preferred: [...preferred].reverse() })
+          expect(second.numbers).toEqual(first.numbers)
+        }
+      )
     )
   })
 })

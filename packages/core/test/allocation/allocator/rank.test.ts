@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { MeasuredPeer } from '../../../src/allocation/allocator/index.ts'
 import { rankPeers } from '../../../src/allocation/allocator/index.ts'
 import { metric, peer } from './metrics.ts'
@@ -59,16 +59,16 @@ describe('rankPeers', () => {
     expect(rank(all)).toEqual([1, 0])
   })
 
-  it('returns each peer once', () => {
-    fc.assert(
+  it('returns each peer once', async () => {
+    await fc.assert(
       fc.property(regions, (all) => {
         expect(rank(all).sort((a, b) => a - b)).toEqual(all.map((_, n) => n))
       })
     )
   })
 
-  it('uses no region twice while another one has unused peers', () => {
-    fc.assert(
+  it('uses no region twice while another one has unused peers', async () => {
+    await fc.assert(
       fc.property(regions, (all) => {
         const left = new Map<string, number>()
         for (const { region } of all) left.set(region, (left.get(region) ?? 0) + 1)
@@ -86,8 +86,8 @@ describe('rankPeers', () => {
     )
   })
 
-  it('does not depend on the order of its input', () => {
-    fc.assert(
+  it('does not depend on the order of its input', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.nat(200), { maxLength: 20 }), fc.array(facts, { minLength: 20 }), (ids, all) => {
         const peers = ids.map((id, index) => measured(id, all[index] ?? { region: 'eu', room: 0n }))
         expect(rankPeers([...peers].reverse())).toEqual(rankPeers(peers))

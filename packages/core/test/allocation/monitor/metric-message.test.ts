@@ -1,6 +1,6 @@
 import { readVectors, toHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Metric } from '@ipfs-cluster/api'
 import { ClusterError } from '@ipfs-cluster/api'
 import { decodeMetric, encodeMetric } from '../../../src/allocation/monitor/index.ts'
@@ -41,8 +41,8 @@ describe('messages of metrics', () => {
     }
   })
 
-  it('may be any bytes', () => {
-    fc.assert(
+  it('may be any bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
           decodeMetric(bytes)

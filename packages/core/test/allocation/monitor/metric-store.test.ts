@@ -1,6 +1,6 @@
 import { metricOf, PEERS } from '@ipfs-cluster/testing/core/allocation/monitor/metrics'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Metric } from '@ipfs-cluster/api'
 import { comparePeerIds } from '@ipfs-cluster/api'
 import { MetricStore } from '../../../src/allocation/monitor/index.ts'
@@ -83,14 +83,14 @@ describe('MetricStore', () => {
     expect(store.names()).toHaveLength(40)
   })
 
-  it('agrees with a list that is searched from its end', () => {
+  it('agrees with a list that is searched from its end', async () => {
     const sent = fc.record({
       name: fc.constantFrom('ping', 'freespace'),
       peer: fc.constantFrom(...PEERS),
       valid: fc.boolean(),
       expire: fc.bigInt({ min: 0n, max: 20n })
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(sent), fc.bigInt({ min: 0n, max: 20n }), (list, now) => {
         const store = new MetricStore()
         const metrics = list.map((each, index) => metricOf({ ...each, value: String(index) }))

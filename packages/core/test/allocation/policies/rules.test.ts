@@ -2,7 +2,7 @@ import { toAsync } from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
 import { emptyPin, parsePolicy, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type { Pin, Policy } from '@ipfs-cluster/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   chooseSpread,
   exclusionOf,
@@ -92,8 +92,8 @@ const policies = fc.tuple(fc.nat(3), fc.nat(3), fc.nat(2)).map(([a, b, c]) => ({
 const sitesOf = (peers: PeerProfiles, some: readonly string[]): number =>
   new Set(some.map((peer) => peers.get(peer)?.tags['site'])).size
 
-it('chooses a full set of peers with the best possible spread', () => {
-  fc.assert(
+it('chooses a full set of peers with the best possible spread', async () => {
+  await fc.assert(
     fc.property(clusters, policies, (peers, policy) => {
       const ranked = [...peers.keys()]
       const count = policy.replicas.max
@@ -107,7 +107,7 @@ it('chooses a full set of peers with the best possible spread', () => {
 
 it('plans allowed moves that correct a pin whenever the peers can satisfy its policy', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       clusters,
       policies,
       fc.array(fc.nat(), { minLength: 1, maxLength: 6 }),

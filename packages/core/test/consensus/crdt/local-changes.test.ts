@@ -3,7 +3,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import type { Delta } from '@ipfs-cluster/merkle-crdt'
 import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { deltasFor } from '../../../../lib/merkle-crdt/src/set/changes.ts'
 import { mergeValues } from '../../../src/consensus/crdt/merge-values.ts'
 import { decodePin, encodePin, pinKey } from '../../../src/state/codec/index.ts'
@@ -204,11 +204,11 @@ describe('a revision', () => {
     expect(isRevision(Buffer.concat([ORIGINAL, Buffer.from([0xfa, 0x07, record.length]), record]))).toBe(false)
   })
 
-  it('merges to the newest placement and the newest name, in any order and at any heights', () => {
+  it('merges to the newest placement and the newest name, in any order and at any heights', async () => {
     const revisions = fc.array(fc.record({ counts: counters, priority: fc.integer({ min: 2, max: 5 }) }), {
       maxLength: 6
     })
-    fc.assert(
+    await fc.assert(
       fc.property(revisions, (all) => {
         const placementOf = ({ placements, moves }: Pick<Revision, 'placements' | 'moves'>): number =>
           1 + 10 * placements + moves

@@ -7,7 +7,7 @@ import { nullLogger } from '@ipfs-cluster/runtime'
 import { dump, PEER_A, PEER_B } from '@ipfs-cluster/testing/core/consensus/crdt/support'
 import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { applyForeignBlocks } from '../../../../lib/merkle-crdt/src/set/apply.ts'
 import { importBlocks } from '../../../../lib/merkle-crdt/src/set/import-blocks.ts'
 import { Replica } from '../../../../lib/merkle-crdt/src/set/replica.ts'
@@ -405,7 +405,7 @@ async function perform(one: Step, all: readonly Peer[], users: Users): Promise<v
 describe('replicas with repairs, once all has been exchanged', () => {
   it('have the pins that users requested, as if there had been none', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 3, maxLength: 25 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 3, maxLength: 25 }), async (steps) => {
         const all = await peers(3)
         const users = new Users()
         for (const one of steps) await perform(one, all, users)
@@ -489,7 +489,7 @@ class EditedPin {
 describe('replicas with edits, conversions and reallocations, once all has been exchanged', () => {
   it('never have a name, allocations or a form that a change has replaced', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.oneof(edit, exchange), { minLength: 3, maxLength: 20 }), async (steps) => {
+      fc.property(fc.array(fc.oneof(edit, exchange), { minLength: 3, maxLength: 20 }), async (steps) => {
         const { pin, history } = await EditedPin.after(steps)
         expect([...history.replaced]).not.toContain(pin!.name)
         expect([...history.replaced]).not.toContain(String(pin!.allocations))
@@ -502,7 +502,7 @@ describe('replicas with edits, conversions and reallocations, once all has been 
   it('have the pin only if a user requested it, and no unpin has seen that request', async () => {
     const unpin = fc.record({ do: fc.constant('unpin' as const), at, key })
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.oneof(edit, edit, exchange, exchange, unpin), { minLength: 3, maxLength: 20 }),
         async (steps) => {
           const { pin, history } = await EditedPin.after(steps)

@@ -12,7 +12,7 @@ import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { blockUpon } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { Time } from '@ipfs-cluster/api'
@@ -134,9 +134,9 @@ async function perform(steps: readonly Step[], { replicas, exchange }: TestClust
 describe('replicas', () => {
   it('converge to the same set and heads, in any order of the blocks, with blocks missing for a while', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(step, { minLength: 5, maxLength: 30 }),
-        fc.infiniteStream(fc.nat()),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
         async (steps, chance) => {
           const all = await cluster(4)
           await perform(steps, all)
@@ -155,7 +155,7 @@ describe('replicas', () => {
           const ids = Object.keys(await dump(first!.datastore, '/c/b/blocks/')).map((key) =>
             key.slice('/c/b/blocks/'.length)
           )
-          const draw = (): number => chance.next().value
+          const draw = (): number => chance.next().value ?? 0
           const shuffled = ids.map((id) => [draw(), id] as const).sort(([a], [b]) => a - b)
           all.blocks.isUnavailable = () => draw() % 3 === 0
           for (const [, id] of shuffled) await all.tell(3, [cidOfBlockId(id)])

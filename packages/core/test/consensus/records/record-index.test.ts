@@ -3,7 +3,7 @@ import { memoryDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger, startAll, stopAll } from '@ipfs-cluster/runtime'
 import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it, jest } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { pinKey } from '../../../src/state/codec/index.ts'
 import { Records, requestKey, REQUESTS, SIZES } from '../../../src/consensus/records/index.ts'
 
@@ -51,7 +51,7 @@ async function expectToMatchScan(records: Records): Promise<void> {
 
 it('agrees with a scan of the records after any commits, and after a rebuild', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.array(change)), async (commits) => {
+    fc.property(fc.array(fc.array(change)), async (commits) => {
       const datastore = memoryDatastore()
       const records = new Records({ datastore, logger: nullLogger })
       await startAll([datastore, records])

@@ -1,10 +1,10 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { sharedBytes } from '../../../src/consensus/records/shared-bytes.ts'
 
-it('never lets the versions of a user cost less than their distinct blocks', () => {
+it('never lets the versions of a user cost less than their distinct blocks', async () => {
   const version = fc.record({ blocks: fc.subarray([1, 2, 3, 4]), base: fc.nat(7), isKept: fc.boolean() })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(version, { maxLength: 8 }), (all) => {
       const kept = all.flatMap(({ blocks, base, isKept }, i) => {
         const shared = blocks.filter((block) => all[base]?.blocks.includes(block)).length

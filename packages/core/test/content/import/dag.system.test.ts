@@ -1,7 +1,7 @@
 import { cidToText } from '@ipfs-cluster/api'
 import { file, noise, runAdd, toAsync } from '@ipfs-cluster/testing/core/content/import/support'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { importer } from 'ipfs-unixfs-importer'
 import { fixedSize } from 'ipfs-unixfs-importer/chunker'
 import { balanced, trickle } from 'ipfs-unixfs-importer/layout'
@@ -74,7 +74,7 @@ describe.each(profiles)('with $name', ({ params, options }) => {
     const path = fc.array(name, { minLength: 1, maxLength: 3 }).map((parts) => ['root', ...parts].join('/'))
     const tree = fc.uniqueArray(path, { minLength: 2, maxLength: 20 }).filter(hasNoConflict)
     await fc.assert(
-      fc.asyncProperty(tree, async (paths) => {
+      fc.property(tree, async (paths) => {
         const files = paths.map((path, i) => ({ path, content: noise(i * 7, i) }))
         const expected = await oracle(files, options)
         const actual = await ours(files, params)

@@ -19,7 +19,7 @@ describe('the embedded node', () => {
     return async (tree, { cidVersion, rawLeaves, chunker }) => {
       const form = new FormData()
       for (const [path, length] of Object.entries(tree)) {
-        form.append('file', new Blob([noise(length, length)]), encodeURIComponent(`d/${path}`))
+        form.append('file', new Blob([Buffer.from(noise(length, length))]), encodeURIComponent(`d/${path}`))
       }
       const query = new URLSearchParams({ 'cid-version': `${cidVersion}`, 'raw-leaves': `${rawLeaves}`, chunker })
       const answer = await fetch(`http://${host}:${port}/api/v0/add?${query.toString()}`, {

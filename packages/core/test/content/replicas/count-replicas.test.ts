@@ -3,7 +3,7 @@ import type { PeerId, Pin, ReplicationState } from '@ipfs-cluster/api'
 import { holdersOf, nodeUp, UNKNOWN } from '@ipfs-cluster/testing/core/content/replicas/support'
 import { FakeState, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { countReplicas, findLastReplicas, Holders, listByReplicas } from '../../../src/content/replicas/index.ts'
 import type { HolderState, ReplicaCounts } from '../../../src/content/replicas/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
@@ -140,7 +140,7 @@ async function listed(state: FakeState, holders: Holders, ...states: Replication
 describe('if all differences are listed', () => {
   it('the counts are exact, also after the loss of peers', async () => {
     await fc.assert(
-      fc.asyncProperty(transparent, async (model) => {
+      fc.property(transparent, async (model) => {
         const { without } = model
         const truth = truthOf(model, without)
         const count = (state: string): number => keysIn(truth, state).length
@@ -178,7 +178,7 @@ describe('if all differences are listed', () => {
 
   it('the listings are exact', async () => {
     await fc.assert(
-      fc.asyncProperty(transparent, fc.subarray([...REPLICATION_STATES], { minLength: 1 }), async (model, states) => {
+      fc.property(transparent, fc.subarray([...REPLICATION_STATES], { minLength: 1 }), async (model, states) => {
         expect(await listed(pinsetOf(model), reportsOf(model), ...states)).toEqual(keysIn(truthOf(model), ...states))
       }),
       RUNS
@@ -191,7 +191,7 @@ describe('if some holdings are unknown or not listed', () => {
 
   it('the counts are never healthier than the truth', async () => {
     await fc.assert(
-      fc.asyncProperty(opaque, maxSets, async (model, max) => {
+      fc.property(opaque, maxSets, async (model, max) => {
         const { pins } = await countReplicas(pinsetOf(model, max), reportsOf(model), { without: model.without })
         const truth = truthOf(model, model.without)
         const healthy = pins.complete + pins.everywhere
@@ -205,7 +205,7 @@ describe('if some holdings are unknown or not listed', () => {
 
   it('each pin that is unavailable, or becomes so, is counted at least as possibly unavailable', async () => {
     await fc.assert(
-      fc.asyncProperty(opaque, maxSets, async (model, max) => {
+      fc.property(opaque, maxSets, async (model, max) => {
         const { without } = model
         const counts = await countReplicas(pinsetOf(model, max), reportsOf(model), { without })
         const unavailable = (lost: readonly PeerId[]): number => keysIn(truthOf(model, lost), 'unavailable').length
@@ -219,7 +219,7 @@ describe('if some holdings are unknown or not listed', () => {
 
   it('each pin below its minimum is listed', async () => {
     await fc.assert(
-      fc.asyncProperty(opaque, maxSets, async (model, max) => {
+      fc.property(opaque, maxSets, async (model, max) => {
         const keys = await listed(
           pinsetOf(model, max),
           reportsOf(model),

@@ -3,7 +3,7 @@ import type { CodedClusterInit } from '@ipfs-cluster/testing/core/content/shards
 import { CodedCluster, HOLDERS, SPARE } from '@ipfs-cluster/testing/core/content/shards/support'
 import { choices, range } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { wrongBlocks } from './reading.ts'
 
 const UNIT = 256 * 1024
@@ -63,7 +63,7 @@ describe('one changed byte of any holder, and a lost peer', () => {
 
   it('do not affect readers', async () => {
     await fc.assert(
-      fc.asyncProperty(accidents, async (accident) => {
+      fc.property(accidents, async (accident) => {
         expect(await wrongBlocks(clusterAfter(accident))).toEqual([])
       }),
       { numRuns: 40 }
@@ -72,7 +72,7 @@ describe('one changed byte of any holder, and a lost peer', () => {
 
   it('do not affect the peer that rebuilds a shard', async () => {
     await fc.assert(
-      fc.asyncProperty(accidents, async (accident) => {
+      fc.property(accidents, async (accident) => {
         const cluster = clusterAfter(accident)
         const shard = HOLDERS.indexOf(accident.lost)
         await cluster.rebuildLost(cluster.shards[shard]!)

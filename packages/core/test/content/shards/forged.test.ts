@@ -6,7 +6,7 @@ import { range } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { ErasureCode } from '@ipfs-cluster/erasure'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { encodeManifest } from '../../../../lib/erasure/src/manifest.ts'
 import { blockKey, rawBlock, verifyBlock } from '@ipfs-cluster/dag'
 import { openContent } from './reading.ts'
@@ -56,7 +56,7 @@ const forgeries: fc.Arbitrary<Forgery> = fc
 describe('a forged group', () => {
   it('never yields wrong blocks to readers', async () => {
     await fc.assert(
-      fc.asyncProperty(forgeries, fc.boolean(), async ({ code, lists }, isOneLost) => {
+      fc.property(forgeries, fc.boolean(), async ({ code, lists }, isOneLost) => {
         const group = forgeGroup(code, lists)
         const cluster = clusterOf(group)
         if (isOneLost) cluster.live.delete('a')
@@ -73,7 +73,7 @@ describe('a forged group', () => {
 
   it('never stores wrong blocks, and is pinned only if all blocks are stored', async () => {
     await fc.assert(
-      fc.asyncProperty(forgeries, fc.nat(), async ({ code, lists }, number) => {
+      fc.property(forgeries, fc.nat(), async ({ code, lists }, number) => {
         const group = forgeGroup(code, lists)
         const cluster = clusterOf(group)
         const shard = number % lists.length

@@ -1,7 +1,7 @@
 import { DOWN, holdersOf, nodeUp, UNKNOWN } from '@ipfs-cluster/testing/core/content/replicas/support'
 import { choices } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { HolderState } from '../../../src/content/replicas/index.ts'
 import { assessCodedPin, shardHealth, toleratedLosses } from '../../../src/content/shards/shard-health.ts'
 import type { Assessment, KeyedShard } from '../../../src/content/shards/shard-health.ts'
@@ -97,13 +97,13 @@ describe('a pin of 4 + 2 shards', () => {
   })
 })
 
-it('tolerates any loss of a number of peers, but not any loss of one more', () => {
+it('tolerates any loss of a number of peers, but not any loss of one more', async () => {
   const peers = fc.constantFrom(...PEERS)
   const groups = fc.tuple(
     fc.array(peers, { minLength: 6, maxLength: 6 }),
     fc.uniqueArray(peers, { minLength: 1, maxLength: 3 })
   )
-  fc.assert(
+  await fc.assert(
     fc.property(groups, ([holders, index]) => {
       const shards = [...holders.map((peer) => [peer]), index]
       const survives = (lost: string[]): boolean =>

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals
 import type { PinInfo } from '@ipfs-cluster/api'
 import { blockKey, cborBlock, rawBlock } from '@ipfs-cluster/dag'
 import { memoryDatastore } from '@ipfs-cluster/datastore'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { identity } from 'multiformats/hashes/identity'
@@ -44,7 +44,7 @@ describe('a replica', () => {
     const peers = ['a', 'b', 'c']
     const fault = fc.record({ on: fc.subarray(peers, { maxLength: 2 }), kind: fc.constantFrom(...DAMAGES) })
     await fc.assert(
-      fc.asyncProperty(fc.tuple(...BLOCKS.map(() => fault)), async (faults) => {
+      fc.property(fc.tuple(...BLOCKS.map(() => fault)), async (faults) => {
         replicate(cluster, peers)
         for (const [i, { on, kind }] of faults.entries()) for (const peer of on) damage(peer, BLOCKS[i]!.cid, kind)
         const found = faults.filter(({ on }) => on.includes('a')).length

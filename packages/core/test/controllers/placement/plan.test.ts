@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { PlannedPin, Holder, PeerState } from '../../../src/controllers/placement/plan.ts'
 import { replicasToKeep, planPin, trim } from '../../../src/controllers/placement/plan.ts'
 
@@ -87,8 +87,8 @@ describe('trim', () => {
   )
   const factors = fc.tuple(fc.integer({ min: 1, max: 4 }), fc.integer({ min: 0, max: 3 }))
 
-  it('never leaves too few online replicas, and removes no more peers than necessary', () => {
-    fc.assert(
+  it('never leaves too few online replicas, and removes no more peers than necessary', async () => {
+    await fc.assert(
       fc.property(list, factors, (all, [min, more]) => {
         const max = min + more
         const before = pin(all.map(({ peer }) => peer).join(' '), min, max)
@@ -119,8 +119,8 @@ describe('trim with incomplete replies', () => {
     { minLength: 1, maxLength: 8 }
   )
 
-  it('removes no peer that it would keep if more had the content', () => {
-    fc.assert(
+  it('removes no peer that it would keep if more had the content', async () => {
+    await fc.assert(
       fc.property(peers, fc.integer({ min: 1, max: 4 }), fc.integer({ min: 0, max: 3 }), (all, min, more) => {
         const actual = all.map(({ state, isPinned }, n): Holder => ({ peer: `p${n}`, state, isPinned }))
         const assumed = actual.map((each, n) => ({ ...each, isPinned: each.isPinned || all[n]!.isAssumed }))
@@ -212,8 +212,8 @@ describe('successive plans', () => {
     fc.constantFrom<PeerState>('online', 'online', 'down', 'leaving', 'expected')
   )
 
-  it('restore all possible replicas, and lose none meanwhile', () => {
-    fc.assert(
+  it('restore all possible replicas, and lose none meanwhile', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(event, fc.nat(4)), { maxLength: 8 }), (events) => {
         const model = new Model(pin('abc', 2, 3))
         for (const [[peer, state], steps] of events) {

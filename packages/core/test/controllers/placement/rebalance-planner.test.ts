@@ -2,7 +2,7 @@ import { testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { Readable } from 'node:stream'
 import type { SizedPin } from '@ipfs-cluster/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { PeerStorage, RebalancePlan } from '../../../src/controllers/placement/index.ts'
 import { pinnedLoads } from '../../../src/controllers/placement/peer-loads.ts'
 import { planMoves } from '../../../src/controllers/placement/rebalance-planner.ts'
@@ -144,7 +144,7 @@ describe('planMoves', () => {
       { maxLength: 40 }
     )
     await fc.assert(
-      fc.asyncProperty(peers, lists, async (all, placed) => {
+      fc.property(peers, lists, async (all, placed) => {
         const pins = placed.map((each, id) => ({ id, ...each }))
         const loads = loadsOf(pins, all)
         const first = await plan(pins, loads)

@@ -5,7 +5,7 @@ import { describe, expect, it } from '@jest/globals'
 import { PinInfo, stringify, Time } from '@ipfs-cluster/api'
 import type { PeerId, TrackerStatus } from '@ipfs-cluster/api'
 import type { RpcClient } from '@ipfs-cluster/gorpc'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { listRemote } from '../../../src/members/rpc/remote-listing.ts'
 import { msgpack, peerIdToBytes, pinKey } from '../../../src/state/codec/index.ts'
 import type { DetailedStatus, MemberEntry } from '../../../src/tracker/index.ts'
@@ -66,7 +66,7 @@ describe('the listing of a Go peer', () => {
         return { ...pinInfo({ ...pin, timestamp }, SOURCE, said.status), ...said }
       })
     await fc.assert(
-      fc.asyncProperty(fc.array(infos, { maxLength: 10 }), async (all) => {
+      fc.property(fc.array(infos, { maxLength: 10 }), async (all) => {
         const pins = (await collect(fromGoPeer(all.map(encode)))).flat()
         expect(pins.map(({ key }) => key)).toEqual(all.map(({ cid }) => pinKey(cid)))
         for (const [i, pin] of pins.entries()) {

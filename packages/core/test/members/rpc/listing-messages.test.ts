@@ -2,7 +2,7 @@ import { collect, IPFS_ID, PEER, testCid, testPin, viewOf } from '@ipfs-cluster/
 import { describe, expect, it } from '@jest/globals'
 import { compareText } from '@ipfs-cluster/api'
 import type { TrackerStatus } from '@ipfs-cluster/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { EXTENSIONS } from '../../../src/members/rpc/extensions.ts'
 import { decodeListing, encodeListing } from '../../../src/members/rpc/listing-messages.ts'
 import { encodePin, msgpack, pinKey } from '../../../src/state/codec/index.ts'
@@ -43,7 +43,7 @@ describe('messages with a listing of pins', () => {
     })
     const statuses = fc.constantFrom<TrackerStatus>('pinned', 'unexpectedly_unpinned', 'remote', 'sharded')
     await fc.assert(
-      fc.asyncProperty(numbers, statuses, async (items, status) => {
+      fc.property(numbers, statuses, async (items, status) => {
         const unsorted = items.map(([n, name, isSettled]): MemberEntry => {
           const pin = testPin(testCid(n), { name })
           const key = pinKey(pin.cid)

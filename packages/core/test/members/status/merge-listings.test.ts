@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals'
 import { LATE_FOLLOWER, Time } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, PeerId, PinInfo, TrackerStatus } from '@ipfs-cluster/api'
 import { WaitBudget } from '@ipfs-cluster/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { decodeStatusEntry } from '../../../src/members/status/global-pin-info.ts'
 import type { MergeListingsInit } from '../../../src/members/status/merge-listings.ts'
@@ -105,7 +105,7 @@ describe('the merged listings of several members', () => {
     const cuts = fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 1, maxLength: 4 })
     const member = fc.tuple(numbers, cuts, fc.constantFrom<TrackerStatus>('pinned', 'remote', 'sharded'), fc.boolean())
     await fc.assert(
-      fc.asyncProperty(fc.tuple(member, member, member), async (members) => {
+      fc.property(fc.tuple(member, member, member), async (members) => {
         const model = new Map<number, string[]>()
         const listings = members.map(([held, sizes, status, isActive], i) => {
           const peer = PEERS[i] ?? ''

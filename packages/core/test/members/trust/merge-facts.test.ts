@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { ClusterFacts, peerIdFromBytes } from '@ipfs-cluster/api'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { mergeCopies, startEpoch } from '../../../src/members/trust/epochs.ts'
 import { isFull, mergeFacts, withoutInvalid } from '../../../src/members/trust/merge-facts.ts'
 
@@ -122,16 +122,16 @@ it('drops only the invalid entries of another peer', () => {
 })
 
 describe('mergeFacts', () => {
-  it('converges in any order, and with repetitions', () => {
-    fc.assert(
+  it('converges in any order, and with repetitions', async () => {
+    await fc.assert(
       fc.property(facts, facts, facts, (a, b, c) => {
         expect(sorted(mergeFacts(mergeFacts(a, b), c))).toEqual(sorted(mergeFacts(c, mergeFacts(mergeFacts(b, a), b))))
       })
     )
   })
 
-  it('never undoes a revocation or a requirement', () => {
-    fc.assert(
+  it('never undoes a revocation or a requirement', async () => {
+    await fc.assert(
       fc.property(facts, facts, (a, b) => {
         const merged = mergeFacts(a, b)
         for (const revoked of a.revoked) {

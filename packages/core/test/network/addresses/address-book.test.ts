@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AddressBook } from '../../../src/network/addresses/address-book.ts'
 
 const A = '/ip4/10.0.0.1/tcp/1'
@@ -107,8 +107,8 @@ describe('AddressBook', () => {
     expect(changes(() => book.setPriority('x', 1))).toBe(false)
   })
 
-  it('shuffles without losing a peer', () => {
-    fc.assert(
+  it('shuffles without losing a peer', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.string()), (peers) => {
         const book = bookAt({ time: 0 }, Math.random)
         for (const peer of peers) book.setDiscovered(peer, [A])

@@ -6,7 +6,7 @@ import { clientOn, fromHex, readAll, Slow, slowService, TwoPeers } from '@ipfs-c
 import { MemoryStream } from '@ipfs-cluster/testing/p2p/memory-streams'
 import { until } from '@ipfs-cluster/testing/until'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { msgpack } from '../../../src/state/codec/index.ts'
 import { SERVICES } from '../../../src/network/rpc/services.ts'
 import type { FrameVector } from './helpers.ts'
@@ -60,7 +60,7 @@ const endings = fc.constantFrom<Ending>('closeWrite', 'abort', 'close')
 describe('a hostile caller', () => {
   it('may send any bytes and end in any way', async () => {
     await startPeers()
-    await fc.assert(fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), endings, send), { numRuns: 300 })
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), endings, send), { numRuns: 300 })
     await expectAlive()
   })
 
@@ -68,7 +68,7 @@ describe('a hostile caller', () => {
     await startPeers()
     const request = fc.constantFrom(...requests)
     await fc.assert(
-      fc.asyncProperty(request, fc.nat(), fc.nat(255), endings, async (bytes, at, byte, ending) => {
+      fc.property(request, fc.nat(), fc.nat(255), endings, async (bytes, at, byte, ending) => {
         await send(bytes.subarray(0, at % bytes.length), ending)
         const changed = Uint8Array.from(bytes)
         changed[at % bytes.length] = byte
@@ -192,7 +192,7 @@ describe('a hostile server', () => {
     await startPeers()
     const answers = fc.oneof(fc.uint8Array({ maxLength: 100 }), fc.constantFrom(...requests))
     await fc.assert(
-      fc.asyncProperty(answers, endings, async (bytes, end) => {
+      fc.property(answers, endings, async (bytes, end) => {
         await ask(bytes, end)
       }),
       { numRuns: 200 }

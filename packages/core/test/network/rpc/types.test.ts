@@ -1,7 +1,7 @@
 import { testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { toHex } from '@ipfs-cluster/testing/gorpc/support'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { msgpack } from '../../../src/state/codec/index.ts'
 import { SERVICES } from '../../../src/network/rpc/services.ts'
 
@@ -10,9 +10,9 @@ function roundTrip<T>(codec: msgpack.MsgpackCodec<T>, value: T): T {
 }
 
 describe('types of calls', () => {
-  it('a configuration value round-trips', () => {
+  it('a configuration value round-trips', async () => {
     const values = fc.jsonValue().map((value) => JSON.parse(JSON.stringify(value)) as unknown)
-    fc.assert(
+    await fc.assert(
       fc.property(values, (value) => {
         expect(roundTrip(SERVICES.IPFSConnector.ConfigKey.reply, value)).toEqual(value)
       })

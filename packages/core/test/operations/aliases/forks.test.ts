@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { rawBlock } from '@ipfs-cluster/dag'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { findForks, orphanedBy, parentsFor } from '../../../src/operations/aliases/forks.ts'
 import { History } from '../../../src/operations/aliases/history.ts'
 import { withTag } from '../../../src/operations/aliases/version.ts'
@@ -49,7 +49,7 @@ it('merges a fork by a version with its content', () => {
   expect(parentsFor(versions, versions[1]!.cid)).toEqual(['3c', '2b'])
 })
 
-it('reports exactly the edits that the newest version lacks, whatever was pruned on each side of partitions', () => {
+it('reports exactly the edits that the newest version lacks, whatever was pruned on each side of partitions', async () => {
   const step = fc.record({ side: fc.nat(1), action: fc.constantFrom('edit', 'edit', 'upload', 'heal') })
   const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
     /** The IDs of each version and of its ancestors. */
@@ -89,5 +89,5 @@ it('reports exactly the edits that the newest version lacks, whatever was pruned
     expect(idsOf(forks.filter(({ alias }) => alias.isEdit))).toBe(expected.join(' '))
     expect(forks.filter(({ id }) => isContinued(id))).toEqual([])
   })
-  fc.assert(property, { numRuns: 500 })
+  await fc.assert(property, { numRuns: 500 })
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { History, MAX_FAILED } from '../../../src/operations/aliases/history.ts'
 import { merge, NOT_RESTORED, SPARED_PERIOD } from '../../../src/operations/aliases/merge.ts'
 import { isLive, withTag } from '../../../src/operations/aliases/version.ts'
@@ -37,8 +37,8 @@ describe('the order of runs', () => {
   const run = (history: History, text: string, order: ReturnType<History['nextOrder']>): History =>
     history.with([version(text, DAY, { order })])
 
-  it('lets a run beat every earlier version, whatever the clocks show', () => {
-    fc.assert(
+  it('lets a run beat every earlier version, whatever the clocks show', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 20 })), (clocks) => {
         let history = new History()
         for (const [i, now] of clocks.entries()) {
@@ -110,14 +110,14 @@ describe('a merge', () => {
     expect(idsOf(history.named('1'))).toBe('1a 1c')
   })
 
-  it('loses no version, keeps the current one, and can be repeated', () => {
+  it('loses no version, keeps the current one, and can be repeated', async () => {
     const entry = fc.record({
       text: fc.stringMatching(/^[1-9][abc][?!x]?$/),
       epoch: fc.nat(2),
       started: fc.integer({ min: 1, max: 9 }),
       isSaved: fc.boolean()
     })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uniqueArray(entry, { selector: ({ text }) => text }),
         fc.integer({ min: 1, max: 4 }),

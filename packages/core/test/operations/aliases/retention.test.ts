@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import type { AliasRules } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { History } from '../../../src/operations/aliases/history.ts'
 import { retain } from '../../../src/operations/aliases/retention.ts'
 import { isReady, withTag } from '../../../src/operations/aliases/version.ts'
@@ -64,10 +64,13 @@ const anyTimes = fc.array(gap, { maxLength: 40, size: 'max' }).map((gaps) => {
 })
 const wrongTime = fc.integer({ min: DAY, max: Date.UTC(2100) })
 const anyVersions = fc
-  .tuple(anyTimes, fc.infiniteStream(fc.record({ skew: fc.option(wrongTime, { freq: 2 }), kind: fc.nat(5) })))
+  .tuple(
+    anyTimes,
+    fc.iterator(fc.record({ skew: fc.option(wrongTime, { freq: 2 }), kind: fc.nat(5) }), { minLength: Infinity })
+  )
   .map(([times, choices]) =>
     times.map((time, i) => {
-      const { skew, kind } = choices.next().value
+      const { skew, kind } = choices.next().value ?? { skew: null, kind: 0 }
       return version(`${i + 1}${kind === 0 ? '?' : ''}`, kind === 1 ? (skew ?? time) : time)
     })
   )
@@ -97,18 +100,23 @@ it('keeps the oldest replicated version until the calendar rules are used up', (
   expect(reasons(2)).toEqual(['current,last,daily', 'daily', '', ''])
 })
 
-it('lets no incomplete version push out a complete one', () => {
-  fc.assert(
-    fc.property(anyVersions, anyRules, fc.infiniteStream(fc.boolean()), (versions, settings, marks) => {
-      const all = versions.map((each) => withTag(each, { isIncomplete: marks.next().value }))
-      const complete = all.filter(({ alias }) => !alias.isIncomplete)
-      expect(kept(all, settings)).toEqual(expect.arrayContaining(kept(complete, settings)))
-    })
+it('lets no incomplete version push out a complete one', async () => {
+  await fc.assert(
+    fc.property(
+      anyVersions,
+      anyRules,
+      fc.iterator(fc.boolean(), { minLength: Infinity }),
+      (versions, settings, marks) => {
+        const all = versions.map((each) => withTag(each, { isIncomplete: marks.next().value }))
+        const complete = all.filter(({ alias }) => !alias.isIncomplete)
+        expect(kept(all, settings)).toEqual(expect.arrayContaining(kept(complete, settings)))
+      }
+    )
   )
 })
 
-it('keeps what the model keeps, at any time', () => {
-  fc.assert(
+it('keeps what the model keeps, at any time', async () => {
+  await fc.assert(
     fc.property(anyVersions, anyRules, wrongTime, (all, settings, now) => {
       expect(kept(all, settings, now)).toEqual(model(all, settings))
     }),
@@ -116,8 +124,8 @@ it('keeps what the model keeps, at any time', () => {
   )
 })
 
-it('keeps the same if it prunes after each run, or only at the end', () => {
-  fc.assert(
+it('keeps the same if it prunes after each run, or only at the end', async () => {
+  await fc.assert(
     fc.property(anyTimes, anyRules, (times, settings) => {
       let history = new History()
       for (const next of runsAt(times)) {
@@ -129,9 +137,9 @@ it('keeps the same if it prunes after each run, or only at the end', () => {
   )
 })
 
-it('removes no more on a peer that lacks some versions', () => {
-  fc.assert(
-    fc.property(anyVersions, anyRules, fc.infiniteStream(fc.boolean()), (all, settings, isSeen) => {
+it('removes no more on a peer that lacks some versions', async () => {
+  await fc.assert(
+    fc.property(anyVersions, anyRules, fc.iterator(fc.boolean(), { minLength: Infinity }), (all, settings, isSeen) => {
       const removed = new History(
         all.filter(() => isSeen.next().value),
         settings
@@ -141,8 +149,8 @@ it('removes no more on a peer that lacks some versions', () => {
   )
 })
 
-it('gives up at most one version for each rule because of a wrong clock', () => {
-  fc.assert(
+it('gives up at most one version for each rule because of a wrong clock', async () => {
+  await fc.assert(
     fc.property(anyTimes, anyRules, fc.nat(), wrongTime, (times, settings, position, wrong) => {
       const all = runsAt(times.toSpliced(position % (times.length + 1), 0, wrong))
       const others = all.toSpliced(position % (times.length + 1), 1)
@@ -153,8 +161,8 @@ it('gives up at most one version for each rule because of a wrong clock', () => 
   )
 })
 
-it('loses no more calendar versions to 500 versions on one day than to one', () => {
-  fc.assert(
+it('loses no more calendar versions to 500 versions on one day than to one', async () => {
+  await fc.assert(
     fc.property(anyTimes, anyRules, fc.nat(3), (times, settings, days) => {
       const midnight = (Math.ceil((times.at(-1) ?? START) / DAY) + days) * DAY
       const survivors = (added: number): string[] => {

@@ -1,6 +1,6 @@
 import { Policy } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { exclusionOf, factorsOf, includesRules } from '../../../src/allocation/policies/index.ts'
 import { combine, hasReplicasOf } from '../../../src/operations/pin/shared-placement.ts'
 import type { Demand } from '../../../src/operations/pin/shared-placement.ts'
@@ -47,9 +47,9 @@ it('adopts no rules that have too few peers', () => {
   expect(combined(['3..3', 'eu'], false).policy).toBeUndefined()
 })
 
-it('gives each owner their replicas, and the leader their rules', () => {
+it('gives each owner their replicas, and the leader their rules', async () => {
   const owner = fc.constantFrom(...Object.keys(POLICIES), '1..1', '1..4', '3..3')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(owner, { minLength: 1 }), fc.boolean(), (owners, isFeasible) => {
       const result = combined(owners, isFeasible)
       expect(owners.filter((each) => !hasReplicasOf(result, demand(each)))).toEqual([])
@@ -58,7 +58,7 @@ it('gives each owner their replicas, and the leader their rules', () => {
   )
 })
 
-it('finds rules included only if they allow no further peer', () => {
+it('finds rules included only if they allow no further peer', async () => {
   const values = fc.subarray(['a', 'b', 'c'], { minLength: 1 })
   const tags = fc.option(fc.record({ site: values, rack: values }, { requiredKeys: [] }), { nil: undefined })
   const policy = fc.record({ name: fc.constant('p'), require: tags, forbid: tags, allowUntrusted: fc.boolean() })
@@ -67,7 +67,7 @@ it('finds rules included only if they allow no further peer', () => {
     tags: fc.record({ site: value, rack: value }, { requiredKeys: [] }),
     isTrusted: fc.boolean()
   })
-  fc.assert(
+  await fc.assert(
     fc.property(policy, policy, peer, (a, b, profile) => {
       const allows = (each: Policy): boolean => exclusionOf(each, { ...profile, isDown: false }) === undefined
       expect(includesRules(a, b) && allows(a) && !allows(b)).toBe(false)

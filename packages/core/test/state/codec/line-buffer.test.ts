@@ -1,14 +1,14 @@
 import { quote } from '@ipfs-cluster/api'
 import { texts } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cachedFragment, jsonFragment, LineBuffer } from '../../../src/state/codec/line-buffer.ts'
 
 const utf8 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text))
 
 describe('a buffer of lines', () => {
-  it('quotes any text as the JSON writer does', () => {
-    fc.assert(
+  it('quotes any text as the JSON writer does', async () => {
+    await fc.assert(
       fc.property(texts, texts, texts, (before, text, after) => {
         const line = new LineBuffer()
         line.text('x')
@@ -20,8 +20,8 @@ describe('a buffer of lines', () => {
     )
   })
 
-  it('quotes invalid UTF-8 consistently with the decoder', () => {
-    fc.assert(
+  it('quotes invalid UTF-8 consistently with the decoder', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 20 }), (bytes) => {
         const line = new LineBuffer()
         line.quoted(bytes, 0, bytes.length)
@@ -31,10 +31,10 @@ describe('a buffer of lines', () => {
     )
   })
 
-  it('concatenates chunks of any length', () => {
+  it('concatenates chunks of any length', async () => {
     const pieces = fc.array(fc.oneof(texts, fc.string({ minLength: 2000, maxLength: 5000 })), { maxLength: 30 })
-    fc.assert(
-      fc.property(pieces, fc.infiniteStream(fc.nat(2)), (all, kinds) => {
+    await fc.assert(
+      fc.property(pieces, fc.iterator(fc.nat(2), { minLength: Infinity }), (all, kinds) => {
         const line = new LineBuffer()
         for (const piece of all) {
           const kind: unknown = kinds.next().value

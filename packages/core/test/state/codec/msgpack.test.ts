@@ -4,7 +4,7 @@ import type { MsgpackCodec } from '@ipfs-cluster/gorpc/msgpack'
 import { sentPins } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
 import { fromHex, readFixture, readVectors, toHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { msgpack } from '../../../src/state/codec/index.ts'
 
 const { decodeMsgpack, encodeMsgpack, field, optional, struct } = msgpack
@@ -179,8 +179,8 @@ describe('msgpack against hostile input', () => {
     }
   })
 
-  it('throws only decoding errors for arbitrary bytes', () => {
-    fc.assert(
+  it('throws only decoding errors for arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.constantFrom(...Object.values(TYPES)), (bytes, { codec }) => {
         try {
           decodeMsgpack(codec, bytes)
@@ -226,8 +226,8 @@ describe('msgpack against hostile input', () => {
 })
 
 describe('msgpack codecs', () => {
-  it('read back the pins they write', () => {
-    fc.assert(
+  it('read back the pins they write', async () => {
+    await fc.assert(
       fc.property(sentPins, (pin) => {
         expect(decodeMsgpack(msgpack.pinMsgpack, encodeMsgpack(msgpack.pinMsgpack, pin))).toEqual({
           ...pin,
@@ -237,8 +237,8 @@ describe('msgpack codecs', () => {
     )
   })
 
-  it('read back any integer, in the shortest signed or unsigned form', () => {
-    fc.assert(
+  it('read back any integer, in the shortest signed or unsigned form', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (value) => {
         expect(decodeMsgpack(msgpack.int64, encodeMsgpack(msgpack.int64, value))).toBe(value)
         if (value >= 0n) expect(decodeMsgpack(msgpack.uint64, encodeMsgpack(msgpack.uint64, value))).toBe(value)

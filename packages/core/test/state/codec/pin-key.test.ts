@@ -8,7 +8,7 @@ import {
   pinKey,
   pinKeyToCid
 } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const sha256 = fc.uint8Array({ minLength: 32, maxLength: 32 })
 const cids = fc.oneof(
@@ -30,8 +30,8 @@ const isKeyOfSomeCid = (key: string): boolean => {
 }
 
 describe('keys of pins', () => {
-  it('match the keys of CIDs', () => {
-    fc.assert(
+  it('match the keys of CIDs', async () => {
+    await fc.assert(
       fc.property(cids, (bytes) => {
         const cid = cidFromBytes(bytes)
         const key = pinKey(cid)
@@ -41,14 +41,14 @@ describe('keys of pins', () => {
     )
   })
 
-  it('exclude similar keys that encode no CID', () => {
+  it('exclude similar keys that encode no CID', async () => {
     const digit = fc.constantFrom(...'ABIQZ27abc018="\n/')
     const changed = fc.tuple(cids, fc.nat(200), digit).map(([bytes, at, character]) => {
       const key = encodeBase32Upper(bytes)
       return key.slice(0, at) + character + key.slice(at + 1)
     })
     const cut = fc.tuple(cids, fc.nat(100)).map(([bytes, length]) => encodeBase32Upper(bytes.subarray(0, length)))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(changed, cut, fc.string()), (key) => expect(isPinKey(key)).toBe(isKeyOfSomeCid(key))),
       { numRuns: 2000 }
     )

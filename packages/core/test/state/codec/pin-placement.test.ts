@@ -1,10 +1,10 @@
 import { storedPins } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodePin, encodePin, peerIdFromBytes, readPinPlacement } from '../../../src/state/codec/index.ts'
 
-it('reads the same placement of a stored pin as the full decoder', () => {
-  fc.assert(
+it('reads the same placement of a stored pin as the full decoder', async () => {
+  await fc.assert(
     fc.property(storedPins, (pin) => {
       const value = encodePin(pin)
       const { type, timestamp, allocations, maxDepth, ...factors } = decodePin(value)

@@ -2,7 +2,7 @@ import { isDefined, parseJSON, Pin, stringify } from '@ipfs-cluster/api'
 import { cids, storedPins } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
 import { fromHex, readFixture, readVectors, toHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodePin, encodePin, pinKey, pinKeyToCid } from '../../../src/state/codec/index.ts'
 
 const vectors = readVectors('pins_protobuf.json')
@@ -30,12 +30,12 @@ describe('pins in protobuf', () => {
     }
   })
 
-  it('survives a round trip', () => {
-    fc.assert(fc.property(storedPins, (pin) => expect(decodePin(encodePin(pin))).toEqual(pin)))
+  it('survives a round trip', async () => {
+    await fc.assert(fc.property(storedPins, (pin) => expect(decodePin(encodePin(pin))).toEqual(pin)))
   })
 
-  it('prefers the CID of the key to the encoded one', () => {
-    fc.assert(fc.property(storedPins, cids, (pin, cid) => expect(decodePin(encodePin(pin), cid).cid).toBe(cid)))
+  it('prefers the CID of the key to the encoded one', async () => {
+    await fc.assert(fc.property(storedPins, cids, (pin, cid) => expect(decodePin(encodePin(pin), cid).cid).toBe(cid)))
   })
 
   it('leaves a malformed CID undefined, for the key to fill in', () => {
@@ -54,8 +54,8 @@ describe('pins in protobuf', () => {
     }
   })
 
-  it('throws only decoding errors for arbitrary bytes', () => {
-    fc.assert(
+  it('throws only decoding errors for arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         try {
           decodePin(bytes)
@@ -99,8 +99,8 @@ describe('keys of pins', () => {
     expect(`/${pinKey(cid)}`).toBe(key)
   })
 
-  it('gives the CID back', () => {
-    fc.assert(fc.property(cids, (cid) => expect(pinKeyToCid(pinKey(cid)).equals(cid)).toBe(true)))
+  it('gives the CID back', async () => {
+    await fc.assert(fc.property(cids, (cid) => expect(pinKeyToCid(pinKey(cid)).equals(cid)).toBe(true)))
   })
 
   it('rejects invalid keys', () => {

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { emptyPin, parseJSON, Pin, Time } from '@ipfs-cluster/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { decodePin, encodePin, pinKey, pinKeyToCid } from '../../../src/state/codec/index.ts'
@@ -36,8 +36,8 @@ const pins = fc
   })
   .map((fields): Pin => ({ ...emptyPin(fields.cid), ...fields }))
 
-it('accepts only pins that come back unchanged from the pinset and from a backup', () => {
-  fc.assert(
+it('accepts only pins that come back unchanged from the pinset and from a backup', async () => {
+  await fc.assert(
     fc.property(pins, (pin) => {
       fc.pre(whyUnstorable(pin) === undefined)
       const bytes = encodePin(pin)

@@ -2,7 +2,7 @@ import { Pin } from '@ipfs-cluster/api'
 import { cids, storedPins } from '@ipfs-cluster/testing/core/state/codec/arbitraries'
 import { fromHex, readFixture, readVectors } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodePin, encodePin, LineBuffer, pinKey, pinKeyToCid, putStoredPin } from '../../../src/state/codec/index.ts'
 
 const lines = new LineBuffer()
@@ -14,8 +14,8 @@ function lineOf(key: string, value: Uint8Array): string {
 }
 
 describe('lines of stored pins', () => {
-  it('match the decoded pins', () => {
-    fc.assert(
+  it('match the decoded pins', async () => {
+    await fc.assert(
       fc.property(storedPins, (pin) => {
         expect(lineOf(pinKey(pin.cid), encodePin(pin))).toBe(Pin.toLine(pin))
       }),
@@ -23,9 +23,9 @@ describe('lines of stored pins', () => {
     )
   })
 
-  it('match the decoded pins for values written by Go, under any key', () => {
+  it('match the decoded pins for values written by Go, under any key', async () => {
     for (const { hex = '' } of readVectors('pins_protobuf.json')) {
-      fc.assert(
+      await fc.assert(
         fc.property(cids, (cid) => {
           const key = pinKey(cid)
           expect(lineOf(key, fromHex(hex))).toBe(Pin.toLine(decodePin(fromHex(hex), pinKeyToCid(key))))
@@ -45,12 +45,12 @@ describe('lines of stored pins', () => {
     }
   })
 
-  it('agree with the decoder on arbitrary bytes, including its errors', () => {
+  it('agree with the decoder on arbitrary bytes, including its errors', async () => {
     const key = pinKey(decodePin(fromHex(readVectors('pins_protobuf.json')[0]?.hex ?? '')).cid)
     const mutated = fc
       .tuple(storedPins, fc.nat(), fc.nat(255))
       .map(([pin, position, byte]) => encodePin(pin).with(position % encodePin(pin).length, byte))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(mutated, fc.uint8Array({ maxLength: 60 })), (bytes) => {
         const run = (read: () => string): string => {
           try {

@@ -1,7 +1,7 @@
 import { collect, testCid } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { describe, expect, it } from '@jest/globals'
 import { compareText } from '@ipfs-cluster/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { pinKey } from '../../../src/state/codec/index.ts'
@@ -18,8 +18,8 @@ const cids = fc.oneof(
 )
 
 describe('the order of the pinset', () => {
-  it('is found without encoding the keys', () => {
-    fc.assert(
+  it('is found without encoding the keys', async () => {
+    await fc.assert(
       fc.property(cids, cids, (a, b) => {
         const order = compareKeys(keyOfCid(a), keyOfCid(b))
         expect(Math.sign(order)).toBe(Math.sign(compareText(pinKey(a), pinKey(b))))

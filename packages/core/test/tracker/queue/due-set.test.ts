@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DueSet } from '../../../src/tracker/queue/due-set.ts'
 
 describe('DueSet', () => {
-  it('returns due items, never early and at most a second late', () => {
-    fc.assert(
+  it('returns due items, never early and at most a second late', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.record({ at: fc.nat(20_000), isDeleted: fc.boolean() }), { maxLength: 50 }),
         fc.integer({ min: 1, max: 10 }),

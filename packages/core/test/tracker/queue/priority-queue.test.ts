@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { collectGarbage } from '../../../../lib/runtime/src/memory/collect-garbage.ts'
 import { FifoSet } from '../../../../lib/runtime/src/fifo-set.ts'
 import { PriorityQueue } from '../../../src/tracker/queue/priority-queue.ts'
@@ -36,8 +36,8 @@ describe('FifoSet', () => {
     fc.record({ do: fc.constant('shift' as const) })
   )
 
-  it('behaves like a list without duplicates under arbitrary removals', () => {
-    fc.assert(
+  it('behaves like a list without duplicates under arbitrary removals', async () => {
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 200 }), (commands) => {
         const set = new FifoSet<number>()
         const model: number[] = []

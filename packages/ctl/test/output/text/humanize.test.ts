@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { fixed, humanSize, humanTime } from '../../../src/output/text/humanize.ts'
 
 describe('humanSize', () => {
@@ -37,8 +37,8 @@ describe('fixed', () => {
     expect(fixed(value, digits)).toBe(expected)
   })
 
-  it('rounds to the nearest value', () => {
-    fc.assert(
+  it('rounds to the nearest value', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 1e9, noNaN: true }), (value) => {
         expect(Math.abs(Number(fixed(value, 2)) - value)).toBeLessThanOrEqual(0.005 + 1e-6)
       })

@@ -6,7 +6,7 @@ import type { StatusEntry, SettledStatus } from '@ipfs-cluster/core'
 import { encodePin, pinKey } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import type { PinView } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { linesOfPins, viewsOf } from '@ipfs-cluster/core/internal-do-not-import/state'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { statusLines } from '../../../src/rest/listing/status-lines.ts'
@@ -80,7 +80,7 @@ describe('statusLines', () => {
       })
       .map((each) => each.sort(([a], [b]) => (a.peerId < b.peerId ? -1 : 1)))
     await fc.assert(
-      fc.asyncProperty(pins, peers, fc.boolean(), async (pin, each, isKnown) => {
+      fc.property(pins, peers, fc.boolean(), async (pin, each, isKnown) => {
         const listed: StatusEntry = {
           key: pinKey(pin.cid),
           pin: isKnown ? viewOf(pin) : undefined,

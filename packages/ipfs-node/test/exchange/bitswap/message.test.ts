@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { digest } from '../../../src/store/hashes.ts'
 import { MAX_WANTS } from '../../../src/exchange/bitswap/defaults.ts'
@@ -23,13 +23,13 @@ function decodeFramed(bytes: Uint8Array): Message {
 }
 
 describe('a Bitswap message', () => {
-  it('encodes wants', () => {
+  it('encodes wants', async () => {
     const entry = fc.record<WantEntry>({
       cid: cids,
       kind: fc.constantFrom('block', 'have', 'cancel'),
       sendDontHave: fc.boolean()
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(entry), (wants) => {
         const decoded = decodeFramed(encodeWants(wants).subarray())
         expect(decoded).toEqual({ wants, isFull: false, presences: [], blocks: [] })
@@ -37,9 +37,9 @@ describe('a Bitswap message', () => {
     )
   })
 
-  it('encodes blocks and presences', () => {
+  it('encodes blocks and presences', async () => {
     const block = fc.record({ cid: cids, bytes: fc.uint8Array(), have: fc.boolean() })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(block), (blocks) => {
         const answer = new ResponseBuilder()
         for (const { cid, bytes, have } of blocks) {
@@ -72,8 +72,8 @@ describe('a Bitswap message', () => {
     expect(decodeFramed(encodeWants(wants).subarray()).wants).toHaveLength(MAX_WANTS)
   })
 
-  it('is decoded or rejected with an error, for any input', () => {
-    fc.assert(
+  it('is decoded or rejected with an error, for any input', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         try {
           decodeMessage(bytes)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import { digest } from '../../../src/store/hashes.ts'
@@ -20,17 +20,17 @@ function body(framed: Uint8Array): Uint8Array {
 }
 
 describe('messages of the blocks protocol', () => {
-  it('encode wants', () => {
+  it('encode wants', async () => {
     const cids = fc.array(fc.uint8Array({ maxLength: 40 }).map((bytes) => CID.createV1(0x55, digest(bytes, 0x12))))
-    fc.assert(
+    await fc.assert(
       fc.property(cids, (wanted) => {
         expect(decodeWants(body(encodeWants(wanted))).map(String)).toEqual(wanted.map(String))
       })
     )
   })
 
-  it('encode blocks of any size', () => {
-    fc.assert(
+  it('encode blocks of any size', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 1000 }), (block) => {
         const message = body(Buffer.concat([encodeBlockHeader(block.length), block]))
         expect(decodeResponse(message)).toEqual({ status: Status.BLOCK, block })
@@ -51,8 +51,8 @@ describe('messages of the blocks protocol', () => {
     }
   })
 
-  it('reject malformed input with an error', () => {
-    fc.assert(
+  it('reject malformed input with an error', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         for (const decode of [decodeResponse, decodeWants]) {
           try {

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream'
 import { defaultAddParams, IMPORT_PROFILES } from '@ipfs-cluster/api'
 import type { AddParams } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { editTree } from '../../src/edit/index.ts'
 import type { TreeEdit } from '../../src/edit/index.ts'
@@ -105,7 +105,7 @@ const PROFILES: [string, Partial<AddParams>][] = [
 ]
 
 it.each(PROFILES)('gives the CID of an import of the whole tree, with %s', async (_, params) => {
-  const property = fc.asyncProperty(metadata, fc.array(step, { maxLength: 30, size: 'max' }), async (own, steps) => {
+  const property = fc.property(metadata, fc.array(step, { maxLength: 30, size: 'max' }), async (own, steps) => {
     const store = new Store(params)
     const model: Model = new Map([['', { ...DIRECTORY, ...own }]])
     let root = await store.add(model)

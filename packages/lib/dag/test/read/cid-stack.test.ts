@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { CidStack } from '../../src/read/cid-stack.ts'
@@ -18,8 +18,8 @@ const cids = fc
   })
   .map(({ content, hash, isOld }) => CID.create(isOld ? 0 : 1, DAG_PB, digest(content, isOld ? SHA2_256 : hash)))
 
-it('CidStack pops the last list first, each in its order', () => {
-  fc.assert(
+it('CidStack pops the last list first, each in its order', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(cids)), (lists) => {
       const stack = new CidStack()
       for (const list of lists) stack.push(Buffer.concat(list.map(({ bytes }) => bytes)))

@@ -1,12 +1,12 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { requestedRange } from '../../src/read/http-range.ts'
 
 const TAG = '"tag"'
 
 describe('requestedRange', () => {
-  it('returns a valid range or throws a RangeError', () => {
-    fc.assert(
+  it('returns a valid range or throws a RangeError', async () => {
+    await fc.assert(
       fc.property(fc.nat(1000), fc.option(fc.nat(1500)), fc.option(fc.nat(1500)), (size, from, to) => {
         const header = `bytes=${from ?? ''}-${to ?? ''}`
         let range: ReturnType<typeof requestedRange>

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { noise } from '@ipfs-cluster/testing/core/content/import/support'
 import { range } from '@ipfs-cluster/testing/erasure/shards'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { coefficientsOf } from '../../src/codec/coefficients.ts'
 import { shardMultiplier } from '../../src/codec/index.ts'
 import { jsKernel } from '../../src/codec/js-kernel.ts'
@@ -28,7 +28,7 @@ describe('the code', () => {
     expect(outputs.map((output) => Buffer.from(output).toString('hex'))).toEqual(parity)
   })
 
-  it('computes any shard from any others, as many as there are data shards', () => {
+  it('computes any shard from any others, as many as there are data shards', async () => {
     const codes = fc.record({ data: fc.integer({ min: 1, max: 20 }), parity: fc.integer({ min: 1, max: 12 }) })
     const input = codes.chain(({ data, parity }) =>
       fc.record({
@@ -37,7 +37,7 @@ describe('the code', () => {
         seed: fc.nat()
       })
     )
-    fc.assert(
+    await fc.assert(
       fc.property(input, ({ data, order, seed }) => {
         const shards = range(0, data).map((i) => noise(50, seed + i))
         const all = order.map(() => new Uint8Array(50))
@@ -58,11 +58,11 @@ describe('the code', () => {
 })
 
 describe('the kernel in WebAssembly', () => {
-  it('has the same results as the one in JavaScript', () => {
+  it('has the same results as the one in JavaScript', async () => {
     const kernel = wasmKernel()!
     const sizes = fc.record({ inputs: fc.integer({ min: 1, max: 17 }), outputs: fc.integer({ min: 1, max: 5 }) })
     const lengths = fc.oneof(fc.integer({ min: 0, max: 100 }), fc.integer({ min: 16_350, max: 16_420 }))
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, lengths, fc.integer(), ({ inputs, outputs }, length, seed) => {
         const matrix = range(0, outputs).map((i) => noise(inputs, seed + i))
         const shards = range(0, inputs).map((i) => noise(length, seed - i))

@@ -1,6 +1,6 @@
 import { fromHex, readVectors, toHex } from '@ipfs-cluster/testing/core/state/codec/vectors'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { MsgpackFramer } from '../../src/msgpack/index.ts'
 
 const values = [
@@ -31,9 +31,9 @@ function cut(bytes: Uint8Array, sizes: readonly number[]): Uint8Array[] {
 }
 
 describe('MsgpackFramer', () => {
-  it('finds the values of a stream, however it is chunked', () => {
+  it('finds the values of a stream, however it is chunked', async () => {
     const chosen = fc.array(fc.constantFrom(...values), { minLength: 1, maxLength: 8 })
-    fc.assert(
+    await fc.assert(
       fc.property(chosen, fc.array(fc.nat(40), { maxLength: 100 }), (stream, sizes) => {
         expect(frame(cut(fromHex(stream.join('')), sizes))).toEqual({ values: stream, pending: 0 })
       })

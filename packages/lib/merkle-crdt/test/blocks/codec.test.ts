@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { decodeBroadcast } from '../../src/sync/broadcast.ts'
@@ -22,8 +22,8 @@ const plain = ({ elements, tombstones, priority }: Delta): unknown => ({
 })
 
 describe('deltas', () => {
-  it('round-trip, and are no larger than estimated', () => {
-    fc.assert(
+  it('round-trip, and are no larger than estimated', async () => {
+    await fc.assert(
       fc.property(delta, (written) => {
         const bytes = encodeDelta(written)
         expect(plain(decodeDelta(bytes))).toEqual(plain(written))
@@ -48,8 +48,8 @@ describe('deltas', () => {
     expect(decodeDelta(max).priority).toBe(2 ** 52)
   })
 
-  it('are rejected when they are malformed', () => {
-    fc.assert(
+  it('are rejected when they are malformed', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         for (const read of [decodeDelta, readBlock, decodeBroadcast]) {
           try {
@@ -64,8 +64,8 @@ describe('deltas', () => {
 })
 
 describe('delta blocks', () => {
-  it('round-trip, with sorted links', () => {
-    fc.assert(
+  it('round-trip, with sorted links', async () => {
+    await fc.assert(
       fc.property(delta, fc.uniqueArray(fc.nat(50)), (written, parents) => {
         const heads = parents.map((n) => makeBlock({ elements: [], tombstones: [], priority: n }, []).cid)
         const block = makeBlock(written, heads)
@@ -86,8 +86,8 @@ it('a block with an invalid link is rejected, because one such want would invali
 })
 
 describe('varints', () => {
-  it('read back as they were written', () => {
-    fc.assert(fc.property(fc.maxSafeNat(), (value) => expect(decodeVarint(encodeVarint(value))).toBe(value)))
+  it('read back as they were written', async () => {
+    await fc.assert(fc.property(fc.maxSafeNat(), (value) => expect(decodeVarint(encodeVarint(value))).toBe(value)))
     expect(Buffer.from(encodeVarint(300)).toString('hex')).toBe('ac02')
   })
 

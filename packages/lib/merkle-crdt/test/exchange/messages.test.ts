@@ -1,6 +1,6 @@
 import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { MAX_CIDS } from '../../src/defaults.ts'
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from '../../src/exchange/messages.ts'
@@ -8,8 +8,8 @@ import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from '..
 const cids = fc.array(fc.string().map(someCid), { maxLength: 10 })
 
 describe('messages between peers of this program', () => {
-  it('are read as they were written', () => {
-    fc.assert(
+  it('are read as they were written', async () => {
+    await fc.assert(
       fc.property(cids, cids, fc.array(fc.uint8Array()), fc.nat(10), (wanted, known, blocks, end) => {
         expect(decodeRequest(encodeRequest({ kind: 'range', wanted, known }))).toEqual({
           kind: 'range',
@@ -40,8 +40,8 @@ describe('messages between peers of this program', () => {
     expect(() => decodeResponse(new ProtobufWriter().bytes(1, Buffer.from('no CID')).finish())).toThrow()
   })
 
-  it('are decoded or rejected, whatever their bytes', () => {
-    fc.assert(
+  it('are decoded or rejected, whatever their bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 1000 }), (bytes) => {
         for (const decode of [decodeRequest, decodeResponse]) {
           try {

@@ -1,6 +1,6 @@
 import { blockUpon, chainOf, MapBlocks } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { DeltaBlock } from '../../src/blocks/delta-block.ts'
 import { makeBlock } from '../../src/blocks/delta-block.ts'
 import { MAX_FRONTIER } from '../../src/exchange/defaults.ts'
@@ -45,7 +45,7 @@ function below(roots: readonly DeltaBlock[], all: readonly DeltaBlock[]): Set<st
 describe('RangeWalk', () => {
   it('yields blocks below the wanted and not below the known ones, once, each before its links', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         dag,
         fc.array(fc.nat(), { maxLength: 3 }),
         fc.array(fc.nat(), { maxLength: 3 }),

@@ -1,12 +1,12 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Schedule } from '../../proto/base.js'
 import { takeExpired, withCheckpoint } from '../../src/history/schedule.ts'
 
 const EMPTY: Schedule = { history: 0, checkpoints: [], dependents: [] }
 
-it('expires only heads that are older than the history, and keeps few checkpoints', () => {
-  fc.assert(
+it('expires only heads that are older than the history, and keeps few checkpoints', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(300), { size: 'large' }), (pauses) => {
       let schedule = EMPTY
       let now = 0

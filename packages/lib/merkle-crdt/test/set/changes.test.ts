@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { encodeDelta } from '../../src/blocks/delta.ts'
 import type { Delta } from '../../src/blocks/delta.ts'
 import { deltasFor } from '../../src/set/changes.ts'
@@ -52,7 +52,7 @@ describe('deltasFor', () => {
       fc.constantFrom('A', 'B').map(remove)
     )
     await fc.assert(
-      fc.asyncProperty(fc.array(change, { maxLength: 8 }), async (changes) => {
+      fc.property(fc.array(change, { maxLength: 8 }), async (changes) => {
         const [delta = { elements: [], tombstones: [] }] = await deltasOf(changes, { A: ['X'], B: ['X'] })
         for (const key of ['A', 'B']) {
           const ofKey = changes.filter((one) => one.key === key)

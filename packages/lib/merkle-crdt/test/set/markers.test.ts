@@ -2,7 +2,7 @@ import { dump, PEER_B, TestBlocks, testSet, TestTopic } from '@ipfs-cluster/test
 import type { TestSet } from '@ipfs-cluster/testing/merkle-crdt/replicas'
 import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { afterEach, describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { blockIdOf } from '../../src/index.ts'
 import { encodeBroadcast } from '../../src/sync/broadcast.ts'
@@ -14,8 +14,8 @@ const id = fc.constantFrom('B1', 'B2', 'B3', 'B4', 'B5')
 const ids = fc.array(id, { maxLength: 4 }).map((all) => new Set(all))
 
 describe('the markers of a key', () => {
-  it('describe the live additions of merged blocks, and revoke those of missing ones', () => {
-    fc.assert(
+  it('describe the live additions of merged blocks, and revoke those of missing ones', async () => {
+    await fc.assert(
       fc.property(ids, ids, ids, ids, ids, (stored, halfWritten, storedTombstones, elements, tombstones) => {
         // For a merged block, the store has its addition or nothing. For any other block, it may have a tombstone or
         // the partial writes of a Go peer that was stopped.

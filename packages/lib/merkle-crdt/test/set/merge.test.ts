@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Delta, Tombstone } from '../../src/blocks/delta.ts'
 import { additionsIn, mergeDelta } from '../../src/set/merge.ts'
 import type { History, Merge, SetView, Winner } from '../../src/set/merge.ts'
@@ -88,7 +88,7 @@ const deltas = fc
 describe('mergeDelta', () => {
   it('yields the same set in any order of the deltas', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         deltas.chain((all) => fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length }))),
         async ([all, order]) => {
           const set = new MemorySet()
@@ -102,7 +102,7 @@ describe('mergeDelta', () => {
 
   it('is idempotent', async () => {
     await fc.assert(
-      fc.asyncProperty(deltas, fc.nat(), async (all, pick) => {
+      fc.property(deltas, fc.nat(), async (all, pick) => {
         const set = new MemorySet()
         for (const { id, ...one } of all) await set.merge(id, one)
         const before = contents(set)
@@ -117,7 +117,7 @@ describe('mergeDelta', () => {
 
   it('reports exactly the keys whose value became another one', async () => {
     await fc.assert(
-      fc.asyncProperty(deltas, async (all) => {
+      fc.property(deltas, async (all) => {
         const set = new MemorySet()
         for (const { id, ...one } of all) {
           const before = contents(set)

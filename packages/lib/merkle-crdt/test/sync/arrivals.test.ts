@@ -1,6 +1,6 @@
 import { blockUpon } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { makeBlock } from '../../src/blocks/delta-block.ts'
 import type { DeltaBlock } from '../../src/blocks/delta-block.ts'
 import { MAX_BUFFERED_SIZE, MAX_MERGED_BLOCKS, MAX_MERGED_CHANGES } from '../../src/defaults.ts'
@@ -16,9 +16,9 @@ const changesOf = (blocks: readonly DeltaBlock[]): number =>
   blocks.reduce((sum, { delta }) => sum + delta.elements.length, 0)
 
 describe('Arrivals', () => {
-  it('gives all blocks in order, in groups with a bounded number of changes', () => {
+  it('gives all blocks in order, in groups with a bounded number of changes', async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 2 * MAX_MERGED_CHANGES }), { minLength: 1, maxLength: 10 })
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, (counts) => {
         const arrivals = new Arrivals()
         const blocks = counts.map(blockOf)

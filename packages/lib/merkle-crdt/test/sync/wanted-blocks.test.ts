@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CONTENDED_FETCH_TIMEOUT, MAX_WAITING_HEADS } from '../../src/defaults.ts'
 import { WantedBlocks } from '../../src/sync/wanted-blocks.ts'
 import type { WantKind } from '../../src/sync/wanted-blocks.ts'
@@ -33,18 +33,22 @@ describe('WantedBlocks', () => {
     expect(next(wanted, 'retry')).toBe('b')
   })
 
-  it('gives every unavailable block a turn, however often it is restarted', () => {
-    fc.assert(
-      fc.property(fc.uniqueArray(fc.string(), { minLength: 1 }), fc.infiniteStream(fc.boolean()), (ids, chance) => {
-        const wanted = new WantedBlocks()
-        for (const id of ids) wanted.addUnavailable(id)
-        wanted.retry()
-        const taken = ids.map(() => {
-          if (chance.next().value) wanted.retry()
-          return next(wanted, 'retry')
-        })
-        expect(taken).toEqual(ids)
-      })
+  it('gives every unavailable block a turn, however often it is restarted', async () => {
+    await fc.assert(
+      fc.property(
+        fc.uniqueArray(fc.string(), { minLength: 1 }),
+        fc.iterator(fc.boolean(), { minLength: Infinity }),
+        (ids, chance) => {
+          const wanted = new WantedBlocks()
+          for (const id of ids) wanted.addUnavailable(id)
+          wanted.retry()
+          const taken = ids.map(() => {
+            if (chance.next().value) wanted.retry()
+            return next(wanted, 'retry')
+          })
+          expect(taken).toEqual(ids)
+        }
+      )
     )
   })
 

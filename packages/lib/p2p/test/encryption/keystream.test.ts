@@ -1,13 +1,13 @@
 import { expect, it } from '@jest/globals'
 import { xsalsa20 } from '@noble/ciphers/salsa.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Keystream } from '../../src/encryption/keystream.ts'
 
 const KEY = new Uint8Array(32).map((_, i) => i)
 const NONCE = new Uint8Array(24).map((_, i) => 100 + i)
 
-it('does not depend on how the bytes are chunked', () => {
-  fc.assert(
+it('does not depend on how the bytes are chunked', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 200 })), (pieces) => {
       const stream = new Keystream(KEY, NONCE)
       const sealed = Buffer.concat(pieces.map((piece) => stream.apply(piece)))
@@ -46,8 +46,8 @@ it.each([
       'afddc05611ddeb1feeb2a4ae07b751a984bc0edb6b17c1d441b9b25d4b2c19d79aeb40e03dbe104d330be4d292da2661' +
       '44a6098693c159ed4ed520ddfbd3636ee171fb0c53251f96d533e7f1c681e37171fc58e2c80e7c612971a6c68c576b19'
   ]
-])('matches a Go peer across %s, however the bytes are chunked', (_, position, expected) => {
-  fc.assert(
+])('matches a Go peer across %s, however the bytes are chunked', async (_, position, expected) => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(192), { maxLength: 6 }), (cuts) => {
       const stream = new Keystream(KEY, NONCE, position)
       const ends = [...cuts.sort((a, b) => a - b), 192]

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { connectionsToTrim } from '../../src/libp2p/watermarks.ts'
 
 const marks = { highWater: 4, lowWater: 2, gracePeriod: 100 }
@@ -27,8 +27,8 @@ describe('connectionsToTrim', () => {
     expect(closed.map(({ peer }) => peer)).toEqual(['older', 'old', 'busy'])
   })
 
-  it('never closes a protected or new connection, nor more than needed', () => {
-    fc.assert(
+  it('never closes a protected or new connection, nor more than needed', async () => {
+    await fc.assert(
       fc.property(fc.array(connection, { maxLength: 12 }), (connections) => {
         const closed = connectionsToTrim(connections, marks, 1000, (peer) => peer === 'a')
         expect(closed.every(({ peer, openedAt }) => peer !== 'a' && 1000 - openedAt >= marks.gracePeriod)).toBe(true)

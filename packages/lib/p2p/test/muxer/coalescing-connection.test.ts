@@ -2,7 +2,7 @@ import { until } from '@ipfs-cluster/testing/until'
 import { describe, expect, it, jest } from '@jest/globals'
 import type { MultiaddrConnection } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { CoalescingConnection } from '../../src/muxer/coalescing-connection.ts'
 
@@ -121,7 +121,7 @@ describe('CoalescingConnection', () => {
       maxLength: 20
     })
     await fc.assert(
-      fc.asyncProperty(writes, async (each) => {
+      fc.property(writes, async (each) => {
         const { connection, read } = setUp()
         const chunks = each.map(({ size }, i) => Buffer.alloc(size, i))
         for (const [i, chunk] of chunks.entries()) {

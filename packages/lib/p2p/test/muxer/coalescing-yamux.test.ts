@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals'
 import type { Stream, StreamMuxer } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { yamux } from '@libp2p/yamux'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { STREAM_OPTIONS } from '@ipfs-cluster/p2p'
 import { coalescingYamux } from '../../src/muxer/coalescing-yamux.ts'
 
@@ -80,7 +80,7 @@ describe('coalescingYamux', () => {
   it('never stalls a stream, whatever is sent or paused', async () => {
     const messages = fc.array(fc.integer({ min: 1, max: 2 * WINDOW }), { minLength: 1, maxLength: 12 })
     await fc.assert(
-      fc.asyncProperty(messages, fc.nat(), async (sizes, at) => {
+      fc.property(messages, fc.nat(), async (sizes, at) => {
         const { out, incoming, read } = await setUp()
         const half = at % sizes.length
         await sendAll(out, sizes.slice(0, half))

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ChunkQueue } from '../../src/streams/chunk-queue.ts'
 
 async function passThrough(chunks: readonly Uint8Array[]): Promise<Uint8Array[]> {
@@ -12,7 +12,7 @@ async function passThrough(chunks: readonly Uint8Array[]): Promise<Uint8Array[]>
 it('keeps the bytes of chunks of any size in their order', async () => {
   const chunk = fc.oneof(fc.uint8Array(), fc.uint8Array({ minLength: 1000, maxLength: 1050 }))
   await fc.assert(
-    fc.asyncProperty(fc.array(chunk, { maxLength: 60, size: 'max' }), async (chunks) => {
+    fc.property(fc.array(chunk, { maxLength: 60, size: 'max' }), async (chunks) => {
       expect(Buffer.concat(await passThrough(chunks)).equals(Buffer.concat(chunks))).toBe(true)
     })
   )

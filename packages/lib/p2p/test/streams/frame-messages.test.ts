@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { frame, FrameReader } from '../../src/streams/frames.ts'
 
 describe('FrameReader.messages', () => {
-  it('decodes messages from chunks of any size', () => {
+  it('decodes messages from chunks of any size', async () => {
     const messages = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 10 })
-    fc.assert(
+    await fc.assert(
       fc.property(messages, fc.integer({ min: 1, max: 400 }), (sent, step) => {
         const bytes = Buffer.concat(sent.map(frame))
         const received: Uint8Array[] = []

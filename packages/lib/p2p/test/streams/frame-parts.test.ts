@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { frame, FrameReader } from '../../src/streams/frames.ts'
 
 /** The frames in a stream that arrives in these chunks. */
@@ -15,9 +15,9 @@ describe('FrameReader.parts', () => {
     expect(framesIn([bytes.subarray(0, 2), bytes.subarray(2)])).toEqual(['01', '0203', '', '04'])
   })
 
-  it('returns the same bytes and ends however the stream is cut', () => {
+  it('returns the same bytes and ends however the stream is cut', async () => {
     const frames = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 20 })
-    fc.assert(
+    await fc.assert(
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1 }), (messages, sizes) => {
         const bytes = Buffer.concat(messages.map(frame))
         const chunks: Uint8Array[] = []

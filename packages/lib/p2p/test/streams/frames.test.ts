@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { frame, readFrames } from '../../src/streams/frames.ts'
 
 async function* inPieces(bytes: Uint8Array, sizes: readonly number[]): AsyncGenerator<Uint8Array> {
@@ -21,7 +21,7 @@ describe('frames', () => {
   it('round-trip, however the stream is chunked', async () => {
     const messages = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 8 })
     await fc.assert(
-      fc.asyncProperty(messages, fc.array(fc.nat(200), { maxLength: 20 }), async (all, sizes) => {
+      fc.property(messages, fc.array(fc.nat(200), { maxLength: 20 }), async (all, sizes) => {
         const bytes = Buffer.concat(all.map(frame))
         expect(await read(inPieces(bytes, sizes))).toEqual(all.map((message) => Buffer.from(message)))
       })

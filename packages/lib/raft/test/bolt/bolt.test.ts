@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { unpackArchive } from '@ipfs-cluster/testing/archive'
 import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readBucket } from '../../src/bolt/read.ts'
 import type { BucketEntries } from '../../src/bolt/write.ts'
 import { BoltFile } from '../../src/bolt/write.ts'
@@ -70,7 +70,7 @@ describe('a file that is updated', () => {
     const torn = join(directory, 'torn.db')
     const step = fc.record({ dropped: fc.constantFrom(0, 0, 0, 9), cut: fc.nat(8), added: fc.nat(40) })
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 6 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 6 }), async (steps) => {
         const file = new BoltFile(path)
         let logs: BucketEntries = []
         await file.write({ logs })
@@ -121,7 +121,7 @@ it('round-trips entries of any size', async () => {
     .map((entries): BucketEntries => entries.sort(([a], [b]) => Buffer.compare(a, b)))
   const path = join(directory, 'written.db')
   await fc.assert(
-    fc.asyncProperty(bucket, bucket, async (conf, logs) => {
+    fc.property(bucket, bucket, async (conf, logs) => {
       await new BoltFile(path).write({ conf, logs })
       expect(await entriesOf(path, 'conf')).toEqual(hex(conf))
       expect(await entriesOf(path, 'logs')).toEqual(hex(logs))

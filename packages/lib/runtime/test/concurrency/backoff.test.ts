@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { backoff } from '../../src/concurrency/backoff.ts'
 
 describe('backoff', () => {
@@ -10,8 +10,8 @@ describe('backoff', () => {
     ])
   })
 
-  it('has no more jitter than configured', () => {
-    fc.assert(
+  it('has no more jitter than configured', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 2000 }),
         fc.double({ min: 0, max: 0.999, noNaN: true }),

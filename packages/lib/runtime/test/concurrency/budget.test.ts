@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import { connect } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Hold, limitConnections, memoryBudget, networkOf } from '../../src/index.ts'
 import type { Budget, OpenAccount } from '../../src/index.ts'
 
@@ -74,9 +74,9 @@ describe('a budget', () => {
     await expect(open('a').admit(1, { signal: abort.signal })).rejects.toMatchObject({ name: 'AbortError' })
   })
 
-  it('never exceeds its limits, and is empty when all requests have ended', () => {
+  it('never exceeds its limits, and is empty when all requests have ended', async () => {
     const step = fc.record({ request: fc.nat(11), units: fc.nat(70), ends: fc.boolean() })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const { open, budget } = setUp(100, 60)
         const accounts = Array.from({ length: 12 }, (_, i) => open('abc'[i % 3]!))

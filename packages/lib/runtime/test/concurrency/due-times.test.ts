@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DueTimes } from '../../src/concurrency/due-times.ts'
 
 function drain(due: DueTimes<string>, now: number): string[] {
@@ -17,8 +17,8 @@ describe('DueTimes', () => {
     expect(due.next).toBe(4)
   })
 
-  it('returns each key once, at its last time, unless it was deleted', () => {
-    fc.assert(
+  it('returns each key once, at its last time, unless it was deleted', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(12).map(String), fc.option(fc.nat(50))), { size: 'medium' }), (changes) => {
         const due = new DueTimes<string>()
         for (const [key, time] of changes) {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { RateLimiter } from '../../src/concurrency/rate-limiter.ts'
 
 describe('RateLimiter', () => {
@@ -24,9 +24,9 @@ describe('RateLimiter', () => {
     expect(limit.tryConsume('idle', 1)).toBe(true)
   })
 
-  it('never exceeds burst plus rate', () => {
+  it('never exceeds burst plus rate', async () => {
     const step = fc.record({ wait: fc.nat(2000), units: fc.nat(30) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step), (steps) => {
         const clock = { time: 0 }
         const limit = new RateLimiter<string>({ perSecond: 10, burst: 20 }, () => clock.time)

@@ -1,6 +1,6 @@
 import { asVersion2, blockOf, carOf } from '@ipfs-cluster/testing/core/content/import/car/cars'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { readCar } from '../../../../src/content/import/car/car-reader.ts'
@@ -58,7 +58,7 @@ describe('a CAR', () => {
   it('is the same in pieces of any size', async () => {
     const car = await carOf([blockOf(Buffer.alloc(300, 'a')), ...BLOCKS])
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1, max: 500 }), async (size) => {
+      fc.property(fc.integer({ min: 1, max: 500 }), async (size) => {
         expect(texts((await read(car, size)).blocks).slice(1)).toEqual(texts(BLOCKS))
       })
     )
@@ -79,7 +79,7 @@ describe('a CAR', () => {
     const car = await carOf(BLOCKS)
     const whole = new Map(BLOCKS.map(({ cid, data }) => [cid.toString(), data.toString()]))
     await fc.assert(
-      fc.asyncProperty(fc.nat(car.length - 1), fc.integer({ min: 1, max: 255 }), async (at, change) => {
+      fc.property(fc.nat(car.length - 1), fc.integer({ min: 1, max: 255 }), async (at, change) => {
         const damaged = Buffer.from(car)
         damaged[at] = (damaged[at] ?? 0) ^ change
         const { blocks } = await read(damaged).catch((err: unknown) => {

@@ -1,6 +1,6 @@
 import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { MAX_WANTS } from '../../../src/exchange/bitswap/defaults.ts'
 import { decodeMessage, encodeMessage } from '../../../src/exchange/bitswap/message.ts'
@@ -36,7 +36,7 @@ describe('a bitswap message', () => {
     expect(oldest).toBe(`0a2a` + `0a28` + `0a24${hex}` + '1001' + '1203616263')
   })
 
-  it('is read as it was written', () => {
+  it('is read as it was written', async () => {
     const entry = fc.record({
       cid: fc.string().map(someCid),
       kind: fc.constantFrom('block' as const, 'have' as const),
@@ -51,7 +51,7 @@ describe('a bitswap message', () => {
       presences: fc.array(presence),
       blocks: fc.array(block.filter(({ bytes }) => bytes.length > 0))
     })
-    fc.assert(
+    await fc.assert(
       fc.property(message, (written) => {
         const read = decodeMessage(encodeMessage(written, NEWEST))
         expect({ ...read, blocks: read.blocks.map((bytes) => Buffer.from(bytes)) }).toEqual({
@@ -62,8 +62,8 @@ describe('a bitswap message', () => {
     )
   })
 
-  it('is decoded or rejected, whatever its bytes', () => {
-    fc.assert(
+  it('is decoded or rejected, whatever its bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 2000 }), (bytes) => {
         try {
           decodeMessage(bytes)

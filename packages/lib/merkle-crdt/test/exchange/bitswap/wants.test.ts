@@ -1,6 +1,6 @@
 import { someCid } from '@ipfs-cluster/testing/merkle-crdt/support'
 import { beforeEach, describe, expect, it } from '@jest/globals'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { blockIdOf } from '../../../src/index.ts'
 import { BLOCK_TIMEOUT, HEDGE_DELAY, REBROADCAST_DELAY } from '../../../src/exchange/bitswap/defaults.ts'
 import { Wants } from '../../../src/exchange/bitswap/wants.ts'
@@ -74,7 +74,7 @@ describe('wants', () => {
     expect(wants.remove(blockIdOf(two), 'a')).toEqual([])
   })
 
-  it('eventually requests every wanted block from a connected peer that has it, after any history', () => {
+  it('eventually requests every wanted block from a connected peer that has it, after any history', async () => {
     const peer = fc.constantFrom('a', 'b', 'c', 'd')
     const event = fc.oneof(
       fc.record({ type: fc.constantFrom('connected' as const, 'disconnected' as const), peer }),
@@ -82,7 +82,7 @@ describe('wants', () => {
       fc.record({ type: fc.constant('wait' as const), time: fc.nat(BLOCK_TIMEOUT) }),
       fc.record({ type: fc.constant('given' as const), peer })
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 40 }), (events) => {
         const all = new Wants()
         let now = 0
