@@ -84,6 +84,15 @@ class Socket extends EventEmitter {
     return !this.destroyed
   }
 
+  get writable(): boolean {
+    return !this.destroyed
+  }
+
+  /** Each write is sent at once, so there is nothing to hold back or to flush. */
+  cork(): void {}
+
+  uncork(): void {}
+
   /** The send buffer has no limit. The windows of the stream multiplexer provide the back-pressure. */
   write(data: Uint8Array): boolean {
     this.#activeAt = performance.now()
