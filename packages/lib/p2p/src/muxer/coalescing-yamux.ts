@@ -129,10 +129,7 @@ class CoalescingMuxer extends TypedEventEmitter<StreamMuxerEvents> implements St
 
   #track(stream: MuxedStream): MuxedStream {
     this.streams.push(stream)
-    stream.addEventListener('close', () => {
-      this.streams.splice(this.streams.indexOf(stream), 1)
-      this.#connection.forgetStream(Number(stream.id))
-    })
+    stream.addEventListener('close', () => this.streams.splice(this.streams.indexOf(stream), 1))
     this.#observer?.(stream)
     return stream
   }

@@ -10,9 +10,8 @@ export const PAUSE_ABOVE = 1024 * 1024
 const RESUME_BELOW = PAUSE_ABOVE / 2
 
 /**
- * Options that a muxer needs for {@link libp2pByteStream}. While a stream is paused, the other side can still send a
- * full yamux window, up to 16 MiB; libp2p resets the stream if that does not fit into its read buffer
- * (docs/upstream/paused-streams.md).
+ * Options that a muxer needs for {@link libp2pByteStream}. Yamux limits the window of a stream to its read buffer, and
+ * the default buffer of 4 MiB would slow a transfer from a distant peer.
  */
 export const STREAM_OPTIONS = { maxReadBufferLength: 16 * 1024 * 1024 }
 

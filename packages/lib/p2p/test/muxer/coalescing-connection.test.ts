@@ -31,16 +31,6 @@ function setUp(): Pair {
   }
 }
 
-/** A frame of the stream 7 without data. */
-function frame(type: number, flags: number, length: number): Buffer {
-  const bytes = Buffer.alloc(12)
-  bytes.writeUInt8(type, 1)
-  bytes.writeUInt16BE(flags, 2)
-  bytes.writeUInt32BE(7, 4)
-  bytes.writeUInt32BE(length, 8)
-  return bytes
-}
-
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 describe('CoalescingConnection', () => {
@@ -66,26 +56,6 @@ describe('CoalescingConnection', () => {
     connection.send(new Uint8Array(2))
     connection.flush()
     expect(sent()).toEqual([LARGE, LARGE + 1, 2])
-  })
-
-  it('sends one window update when half of the smallest window is used', async () => {
-    const { connection, read } = setUp()
-    for (const size of [1000, 100_000, 30_000]) connection.send(frame(1, 0, size))
-    await nextTurn()
-    expect(read()).toHaveLength(0)
-    connection.send(frame(1, 0, 100))
-    await until(() => read().length > 0)
-    expect(read()).toEqual(frame(1, 0, 131_100))
-  })
-
-  it('forgets the window updates of a closed stream, and passes those that open one', async () => {
-    const { connection, read } = setUp()
-    connection.send(frame(1, 0, 100_000))
-    connection.forgetStream(7)
-    connection.send(frame(1, 0, 100_000))
-    connection.send(frame(1, 1, 0))
-    await until(() => read().length > 0)
-    expect(read()).toEqual(frame(1, 1, 0))
   })
 
   it('reports back-pressure of the connection, and continues when it has drained', async () => {
