@@ -4,10 +4,11 @@ import type { Stream, StreamMuxer } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { yamux } from '@libp2p/yamux'
 import * as fc from 'fast-check'
-import { STREAM_OPTIONS } from '@ipfs-cluster/p2p'
+import { libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/p2p'
 import { coalescingYamux } from '../../src/muxer/coalescing-yamux.ts'
 
 const INIT = { enableKeepAlive: false, streamOptions: STREAM_OPTIONS }
+const MIB = 1024 * 1024
 const WINDOW = 256 * 1024
 /** Flag of the frame that ends a stream. */
 const FIN = 4
@@ -93,6 +94,21 @@ describe('coalescingYamux', () => {
       }),
       { numRuns: 30 }
     )
+  })
+
+  it('holds a writer back while a small window lets its bytes through in parts', async () => {
+    const [dialer, listener] = multiaddrConnectionPair()
+    const remote = yamux({ ...INIT, streamOptions: { maxStreamWindowSize: WINDOW } })().createStreamMuxer(listener)
+    const accepted = nextStream(remote)
+    const out = libp2pByteStream(await coalescingYamux({})().createStreamMuxer(dialer).createStream())
+    let received = 0
+    const incoming = await accepted
+    incoming.addEventListener('message', ({ data }) => (received += data.byteLength))
+    for (let written = MIB; written <= 12 * MIB; written += MIB) {
+      await out.write(new Uint8Array(MIB))
+      expect(written - received).toBeLessThanOrEqual(4 * MIB)
+    }
+    await until(() => received === 12 * MIB)
   })
 
   it('delivers the rest of a paused stream that both sides have closed', async () => {
