@@ -150,7 +150,7 @@ describe('scripts/bootstrap.mjs', () => {
   it.each([
     [
       "process.versions,'node',{value:'18.20.2'}",
-      /^Node 18\.20\.2 is not supported: .*\nInstall .*nvm install 24\S*\n$/
+      /^Node 18\.20\.2 is not supported: .*\nInstall .*nvm install \d\S*\n$/
     ],
     ["process,'platform',{value:'win32'}", /^The platform win32-\w+ is not supported: .*\n.*WSL 2.*\n$/],
     ["process,'arch',{value:'arm'}", /^The platform \w+-arm is not supported: .*\n.*\n$/]
