@@ -20,8 +20,8 @@ export function dhtRouter({ contentRouting }: Libp2p): Router {
 }
 
 /**
- * A [delegated router](https://specs.ipfs.tech/routing/http-routing-v1/). Helia's client is not used: it crashes the
- * process if a search ends during a streamed response, and reads responses of any size.
+ * A [delegated router](https://specs.ipfs.tech/routing/http-routing-v1/). Helia's client is not used, because it
+ * reads responses of any size.
  *
  * @param url - URL of the router, without `/routing/v1`
  * @param log - receives one message if the first response suggests a wrong URL

@@ -18,7 +18,7 @@ export async function parseGo<F extends FlagMap, A extends ArgMap>(
   const { flags, positional } = normalizeGo(argv, declared.flags, options)
   // The second equals sign belongs to the value: oclif refuses values that look like a flag.
   const words = [...flags].flatMap(([name, texts]) => texts.map((text) => `--${name}==${text}`))
-  // oclif gets only the declared arguments: it reorders repeated ones, and takes quadratic time for many.
+  // oclif gets only the declared arguments, because it refuses others.
   const named = positional.slice(0, Object.keys(declared.args).length)
   const parsed = await parse([...words, '--', ...named], {
     flags: mapValues(declared.flags, (flag, name) => oclifFlag(flag, () => fallbackValue(name, flag, options))),
