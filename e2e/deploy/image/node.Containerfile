@@ -1,6 +1,7 @@
 # Stands in for the official Node image where no registry of images can be reached; scripts/lib/test-images.ts builds it.
 ARG BASE
 FROM ${BASE}
+RUN apt-get update && apt-get install -y --no-install-recommends libatomic1
 COPY --from=node bin /usr/local/bin
 COPY --from=npm . /usr/local/lib/node_modules/npm
 RUN ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm
