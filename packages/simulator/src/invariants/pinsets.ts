@@ -80,7 +80,8 @@ export function checkReplication(
     const key = blockKey(pin.cid)
     const min = pin.replicationFactorMin
     const holders = members.filter(({ node }) => node.repository.holds(cid))
-    const hasSource = holders.length > 0 || externalBlocks.has(key) || index.isRebuildable(key, repositories)
+    const isHeld = holders.some((holder) => !hasLostBlock(holder, cid, members))
+    const hasSource = isHeld || externalBlocks.has(key) || index.isRebuildable(key, repositories)
     if (pin.type === 'meta-pin' || !finalChecks.applies('replication', { 'lost-content': !hasSource })) continue
     const usable = members.filter((each) => holders.includes(each) || each.node.freeSpace >= world.scenario.pinSize)
     const allocated = usable.filter(({ id }) => min < 0 || pin.allocations?.includes(id))
@@ -101,6 +102,12 @@ export function checkReplication(
     }
   }
   return undefined
+}
+
+/** True if a block of a machine's pin is corrupt, and intact nowhere. A node can pin corrupt blocks from its cache. */
+function hasLostBlock({ node: { repository } }: Machine, cid: string, members: readonly Machine[]): boolean {
+  const corrupt = repository.corrupt.values().filter((key) => repository.pins.get(cid)?.blocks.has(key))
+  return corrupt.some((key) => members.every(({ node }) => node.repository.intact(key) === undefined))
 }
 
 /** Reads uploaded content through a peer, which shows that the pinset leads to its blocks. */
