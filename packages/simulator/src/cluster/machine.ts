@@ -62,6 +62,8 @@ export class Machine {
   /** True if the machine will never return. */
   isDestroyed = false
   readonly #init: MachineInit
+  /** Time at which the IPFS node has last fallen sick or recovered. */
+  sicknessChangedAt = -Infinity
   readonly #scheduler: Scheduler
   readonly #random: Random
   readonly #conditions: Condition[] = []
@@ -205,7 +207,9 @@ export class Machine {
     this.disk.isFull = has('disk-full')
     this.#wasDiskFull ||= this.disk.isFull
     this.node.isDiskFull = has('ipfs-full')
-    this.node.fault = SICK_NODE_FAULTS.find(has)
+    const fault = SICK_NODE_FAULTS.find(has)
+    if ((fault === undefined) !== (this.node.fault === undefined)) this.sicknessChangedAt = this.#scheduler.now
+    this.node.fault = fault
     this.node.diskFault = DISK_FAULTS.find(has)
     this.node.canFetch = !has('fetches-fail')
     this.node.isUp = this.host.hasPower && !has('ipfs-down')

@@ -42,9 +42,9 @@ export class Progress {
     const { scheduler, members } = this.#world
     let isHealthChecked = true
     for (;;) {
-      const sick = members.filter(({ node }) => node.fault !== undefined)
-      if (namesOf(sick) !== namesOf(this.#sick)) {
-        this.#sick = sick
+      // A fault can start and end between two checks, and still leave a call hanging.
+      if (members.some(({ sicknessChangedAt }) => sicknessChangedAt > this.#changedAt)) {
+        this.#sick = members.filter(({ node }) => node.fault !== undefined)
         this.#changedAt = scheduler.now
         isHealthChecked = false
       }
