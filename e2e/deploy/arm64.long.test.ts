@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path'
 import { needs } from '../../scripts/jest/needs.ts'
 import { root } from '../../scripts/lib/project.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
-import { runProgram } from '../harness/process.ts'
+import { networkEnv, runProgram } from '../harness/process.ts'
 
 /** The directory of an existing release to test. By default, the test creates one. */
 const GIVEN = process.env['IPFS_CLUSTER_RELEASE']
@@ -36,7 +36,7 @@ needs('qemu-arm64', 'tar').it(
   async () => {
     if (GIVEN === undefined) {
       const args = ['--conditions=@ipfs-cluster/source', 'scripts/release.ts', '--dry-run', '--platform=linux-arm64']
-      const { code, stderr } = await runProgram(process.execPath, args, { cwd: root })
+      const { code, stderr } = await runProgram(process.execPath, args, { cwd: root, env: networkEnv() })
       expect({ code, ...(code !== 0 && { stderr }) }).toEqual({ code: 0 })
     }
     using home = temporaryDirectory()

@@ -14,7 +14,7 @@ import { NAMES } from '../../scripts/lib/release/names.ts'
 import { readExamples } from '../docs/examples.ts'
 import { temporaryDirectory } from '../harness/directory.ts'
 import { Peer } from '../harness/peer.ts'
-import { runProgram } from '../harness/process.ts'
+import { networkEnv, runProgram } from '../harness/process.ts'
 import { until } from '../harness/until.ts'
 
 /** Directory of an existing release to test. By default, the test creates one for this platform. */
@@ -139,7 +139,7 @@ needs('curl', 'tar').describe('a release', () => {
 async function makeRelease(checkout: string): Promise<void> {
   const args = ['--conditions=@ipfs-cluster/source', 'scripts/release.ts', '--dry-run', `--platform=${PLATFORM}`]
   // The copy of the checkout has no commit to take the time from.
-  const env = { SOURCE_DATE_EPOCH: String(releaseTime()) }
+  const env = { ...networkEnv(), SOURCE_DATE_EPOCH: String(releaseTime()) }
   expect(await runProgram(process.execPath, args, { cwd: checkout, env })).toMatchObject({ code: 0 })
 }
 
@@ -148,14 +148,6 @@ function thirdPartyLockfile(): string {
   const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as { packages: object }
   const entries = Object.entries(packages).filter(([path]) => /^node_modules\/(?!@?ipfs-cluster)/.test(path))
   return JSON.stringify({ lockfileVersion: 3, packages: { '': {}, ...Object.fromEntries(entries) } })
-}
-
-/** Variables without which this machine may not reach the npm registry. */
-function networkEnv(): Record<string, string> {
-  const isNeeded = /^(https?_proxy|no_proxy|node_extra_ca_certs)$/i
-  return Object.fromEntries(
-    Object.entries(process.env).flatMap(([name, value = '']) => (isNeeded.test(name) ? [[name, value]] : []))
-  )
 }
 
 /** The files of this repository, with nothing that was built. Installed packages are hard links: nobody writes to them. */

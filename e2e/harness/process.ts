@@ -112,6 +112,14 @@ export class Program {
   }
 }
 
+/** Variables without which this machine may not reach the npm registry. */
+export function networkEnv(): Record<string, string> {
+  const isNeeded = /^(https?_proxy|no_proxy|node_extra_ca_certs)$/i
+  return Object.fromEntries(
+    Object.entries(process.env).flatMap(([name, value = '']) => (isNeeded.test(name) ? [[name, value]] : []))
+  )
+}
+
 function collect(stream: Readable | null, take: (text: string) => void): void {
   stream?.setEncoding('utf8').on('data', take)
 }
