@@ -6,6 +6,7 @@ import type { AbortOptions, ComponentLogger, EventSource } from '@ipfs-cluster/r
 import type { CID } from 'multiformats/cid'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../allocation/monitor/index.ts'
 import type { Consensus } from '../consensus/index.ts'
+import type { Records } from '../consensus/records/index.ts'
 import { isPinnedAs } from '../ipfs/index.ts'
 import type { IpfsConnector } from '../ipfs/index.ts'
 import { pinKey, pinKeyToCid } from '../state/codec/index.ts'
@@ -37,6 +38,7 @@ export interface ContentDependencies {
   datastore: Datastore
   ipfs: IpfsConnector
   consensus: Pick<Consensus, 'state' | 'heads'>
+  records: Pick<Records, 'getMany'>
   tracker: Pick<PinTracker, 'recover' | 'failedFirstFetches' | 'hasCompleted'>
   damaged: DamageRecord
   losses: AcceptedLosses
@@ -65,7 +67,7 @@ export interface ContentParts {
 }
 
 export function createContent(
-  { logger, events, datastore, ipfs, consensus, tracker, damaged, losses }: ContentDependencies,
+  { logger, events, datastore, ipfs, consensus, records, tracker, damaged, losses }: ContentDependencies,
   { peers, reallocateLost }: { peers: ContentPeers; reallocateLost: ErasureComponents['reallocateLost'] },
   init: { monitorPingInterval?: number; followerMode?: boolean; pinOnlyOnUntrustedPeers?: boolean | undefined }
 ): ContentParts {
@@ -80,7 +82,7 @@ export function createContent(
     peers
       .livePeers()
       .filter((peer) => peer === peers.peerId || (peers.isTrusted(peer) && !peers.volunteers().includes(peer)))
-  const accepted = new AcceptedPins({ log, state, datastore, everywhere })
+  const accepted = new AcceptedPins({ log, state, records, datastore, everywhere })
   const lostPins: LostPins = new LostPins({
     log,
     state,

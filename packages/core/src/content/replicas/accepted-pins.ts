@@ -26,6 +26,7 @@ import type { AcceptedGroup, ClusterHoldings } from './interface.ts'
 export interface AcceptedPinsComponents {
   log: Logger
   state: Pick<PinState, 'get'>
+  records: Pick<Records, 'getMany'>
   datastore: LedgerStore
   /** Peers that store the pins for every peer. */
   everywhere(): readonly PeerId[]
@@ -86,6 +87,7 @@ export class AcceptedPins implements Startable {
    * calls find it in that state, because a peer that has not received the pin yet does not report it as missing.
    */
   async review(holders: Holders, options: AbortOptions): Promise<void> {
+    await this.#dropMeasured(options)
     const ending = new Set<string>()
     const incomplete = new Set<string>()
     for (const key of this.#pins.keys()) {
@@ -98,6 +100,16 @@ export class AcceptedPins implements Startable {
     }
     this.#ending = ending
     await this.#pins.save((key) => incomplete.has(key))
+  }
+
+  /**
+   * Drops the pins with a recorded size, which proves that a peer has completed them. That peer cannot tell so itself
+   * after it has lost its directory.
+   */
+  async #dropMeasured(options: AbortOptions): Promise<void> {
+    const keys = [...this.#pins.keys()]
+    const sizes = keys.length === 0 ? [] : await this.#components.records.getMany(SIZES, keys, options)
+    for (const [i, key] of keys.entries()) if (sizes[i] !== undefined) this.#pins.delete(key)
   }
 
   #addHolders(key: string, pin: Pin): void {

@@ -7,6 +7,7 @@ import { nullLogger } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { replicationStateOf } from '../../../src/content/replicas/holders.ts'
 import { AcceptedPins } from '../../../src/content/replicas/index.ts'
+import type { AcceptedPinsComponents } from '../../../src/content/replicas/accepted-pins.ts'
 import type { HolderState } from '../../../src/content/replicas/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
 
@@ -41,9 +42,22 @@ describe('a pin on a and b without a replica', () => {
 })
 
 describe('AcceptedPins', () => {
-  async function open(store: ReturnType<typeof scratchDatastore>, pin: () => Pin | undefined): Promise<AcceptedPins> {
+  async function open(
+    store: ReturnType<typeof scratchDatastore>,
+    pin: () => Pin | undefined,
+    size?: { bytes: number }
+  ): Promise<AcceptedPins> {
     const log = nullLogger.forComponent('cluster')
-    const pins = new AcceptedPins({ log, datastore: store, state: { get: async () => pin() }, everywhere: () => [] })
+    const records = {
+      getMany: async (_: unknown, keys: string[]) => keys.map(() => size)
+    } as AcceptedPinsComponents['records']
+    const pins = new AcceptedPins({
+      log,
+      records,
+      datastore: store,
+      state: { get: async () => pin() },
+      everywhere: () => []
+    })
     await pins.start()
     return pins
   }
@@ -60,6 +74,13 @@ describe('AcceptedPins', () => {
     expect(second.list()).toHaveLength(1)
     await second.review(holdersOf({ b: nodeUp() }), {})
     expect((await open(store, () => pinOn('b'))).list()).toEqual([])
+  })
+
+  it('forgets a pin with a recorded size, although its holder has forgotten that it completed the pin', async () => {
+    const pins = await open(scratchDatastore(), () => pinOn('b'), { bytes: 7 })
+    await pins.accept(cid, async () => pinOn('b'))
+    await pins.review(holdersOf({ b: fetching }), {})
+    expect(pins.list()).toEqual([])
   })
 
   it('forgets a pin that was refused', async () => {
