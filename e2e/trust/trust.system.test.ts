@@ -17,6 +17,9 @@ describe('a peer with no trusted peers', () => {
   beforeAll(async () => {
     cluster = new TestCluster()
     writer = await cluster.add()
+    // The writer would refuse changes as soon as it noticed that its only other member does not trust it.
+    await cluster.add()
+    await until(async () => (await peerCount(writer)) === 2)
     careful = await cluster.make()
     configuration = trustNobody(careful)
     await pinned(writer, 'before')
@@ -43,7 +46,7 @@ describe('a peer with no trusted peers', () => {
     expect(await careful.stop()).toBe(0)
     expect(readFileSync(join(careful.directory, 'peer/service.json'), 'utf8')).toBe(configuration)
     await careful.start()
-    await until(async () => (await peerCount(careful)) === 2)
+    await until(async () => (await peerCount(careful)) === 3)
     await pinned(writer, 'afterwards')
     await wasHeard('last')
     expect((await pinnedCids(careful)).has(cid('afterwards'))).toBe(false)
