@@ -71,9 +71,13 @@ it.each(['service', 'follow'])('the launcher of %s reports an archive for anothe
   })
 })
 
-it.each(['service', 'follow'])('the launcher of %s names a library that the Node of an archive lacks', (program) => {
+it.each([
+  ['service', IN_ARCHIVE],
+  ['follow', IN_ARCHIVE],
+  ['ctl', 'ipfs-cluster-service/lib/bin/node']
+])('the launcher of %s names a library that the Node of an archive lacks', (program, path) => {
   const error = 'error while loading shared libraries: libatomic.so.1: cannot open shared object file'
-  expect(launch(program, { [IN_ARCHIVE]: `#!/bin/sh\necho '${error}' >&2\nexit 127\n` })).toMatchObject({
+  expect(launch(program, { [path]: `#!/bin/sh\necho '${error}' >&2\nexit 127\n` })).toMatchObject({
     status: 1,
     stderr: expect.stringMatching(/^.* without the library libatomic\. Install the package .*\n$/)
   })
