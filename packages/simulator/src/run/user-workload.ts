@@ -111,10 +111,11 @@ export class UserWorkload {
         const problem =
           content.checkRequests(requests) ?? (i === 0 && (await content.check(machine, pinset.get(cid), requests)))
         if (problem) return `${cid} ${problem} (listed by ${machine.name})`
-        const unmet = findUnmet(pinset.get(cid), requests)
-        const lacksPeers = this.#world.members.length < (unmet?.alias?.replicationFactorMin ?? 0)
-        if (unmet !== undefined && this.#world.finalChecks.applies('owners', { 'missing-replicas': lacksPeers }))
-          return `${cid} has a lower minimum than ${unmet.name} asks for`
+        for (const unmet of findUnmet(pinset.get(cid), requests)) {
+          const lacksPeers = this.#world.members.length < (unmet.alias?.replicationFactorMin ?? 0)
+          if (this.#world.finalChecks.applies('owners', { 'missing-replicas': lacksPeers }))
+            return `${cid} has a lower minimum than ${unmet.name} asks for`
+        }
       }
       const aliases = (await machine.call((cluster) => cluster.aliases.list())).filter(({ name }) =>
         ALIASES.includes(name)
@@ -352,10 +353,10 @@ function isPruned({ versions }: Alias, requests: readonly PinRequest[], checks: 
   return !previous.some(({ version }) => checks.applies('owners', { 'spared-version': isSpared(version) }))
 }
 
-/** Returns a version that asks for more replicas than its pin has. Shards keep their redundancy. */
-function findUnmet(pin: Pin | undefined, requests: readonly PinRequest[]): PinRequest | undefined {
-  if (pin?.type !== 'pin' || pin.replicationFactorMin < 0) return undefined
-  return requests.find(
+/** Returns the versions that ask for more replicas than their pin has. Shards keep their redundancy. */
+function findUnmet(pin: Pin | undefined, requests: readonly PinRequest[]): PinRequest[] {
+  if (pin?.type !== 'pin' || pin.replicationFactorMin < 0) return []
+  return requests.filter(
     ({ alias, failure }) => failure === '' && (alias?.replicationFactorMin ?? 0) > pin.replicationFactorMin
   )
 }
