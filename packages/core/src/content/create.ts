@@ -82,7 +82,8 @@ export function createContent(
     peers
       .livePeers()
       .filter((peer) => peer === peers.peerId || (peers.isTrusted(peer) && !peers.volunteers().includes(peer)))
-  const accepted = new AcceptedPins({ log, state, records, datastore, everywhere })
+  const incarnationOf = (peer: PeerId): string | undefined => holdings.incarnationOf(peer)
+  const accepted = new AcceptedPins({ log, state, records, datastore, everywhere, incarnationOf })
   const lostPins: LostPins = new LostPins({
     log,
     state,

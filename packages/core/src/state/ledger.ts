@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { OWN_PREFIX } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
@@ -17,6 +18,8 @@ const LEDGERS = {
   damaged: { sync: true },
   /** The progress of verifying, during a drain, the pins that are on every peer. */
   'drain-verification': { sync: false },
+  /** The ID that ends with the ledger `unfetched`. See `PeerHoldings.incarnation`. */
+  incarnation: { sync: true },
   /** Invitations for new peers, by the hash of their code. */
   invitations: { sync: true },
   /** The pins that each peer lacked when it went down. */
@@ -63,7 +66,7 @@ export function ledgerPrefix(name: (typeof LEDGER_NAMES)[number]): string {
  * without which the peer cannot be its own majority.
  */
 export async function dropOutdatedLedgers(datastore: Datastore): Promise<void> {
-  for (const name of ['status', 'trash', 'added', 'invitations', 'accepted', 'unfetched'] as const)
+  for (const name of ['status', 'trash', 'added', 'invitations', 'accepted', 'unfetched', 'incarnation'] as const)
     await datastore.deleteRange({ prefix: ledgerPrefix(name) })
   await datastore.batch([{ type: 'del', key: ledgerPrefix('members') + JOINED }], { sync: true })
 }
@@ -102,6 +105,14 @@ export class Ledger {
   /** Deletes an entry. The deletion is never synced, so the entry can reappear after a crash. */
   delete(key: string): Promise<void> {
     return this.#writes.run(key, () => this.#datastore.delete(this.#prefix + key))
+  }
+
+  /** Returns a random ID that lasts as long as the ledger. On a full disk, each call returns a new one. */
+  async id(): Promise<string> {
+    const stored = await this.get('id')
+    const id = stored ?? randomUUID()
+    if (stored === undefined) await this.put('id', id).catch(() => {})
+    return id
   }
 
   /** Resolves when the pending writes have ended. */

@@ -4,7 +4,8 @@
  *
  * - A trusted peer has accepted the pin by CID, when it was not in the pinset. The report names the peers that the pin
  *   was allocated to.
- * - Each of those peers reports that it has never completed the pin (`Holdings.unfetched`).
+ * - Each of those peers reports that it has never completed the pin (`Holdings.unfetched`), and is still the
+ *   incarnation that the trusted peer has seen. A peer that has lost its datastore cannot know what it has completed.
  *
  * A report of damage, or of `LostPins`, overrides both. Any pin without both counts as stored, so the loss of either
  * piece of evidence can only cause a false alarm.
@@ -20,7 +21,7 @@ import { isPinnedEverywhere, Ledger, LedgerMap } from '../../state/index.ts'
 import type { LedgerStore, PinState } from '../../state/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
 import { replicationStateOf } from './holders.ts'
-import type { Holders } from './holders.ts'
+import type { Holders, PastHolders } from './holders.ts'
 import type { AcceptedGroup, ClusterHoldings } from './interface.ts'
 
 export interface AcceptedPinsComponents {
@@ -30,15 +31,17 @@ export interface AcceptedPinsComponents {
   datastore: LedgerStore
   /** Peers that store the pins for every peer. */
   everywhere(): readonly PeerId[]
+  incarnationOf: (peer: PeerId) => string | undefined
 }
 
 /** The pins that this peer has accepted by CID, until one of their replicas is complete. */
 export class AcceptedPins implements Startable {
   readonly #components: AcceptedPinsComponents
-  /** The allocated peers of each pin, separated by spaces, by pin key. */
+  /** The holders of each pin, as {@link formatHolders} writes them, by pin key. */
   readonly #pins: LedgerMap
   /** Keys that the last review has found complete or absent. */
   #ending = new Set<string>()
+  #incarnation: string | undefined
 
   constructor(components: AcceptedPinsComponents) {
     this.#components = components
@@ -49,8 +52,16 @@ export class AcceptedPins implements Startable {
     })
   }
 
-  start(): Promise<void> {
-    return this.#pins.load()
+  /** The incarnation of this peer, for its holdings report; undefined before the start. */
+  get incarnation(): string | undefined {
+    return this.#incarnation
+  }
+
+  async start(): Promise<void> {
+    const id = await new Ledger(this.#components.datastore, 'incarnation').id()
+    // The ID is shortened, because reports repeat it for each group of accepted pins.
+    this.#incarnation = id.slice(0, 8)
+    await this.#pins.load()
   }
 
   stop(): Promise<void> {
@@ -79,7 +90,7 @@ export class AcceptedPins implements Startable {
   /** Lists the accepted pins, grouped by their allocated peers, for this peer's holdings report. */
   list(): AcceptedGroup[] {
     const groups = Map.groupBy(this.#pins.keys(), (key) => this.#pins.get(key) ?? '')
-    return Array.from(groups, ([peers, keys]) => ({ peers: peersIn(peers), keys }))
+    return Array.from(groups, ([holders, keys]) => ({ ...parseHolders(holders), keys }))
   }
 
   /**
@@ -103,8 +114,8 @@ export class AcceptedPins implements Startable {
   }
 
   /**
-   * Drops the pins with a recorded size, which proves that a peer has completed them. That peer cannot tell so itself
-   * after it has lost its directory.
+   * Drops the pins with a recorded size, which proves that a peer has completed them. This covers a peer that has lost
+   * its datastore before this peer has seen its incarnation.
    */
   async #dropMeasured(options: AbortOptions): Promise<void> {
     const keys = [...this.#pins.keys()]
@@ -113,10 +124,16 @@ export class AcceptedPins implements Startable {
   }
 
   #addHolders(key: string, pin: Pin): void {
-    const known = this.#pins.get(key)
-    if (known === undefined) return
+    const text = this.#pins.get(key)
+    if (text === undefined) return
+    const known = parseHolders(text)
     const allocated = isPinnedEverywhere(pin) ? this.#components.everywhere() : (pin.allocations ?? [])
-    this.#pins.set(key, [...new Set([...peersIn(known), ...allocated])].sort().join(' '))
+    const peers = [...new Set([...known.peers, ...allocated])]
+    const reported = peers.flatMap((peer) => this.#components.incarnationOf(peer) ?? [])
+    const incarnations = [...new Set([...known.incarnations, ...reported])]
+    // A peer with two incarnations voids the evidence for good.
+    if (incarnations.length > peers.length) this.#pins.delete(key)
+    else this.#pins.set(key, formatHolders({ peers, incarnations }))
   }
 }
 
@@ -178,6 +195,12 @@ export async function findUnfetched(
   return found.filter((_, i) => sizes[i] === undefined)
 }
 
-function peersIn(text: string): PeerId[] {
-  return text === '' ? [] : text.split(' ')
+/** Writes the peers, a semicolon, and the incarnations. Equal sets give equal texts. */
+function formatHolders({ peers, incarnations }: PastHolders): string {
+  return `${peers.toSorted().join(' ')};${incarnations.toSorted().join(' ')}`
+}
+
+function parseHolders(text: string): PastHolders {
+  const [peers = [], incarnations = []] = text.split(';').map((words) => words.split(' ').filter((word) => word !== ''))
+  return { peers, incarnations }
 }

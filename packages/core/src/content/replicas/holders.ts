@@ -22,17 +22,25 @@ export type HolderState =
       readonly acceptedLoss?: ReadonlySet<string> | undefined
       readonly unfetched?: ReadonlySet<string> | undefined
       /** See `PeerHoldings`. */
+      readonly incarnation?: string | undefined
       readonly lost?: ReadonlySet<string> | undefined
       readonly unusedLosses?: ReadonlySet<number> | undefined
       readonly provisional?: ReadonlySet<string> | undefined
       readonly verifiedDrains?: readonly PeerId[] | undefined
       /** The peers that each accepted pin has been allocated to (see `AcceptedPins`). Absent for an untrusted peer. */
-      readonly accepted?: ReadonlyMap<string, readonly PeerId[]> | undefined
+      readonly accepted?: ReadonlyMap<string, PastHolders> | undefined
       readonly unlisted: number
       readonly unlistedRetained: number
       /** The size of the local pinset minus the size of the reporting peer's pinset, at the time of the report. */
       readonly lag: number
     }
+
+/** The peers that an accepted pin has been allocated to. */
+export interface PastHolders {
+  peers: PeerId[]
+  /** The incarnations that those peers have reported since, in any order. See `PeerHoldings.incarnation`. */
+  incarnations: string[]
+}
 
 /** The peers that hold a pin, or may hold it. */
 export interface Replicas {
@@ -203,16 +211,16 @@ export class Holders {
   /** True if the reports show that no peer ever stored a pin. Reports of peers that only count as lost are included. */
   #isNeverStored(key: string, allocated: readonly PeerId[]): boolean {
     const { peers } = this.#init
-    const accepted = [...peers.values()].map((state) => (state.node === 'up' ? state.accepted?.get(key) : undefined))
-    const hasNeverCompleted = (peer: PeerId): boolean => {
-      const state = peers.get(peer)
-      return state?.node === 'up' && state.unfetched?.has(key) === true
-    }
-    const holders = [...allocated, ...accepted.flatMap((each) => each ?? [])]
+    const accepted = [...peers.values()].flatMap((state) => (state.node === 'up' && state.accepted?.get(key)) || [])
+    const holders = [...allocated, ...accepted.flatMap((each) => each.peers)].map((peer) => peers.get(peer))
+    const hasNeverCompleted = (state: HolderState | undefined): boolean =>
+      state?.node === 'up' && state.unfetched?.has(key) === true
+    const current = new Set(holders.map((state) => (state?.node === 'up' ? state.incarnation : undefined)))
+    const hasLostHistory = accepted.some(({ incarnations }) => incarnations.some((each) => !current.has(each)))
     const wasStored = peers
       .values()
       .some((state) => state.node === 'up' && (state.damaged?.has(key) || state.lost?.has(key)))
-    return !wasStored && accepted.some((each) => each !== undefined) && holders.every(hasNeverCompleted)
+    return !wasStored && !hasLostHistory && accepted.length > 0 && holders.every(hasNeverCompleted)
   }
 }
 

@@ -4,6 +4,12 @@ import type { AcceptedGroup, PeerHoldings, PeerLoad } from './interface.ts'
 
 const { absentable, boolean, int, list, optional, struct, text } = msgpack
 
+const acceptedGroupMsgpack = struct<AcceptedGroup>({
+  peers: optional('p', list(text)),
+  incarnations: optional('i', list(text)),
+  keys: optional('k', list(text))
+})
+
 export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHoldings>({
   node: optional('n', text),
   pinning: optional('p', absentable(text)),
@@ -23,13 +29,11 @@ export const holdingsMsgpack: msgpack.MsgpackCodec<PeerHoldings> = struct<PeerHo
   unusedLosses: optional('ul', absentable(list(int))),
   failed: optional('fl', absentable(list(text))),
   unfetched: optional('uf', absentable(list(text))),
+  incarnation: optional('i', absentable(text)),
   lost: optional('lp', absentable(list(text))),
   provisional: optional('pv', absentable(list(text))),
   verifiedDrains: optional('vd', absentable(list(text))),
-  accepted: optional(
-    'a',
-    absentable(list(struct<AcceptedGroup>({ peers: optional('p', list(text)), keys: optional('k', list(text)) })))
-  ),
+  accepted: optional('a', absentable(list(acceptedGroupMsgpack))),
   load: optional(
     'lo',
     absentable(struct<PeerLoad>({ bytes: optional('b', int), queued: optional('q', int), failed: optional('f', int) }))

@@ -12,13 +12,15 @@ import type { LedgerStore, PinState } from '../../state/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
 import { MAX_CHANGES, MAX_KEYS, MAX_LAST_REPORTS, REFRESH_TIMEOUT, REFUSAL_PAUSE } from './defaults.ts'
 import { Holders } from './holders.ts'
-import type { HolderState } from './holders.ts'
+import type { HolderState, PastHolders } from './holders.ts'
 import type { AcceptedGroup, ClusterHoldings, HoldingsSource, LastReport, PeerLoad } from './interface.ts'
 import { PeerPoll } from './peer-poll.ts'
 import type { Report, Stamp } from './peer-poll.ts'
 
 const NONE: ReadonlySet<string> = new Set()
 const UNKNOWN: HolderState = { node: 'unknown' }
+/** The incarnation of a peer is stored by others, so it must be a short word. */
+const INCARNATION = /^\w{1,16}$/
 
 export interface HoldingsWatchComponents {
   log: Logger
@@ -152,6 +154,12 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       abortable(Promise.all(pending.values()), { signal })
     ).catch(() => options.signal?.throwIfAborted())
     return pending.size === 0 ? this.latest() : this.#holders(this.#candidates(), pending)
+  }
+
+  /** The incarnation of a peer as of the last poll; undefined unless its IPFS node was up. */
+  incarnationOf(peer: PeerId): string | undefined {
+    const state = this.#watched.get(peer)?.state
+    return state?.node === 'up' ? state.incarnation : undefined
   }
 
   /** Peers whose writes fail beyond their free space, as of the last poll. */
@@ -416,6 +424,7 @@ function stateOf({ holdings, stamp }: Report, maxKeys: number): HolderState {
     unusedLosses: holdings.unusedLosses && new Set(holdings.unusedLosses.slice(0, limit)),
     lost: holdings.lost && new Set(holdings.lost.slice(0, limit).filter(isPinKey)),
     unfetched: holdings.unfetched && new Set(holdings.unfetched.slice(0, limit).filter(isPinKey)),
+    incarnation: INCARNATION.exec(holdings.incarnation ?? '')?.[0],
     provisional: holdings.provisional && new Set(holdings.provisional.slice(0, limit).filter(isPinKey)),
     verifiedDrains: holdings.verifiedDrains?.slice(0, MAX_LAST_REPORTS),
     unlisted: Math.max(0, holdings.unlisted) + dropped(missing) + dropped(unverified),
@@ -424,7 +433,7 @@ function stateOf({ holdings, stamp }: Report, maxKeys: number): HolderState {
   }
 }
 
-function acceptedIn(groups: readonly AcceptedGroup[]): Map<string, readonly PeerId[]> {
-  const entries = groups.values().flatMap(({ peers, keys }) => keys.map((key) => [key, peers] as const))
+function acceptedIn(groups: readonly AcceptedGroup[]): Map<string, PastHolders> {
+  const entries = groups.values().flatMap(({ keys, ...holders }) => keys.map((key) => [key, holders] as const))
   return new Map(entries.take(MAX_LISTED_HOLDINGS))
 }

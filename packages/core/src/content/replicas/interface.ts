@@ -4,7 +4,7 @@ import type { CID } from 'multiformats/cid'
 import type { NodePinning } from '../../ipfs/index.ts'
 import type { Block } from '../../ipfs/interface.ts'
 import type { Holdings, MemberEntry } from '../../tracker/index.ts'
-import type { Holders } from './holders.ts'
+import type { Holders, PastHolders } from './holders.ts'
 
 /** A peer's report about its IPFS node. The lists are empty unless the node is `up`. */
 export interface PeerHoldings extends Holdings {
@@ -34,6 +34,11 @@ export interface PeerHoldings extends Holdings {
   provisional?: string[] | undefined
   /** See `AcceptedPins`. Absent if there are none. */
   accepted?: AcceptedGroup[] | undefined
+  /**
+   * A random word that changes when the peer loses its datastore, or returns to an older one. Such a peer receives its
+   * pins again, and lists them as unfetched although it may have completed them before.
+   */
+  incarnation?: string | undefined
   /** Keys of `LostPins`. @default none */
   lost?: string[] | undefined
   /** Unix seconds of the accepted losses that no pin on the peer needs, not even in its trash. @default none */
@@ -41,9 +46,7 @@ export interface PeerHoldings extends Holdings {
 }
 
 /** Incomplete pins that a peer has accepted by CID. */
-export interface AcceptedGroup {
-  /** Peers that these pins have been allocated to. */
-  peers: PeerId[]
+export interface AcceptedGroup extends PastHolders {
   keys: string[]
 }
 

@@ -1,4 +1,4 @@
-import { createHash, randomUUID } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import {
   ACCEPTED_LOSS_FEATURE,
   BACKUP_FORMAT,
@@ -94,16 +94,8 @@ export class Backups {
       hash.update(text)
       if (text !== '') yield text
     }
-    yield BackupFooter.toLine({ ...run, sha256: hash.digest('hex'), source: `${peer} ${await this.#datastoreId()}` })
-  }
-
-  async #datastoreId(): Promise<string> {
-    const ledger = new Ledger(this.#components.datastore, 'backup')
-    const stored = await ledger.get('id')
-    const id = stored ?? randomUUID()
-    // A full disk must not prevent a backup, so a failure to store the ID is ignored.
-    if (stored === undefined) await ledger.put('id', id).catch(() => {})
-    return id
+    const datastoreId = await new Ledger(this.#components.datastore, 'backup').id()
+    yield BackupFooter.toLine({ ...run, sha256: hash.digest('hex'), source: `${peer} ${datastoreId}` })
   }
 
   async *restore(lines: AsyncIterable<BackupLine>, options: RestoreInit): AsyncGenerator<RestoreResult> {

@@ -73,7 +73,7 @@ export interface LocalMemberComponents {
   /** See `PeerHoldings.verifiedDrains`. */
   verifiedDrains: () => Promise<PeerId[] | undefined>
   capacity: Pick<Capacity, 'fullReason' | 'isLimited' | 'withoutTrash'>
-  accepted: Pick<AcceptedPins, 'list'>
+  accepted: Pick<AcceptedPins, 'list' | 'incarnation'>
   lostPins: Pick<LostPins, 'list'>
   shards: Pick<LocalShards, 'check' | 'repair' | 'damaged'>
   replicas: Pick<LocalReplicas, 'verify'>
@@ -266,6 +266,7 @@ export class LocalMember implements Member, LocalPeer {
       isBehind,
       mergeFailedAt: this.#mergeFailedAt,
       accepted: this.#components.accepted.list(),
+      incarnation: this.#components.accepted.incarnation,
       ...(lost.length > 0 && { lost })
     }
   }

@@ -10,6 +10,7 @@ import { AcceptedPins } from '../../../src/content/replicas/index.ts'
 import type { AcceptedPinsComponents } from '../../../src/content/replicas/accepted-pins.ts'
 import type { HolderState } from '../../../src/content/replicas/index.ts'
 import { pinKey } from '../../../src/state/codec/index.ts'
+import { dropOutdatedLedgers } from '../../../src/state/index.ts'
 
 const cid = CID.parse('bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi')
 const key = pinKey(cid)
@@ -20,7 +21,11 @@ const pinOn = (...allocations: PeerId[]): Pin => ({
   replicationFactorMax: 2
 })
 
-const acceptor = (...peers: PeerId[]): HolderState => nodeUp({ accepted: new Map([[key, peers]]) })
+const acceptor = (...peers: PeerId[]): HolderState =>
+  nodeUp({ accepted: new Map([[key, { peers, incarnations: [] }]]) })
+const witness = nodeUp({ accepted: new Map([[key, { peers: ['a', 'b'], incarnations: ['first'] }]]) })
+const fetchingAs = (incarnation: string): HolderState =>
+  nodeUp({ missing: new Set([key]), unfetched: new Set([key]), incarnation })
 const lacking = nodeUp({ missing: new Set([key]) })
 const fetching = nodeUp({ missing: new Set([key]), unfetched: new Set([key]) })
 const relieved = nodeUp({ unfetched: new Set([key]) })
@@ -30,6 +35,13 @@ describe('a pin on a and b without a replica', () => {
     ['no holder has completed it', { x: acceptor('a', 'b'), a: fetching, b: fetching }, 'never_stored'],
     ['its first write is not done', { x: acceptor(), a: fetching, b: fetching }, 'never_stored'],
     ['nor has a former holder', { x: acceptor('c'), a: fetching, b: fetching, c: relieved }, 'never_stored'],
+    ['a holder has kept its datastore', { x: witness, a: fetching, b: fetchingAs('first') }, 'never_stored'],
+    ['a holder has lost its datastore', { x: witness, a: fetching, b: fetchingAs('second') }, 'unavailable'],
+    [
+      'another peer repeats the former incarnation of a holder',
+      { x: witness, a: fetching, b: fetchingAs('second'), c: fetchingAs('first') },
+      'unavailable'
+    ],
     ['no peer has accepted it by CID', { x: nodeUp(), a: fetching, b: fetching }, 'unavailable'],
     ['a holder has lost it', { x: acceptor('a', 'b'), a: fetching, b: lacking }, 'unavailable'],
     ['a holder is offline', { x: acceptor('a', 'b'), a: fetching }, 'unavailable'],
@@ -45,7 +57,7 @@ describe('AcceptedPins', () => {
   async function open(
     store: ReturnType<typeof scratchDatastore>,
     pin: () => Pin | undefined,
-    size?: { bytes: number }
+    { size, incarnations = {} }: { size?: { bytes: number }; incarnations?: Record<PeerId, string> } = {}
   ): Promise<AcceptedPins> {
     const log = nullLogger.forComponent('cluster')
     const records = {
@@ -56,7 +68,8 @@ describe('AcceptedPins', () => {
       records,
       datastore: store,
       state: { get: async () => pin() },
-      everywhere: () => []
+      everywhere: () => [],
+      incarnationOf: (peer) => incarnations[peer]
     })
     await pins.start()
     return pins
@@ -64,12 +77,12 @@ describe('AcceptedPins', () => {
 
   it('remembers every holder across a crash, and forgets the pin for good once it is complete', async () => {
     const store = scratchDatastore()
-    const first = await open(store, () => pinOn('b'))
+    const first = await open(store, () => pinOn('b'), { incarnations: { a: 'a1', b: 'b1' } })
     await first.accept(cid, async () => pinOn('a'))
     await first.review(holdersOf({ b: fetching }), {})
 
     const second = await open(store, () => pinOn('b'))
-    expect(second.list()).toEqual([{ peers: ['a', 'b'], keys: [key] }])
+    expect(second.list()).toEqual([{ peers: ['a', 'b'], incarnations: ['a1', 'b1'], keys: [key] }])
     await second.review(holdersOf({ b: nodeUp() }), {})
     expect(second.list()).toHaveLength(1)
     await second.review(holdersOf({ b: nodeUp() }), {})
@@ -77,10 +90,30 @@ describe('AcceptedPins', () => {
   })
 
   it('forgets a pin with a recorded size, although its holder has forgotten that it completed the pin', async () => {
-    const pins = await open(scratchDatastore(), () => pinOn('b'), { bytes: 7 })
+    const pins = await open(scratchDatastore(), () => pinOn('b'), { size: { bytes: 7 } })
     await pins.accept(cid, async () => pinOn('b'))
     await pins.review(holdersOf({ b: fetching }), {})
     expect(pins.list()).toEqual([])
+  })
+
+  it('forgets a pin whose holder has lost its datastore', async () => {
+    const incarnations = { b: 'first' }
+    const pins = await open(scratchDatastore(), () => pinOn('b'), { incarnations })
+    await pins.accept(cid, async () => pinOn('b'))
+    incarnations.b = 'second'
+    await pins.review(holdersOf({ b: fetching }), {})
+    expect(pins.list()).toEqual([])
+  })
+
+  it('keeps the incarnation of its peer until the datastore is lost or outdated', async () => {
+    const store = scratchDatastore()
+    const incarnationIn = async (datastore: typeof store): Promise<string | undefined> =>
+      (await open(datastore, () => undefined)).incarnation
+    const first = await incarnationIn(store)
+    expect(await incarnationIn(store)).toBe(first)
+    expect(await incarnationIn(scratchDatastore())).not.toBe(first)
+    await dropOutdatedLedgers(store)
+    expect(await incarnationIn(store)).not.toBe(first)
   })
 
   it('forgets a pin that was refused', async () => {
