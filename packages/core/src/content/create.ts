@@ -14,6 +14,7 @@ import type { PinTracker, PinTrackerEvents } from '../tracker/index.ts'
 import { Content } from './content.ts'
 import type { ClusterContent } from './content.ts'
 import { shardsOfClusterDag } from './meta-pins.ts'
+import type { AcceptedPinsComponents } from './replicas/accepted-pins.ts'
 import type { HoldingsWatchComponents } from './replicas/holdings-watch.ts'
 import { AcceptedPins, findNeverStored, HoldingsWatch, LostPins } from './replicas/index.ts'
 import { Erasure, LocalShards, ShardFinder } from './shards/index.ts'
@@ -30,6 +31,7 @@ export type ContentPeers = Pick<
 > &
   Omit<ErasureComponents, 'logger' | 'state' | 'ipfs' | 'retainersOf' | 'holdings' | 'reallocateLost'> &
   Pick<VerifyComponents, 'everyPeer' | 'holder'> &
+  Pick<AcceptedPinsComponents, 'incarnationOf'> &
   Pick<ClusterContent, 'fetchThroughBridge'>
 
 export interface ContentDependencies {
@@ -82,7 +84,7 @@ export function createContent(
     peers
       .livePeers()
       .filter((peer) => peer === peers.peerId || (peers.isTrusted(peer) && !peers.volunteers().includes(peer)))
-  const incarnationOf = (peer: PeerId): string | undefined => holdings.incarnationOf(peer)
+  const { incarnationOf } = peers
   const accepted = new AcceptedPins({ log, state, records, datastore, everywhere, incarnationOf })
   const lostPins: LostPins = new LostPins({
     log,

@@ -45,6 +45,7 @@ export function contentPeers(
     readBlock: (peer, cid, options) => readBlock(member(peer), ipfs, cid, options),
     holder: member,
     nodeOf: (peer) => pingOf(metrics, peer).ipfsId,
+    incarnationOf: (peer) => pingOf(metrics, peer).incarnation,
     domain: (peer) => {
       const domains = failureDomainsOf(metrics)(peer).filter((domain) => !domain.endsWith('='))
       return domains.join(', ').replaceAll('tag:', '')

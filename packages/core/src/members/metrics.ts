@@ -57,6 +57,8 @@ export interface PingValue {
   ipfsAddresses: Multiaddr[]
   /** The network of the IPFS node. Only peers with an embedded IPFS node report it, and Go peers ignore it. */
   ipfsNetwork?: NodeNetwork | undefined
+  /** See `PeerHoldings.incarnation`. Go peers send none. */
+  incarnation?: string | undefined
   /** Undefined if the value is malformed. */
   declaration?: Declaration | undefined
 }
@@ -64,15 +66,20 @@ export interface PingValue {
 /** Maximum number of addresses in a ping: several times as many as a node with many interfaces and relays uses. */
 const MAX_PING_ADDRESSES = 128
 
+/** Other peers store an incarnation, so it must be a short word. */
+const INCARNATION = /^\w{1,16}$/
+
 const UNKNOWN: PingValue = { peername: '', ipfsId: '', ipfsAddresses: [] }
 
 /** Encodes a ping, without empty fields (docs/dev/spec/wire.md#5-metrics). */
-export function formatPing({ peername, ipfsId, ipfsAddresses, ipfsNetwork, declaration }: PingValue): string {
+export function formatPing(ping: PingValue): string {
+  const { peername, ipfsId, ipfsAddresses, ipfsNetwork, incarnation, declaration } = ping
   return JSON.stringify({
     ...(peername !== '' && { peer_name: peername }),
     ...(ipfsId !== '' && { ipfs_id: ipfsId }),
     ...(ipfsAddresses.length > 0 && { ipfs_addresses: ipfsAddresses }),
     ipfs_network: ipfsNetwork,
+    incarnation,
     ...declaration
   })
 }
@@ -85,12 +92,13 @@ export function parsePing(text: string): PingValue {
   try {
     const value = JSON.parse(text) as Record<string, unknown>
     if (!text.startsWith('{')) return UNKNOWN
-    const { peer_name: peername, ipfs_id: ipfsId, ipfs_addresses: addresses } = value
+    const { peer_name: peername, ipfs_id: ipfsId, ipfs_addresses: addresses, incarnation } = value
     return {
       peername: typeof peername === 'string' ? clip(peername) : '',
       ipfsId: typeof ipfsId === 'string' && isPeerId(ipfsId) ? ipfsId : '',
       ipfsAddresses: Array.isArray(addresses) ? addresses.slice(0, MAX_PING_ADDRESSES).filter(isMultiaddr) : [],
       ipfsNetwork: NODE_NETWORKS.find((each) => each === value['ipfs_network']),
+      incarnation: typeof incarnation === 'string' && INCARNATION.test(incarnation) ? incarnation : undefined,
       declaration: readDeclaration(value)
     }
   } catch {

@@ -265,8 +265,11 @@ export function createMonitoring(
     isRevoked: (peer) => peer !== peerId && facts.isRevoked(peer),
     isForeign: (ping) => isForeign(valueOfPing(ping).declaration, declaration),
     pubsub: connections?.network.pubsub,
-    ping: (options) =>
-      readPing({ peername, ipfsNetwork: init.ipfsNetwork, declaration }, identity, pingInterval / 2, options),
+    ping: (options) => {
+      const { incarnation } = later.useCases().accepted
+      const labels = { peername, ipfsNetwork: init.ipfsNetwork, incarnation, declaration }
+      return readPing(labels, identity, pingInterval / 2, options)
+    },
     informers: [
       ...informersOf(init.informers, { ipfs: { ...reads(ipfs, 'pins'), repoStat }, tracker, share, assignedTags }),
       ...(share ? [shareInformer(share, pingTtl(pingInterval))] : []),
@@ -415,7 +418,7 @@ function defaultConsensus(
  * @param timeout - milliseconds to wait for the IPFS node
  */
 async function readPing(
-  labels: Pick<PingValue, 'peername' | 'ipfsNetwork' | 'declaration'>,
+  labels: Pick<PingValue, 'peername' | 'ipfsNetwork' | 'incarnation' | 'declaration'>,
   identity: IpfsIdentity,
   timeout: number,
   options: AbortOptions

@@ -31,13 +31,14 @@ export interface AcceptedPinsComponents {
   datastore: LedgerStore
   /** Peers that store the pins for every peer. */
   everywhere(): readonly PeerId[]
+  /** The incarnation in the ping of a peer. A peer can get a pin before its first holdings report. */
   incarnationOf: (peer: PeerId) => string | undefined
 }
 
 /** The pins that this peer has accepted by CID, until one of their replicas is complete. */
 export class AcceptedPins implements Startable {
   readonly #components: AcceptedPinsComponents
-  /** The holders of each pin, as {@link formatHolders} writes them, by pin key. */
+  /** The allocated peers of each pin, as `PEER/INCARNATION` separated by spaces, by pin key. */
   readonly #pins: LedgerMap
   /** Keys that the last review has found complete or absent. */
   #ending = new Set<string>()
@@ -52,7 +53,7 @@ export class AcceptedPins implements Startable {
     })
   }
 
-  /** The incarnation of this peer, for its holdings report; undefined before the start. */
+  /** The incarnation of this peer, for its ping and its holdings report; undefined before the start. */
   get incarnation(): string | undefined {
     return this.#incarnation
   }
@@ -114,8 +115,8 @@ export class AcceptedPins implements Startable {
   }
 
   /**
-   * Drops the pins with a recorded size, which proves that a peer has completed them. This covers a peer that has lost
-   * its datastore before this peer has seen its incarnation.
+   * Drops the pins with a recorded size, which proves that a peer has completed them. That peer cannot report so
+   * itself if its whole machine returns to a snapshot, which keeps its incarnation.
    */
   async #dropMeasured(options: AbortOptions): Promise<void> {
     const keys = [...this.#pins.keys()]
@@ -128,12 +129,10 @@ export class AcceptedPins implements Startable {
     if (text === undefined) return
     const known = parseHolders(text)
     const allocated = isPinnedEverywhere(pin) ? this.#components.everywhere() : (pin.allocations ?? [])
-    const peers = [...new Set([...known.peers, ...allocated])]
-    const reported = peers.flatMap((peer) => this.#components.incarnationOf(peer) ?? [])
-    const incarnations = [...new Set([...known.incarnations, ...reported])]
-    // A peer with two incarnations voids the evidence for good.
-    if (incarnations.length > peers.length) this.#pins.delete(key)
-    else this.#pins.set(key, formatHolders({ peers, incarnations }))
+    const peers = [...new Set([...known.peers, ...allocated])].sort()
+    const firstIncarnationOf = (peer: PeerId): string =>
+      known.incarnations[known.peers.indexOf(peer)] || (this.#components.incarnationOf(peer) ?? '')
+    this.#pins.set(key, peers.map((peer) => `${peer}/${firstIncarnationOf(peer)}`).join(' '))
   }
 }
 
@@ -195,12 +194,7 @@ export async function findUnfetched(
   return found.filter((_, i) => sizes[i] === undefined)
 }
 
-/** Writes the peers, a semicolon, and the incarnations. Equal sets give equal texts. */
-function formatHolders({ peers, incarnations }: PastHolders): string {
-  return `${peers.toSorted().join(' ')};${incarnations.toSorted().join(' ')}`
-}
-
 function parseHolders(text: string): PastHolders {
-  const [peers = [], incarnations = []] = text.split(';').map((words) => words.split(' ').filter((word) => word !== ''))
-  return { peers, incarnations }
+  const pairs = text === '' ? [] : text.split(' ').map((pair) => pair.split('/'))
+  return { peers: pairs.map(([peer = '']) => peer), incarnations: pairs.map(([, incarnation = '']) => incarnation) }
 }

@@ -38,7 +38,7 @@ export type HolderState =
 /** The peers that an accepted pin has been allocated to. */
 export interface PastHolders {
   peers: PeerId[]
-  /** The incarnations that those peers have reported since, in any order. See `PeerHoldings.incarnation`. */
+  /** The incarnation that each of those peers had then, or an empty string. See `PeerHoldings.incarnation`. */
   incarnations: string[]
 }
 
@@ -212,15 +212,18 @@ export class Holders {
   #isNeverStored(key: string, allocated: readonly PeerId[]): boolean {
     const { peers } = this.#init
     const accepted = [...peers.values()].flatMap((state) => (state.node === 'up' && state.accepted?.get(key)) || [])
-    const holders = [...allocated, ...accepted.flatMap((each) => each.peers)].map((peer) => peers.get(peer))
-    const hasNeverCompleted = (state: HolderState | undefined): boolean =>
-      state?.node === 'up' && state.unfetched?.has(key) === true
-    const current = new Set(holders.map((state) => (state?.node === 'up' ? state.incarnation : undefined)))
-    const hasLostHistory = accepted.some(({ incarnations }) => incarnations.some((each) => !current.has(each)))
+    const hasNeverCompleted = (peer: PeerId, incarnation = ''): boolean => {
+      const state = peers.get(peer)
+      if (state?.node !== 'up' || state.unfetched?.has(key) !== true) return false
+      return incarnation === '' || incarnation === state.incarnation
+    }
+    const isConfirmed = ({ peers: past, incarnations }: PastHolders): boolean =>
+      past.every((peer, i) => hasNeverCompleted(peer, incarnations[i]))
     const wasStored = peers
       .values()
       .some((state) => state.node === 'up' && (state.damaged?.has(key) || state.lost?.has(key)))
-    return !wasStored && !hasLostHistory && accepted.length > 0 && holders.every(hasNeverCompleted)
+    if (wasStored || accepted.length === 0) return false
+    return accepted.every(isConfirmed) && allocated.every((peer) => hasNeverCompleted(peer))
   }
 }
 

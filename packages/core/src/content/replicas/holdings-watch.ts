@@ -19,8 +19,6 @@ import type { Report, Stamp } from './peer-poll.ts'
 
 const NONE: ReadonlySet<string> = new Set()
 const UNKNOWN: HolderState = { node: 'unknown' }
-/** The incarnation of a peer is stored by others, so it must be a short word. */
-const INCARNATION = /^\w{1,16}$/
 
 export interface HoldingsWatchComponents {
   log: Logger
@@ -154,12 +152,6 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       abortable(Promise.all(pending.values()), { signal })
     ).catch(() => options.signal?.throwIfAborted())
     return pending.size === 0 ? this.latest() : this.#holders(this.#candidates(), pending)
-  }
-
-  /** The incarnation of a peer as of the last poll; undefined unless its IPFS node was up. */
-  incarnationOf(peer: PeerId): string | undefined {
-    const state = this.#watched.get(peer)?.state
-    return state?.node === 'up' ? state.incarnation : undefined
   }
 
   /** Peers whose writes fail beyond their free space, as of the last poll. */
@@ -424,7 +416,7 @@ function stateOf({ holdings, stamp }: Report, maxKeys: number): HolderState {
     unusedLosses: holdings.unusedLosses && new Set(holdings.unusedLosses.slice(0, limit)),
     lost: holdings.lost && new Set(holdings.lost.slice(0, limit).filter(isPinKey)),
     unfetched: holdings.unfetched && new Set(holdings.unfetched.slice(0, limit).filter(isPinKey)),
-    incarnation: INCARNATION.exec(holdings.incarnation ?? '')?.[0],
+    incarnation: holdings.incarnation,
     provisional: holdings.provisional && new Set(holdings.provisional.slice(0, limit).filter(isPinKey)),
     verifiedDrains: holdings.verifiedDrains?.slice(0, MAX_LAST_REPORTS),
     unlisted: Math.max(0, holdings.unlisted) + dropped(missing) + dropped(unverified),

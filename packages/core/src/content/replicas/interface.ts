@@ -35,8 +35,8 @@ export interface PeerHoldings extends Holdings {
   /** See `AcceptedPins`. Absent if there are none. */
   accepted?: AcceptedGroup[] | undefined
   /**
-   * A random word that changes when the peer loses its datastore, or returns to an older one. Such a peer receives its
-   * pins again, and lists them as unfetched although it may have completed them before.
+   * A random word that changes when the peer finds its datastore empty or outdated. Such a peer receives its pins
+   * again, and lists them as unfetched although it may have completed them before.
    */
   incarnation?: string | undefined
   /** Keys of `LostPins`. @default none */

@@ -23,7 +23,7 @@ const pinOn = (...allocations: PeerId[]): Pin => ({
 
 const acceptor = (...peers: PeerId[]): HolderState =>
   nodeUp({ accepted: new Map([[key, { peers, incarnations: [] }]]) })
-const witness = nodeUp({ accepted: new Map([[key, { peers: ['a', 'b'], incarnations: ['first'] }]]) })
+const witness = nodeUp({ accepted: new Map([[key, { peers: ['a', 'b'], incarnations: ['', 'first'] }]]) })
 const fetchingAs = (incarnation: string): HolderState =>
   nodeUp({ missing: new Set([key]), unfetched: new Set([key]), incarnation })
 const lacking = nodeUp({ missing: new Set([key]) })
@@ -38,8 +38,8 @@ describe('a pin on a and b without a replica', () => {
     ['a holder has kept its datastore', { x: witness, a: fetching, b: fetchingAs('first') }, 'never_stored'],
     ['a holder has lost its datastore', { x: witness, a: fetching, b: fetchingAs('second') }, 'unavailable'],
     [
-      'another peer repeats the former incarnation of a holder',
-      { x: witness, a: fetching, b: fetchingAs('second'), c: fetchingAs('first') },
+      'one holder repeats the former incarnation of the other',
+      { x: witness, a: fetchingAs('first'), b: fetchingAs('second') },
       'unavailable'
     ],
     ['no peer has accepted it by CID', { x: nodeUp(), a: fetching, b: fetching }, 'unavailable'],
@@ -96,13 +96,13 @@ describe('AcceptedPins', () => {
     expect(pins.list()).toEqual([])
   })
 
-  it('forgets a pin whose holder has lost its datastore', async () => {
+  it('keeps the first incarnation of a holder', async () => {
     const incarnations = { b: 'first' }
     const pins = await open(scratchDatastore(), () => pinOn('b'), { incarnations })
     await pins.accept(cid, async () => pinOn('b'))
     incarnations.b = 'second'
     await pins.review(holdersOf({ b: fetching }), {})
-    expect(pins.list()).toEqual([])
+    expect(pins.list()).toEqual([{ peers: ['b'], incarnations: ['first'], keys: [key] }])
   })
 
   it('keeps the incarnation of its peer until the datastore is lost or outdated', async () => {
