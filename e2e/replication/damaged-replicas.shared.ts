@@ -15,7 +15,7 @@ import { Namespace } from '../harness/namespace.ts'
 import { OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { Garage } from '../harness/s3.ts'
-import { LONG_TRASH_RETENTION } from '../harness/safeguards.ts'
+import { LONG_GRACE_PERIOD, LONG_TRASH_RETENTION } from '../harness/safeguards.ts'
 import { linksOf, storesIntact } from '../harness/stored-dag.ts'
 import { until } from '../harness/until.ts'
 
@@ -55,12 +55,16 @@ export class DamageBed implements AsyncDisposable {
   #namespace: Namespace | undefined
   #cluster!: TestCluster
 
-  /** @param store - Kubo needs a namespace, from which a bucket is out of reach */
-  static async open(store: Store): Promise<DamageBed> {
+  /**
+   * @param store - Kubo needs a namespace, from which a bucket is out of reach
+   * @param settings - further environment variables of the peers
+   */
+  static async open(store: Store, settings: Readonly<Record<string, string>> = {}): Promise<DamageBed> {
     const bed = new DamageBed()
     const namespace = store === 'kubo' ? bed.#stack.use(await Namespace.open()) : undefined
     bed.#namespace = namespace
-    bed.#cluster = bed.#stack.use(new TestCluster({ ...(namespace && { namespace }), env: LONG_TRASH_RETENTION }))
+    const env = { ...LONG_TRASH_RETENTION, ...settings }
+    bed.#cluster = bed.#stack.use(new TestCluster({ ...(namespace && { namespace }), env }))
     mkdirSync(bed.source)
     for (const name of FILES) writeFileSync(join(bed.source, name), randomBytes(3000))
     return bed
@@ -194,7 +198,8 @@ export async function survive(cell: Cell): Promise<void> {
 
 /** Accepts the loss during a drain, which then moves the pin. It is whole again once its source returns. */
 export async function acceptLoss(cell: Cell): Promise<void> {
-  await using bed = await DamageBed.open(cell.store)
+  // A slow restart of the new holder would otherwise start a repair, which allocates the pin to the old one again.
+  await using bed = await DamageBed.open(cell.store, LONG_GRACE_PERIOD)
   const { old, root, reachable, block } = await damageLastReplica(bed, cell)
   const text = String(root)
   const target = await bed.addPeer('embedded')
@@ -305,7 +310,8 @@ export async function damageLastReplica(
 /** Runs a command that must succeed. @returns its output */
 export async function run(peer: Peer, ...args: string[]): Promise<string> {
   const outcome = await peer.ctl(...args)
-  if (outcome.code !== 0) throw new Error(`${args.join(' ')} exited with ${outcome.code}: ${outcome.stderr}`)
+  if (outcome.code !== 0)
+    throw new Error(`${args.join(' ')} exited with ${outcome.code}: ${outcome.stdout}${outcome.stderr}`)
   return outcome.stdout
 }
 
