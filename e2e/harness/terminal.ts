@@ -42,12 +42,20 @@ export class Terminal implements AsyncDisposable {
     this.#type(`exec 9>&1; set -E -o pipefail; trap 'echo "${MARKER}$BASH_COMMAND: $?" >&9' ERR; cd`)
   }
 
-  /** Runs commands in the shell. */
+  /**
+   * Runs commands in the shell.
+   *
+   * @throws Error with the commands and their output, if they do not end
+   */
   async run(commands: string, timeoutMs = 120_000): Promise<Transcript> {
     const end = `${MARKER}end ${++this.#count}`
     const start = this.#shell.stdout.length
     this.#type(`{ ${commands}\n} < /dev/null 2>&1\necho '${end}'`)
-    await this.#shell.waitFor(new RegExp(`^${end}$`, 'm'), timeoutMs)
+    await this.#shell.waitFor(new RegExp(`^${end}$`, 'm'), timeoutMs).catch((cause: unknown) => {
+      throw new Error(`these commands did not end:\n${commands}\n\noutput\n${this.#shell.stdout.slice(start)}`, {
+        cause
+      })
+    })
     const lines = this.#shell.stdout.slice(start).split('\n').slice(0, -2)
     return {
       output: lines.filter((line) => !line.startsWith(MARKER)).join('\n'),
