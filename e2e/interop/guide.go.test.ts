@@ -22,7 +22,7 @@ needs('go-release', 'kubo', 'bash', 'curl', 'tar').describe('an operator with th
     await onAll(`printf '${addresses.join('\\n')}' > /var/lib/ipfs/.ipfs-cluster/peerstore
       systemctl start ipfs-cluster
       until ipfs-cluster-ctl id > /dev/null 2>&1; do sleep 0.2; done`)
-    await terminals[0]?.run('echo precious > file; ipfs-cluster-ctl add --wait file')
+    await machines.run('node1', 'echo precious > file; ipfs-cluster-ctl add --wait file')
     for (const step of readSteps(MIGRATION_GUIDE)) await machines.reader.follow(step)
     const pins = await onAll('ipfs-cluster-ctl pin ls; ls /var/lib/ipfs/.ipfs-cluster')
     for (const output of pins) expect(output).toMatch(/^Qm\w+ .*[^]*\npebble\n/)
@@ -43,7 +43,8 @@ function installation(goBins: string, kubo: string): string {
 User=ipfs
 Environment=HOME=/var/lib/ipfs
 ExecStart=/usr/local/bin/ipfs-cluster-service daemon' > /etc/systemd/system/ipfs-cluster.service
-    until ipfs id > /dev/null 2>&1; do sleep 0.2; done
+    # Without --api, this command locks the repository, and a daemon that starts meanwhile fails.
+    until ipfs --api /ip4/127.0.0.1/tcp/5001 id > /dev/null 2>&1; do sleep 0.2; done
     id=$(sed -n 's/.*"id": "\\(.*\\)".*/\\1/p' /var/lib/ipfs/.ipfs-cluster/identity.json)
     echo "/ip4/$(hostname -I | tr -d ' ')/tcp/9096/p2p/$id"`
 }
