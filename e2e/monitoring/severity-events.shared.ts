@@ -195,7 +195,10 @@ async function untilStatus(testbed: SeverityTestbed, cid: CID, status: string): 
 async function repairBlock(testbed: SeverityTestbed): Promise<void> {
   const content = randomBytes(10_000)
   const cid = await testbed.upload([], content)
-  await damageBlock(testbed, cid, content)
+  const directory = damageBlock(testbed, content)
+  // The status is 0 if a sample has found the damage first, so the bytes show whether the block was repaired.
+  await testbed.tryCtl('verify', cid.toString())
+  expect(readdirSync(directory).some((name) => readFileSync(join(directory, name)).includes(content))).toBe(true)
   await testbed.ctl('verify', cid.toString())
 }
 
@@ -203,13 +206,15 @@ async function damageLastReplica(testbed: SeverityTestbed, undo: AsyncDisposable
   const content = randomBytes(10_000)
   const cid = await testbed.upload(onLastPeers(testbed, 1), content)
   undo.defer(() => remove(testbed, cid))
-  await damageBlock(testbed, cid, content)
+  damageBlock(testbed, content)
+  expect(await testbed.tryCtl('verify', cid.toString())).toMatchObject({ code: 2 })
 }
 
-/** Damages the content on the last peer, and lets a verification find that. */
-async function damageBlock(testbed: SeverityTestbed, cid: CID, content: Uint8Array): Promise<void> {
-  overwrite(join(testbed.cluster.at(2).directory, 'peer/ipfs/blocks'), content.subarray(5000, 5032), 512)
-  expect(await testbed.tryCtl('verify', cid.toString())).toMatchObject({ code: 2 })
+/** Damages the content on the last peer, and returns the directory of that peer's blocks. */
+function damageBlock(testbed: SeverityTestbed, content: Uint8Array): string {
+  const directory = join(testbed.cluster.at(2).directory, 'peer/ipfs/blocks')
+  overwrite(directory, content.subarray(5000, 5032), 512)
+  return directory
 }
 
 /** Zeroes `length` bytes at the first place where a file of the directory contains `marker`. */
