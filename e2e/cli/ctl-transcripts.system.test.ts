@@ -17,9 +17,9 @@ import { until } from '../harness/until.ts'
 
 const EXPIRING = rawCid('expires in a day').toString()
 
-/** A peer declares its role and features. With the embedded node, it also reports its network. */
+/** A peer declares its incarnation, role and features. With the embedded node, it also reports its network. */
 const ADDED_TO_PING =
-  '"ipfs_network":"private","role":"writer","features":["rebuild-shards","safe-release","trash","webhooks","accepted-loss"]'
+  '"ipfs_network":"private","incarnation":"0123abcd","role":"writer","features":["rebuild-shards","safe-release","trash","webhooks","accepted-loss"]'
 
 const CHANGED: ReplayOptions['changed'] = {
   'host-refused-status-cid': withoutEmptyStatus,
@@ -45,6 +45,8 @@ const CHANGED: ReplayOptions['changed'] = {
 const VOLATILE: Readonly<Record<string, readonly string[]>> = {
   // Which addresses a peer has heard of by then.
   'peers-ls-json': ['"cluster_peers_addresses": \\[[^\\]]*\\]'],
+  // The incarnation is random.
+  'metrics-ping': ['(?<="incarnation":")[0-9a-f]{8}'],
   // Which of the peers that are equally good get the pin.
   'pin-add-wait-limit': ['peer\\d'],
   'single-dash-rmin': ['\\$PEER\\d'],
