@@ -12,7 +12,7 @@ interface ConnectError {
 
 /**
  * Makes failed dials of `@libp2p/websockets` throw an error with the cause, such as an untrusted certificate. The
- * library throws the `ErrorEvent` of the WebSocket, which lacks the cause; Node publishes the cause on a diagnostics
+ * library wraps the `ErrorEvent` of the WebSocket, which lacks the cause; Node publishes the cause on a diagnostics
  * channel.
  */
 export function withWebSocketErrors<Components>(
@@ -50,7 +50,8 @@ async function dial(
   try {
     return await transport.dial(address, options)
   } catch (cause) {
-    if ((cause as { type?: unknown } | undefined)?.type !== 'error') throw cause
+    const event = (cause as Error | undefined)?.cause as Partial<Event> | undefined
+    if (event?.type !== 'error') throw cause
     throw new Error(`WebSocket connection failed: ${reason}`, { cause })
   } finally {
     unsubscribe(CHANNEL, record)
