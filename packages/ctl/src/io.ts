@@ -37,7 +37,7 @@ export class FdSink implements TextSink {
 
   /** Width of the terminal in characters. */
   get columns(): number {
-    return process.stdout.columns
+    return (this.fd === STDERR ? process.stderr : process.stdout).columns
   }
 
   /** Buffers text. Flushes when the buffer is full, or as soon as the program is idle. */

@@ -3,6 +3,12 @@ import { FdSink } from '../src/io.ts'
 
 afterEach(() => void jest.restoreAllMocks())
 
+it('the width of standard error is that of its own terminal, also if standard output is redirected', () => {
+  jest.spyOn(process, 'stdout', 'get').mockReturnValue({} as never)
+  jest.spyOn(process, 'stderr', 'get').mockReturnValue({ columns: 80 } as never)
+  expect([new FdSink(1).columns, new FdSink(2).columns]).toEqual([undefined, 80])
+})
+
 it('output to a full pipe is retried after growing pauses, which start anew once the reader takes something', () => {
   const capacities = [...Array<number>(10).fill(0), 2, 0, 3]
   const received: number[] = []
