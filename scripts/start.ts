@@ -13,6 +13,7 @@ import { add, replicasFor } from './quickstart/adding.ts'
 import { listed, QuickstartCluster } from './quickstart/cluster.ts'
 import type { Source } from './quickstart/content.ts'
 import { readSource } from './quickstart/content.ts'
+import { ownPeer } from './quickstart/directories.ts'
 import { writeLoginScript } from './quickstart/login.ts'
 import { memoryOf } from './quickstart/memory.ts'
 import { readOptions, shown } from './quickstart/options.ts'
@@ -52,9 +53,13 @@ async function main(): Promise<void> {
   signal.throwIfAborted()
 
   const started = performance.now()
-  const { ports, busy } = options.freePorts
-    ? { ports: await freePorts(options.peers), busy: [] }
-    : await choosePorts(options.peers)
+  // On the ports of a stopped peer, the demo would receive the user's cron jobs.
+  const own = options.freePorts ? undefined : ownPeer(process.env)
+  if (own !== undefined) print(`The default ports belong to your peer in ${own}; using others instead.`)
+  const { ports, busy } =
+    options.freePorts || own !== undefined
+      ? { ports: await freePorts(options.peers), busy: [] }
+      : await choosePorts(options.peers)
   const cluster = new QuickstartCluster(options.directory, ports, options.consensus)
   printLines(cluster.describe(shown(options.directory)))
   try {

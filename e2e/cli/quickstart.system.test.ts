@@ -104,6 +104,21 @@ describe('npm start --once', () => {
       /^Port 9094 \(REST API of peer1\) is in use by another program; using \d+ instead\.$/m
     )
   })
+
+  it.each([
+    ['HOME', '.ipfs-cluster'],
+    ['IPFS_CLUSTER_PATH', '.']
+  ])('leaves the default ports to a stopped peer that %s leads to', async (variable, subdirectory) => {
+    const base = join(directory.path, variable)
+    const own = join(base, subdirectory)
+    mkdirSync(own, { recursive: true })
+    writeFileSync(join(own, 'service.json'), '{}')
+    const args = [...SCRIPT, '--once', '--peers', '1', '--directory', peer, 'LICENSE']
+    const outcome = await runProgram(process.execPath, args, { cwd: root, env: { ...env, [variable]: base } })
+    expect(outcome).toMatchObject({ code: 0, stderr: '' })
+    expect(outcome.stdout).toContain(`The default ports belong to your peer in ${own}; using others instead.\n`)
+    expect(placesOf(outcome).map(({ rest }) => new URL(rest).port)).toEqual([expect.not.stringMatching(/^9094$/)])
+  })
 })
 
 describe('npm start, while it runs', () => {
