@@ -78,7 +78,7 @@ needs('linux', 'bash').describe('the mail of cron', () => {
     expect(await run(guideJob(), env)).toEqual({ code: 0, stdout: '', stderr: '' })
   })
 
-  it('is empty for the commands of the README, whose results go to standard output', async () => {
+  it('is empty for the commands of the README, whose script also takes the flag of a hint', async () => {
     writeFileSync(join(peer.directory, 'photos/one.jpg'), 'a photo')
     // The user must act on the message of this command, and back up the key.
     await prepare('ipfs-cluster-ctl key add')
@@ -87,6 +87,12 @@ needs('linux', 'bash').describe('the mail of cron', () => {
       .map(({ code }) => code.replace('env -i', 'env -i CLUSTER_CREDENTIALS=$CLUSTER_CREDENTIALS'))
     expect(scripts).toHaveLength(2)
     for (const script of scripts) expect(await run(script)).toMatchObject({ code: 0, stderr: '' })
+
+    await prepare('echo retouched > photos/one.jpg; ./snapshot-photos; ipfs-cluster-ctl alias rollback photos')
+    const refused = await run('./snapshot-photos')
+    expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('once with "--force"') })
+    expect(await run('./snapshot-photos --force')).toMatchObject({ code: 0 })
+    expect(await run('./snapshot-photos')).toEqual({ code: 0, stdout: '', stderr: '' })
   })
 
   it('names a full quota', async () => {
