@@ -89,6 +89,15 @@ export function isGivenTo({ before, after }: PinChange, peer: Uint8Array): boole
 }
 
 /**
+ * True if a change creates a pin that is not allocated to that peer.
+ *
+ * @param peer - binary peer ID
+ */
+export function isCreatedElsewhere({ before, after }: PinChange, peer: Uint8Array): boolean {
+  return before === undefined && after !== undefined && isAllocated(after, peer) === false
+}
+
+/**
  * True if a change concerns a pin that stays allocated to that peer.
  *
  * @param peer - binary peer ID

@@ -44,6 +44,7 @@ import { PinsetListing } from './listing/pinset-listing.ts'
 import {
   exclusionOf,
   isAllocated,
+  isCreatedElsewhere,
   isGivenTo,
   isKeptOn,
   isRemotePin,
@@ -196,6 +197,7 @@ export class StatelessTracker implements PinTracker {
 
   outbox(changes: readonly PinChange[]): readonly Write[] {
     this.#hasReceivedPins ||= changes.some((change) => isGivenTo(change, this.#peerBytes))
+    for (const change of changes) if (isCreatedElsewhere(change, this.#peerBytes)) this.#settledCounts.onRemote()
     const kept = changes.filter((change) => isKeptOn(change, this.#peerBytes))
     for (const { key } of kept) this.#kept.add(keyOfPinKey(key))
     return this.#retryStore?.outbox(changes) ?? []
@@ -208,7 +210,7 @@ export class StatelessTracker implements PinTracker {
     const placement = placementOf(pin, peerId, share)
     const step = TRACKING[placement][tie]
     if (placement !== 'here' || this.#hasReceivedPins) this.#settledCounts.onChange()
-    if (tie === 'new' && exclusionOf(pin, share) !== undefined) this.#settledCounts.onExcluded()
+    if (tie === 'new' && exclusionOf(pin, share) !== undefined) this.#settledCounts.onRemote()
     this.#hasReceivedPins = false
     // Only the retry store reveals whether a pin was allocated to this peer before, so without it no release is
     // skipped.

@@ -721,6 +721,22 @@ describe('counts', () => {
     expect(ipfs.calls).toHaveLength(asked)
   })
 
+  it.each([
+    ['of another peer', ELSEWHERE],
+    ['that is sharded', { type: 'meta-pin' }]
+  ] as const)('do not report a new pin %s as pinned before the next comparison', async (_, options) => {
+    state.put(testPin(testCid(1)))
+    ipfs.held.set(testCid(1).toString(), 'recursive')
+    expect((await tracker.counts()).statuses).toEqual({ pinned: 1 })
+    const added = testPin(testCid(2), options)
+    // The second change is an update, which must not count again.
+    for (const before of [undefined, encodePin(added)]) {
+      tracker.outbox([{ key: pinKey(added.cid), before, after: encodePin(added) }])
+      tracker.track(state.put(added))
+      expect((await tracker.counts()).statuses.pinned).toBe(1)
+    }
+  })
+
   it('include pins that were reallocated from other peers', async () => {
     const remote = testPin(testCid(1), { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [OTHER_PEER] })
     const ours = { ...remote, allocations: [PEER] }

@@ -78,8 +78,8 @@ export class SettledCounts {
     this.#add('unexpectedly_unpinned', 1)
   }
 
-  /** Records a new pin that is outside the share of a volunteer, and must not count as pinned. */
-  onExcluded(): void {
+  /** Records a new pin that this peer does not store. It counts as remote until the next comparison, even if sharded. */
+  onRemote(): void {
     this.#add('remote', 1)
   }
 
