@@ -153,6 +153,15 @@ describe('a collaborative cluster', () => {
     await until(async () => (await beside.pinned()).join() === cids.join())
   })
 
+  it('does not report another node at the address of a stopped follower as its own', async () => {
+    await alone.stop()
+    const env = { ...LOOPBACK, CLUSTER_IPFSNODE_APIMULTIADDRESS: `/ip4/127.0.0.1/tcp/${node.port}` }
+    const stopped = new Follower({ directory: join(directory.path, 'alone'), env })
+    const { stdout } = await stopped.command('info')
+    await alone.run()
+    expect(stdout).toContain('Cluster Peer online: false\nIPFS peer online: false\n')
+  })
+
   it('lets a killed follower resume and load the configuration from its embedded node', async () => {
     const gateway = gatewayOf(alone)
     const addresses = addressesIn(alone)

@@ -13,7 +13,7 @@ import { FollowCommand } from '../command.ts'
 import { encodingFlag, isJson } from '../encoding.ts'
 import { readReplacement, replacementWarning } from '../former/replacement.ts'
 import { connectorInitOf, embeddedNodeOf } from '../ipfs/connector.ts'
-import { exposureWarning, isPrivate } from '../ipfs/node.ts'
+import { chooseNode, exposureWarning, isPrivate } from '../ipfs/node.ts'
 import { formatRates } from '../ipfs/rates.ts'
 import { isIpfsOnline } from '../ipfs/wait.ts'
 import { formatSize, progressOf } from '../pinset/progress.ts'
@@ -30,6 +30,7 @@ import { withScheme } from '../template/source.ts'
 /** The setup of a follower, read from its files and the published configuration. */
 interface Setup {
   readonly id: PeerId | undefined
+  readonly settings: FollowerSettings
   readonly config: ServiceConfig
   readonly connector: IpfsHttpInit & { nodeMultiaddress: string }
   readonly source: string
@@ -68,16 +69,19 @@ failing pins, and the last contact with a trusted peer.
     const setup = await this.reading(() => this.#readSetup())
     const { directory } = this
     const client = followerClient(directory, this.context.env)
-    const [peerOnline, progress, ipfsOnline, diskUse, status] = await Promise.all([
+    const [peerOnline, progress, isResponding, status] = await Promise.all([
       client.version(timeoutOptions()).then(
         () => true,
         () => false
       ),
       client.pinCounts(timeoutOptions()).then(progressOf, () => undefined),
       isIpfsOnline(setup.connector.nodeMultiaddress, API_TIMEOUT),
-      this.#diskUse(setup),
       liveStatus({ directory, client, peerId: setup.id ?? '' }, timeoutOptions()).catch(() => savedStatus(directory))
     ])
+    // An embedded node ends with its follower, so a node that responds at its address afterwards is another one.
+    const ipfsOnline =
+      isResponding && (peerOnline || (await chooseNode(setup.settings, this.context.env)).kind === 'kubo')
+    const diskUse = await this.#diskUse(setup, ipfsOnline)
     const info: Info = { ...setup, ...status, peerOnline, ipfsOnline, progress, diskUse }
     if (asJson) this.#printJson(info)
     else this.#print(info)
@@ -100,6 +104,7 @@ failing pins, and the last contact with a trusted peer.
     ]
     return {
       id: identity && overrideIdentity(identity, env).id,
+      settings,
       config: followerConfig(template, { directory, env, ipfsNode: node }),
       connector: connectorInitOf(template, settings, { directory, env }),
       source: redactUrl(settings.source),
@@ -110,15 +115,9 @@ failing pins, and the last contact with a trusted peer.
     }
   }
 
-  async #diskUse({ connector, node }: Setup): Promise<number | undefined> {
-    const ipfs = ipfsHttp(connector)({})
-    try {
-      return Number((await ipfs.repoStat(timeoutOptions())).repoSize)
-    } catch {
-      return node && (await sizeOfDirectory(resolve(this.directory.path, node.repo)).catch(() => undefined))
-    } finally {
-      await ipfs.stop?.()
-    }
+  async #diskUse({ connector, node }: Setup, ipfsOnline: boolean): Promise<number | undefined> {
+    const reported = ipfsOnline ? await repoSizeOf(connector).catch(() => undefined) : undefined
+    return reported ?? (node && (await sizeOfDirectory(resolve(this.directory.path, node.repo)).catch(() => undefined)))
   }
 
   /** Falls back to the defaults if the source does not respond and there is no copy, e.g. on an offline machine. */
@@ -204,6 +203,15 @@ function describeContact(time: number): string {
   const minutes = Math.max(0, Math.floor((Date.now() - time) / 60_000))
   const age = minutes === 0 ? 'less than a minute' : formatGoDuration(minutes * 60_000).replace(/0s$/, '')
   return `${age} ago (${new Date(time).toISOString().replace(/\.\d+/, '')})`
+}
+
+async function repoSizeOf(connector: IpfsHttpInit): Promise<number> {
+  const ipfs = ipfsHttp(connector)({})
+  try {
+    return Number((await ipfs.repoStat(timeoutOptions())).repoSize)
+  } finally {
+    await ipfs.stop?.()
+  }
 }
 
 async function sizeOfDirectory(path: string): Promise<number> {
