@@ -13,14 +13,13 @@ import { add, replicasFor } from './quickstart/adding.ts'
 import { listed, QuickstartCluster } from './quickstart/cluster.ts'
 import type { Source } from './quickstart/content.ts'
 import { readSource } from './quickstart/content.ts'
-import { ownPeer } from './quickstart/directories.ts'
 import { writeLoginScript } from './quickstart/login.ts'
 import { memoryOf } from './quickstart/memory.ts'
 import { readOptions, shown } from './quickstart/options.ts'
 import { ADMIN } from './quickstart/peer.ts'
 import type { QuickstartPeer } from './quickstart/peer.ts'
 import type { BusyPort } from './quickstart/ports.ts'
-import { choosePorts, DEFAULT_PORTS, freePorts } from './quickstart/ports.ts'
+import { choosePorts, freePorts } from './quickstart/ports.ts'
 import { formatBytes } from './quickstart/progress.ts'
 import type { Placement } from './quickstart/replication.ts'
 import { fetchedSoFar, placementRows, replicated } from './quickstart/replication.ts'
@@ -53,13 +52,9 @@ async function main(): Promise<void> {
   signal.throwIfAborted()
 
   const started = performance.now()
-  // On the ports of a stopped peer, the demo would receive the user's cron jobs.
-  const own = options.freePorts ? undefined : ownPeer(process.env)
-  if (own !== undefined) print(`The default ports belong to your peer in ${own}; using others instead.`)
-  const { ports, busy } =
-    options.freePorts || own !== undefined
-      ? { ports: await freePorts(options.peers), busy: [] }
-      : await choosePorts(options.peers)
+  const { ports, busy } = options.freePorts
+    ? { ports: await freePorts(options.peers), busy: [] }
+    : await choosePorts(options.peers)
   const cluster = new QuickstartCluster(options.directory, ports, options.consensus)
   printLines(cluster.describe(shown(options.directory)))
   try {
@@ -161,7 +156,7 @@ function printNextSteps({ first, peers }: QuickstartCluster, source: Source, { c
     [first, 'pin ls --enc table'],
     [last, `status ${cid.toString()}`]
   ] as const) {
-    print(`  ${shown(CTL)}${hostFlag(peer)} ${line}`)
+    print(`  ${shown(CTL)} ${hostFlag(peer)} ${line}`)
   }
 }
 
@@ -170,15 +165,14 @@ function printUserSteps(peer: QuickstartPeer, loginScript: string): void {
     `Log in as ${ADMIN} with the password ${peer.password}`,
     'To add a user with a quota, run in another terminal:',
     `  . ${shown(loginScript)}`,
-    `  ipfs-cluster-ctl${hostFlag(peer)} user add alice --max-bytes 10MB`,
-    `  ipfs-cluster-ctl${hostFlag(peer)} token add --user alice`
+    `  ipfs-cluster-ctl ${hostFlag(peer)} user add alice --max-bytes 10MB`,
+    `  ipfs-cluster-ctl ${hostFlag(peer)} token add --user alice`
   ])
 }
 
-/** Option for ctl to reach the peer; empty if it has the default port. */
+/** Option for ctl to reach the peer. */
 function hostFlag({ ports }: QuickstartPeer): string {
-  const port = ports['REST API']
-  return port === DEFAULT_PORTS['REST API'] ? '' : ` --host /ip4/127.0.0.1/tcp/${port}`
+  return `--host /ip4/127.0.0.1/tcp/${ports['REST API']}`
 }
 
 function describeReady({ peers }: QuickstartCluster): string {

@@ -87,10 +87,10 @@ describe('npm start --once', () => {
     })
   })
 
-  it('selects another port when a default port is in use', async () => {
+  it('selects another port when a preferred port is in use', async () => {
     // Whether it is held here or by somebody else is all the same.
     await using others = new FreePorts()
-    await others.reserve(9094).catch(() => {})
+    await others.reserve(9194).catch(() => {})
     const outcome = await runProgram(
       process.execPath,
       [...SCRIPT, '--once', '--peers', '1', '--directory', peer, 'LICENSE'],
@@ -101,22 +101,14 @@ describe('npm start --once', () => {
     )
     expect(outcome).toMatchObject({ code: 0, stderr: '' })
     expect(outcome.stdout).toMatch(
-      /^Port 9094 \(REST API of peer1\) is in use by another program; using \d+ instead\.$/m
+      /^Port 9194 \(REST API of peer1\) is in use by another program; using \d+ instead\.$/m
     )
   })
 
-  it.each([
-    ['HOME', '.ipfs-cluster'],
-    ['IPFS_CLUSTER_PATH', '.']
-  ])('leaves the default ports to a stopped peer that %s leads to', async (variable, subdirectory) => {
-    const base = join(directory.path, variable)
-    const own = join(base, subdirectory)
-    mkdirSync(own, { recursive: true })
-    writeFileSync(join(own, 'service.json'), '{}')
+  it('leaves the default ports to a real peer, which may only be stopped', async () => {
     const args = [...SCRIPT, '--once', '--peers', '1', '--directory', peer, 'LICENSE']
-    const outcome = await runProgram(process.execPath, args, { cwd: root, env: { ...env, [variable]: base } })
+    const outcome = await runProgram(process.execPath, args, { cwd: root, env })
     expect(outcome).toMatchObject({ code: 0, stderr: '' })
-    expect(outcome.stdout).toContain(`The default ports belong to your peer in ${own}; using others instead.\n`)
     expect(placesOf(outcome).map(({ rest }) => new URL(rest).port)).toEqual([expect.not.stringMatching(/^9094$/)])
   })
 })
@@ -168,12 +160,12 @@ describe('npm start --users', () => {
     const hosts = placesOf(run).map(({ rest }) => rest)
     expect(await Promise.all(hosts.map(async (host) => (await fetch(`${host}/id`)).status))).toEqual([401, 401])
     const shell = (script: string): Promise<Outcome> => {
-      const adapted = script.replace('.quickstart', state).replaceAll('ipfs-cluster-ctl', `$& --host ${hosts[0]}`)
+      const adapted = script.replace('.quickstart', state).replaceAll('/ip4/127.0.0.1/tcp/9194', `${hosts[0]}`)
       return runProgram('sh', ['-ec', adapted], { cwd: root, env })
     }
     const created = await shell(readExamples('docs/how-to/users.md')[1]!.code)
     expect(created).toMatchObject({ code: 0, stderr: '' })
-    const add = `dist/bin/ipfs-cluster-ctl --token ${created.stdout.trim().split('\n').at(-1)} add`
+    const add = `dist/bin/ipfs-cluster-ctl --host ${hosts[0]} --token ${created.stdout.trim().split('\n').at(-1)} add`
     expect(await shell(`${add} README.md`)).toMatchObject({ code: 0 })
     writeFileSync(join(state, 'large'), randomBytes(11e6))
     const refused = await shell(`${add} ${state}/large`)

@@ -1,6 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { defaultDirectory, homeDirectory } from '@ipfs-cluster/config'
 import { MAX_PEERS } from './options.ts'
 
 /** Directory of the peer with this index. */
@@ -15,13 +14,6 @@ export function peerName(index: number): string {
 /** True if the directory has a peer. */
 export function hasPeer(directory: string): boolean {
   return existsSync(join(directory, 'service.json'))
-}
-
-/** Directory of the user's own peer, whether or not it runs. */
-export function ownPeer(env: NodeJS.ProcessEnv): string | undefined {
-  const home = homeDirectory(env)
-  const directory = env.IPFS_CLUSTER_PATH || (home && defaultDirectory(env))
-  return directory && hasPeer(directory) ? directory : undefined
 }
 
 /** Names of the peers created by earlier runs. */

@@ -13,7 +13,7 @@ const USAGE = `Usage: npm start -- [--peers N] [--consensus KIND] [--users] [--o
   --users           require credentials on all APIs, and create an administrator
   --once            exit after the content is replicated and verified
   --directory DIR   where to store the peer directories (default: .quickstart)
-  --free-ports      listen on free ports instead of the default ports
+  --free-ports      listen on any free ports instead of 9194, 9294 and so on
 `
 
 const CONSENSUS = ['crdt', 'raft'] as const

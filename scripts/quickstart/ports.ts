@@ -1,7 +1,7 @@
 import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
 
-/** Default ports of the first peer by service. */
-export const DEFAULT_PORTS = {
+/** Default ports of the programs by service. */
+const DEFAULT_PORTS = {
   'cluster swarm': 9096,
   'REST API': 9094,
   'IPFS proxy': 9095,
@@ -14,7 +14,7 @@ export const DEFAULT_PORTS = {
 /** Ports of a peer by service. */
 export type Ports = Record<keyof typeof DEFAULT_PORTS, number>
 
-/** A default port that is in use. */
+/** A preferred port that is in use. */
 export interface BusyPort {
   /** Index of the peer. */
   peer: number
@@ -24,16 +24,19 @@ export interface BusyPort {
   instead: number
 }
 
-/** Difference between the ports of two peers: 9094, 9194, 9294. */
+/** Difference between the ports of two peers: 9194, 9294, 9394. */
 const STEP = 100
 
 const NAMES = Object.keys(DEFAULT_PORTS) as (keyof Ports)[]
 
-/** Returns the default ports of the peers, replaced by free ones where they are in use. */
+/**
+ * Returns the preferred ports of the peers, replaced by free ones where they are in use. No peer gets the default ports,
+ * on which it would receive the cron jobs of a real peer that is stopped.
+ */
 export async function choosePorts(peers: number): Promise<{ ports: Ports[]; busy: BusyPort[] }> {
   const busy: BusyPort[] = []
   const ports = await choose(peers, async (name, peer, free) => {
-    const port = DEFAULT_PORTS[name] + peer * STEP
+    const port = DEFAULT_PORTS[name] + (peer + 1) * STEP
     return await free.reserve(port).catch(async () => {
       const instead = await free.tcp()
       busy.push({ peer, name, port, instead })
