@@ -210,7 +210,7 @@ export class StatelessTracker implements PinTracker {
     const placement = placementOf(pin, peerId, share)
     const step = TRACKING[placement][tie]
     if (placement !== 'here' || this.#hasReceivedPins) this.#settledCounts.onChange()
-    if (tie === 'new' && exclusionOf(pin, share) !== undefined) this.#settledCounts.onRemote()
+    if (tie === 'new' && placement === 'excluded') this.#settledCounts.onRemote()
     this.#hasReceivedPins = false
     // Only the retry store reveals whether a pin was allocated to this peer before, so without it no release is
     // skipped.

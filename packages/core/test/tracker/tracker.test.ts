@@ -39,14 +39,16 @@ let checkRelease: jest.Mock<PinTrackerComponents['checkRelease']>
 function newTracker(
   init?: PinTrackerInit,
   datastore?: Datastore,
-  rebuildLost?: PinTrackerComponents['rebuildLost']
+  rebuildLost?: PinTrackerComponents['rebuildLost'],
+  share?: PinTrackerComponents['share']
 ): StatelessTracker {
   const ipfsIdentity = (): { id: string; addresses: string[] } => ({ id: IPFS_ID, addresses: [] })
   return new StatelessTracker(
     {
       ...{ logger: nullLogger, peerId: PEER, peername: 'peer0', state, ipfs, ipfsIdentity, events, checkRelease },
       ...(datastore && { datastore }),
-      ...(rebuildLost && { rebuildLost })
+      ...(rebuildLost && { rebuildLost }),
+      ...(share && { share })
     },
     init
   )
@@ -735,6 +737,21 @@ describe('counts', () => {
       tracker.track(state.put(added))
       expect((await tracker.counts()).statuses.pinned).toBe(1)
     }
+  })
+
+  it('include a new sharded pin only once on a volunteer', async () => {
+    const added = testPin(testCid(2), { type: 'meta-pin' })
+    const exclusion = (cid: string): string | undefined =>
+      cid === added.cid.toString() ? 'not in the share' : undefined
+    await tracker.stop()
+    tracker = newTracker({}, undefined, undefined, { isGrowing: false, exclusion, release: async () => true })
+    await tracker.start()
+    state.put(testPin(testCid(1)))
+    ipfs.held.set(testCid(1).toString(), 'recursive')
+    expect((await tracker.counts()).statuses).toEqual({ pinned: 1 })
+    tracker.outbox([{ key: pinKey(added.cid), before: undefined, after: encodePin(added) }])
+    tracker.track(state.put(added))
+    expect((await tracker.counts()).statuses).toEqual({ pinned: 1, remote: 1 })
   })
 
   it('include pins that were reallocated from other peers', async () => {
