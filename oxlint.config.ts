@@ -188,6 +188,12 @@ const NO_DIRECT_CLIENTS = [
   message: 'Follow the proxy variables with fetch, openPool or openTransport (docs/architecture.md#outbound-http).'
 }))
 
+/** With the wrong options, the window of a stream never grows, and a transfer from a distant peer crawls. */
+const NO_OTHER_MUXERS = {
+  group: ['@libp2p/yamux', '@libp2p/mplex', '@chainsafe/libp2p-yamux'],
+  message: 'Build a muxer with createYamux of @ipfs-cluster/p2p/muxer.'
+}
+
 export default defineConfig({
   plugins: ['typescript', 'import'],
   jsPlugins: [{ name: 'eslint-js', specifier: 'oxlint-plugin-eslint' }],
@@ -227,6 +233,11 @@ export default defineConfig({
         'packages/service/src/doctor/health-checks.ts'
       ],
       rules: { 'no-restricted-imports': ['error', { paths: NO_DIRECT_CLIENTS }] }
+    },
+    {
+      files: ['packages/*/src/**', 'packages/lib/*/src/**'],
+      excludeFiles: ['packages/lib/p2p/src/muxer/yamux.ts'],
+      rules: { 'eslint-js/no-restricted-imports': ['error', { patterns: [NO_OTHER_MUXERS] }] }
     },
     {
       // Unlike an alias, `interface X extends Infer<typeof X> {}` keeps its name in editors and lists its members in TypeDoc.

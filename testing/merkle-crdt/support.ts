@@ -1,10 +1,9 @@
 import { createHash } from 'node:crypto'
-import { guardYamux } from '@ipfs-cluster/p2p'
+import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import { identify } from '@libp2p/identify'
 import type { Libp2p } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
-import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
@@ -19,7 +18,7 @@ export function identifyingHost(): Promise<Libp2p> {
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
-    streamMuxers: [guardYamux(yamux())],
+    streamMuxers: [createYamux()],
     connectionGater: { denyDialMultiaddr: () => false },
     connectionMonitor: { enabled: false },
     services: { identify: identify() }

@@ -1,9 +1,8 @@
 import type { Libp2p } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
-import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
-import { guardYamux } from '../../packages/lib/p2p/src/streams/guard-yamux.ts'
+import { createYamux } from '../../packages/lib/p2p/src/muxer/yamux.ts'
 
 /** A host on a free port of this machine, with nothing but what streams need. */
 export function libp2pHost(): Promise<Libp2p> {
@@ -12,7 +11,7 @@ export function libp2pHost(): Promise<Libp2p> {
     transports: [tcp()],
     connectionEncrypters: [noise()],
     // By default a connection is dropped if more than 10 streams come before its other side is through with setting up.
-    streamMuxers: [guardYamux(yamux({ maxEarlyStreams: 1000 }))],
+    streamMuxers: [createYamux({ maxEarlyStreams: 1000 })],
     connectionGater: { denyDialMultiaddr: () => false },
     connectionMonitor: { enabled: false }
   })

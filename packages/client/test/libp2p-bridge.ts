@@ -1,9 +1,8 @@
 import { connect } from 'node:net'
-import { guardYamux } from '@ipfs-cluster/p2p'
+import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import type { Stream } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
-import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 
 /** A libp2p host that forwards its streams to a local port, until it is disposed of. */
@@ -18,7 +17,7 @@ export async function bridgeTo(port: number, protocol = '/libp2p-http'): Promise
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
-    streamMuxers: [guardYamux(yamux())]
+    streamMuxers: [createYamux()]
   })
   await host.handle(protocol, (stream) => join(stream, port))
   return {

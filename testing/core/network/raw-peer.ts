@@ -1,11 +1,10 @@
-import { guardYamux } from '@ipfs-cluster/p2p'
+import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { identify } from '@libp2p/identify'
 import type { Libp2p, PrivateKey, Stream } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { preSharedKey } from '@libp2p/pnet'
 import { tcp } from '@libp2p/tcp'
-import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
@@ -43,7 +42,7 @@ export class RawPeer {
       transports: [tcp()],
       connectionProtector: preSharedKey({ psk: swarmKey(SECRET) }),
       connectionEncrypters: [noise()],
-      streamMuxers: [guardYamux(onIgnored === undefined ? yamux() : ignoringPubsub(onIgnored))],
+      streamMuxers: [onIgnored === undefined ? createYamux() : ignoringPubsub(onIgnored)],
       connectionMonitor: { enabled: false },
       services: { identify: identify() }
     })
@@ -100,8 +99,8 @@ export class RawPeer {
 }
 
 /** A yamux that drops the replies that would complete the negotiation of a pubsub stream. */
-function ignoringPubsub(onIgnored: () => void): ReturnType<typeof yamux> {
-  const factory = yamux()()
+function ignoringPubsub(onIgnored: () => void): ReturnType<typeof createYamux> {
+  const factory = createYamux()()
   const create = factory.createStreamMuxer.bind(factory)
   factory.createStreamMuxer = (connection) => {
     const muxer = create(connection)

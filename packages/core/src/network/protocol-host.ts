@@ -3,7 +3,8 @@ import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { AddressListener } from '@ipfs-cluster/runtime'
 import { lazyTls } from '@ipfs-cluster/p2p/encryption'
 import { BoundedDatastore } from '@ipfs-cluster/p2p/libp2p'
-import { guardYamux, libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/p2p'
+import { libp2pByteStream } from '@ipfs-cluster/p2p'
+import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import type { ByteStream } from '@ipfs-cluster/p2p'
 import { limitMultiaddrValues } from '@ipfs-cluster/p2p/multiaddr'
 import { identify } from '@libp2p/identify'
@@ -14,7 +15,6 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { ping } from '@libp2p/ping'
 import type { Ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
-import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 import {
   DEFAULT_AGENT_VERSION,
@@ -89,15 +89,7 @@ async function createHost(listen: readonly Multiaddr[], privateKey: PrivateKey):
     transports: [tcp(), await webSocketTransport(listen)],
     connectionEncrypters: [noise(), lazyTls()],
     // Clients open streams as soon as they are connected, possibly before we have set up the connection.
-    streamMuxers: [
-      guardYamux(
-        yamux({
-          maxInboundStreams: MAX_CLIENT_STREAMS,
-          maxEarlyStreams: MAX_CLIENT_STREAMS,
-          streamOptions: STREAM_OPTIONS
-        })
-      )
-    ],
+    streamMuxers: [createYamux({ maxInboundStreams: MAX_CLIENT_STREAMS, maxEarlyStreams: MAX_CLIENT_STREAMS })],
     connectionManager: {
       inboundConnectionThreshold: INBOUND_PER_SECOND_AND_HOST,
       maxIncomingPendingConnections: MAX_PENDING_INBOUND

@@ -19,6 +19,11 @@ export const MAX_INBOUND_CONNECTIONS = [256, 512, Infinity] as const
 export const MAX_CONNECTIONS_PER_PEER = 8
 /** Inbound connections in their handshake. libp2p accepts five per second from one IP address, for ten seconds each. */
 export const MAX_HANDSHAKES = 512
+/**
+ * Bytes that another node can make a stream buffer: one message of Bitswap. Only the streams that this node opens to
+ * receive blocks get a larger window.
+ */
+export const MAX_STREAM_WINDOW = 4 << 20
 
 /** Milliseconds to dial one address, and all addresses of a node. libp2p tries them one after the other. */
 export const DIAL_TIMEOUT = { address: 5000, total: 30_000 } as const

@@ -1,6 +1,6 @@
 import { lazyTls, privateStream } from '@ipfs-cluster/p2p/encryption'
 import { BoundedDatastore, ownAddresses, staleConnections } from '@ipfs-cluster/p2p/libp2p'
-import { guardYamux } from '@ipfs-cluster/p2p'
+import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import { limitMultiaddrValues } from '@ipfs-cluster/p2p/multiaddr'
 import { identify, identifyPush } from '@libp2p/identify'
 import type {
@@ -15,13 +15,12 @@ import type { TransportManager } from '@libp2p/interface-internal'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
 import { isLoopback } from '@libp2p/utils'
-import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import type { Libp2pOptions } from 'libp2p'
 import { AGENT_VERSION } from '../defaults.ts'
 import { messageOf, StartError } from '../errors.ts'
-import { DIAL_TIMEOUT, MAX_CONNECTIONS, MAX_HANDSHAKES } from './defaults.ts'
+import { DIAL_TIMEOUT, MAX_CONNECTIONS, MAX_HANDSHAKES, MAX_STREAM_WINDOW } from './defaults.ts'
 import type { Members } from './members.ts'
 
 /** The options of libp2p in which the profiles differ. */
@@ -79,7 +78,7 @@ export async function startHost({ privateKey, log }: HostComponents, options: Pr
       transports: [tcp(), ...(options.transports ?? [])],
       connectionEncrypters: [lazyTls(), noise()],
       // The pings of the connection monitor keep a connection alive.
-      streamMuxers: [guardYamux(yamux({ enableKeepAlive: false }))],
+      streamMuxers: [createYamux({ maxWindow: MAX_STREAM_WINDOW })],
       // The timeout is long, because on a slow link a ping waits behind the blocks of uploads. Dropping the connection
       // would fail those uploads. Each ping takes a new stream, which at the default interval would be most of the idle
       // traffic of a follower.

@@ -11,7 +11,6 @@
 export type { ByteStream } from './streams/byte-stream.ts'
 export { ChunkQueue } from './streams/chunk-queue.ts'
 export { frame, frameHeader, FrameReader, readFrames } from './streams/frames.ts'
-export { guardYamux } from './streams/guard-yamux.ts'
 export { libp2pByteStream, PAUSE_ABOVE, someSent, STREAM_OPTIONS } from './streams/libp2p-byte-stream.ts'
 export { followLowerStream } from './streams/lower-stream.ts'
 export { protocolNetwork } from './streams/protocol-peers.ts'

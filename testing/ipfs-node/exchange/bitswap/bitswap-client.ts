@@ -1,11 +1,10 @@
 import { quic } from '@chainsafe/libp2p-quic'
-import { guardYamux } from '@ipfs-cluster/p2p'
+import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import { noise } from '@libp2p/noise'
 import { identify } from '@libp2p/identify'
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { webSockets } from '@libp2p/websockets'
-import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import type { CID } from 'multiformats/cid'
@@ -29,7 +28,7 @@ export class BitswapClient implements AsyncDisposable {
     const host = await createLibp2p({
       transports: [address.includes('/quic-v1') ? quic() : address.includes('/ws') ? webSockets() : tcp()],
       connectionEncrypters: [noise()],
-      streamMuxers: [guardYamux(yamux())],
+      streamMuxers: [createYamux()],
       services: { identify: identify() }
     })
     await host.handle(BITSWAP_PROTOCOL, (stream) => {

@@ -1,10 +1,9 @@
 import { linksOf } from '@ipfs-cluster/dag/read'
-import { guardYamux } from '@ipfs-cluster/p2p'
+import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import { noise } from '@libp2p/noise'
 import { identify } from '@libp2p/identify'
 import type { Libp2p, Stream, StreamHandler } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
-import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { CID } from 'multiformats/cid'
@@ -24,7 +23,7 @@ export async function testHost(onStream?: StreamHandler): Promise<Libp2p> {
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
-    streamMuxers: [guardYamux(yamux())],
+    streamMuxers: [createYamux()],
     services: { identify: identify() }
   })
   after(async () => host.stop())

@@ -27,7 +27,7 @@ const { Libp2pTransport } = await import('./transport.ts').catch((cause: unknown
   if ((cause as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw cause
   const message =
     'cannot load the libp2p transport: its optional dependencies are missing. Run: npm install libp2p ' +
-    '@ipfs-cluster/internal-p2p @libp2p/noise @libp2p/tcp @libp2p/websockets @libp2p/yamux @multiformats/multiaddr'
+    '@ipfs-cluster/internal-p2p @libp2p/noise @libp2p/tcp @libp2p/websockets @multiformats/multiaddr'
   throw new ClusterError('ERR_MISSING_DEPENDENCY', message, { cause })
 })
 

@@ -1,12 +1,12 @@
 import { withWebSocketErrors } from '@ipfs-cluster/p2p/libp2p'
-import { guardYamux, libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/p2p'
+import { libp2pByteStream } from '@ipfs-cluster/p2p'
+import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import type { ByteStream } from '@ipfs-cluster/p2p'
 import { limitMultiaddrValues } from '@ipfs-cluster/p2p/multiaddr'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
 import { webSockets } from '@libp2p/websockets'
-import { yamux } from '@libp2p/yamux'
 import type { DNS } from '@multiformats/dns'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
@@ -51,7 +51,7 @@ export class PeerDialer {
       connectionProtector: () => protector,
       ...(init.dns !== undefined && { dns: init.dns }),
       connectionEncrypters: [noise()],
-      streamMuxers: [guardYamux(yamux({ maxOutboundStreams: MAX_STREAMS, streamOptions: STREAM_OPTIONS }))],
+      streamMuxers: [createYamux({ maxOutboundStreams: MAX_STREAMS })],
       connectionMonitor: { enabled: false }
     })
     return new PeerDialer(libp2p, init, protector)

@@ -1,8 +1,7 @@
-import { guardYamux } from '@ipfs-cluster/p2p'
+import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import type { ConnectionGater, ConnectionProtector } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
-import { yamux } from '@libp2p/yamux'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { libp2pLogger } from '../libp2p-logger.ts'
@@ -33,7 +32,7 @@ export async function dialBack(
     connectionProtector: () => protector,
     connectionGater,
     connectionEncrypters: [noise()],
-    streamMuxers: [guardYamux(yamux())],
+    streamMuxers: [createYamux()],
     connectionManager: { addressDialTimeout: DIAL_BACK_TIMEOUT },
     connectionMonitor: { enabled: false }
   })

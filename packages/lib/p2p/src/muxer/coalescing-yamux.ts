@@ -1,4 +1,3 @@
-import { STREAM_OPTIONS } from '@ipfs-cluster/p2p'
 import type {
   AbortOptions,
   Connection,
@@ -10,13 +9,13 @@ import type {
   StreamMuxerStatus
 } from '@libp2p/interface'
 import { TypedEventEmitter } from '@libp2p/interface'
-import { yamux } from '@libp2p/yamux'
-import type { YamuxMuxerInit } from '@libp2p/yamux'
 import { KEEP_ALIVE_INTERVAL } from './defaults.ts'
 import { CoalescingConnection } from './coalescing-connection.ts'
 import { keepAlive } from './keep-alive.ts'
 import { MuxedStream } from './muxed-stream.ts'
 import { OptimisticStream, protocolRequest } from './optimistic-stream.ts'
+import { createYamux } from './yamux.ts'
+import type { YamuxInit } from './yamux.ts'
 
 /**
  * Yamux for many short calls: it coalesces writes, negotiates protocols optimistically, and aborts dead connections
@@ -25,10 +24,10 @@ import { OptimisticStream, protocolRequest } from './optimistic-stream.ts'
  * @param keepAliveInterval - milliseconds between pings
  */
 export function coalescingYamux(
-  init: YamuxMuxerInit,
+  init: YamuxInit,
   keepAliveInterval: number = KEEP_ALIVE_INTERVAL
 ): () => StreamMuxerFactory {
-  const factory = yamux({ streamOptions: STREAM_OPTIONS, ...init, enableKeepAlive: false })()
+  const factory = createYamux(init)()
   return () => ({
     protocol: factory.protocol,
     createStreamMuxer: (connection) => {

@@ -4,11 +4,10 @@ import { afterEach, expect, it } from '@jest/globals'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { tcp } from '@libp2p/tcp'
-import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { staleConnections } from '../../src/libp2p/index.ts'
-import { guardYamux } from '../../src/streams/guard-yamux.ts'
+import { createYamux } from '../../src/muxer/yamux.ts'
 
 const TIMEOUT = 250
 /** Bytes that fit into the initial window of a yamux stream. */
@@ -24,7 +23,7 @@ async function host(services = {}): Promise<Libp2p> {
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
-    streamMuxers: [guardYamux(yamux())],
+    streamMuxers: [createYamux()],
     connectionMonitor: { enabled: false },
     services
   })
