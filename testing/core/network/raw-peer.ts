@@ -6,6 +6,7 @@ import { noise } from '@libp2p/noise'
 import { preSharedKey } from '@libp2p/pnet'
 import { tcp } from '@libp2p/tcp'
 import { multiaddr } from '@multiformats/multiaddr'
+import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { SECRET } from './networks.ts'
@@ -99,8 +100,8 @@ export class RawPeer {
 }
 
 /** A yamux that drops the replies that would complete the negotiation of a pubsub stream. */
-function ignoringPubsub(onIgnored: () => void): ReturnType<typeof createYamux> {
-  const factory = createYamux()()
+function ignoringPubsub(onIgnored: () => void): ReturnType<typeof yamux> {
+  const factory = yamux()()
   const create = factory.createStreamMuxer.bind(factory)
   factory.createStreamMuxer = (connection) => {
     const muxer = create(connection)
