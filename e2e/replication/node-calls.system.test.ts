@@ -115,6 +115,16 @@ const CASES: Readonly<Record<NodeCommand, Case>> = {
   'pin/ls': { stopsPinning: true, run: ({ ipfs }) => Array.fromAsync(ipfs.pins(['recursive'])) },
   'repo/gc': { run: ({ ipfs }) => Array.fromAsync(ipfs.repoGc()) },
   'repo/stat': { run: ({ ipfs }) => ipfs.repoStat() },
+  'bitswap/stat': {
+    isOptional: true,
+    async run({ ipfs, direct, proxy }) {
+      // The connector checks the wantlist only while a read is slow.
+      proxy.called.delete('bitswap/stat')
+      const block = newBlock()
+      const stored = until(async () => proxy.called.has('bitswap/stat')).then(() => direct.putBlocks([block]))
+      await Promise.all([stored, ipfs.getBlock(block.cid).catch(() => stored.then(() => ipfs.getBlock(block.cid)))])
+    }
+  },
   'block/get': { run: ({ ipfs, pinned }) => ipfs.getBlock(pinned.cid) },
   'block/put': {
     run({ ipfs, proxy }) {

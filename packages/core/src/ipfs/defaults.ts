@@ -51,5 +51,8 @@ export const LONG_COLLECTION = { log: 60_000, check: 10 * 60_000 } as const
 /** Default of `GetContentOptions.timeout`. */
 export const DEFAULT_CONTENT_TIMEOUT = 30_000
 
+/** Milliseconds between two checks whether a slow read waits behind other blocks. */
+export const READ_CHECK_INTERVAL = 1000
+
 /** The number of CIDs in one call. The URL is then 6 KiB long, which proxies allow. */
 export const CIDS_PER_CALL = 100

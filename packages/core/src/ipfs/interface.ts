@@ -1,5 +1,5 @@
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
-import type { AbortOptions, ComponentLogger, Metrics, Startable, Tracer } from '@ipfs-cluster/runtime'
+import type { AbortOptions, ComponentLogger, Metrics, Startable, Tracer, WaitOptions } from '@ipfs-cluster/runtime'
 import type { Block } from '@ipfs-cluster/dag'
 import type { DagDifference } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
@@ -20,8 +20,8 @@ export interface GetContentOptions extends AbortOptions {
   /** Called before the block is requested, if the IPFS node lacks a part of the DAG that `readAhead` has announced. */
   onCacheMiss?: (() => void) | undefined
   /**
-   * Milliseconds until the block counts as unavailable. Over a slow connection, several blocks may be in transfer at
-   * once.
+   * Milliseconds until the block counts as unavailable. The time restarts whenever a block arrives that was requested
+   * before it.
    *
    * @default 30_000
    */
@@ -275,7 +275,7 @@ export interface IpfsConnector extends Startable {
    */
   putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void>
   /** @param options - `isLocal` prevents the node from fetching the block from others, and `isUncached` bypasses its caches */
-  getBlock(cid: CID, options?: AbortOptions & { isLocal?: boolean; isUncached?: boolean }): Promise<Uint8Array>
+  getBlock(cid: CID, options?: WaitOptions & { isLocal?: boolean; isUncached?: boolean }): Promise<Uint8Array>
   /** True if the node is the IPFS proxy of another cluster. */
   isCluster?(options?: AbortOptions): Promise<boolean>
   /** Streams a DAG as a CAR in depth-first order, not verified. */

@@ -2,7 +2,7 @@ import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { ErrorCode } from '@ipfs-cluster/api'
 import { assertDigestLimit, verifyBlock } from '@ipfs-cluster/dag'
 import { messageOf, timeSliced, withDeadline } from '@ipfs-cluster/runtime'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { WaitOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { DEFAULT_CONTENT_TIMEOUT } from './defaults.ts'
 import type { ContentSource, GetContentOptions, IpfsConnector } from './interface.ts'
@@ -26,7 +26,7 @@ export class IpfsContent implements ContentSource {
   }
 
   async getBlock(cid: CID, options: GetContentOptions = {}): Promise<Uint8Array> {
-    return readContent(cid, options, (signal) => getVerified(this.#ipfs, cid, { signal }))
+    return readContent(cid, options, (signal, onProgress) => getVerified(this.#ipfs, cid, { signal, onProgress }))
   }
 }
 
@@ -38,7 +38,7 @@ export class IpfsContent implements ContentSource {
 export async function getVerified(
   ipfs: Pick<IpfsConnector, 'getBlock'>,
   cid: CID,
-  options: AbortOptions
+  options: WaitOptions
 ): Promise<Uint8Array> {
   const data = await ipfs.getBlock(cid, options)
   await timeSliced(() => verifyBlock({ cid, data }))

@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError, cidToText, parseIpfsPath, plainReason } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
 import { rawBlock } from '@ipfs-cluster/dag'
-import { abortable, backoff, messageOf, nullLogger } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import { abortable, Backlog, backoff, messageOf, nullLogger } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, WaitOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
 import { notPinned } from '../state/index.ts'
@@ -17,6 +17,7 @@ import {
   MAX_AGENT_VERSION,
   MAX_ORIGINS,
   PARALLEL_CALLS,
+  READ_CHECK_INTERVAL,
   READY_BACKOFF,
   CIDS_PER_CALL
 } from './defaults.ts'
@@ -57,6 +58,7 @@ import type {
   StoredBlocks
 } from './interface.ts'
 import { compare, hasBlocks, hasDags, measure, refs } from './stored-blocks.ts'
+import { WantlistWatch } from './wantlist-watch.ts'
 
 /** The response of `id`, without unused members. */
 interface IdResponse {
@@ -120,6 +122,8 @@ export class IpfsHttp implements IpfsConnector {
   readonly #rpc: KuboRpc
   readonly #writer: BlockWriter
   readonly #pinner: Pinner
+  readonly #reads = new Backlog()
+  readonly #wantlist: WantlistWatch
   readonly #probe: PinningProbe
   readonly #channel: ChannelCalls | undefined
   readonly #metrics: IpfsMetrics | undefined
@@ -152,7 +156,13 @@ export class IpfsHttp implements IpfsConnector {
       tracer: components.tracer
     })
     this.#writer = new BlockWriter(this.#rpc)
-    this.#pinner = new Pinner(this.#rpc)
+    this.#wantlist = new WantlistWatch({
+      rpc: this.#rpc,
+      has: async (cids, options) =>
+        hasBlocks(this.#rpc, cids, { ...options, isEmbedded: await this.isEmbedded(options) }),
+      signal: this.#stopped.signal
+    })
+    this.#pinner = new Pinner(this.#rpc, this.#wantlist)
     this.#probe = new PinningProbe({ rpc: this.#rpc, pinner: this.#pinner, writer: this.#writer }, this.#settings)
     this.#channel = components.nodeChannel && new ChannelCalls(components.nodeChannel, this.#rpc)
     this.#metrics = components.metrics && new IpfsMetrics(components.metrics)
@@ -307,11 +317,24 @@ export class IpfsHttp implements IpfsConnector {
 
   async getBlock(
     cid: CID,
-    { isLocal = false, isUncached = false, ...options }: AbortOptions & { isLocal?: boolean; isUncached?: boolean } = {}
+    { isLocal = false, isUncached = false, ...options }: WaitOptions & { isLocal?: boolean; isUncached?: boolean } = {}
   ): Promise<Uint8Array> {
     // Kubo caches no blocks, and ignores `uncached`.
     const flags = `${isLocal ? '&offline=true' : ''}${isUncached ? '&uncached=true' : ''}`
-    return this.#rpc.bytes(`block/get?arg=${cidToText(cid)}${flags}`, options)
+    const path = `block/get?arg=${cidToText(cid)}${flags}` as const
+    if (isLocal) return this.#rpc.bytes(path, options)
+    const timeout = this.#rpc.startTimeout(path, options)
+    const onProgress = (): void => {
+      timeout.restart()
+      options.onProgress?.()
+    }
+    // The backlog has only our own reads, but also sees the blocks that a full node does not store.
+    using _watch = this.#wantlist.watch(READ_CHECK_INTERVAL, onProgress)
+    try {
+      return await this.#reads.run({ onProgress }, () => this.#rpc.bytes(path, { timeout }))
+    } finally {
+      timeout.dispose()
+    }
   }
 
   /**

@@ -19,7 +19,9 @@ export async function measureDag(
   await traverse(root, CONCURRENCY, async (cid) => {
     signal?.throwIfAborted()
     if (!seen.add(cid.bytes)) return undefined
-    const data = await readContent(cid, { signal }, (limited) => ipfs.getBlock(cid, { signal: limited, isLocal }))
+    const data = await readContent(cid, { signal }, (limited, onProgress) =>
+      ipfs.getBlock(cid, { signal: limited, onProgress, isLocal })
+    )
     bytes += data.length
     onBytes?.(bytes)
     return decoding(cid, data, () => Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes)))

@@ -5,7 +5,9 @@ import type { CID } from 'multiformats/cid'
 import { isDagSize } from './dag-size.ts'
 import type { IpfsPinOptions } from './interface.ts'
 import { invalidResponse, parseResponseCid } from './kubo-error.ts'
+import { MAX_DELAY } from './rpc/call-timeout.ts'
 import type { KuboRpc } from './rpc/kubo-rpc.ts'
+import type { WantlistWatch } from './wantlist-watch.ts'
 
 interface PinAddObject {
   Pins?: string[] | null
@@ -23,11 +25,16 @@ interface PinAddObject {
   LostBlocks?: string[]
 }
 
-/** Calls that pin content. A new pin may take days, so its timeout restarts with every block. */
+/** Checks within `pin_timeout` whether a stalled pin waits behind other blocks. */
+const CHECKS_PER_TIMEOUT = 4
+
+/** Calls that pin content. A new pin may take days, so its timeout restarts with every block that it waits for or behind. */
 export class Pinner {
   readonly #rpc: KuboRpc
+  readonly #wantlist: WantlistWatch
 
-  constructor(rpc: KuboRpc) {
+  constructor(rpc: KuboRpc, wantlist: WantlistWatch) {
+    this.#wantlist = wantlist
     this.#rpc = rpc
   }
 
@@ -39,6 +46,8 @@ export class Pinner {
     const loss = options.acceptsLoss === true ? '&accept-loss=true' : ''
     const path = `pin/add?arg=${cid}&${depth}recursive=${maxDepth !== 0}&progress=true${name}${base}${loss}` as const
     const timeout = this.#rpc.startTimeout(path, options)
+    const interval = Math.min(this.#rpc.timeouts.pin_timeout / CHECKS_PER_TIMEOUT, MAX_DELAY)
+    using watch = interval > 0 ? this.#wantlist.watch(interval, () => timeout.restart()) : undefined
     let progress = 0
     let isPinned = false
     let stall: string | undefined
@@ -60,6 +69,7 @@ export class Pinner {
       if (Progress <= progress) return
       progress = Progress
       timeout.restart()
+      watch?.restart()
       options.onProgress?.(progress)
     }
     try {

@@ -1,8 +1,9 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { PinInfo } from '@ipfs-cluster/api'
+import type { PeerId, PinInfo } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
-import { withTimeout } from '@ipfs-cluster/runtime'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { Backlog, withIdleTimeout } from '@ipfs-cluster/runtime'
+import type { WaitOptions } from '@ipfs-cluster/runtime'
+import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { failureDomainsOf } from '../allocation/failure-domains.ts'
 import type { ContentPeers } from '../content/create.ts'
@@ -23,6 +24,9 @@ export interface ContentPeersComponents extends Omit<BridgesComponents, 'peers'>
   peerTable: Pick<PeerTable, 'get' | 'members'>
 }
 
+/** Maximum number of peers whose recent reads are tracked. */
+const MAX_BACKLOGS = 1000
+
 /** Gives the `content` directory its access to the members of the cluster. */
 export function contentPeers(
   { ipfs, metrics, peerTable, extensionRpc }: ContentPeersComponents,
@@ -30,19 +34,31 @@ export function contentPeers(
 ): ContentPeers {
   const { member } = peers
   const bridges = new Bridges({ peers, metrics, ipfs, extensionRpc })
+  const backlogs = new LRUCache<PeerId, Backlog>({ max: MAX_BACKLOGS, memoMethod: () => new Backlog() })
+  /** The response to a call waits behind the blocks that the peer is still sending. */
+  const call = <T>(
+    peer: PeerId,
+    timeout: number,
+    options: WaitOptions,
+    run: (options: WaitOptions) => Promise<T>
+  ): Promise<T> =>
+    withIdleTimeout(timeout, options, (limited) =>
+      backlogs.memo(peer).run(limited, (onProgress) => run({ signal: limited.signal, onProgress }))
+    )
   return {
     ...peers,
     fetchThroughBridge: (cid, options) => bridges.fetch(cid, options),
     isMaintained: (peer) => peerTable.get(peer).scheduling === 'maintenance',
-    hasContent: async (peer, cid, { timeout = MEMBER_TIMEOUT, signal }) => {
+    hasContent: async (peer, cid, { timeout = MEMBER_TIMEOUT, ...options }) => {
       try {
-        return isPinned(await member(peer).status(cid, { signal: withTimeout(timeout, signal) }))
+        return isPinned(await call(peer, timeout, options, ({ signal }) => member(peer).status(cid, { signal })))
       } catch (err) {
-        signal?.throwIfAborted()
+        options.signal?.throwIfAborted()
         return isRefusal(err) ? false : undefined
       }
     },
-    readBlock: (peer, cid, options) => readBlock(member(peer), ipfs, cid, options),
+    readBlock: (peer, cid, options) =>
+      call(peer, MEMBER_TIMEOUT, options, (each) => readBlock(member(peer), ipfs, cid, { ...options, ...each })),
     holder: member,
     nodeOf: (peer) => pingOf(metrics, peer).ipfsId,
     incarnationOf: (peer) => pingOf(metrics, peer).incarnation,
@@ -71,13 +87,12 @@ async function readBlock(
   member: Member,
   ipfs: Pick<IpfsConnector, 'getBlock'>,
   cid: CID,
-  options: AbortOptions
+  options: WaitOptions
 ): Promise<Uint8Array> {
-  const limited = { ...options, signal: withTimeout(MEMBER_TIMEOUT, options.signal) }
   try {
-    return await member.getBlock(cid, limited)
+    return await member.getBlock(cid, options)
   } catch (err) {
     if (!(err instanceof ClusterError) || err.code !== 'ERR_RPC_SERVER') throw err
-    return ipfs.getBlock(cid, limited)
+    return ipfs.getBlock(cid, options)
   }
 }

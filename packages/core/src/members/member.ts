@@ -10,7 +10,7 @@ import type {
   RepoGc,
   StatusFilter
 } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, WaitOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Block } from '../ipfs/interface.ts'
 import type { ListPinsOptions, MemberEntry } from '../tracker/index.ts'
@@ -87,7 +87,7 @@ export interface Member extends ShardHolder, ReplicaHolder, Pick<HoldingsSource,
    * @param options.isUncached - bypasses the caches of the node. Only this peer supports that
    * @throws ClusterError `ERR_RPC_SERVER` if the member is a Go peer, which does not support that
    */
-  getBlock(cid: CID, options?: AbortOptions & { isUncached?: boolean }): Promise<Uint8Array>
+  getBlock(cid: CID, options?: WaitOptions & { isUncached?: boolean }): Promise<Uint8Array>
   /** Stores blocks in the IPFS node of the member. */
   putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: PutBlocksOptions): Promise<void>
   /**

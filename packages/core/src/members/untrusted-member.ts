@@ -1,7 +1,7 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { Id, IpfsRepoGc, IpfsRepoStat, LogLine, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
 import { backoff, isTimeout, messageOf, withDeadline } from '@ipfs-cluster/runtime'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, WaitOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Consensus } from '../consensus/interface.ts'
 import type { Block } from '../ipfs/interface.ts'
@@ -141,8 +141,8 @@ export class UntrustedMember implements Member {
     return (await this.#call((each) => this.#member.swarmPeers(each), options)).slice(0, MAX_LISTED_PEERS)
   }
 
-  getBlock(cid: CID, options?: AbortOptions): Promise<Uint8Array> {
-    return this.#task((each) => this.#member.getBlock(cid, each), options)
+  getBlock(cid: CID, options?: WaitOptions): Promise<Uint8Array> {
+    return this.#task((each) => this.#member.getBlock(cid, { ...each, onProgress: options?.onProgress }), options)
   }
 
   verify(cid: CID, options?: AbortOptions): Promise<ReplicaReading> {

@@ -2,7 +2,7 @@ import type { BlockBroker } from '@helia/interface'
 import { assertDigestLimit, IDENTITY, SHA2_256 } from '@ipfs-cluster/dag'
 import type { BlockLease, DagBlocks, ReadOptions, WalkOptions } from '@ipfs-cluster/dag/read'
 import type { DenylistFiles } from '@ipfs-cluster/denylist'
-import { abortable, hedge, withDeadline } from '@ipfs-cluster/runtime'
+import { abortable, Backlog, hedge, withIdleTimeout } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
 import { LRUCache } from 'lru-cache'
@@ -69,6 +69,8 @@ export class Blocks implements DagBlocks {
   readonly store: BlockStore
   /** Numbers of client reads since the start: of stored blocks (hits), and of other blocks (misses). */
   readonly reads = { hits: 0, misses: 0 }
+  /** The fetches from other nodes. */
+  readonly backlog: Backlog = new Backlog()
   /** Percentage of the capacity up to which reads store their blocks. */
   readonly #cacheCeiling: number
   readonly #blockBroker: BlocksComponents['blockBroker']
@@ -209,8 +211,10 @@ export class Blocks implements DagBlocks {
   /** Fetches a block that the disk or the bucket does not return. @param mustStore - fails unless it is replaced */
   async #fallBack(cid: CID, err: unknown, options: ReadOptions, mustStore: boolean): Promise<Uint8Array> {
     if (!isStorageError(err)) throw err
-    const fetch = (signal: AbortSignal): Promise<Uint8Array> => this.#fetch(cid, { ...options, signal })
-    const bytes = await withDeadline(FALLBACK_TIMEOUT, options.signal, fetch).catch(() => {
+    const waiting = { signal: options.signal, onProgress: options.onBacklogProgress }
+    const bytes = await withIdleTimeout(FALLBACK_TIMEOUT, waiting, ({ signal, onProgress }) =>
+      this.#fetch(cid, { ...options, signal, onBacklogProgress: onProgress })
+    ).catch(() => {
       options.signal?.throwIfAborted()
       throw err
     })
@@ -287,12 +291,15 @@ export class Blocks implements DagBlocks {
     return bytes
   }
 
-  async #fetch(cid: CID, { signal, offline, fetching }: ReadOptions): Promise<Uint8Array> {
+  async #fetch(cid: CID, { signal, offline, fetching, onBacklogProgress }: ReadOptions): Promise<Uint8Array> {
     if (Buffer.compare(cid.multihash.bytes, EMPTY_DIRECTORY_HASH) === 0) return EMPTY_DIRECTORY
-    if (this.#blockBroker === undefined || offline === true) throw new BlockNotFoundError(cid)
+    const broker = this.#blockBroker
+    if (broker === undefined || offline === true) throw new BlockNotFoundError(cid)
     this.#checkAllowed(cid)
     fetching?.add(cid)
-    const bytes = await this.#blockBroker.retrieve(cid, { signal }).finally(() => fetching?.delete(cid))
+    const bytes = await this.backlog
+      .run({ onProgress: onBacklogProgress }, () => broker.retrieve(cid, { signal }))
+      .finally(() => fetching?.delete(cid))
     // The denylist may have changed, as a fetch can wait for hours.
     this.#checkAllowed(cid)
     return bytes

@@ -20,6 +20,7 @@ const MIN_EXPECTED_SIZE = 256 << 10
 const NO_WAITERS = new Error('the block is no longer needed')
 
 interface Want {
+  cid: CID
   result: PromiseWithResolvers<Uint8Array>
   waiters: number
   stop: AbortController
@@ -58,6 +59,11 @@ export class SharedWants {
     }
   }
 
+  /** The blocks that are wanted, whichever protocol requests them. */
+  list(): CID[] {
+    return Array.from(this.#wants.values(), ({ cid }) => cid)
+  }
+
   /** True if a block is wanted. */
   has(key: string): boolean {
     return this.#wants.has(key)
@@ -76,7 +82,7 @@ export class SharedWants {
   /** @param flow - the bandwidth limiter's flow, which is the same for all blocks of a pin or a read */
   #start(cid: CID, key: string, flow: object | undefined): Want {
     const result = Promise.withResolvers<Uint8Array>()
-    const want: Want = { result, waiters: 0, stop: new AbortController() }
+    const want: Want = { cid, result, waiters: 0, stop: new AbortController() }
     this.#wants.set(key, want)
     // All callers may have aborted by the time the request fails.
     result.promise.catch(() => {})

@@ -63,10 +63,10 @@ export class Content {
   readonly #start: ContentPath
   readonly #origins: readonly Origin[]
 
-  private constructor({ node, request, signal, memory }: RequestContext, route: Route, init: ContentInit) {
+  private constructor({ node, request, signal, onProgress, memory }: RequestContext, route: Route, init: ContentInit) {
     this.route = route
     this.blocks = observed(init.blocks, (cid) => assertAllowed(node.denylist, { namespace: 'ipfs', cid }, []))
-    this.read = { signal, memory, offline: isOnlyIfCached(request.headers) }
+    this.read = { signal, memory, onBacklogProgress: onProgress, offline: isOnlyIfCached(request.headers) }
     this.cacheControl = init.cacheControl
     this.#denylist = node.denylist
     this.#start = init.start

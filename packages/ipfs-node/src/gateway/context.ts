@@ -34,6 +34,8 @@ export interface RequestContext {
   request: GatewayRequest
   /** Aborted when the response ends or stalls. */
   signal: AbortSignal
+  /** Restarts the time after which the response counts as stalled. */
+  onProgress: () => void
   /** The account that is charged for the bytes that the request keeps in memory. */
   memory: Account
 }

@@ -40,7 +40,7 @@ export function gatewayServer(node: GatewayComponents, init: GatewayInit = {}): 
     try {
       const memory = responseAccount(budget, clientOf(request), response, abort)
       memory.charge(REQUEST_BYTES)
-      const context = { node, init, request: parseRequest(request), signal, memory }
+      const context = { node, init, request: parseRequest(request), signal, onProgress, memory }
       configured = await findHost(context)
       await sendReply(response, withOrigin(await handleRequest(context, configured)), { signal, onProgress })
     } catch (err) {

@@ -1,6 +1,6 @@
 import { IDENTITY } from '@ipfs-cluster/dag'
 import type { BlockReader, ReadOptions } from '@ipfs-cluster/dag/read'
-import { withDeadline } from '@ipfs-cluster/runtime'
+import { withIdleTimeout } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Blocks } from '../dag/blocks.ts'
 import type { Swarm } from '../exchange/swarm.ts'
@@ -9,7 +9,7 @@ import { NotServedError } from '../gateway/errors.ts'
 import { unavailable } from './errors.ts'
 
 export interface SingleBlocksComponents {
-  blocks: Pick<Blocks, 'get' | 'has'>
+  blocks: Pick<Blocks, 'get' | 'has' | 'backlog'>
   swarm?: Pick<Swarm, 'fetchFromCluster'> | undefined
 }
 
@@ -57,8 +57,11 @@ export class SingleBlocks implements BlockReader {
     if (this.#searches >= MAX_SEARCHES) throw unavailable('too many blocks are being requested from other nodes')
     this.#searches++
     try {
-      const { swarm } = this.#components
-      return await withDeadline(SEARCH_TIMEOUT, options.signal, async (signal) => swarm?.fetchFromCluster(cid, signal))
+      const { blocks, swarm } = this.#components
+      const waiting = { signal: options.signal, onProgress: options.onBacklogProgress }
+      return await withIdleTimeout(SEARCH_TIMEOUT, waiting, (each) =>
+        blocks.backlog.run(each, async () => swarm?.fetchFromCluster(cid, each.signal))
+      )
     } catch (err) {
       throw unavailable('a node of the cluster is not responding', err)
     } finally {

@@ -60,8 +60,8 @@ export class AcceptedLosses {
     let fetches = true
     return async (cid) => {
       if (!(await this.isLost(cid))) return false
-      const fetch = (signal: AbortSignal): Promise<number> =>
-        this.#blocks.ensure(cid, { signal, offline: options.offline })
+      const fetch = (signal: AbortSignal, renew: () => void): Promise<number> =>
+        this.#blocks.ensure(cid, { signal, onBacklogProgress: renew, offline: options.offline })
       if (fetches) await withDeadline(FETCH_TIMEOUT, options.signal, fetch).catch(() => (fetches = false))
       return this.isLost(cid)
     }

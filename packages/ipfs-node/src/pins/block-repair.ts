@@ -1,5 +1,6 @@
+import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { WorkerStats } from '@ipfs-cluster/runtime'
+import { withDeadline, WorkerStats } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Blocks } from '../dag/blocks.ts'
 import { rawCid } from '../store/hashes.ts'
@@ -13,7 +14,7 @@ const LOGGED_CIDS = 5
 
 export interface BlockRepairInit {
   /**
-   * Milliseconds to fetch lost blocks from other nodes, before their pins are marked as incomplete.
+   * Milliseconds without a block from other nodes, after which the pins of the lost blocks are marked as incomplete.
    *
    * @default 5000
    */
@@ -105,8 +106,11 @@ export class BlockRepair {
   async #fetch(cids: readonly CID[]): Promise<CID[]> {
     const { blocks } = this.#components
     const stopped = this.#stopping.signal
-    const signal = AbortSignal.any([stopped, AbortSignal.timeout(this.#fetchTimeout)])
-    await Promise.allSettled(cids.map((cid) => blocks.ensure(cid, { signal })))
+    await withDeadline(this.#fetchTimeout, stopped, (signal, renew) => {
+      // Each block adds a listener.
+      setMaxListeners(0, signal)
+      return Promise.allSettled(cids.map((cid) => blocks.ensure(cid, { signal, onBacklogProgress: renew })))
+    })
     stopped.throwIfAborted()
     await blocks.store.flush()
     const isStored = await Promise.all(cids.map((cid) => blocks.has(cid)))

@@ -1,7 +1,7 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { toError, withSignal } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Tracer } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Tracer, WaitOptions } from '@ipfs-cluster/runtime'
 import type { ByteStream } from '@ipfs-cluster/p2p'
 import { pipe } from 'it-pipe'
 import { batches } from './batches.ts'
@@ -16,6 +16,9 @@ import type { MethodName, StreamingMethod, UnaryMethod } from './service.ts'
 import type { RawValue } from './value-reader.ts'
 import { decodeValue, ValueReader } from './value-reader.ts'
 import * as msgpack from './msgpack/index.ts'
+
+/** Bytes of a reply that count as progress. Single bytes would let a peer hold a call open at no cost. */
+const PROGRESS_BYTES = 16 * 1024
 
 /** Components that the client uses. */
 export interface RpcClientComponents {
@@ -49,7 +52,7 @@ export class StreamRpcClient implements RpcClient {
     this.#maxReplyBytes = init.maxReplyBytes ?? DEFAULT_MAX_REPLY_BYTES
   }
 
-  async call<A, R>(peer: PeerId, method: UnaryMethod<A, R>, argument: A, options: AbortOptions = {}): Promise<R> {
+  async call<A, R>(peer: PeerId, method: UnaryMethod<A, R>, argument: A, options: WaitOptions = {}): Promise<R> {
     options.signal?.throwIfAborted()
     if (this.#isSelf(peer)) return (this.#local(method) as UnaryHandler<A, R>)(argument, this.#context(options))
     const request = Buffer.concat([this.#header(peer, method), msgpack.encodeMsgpack(method.argument, argument)])
@@ -134,12 +137,12 @@ export class StreamRpcClient implements RpcClient {
     stream: ByteStream,
     request: Uint8Array,
     { reply, maxReplyBytes = this.#maxReplyBytes }: Pick<UnaryMethod<never, R>, 'reply' | 'maxReplyBytes'>,
-    options: AbortOptions
+    options: WaitOptions
   ): Promise<Answer<R>> {
     const release = abortWith(stream, options)
     try {
       await stream.write(request)
-      const values = new ValueReader(stream)
+      const values = new ValueReader(options.onProgress === undefined ? stream : reporting(stream, options.onProgress))
       const header = await this.#responseHeader(values)
       if (header === undefined) throw truncated()
       // The value after an error is meaningless.
@@ -211,6 +214,20 @@ class SuccessHeaders {
     const header = decodeValue(responseHeaderMsgpack, value)
     if (header.error !== '') throw remoteError(header)
     this.#known = new Uint8Array(value.bytes)
+  }
+}
+
+/** Calls `onProgress` after every {@link PROGRESS_BYTES}. */
+async function* reporting(
+  chunks: AsyncIterable<Uint8Array>,
+  onProgress: () => void
+): AsyncGenerator<Uint8Array, void, undefined> {
+  let unreported = 0
+  for await (const chunk of chunks) {
+    unreported += chunk.length
+    if (unreported >= PROGRESS_BYTES) onProgress()
+    unreported %= PROGRESS_BYTES
+    yield chunk
   }
 }
 

@@ -1,5 +1,5 @@
 import type { PeerId } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, WaitOptions } from '@ipfs-cluster/runtime'
 import type { ByteStream } from '@ipfs-cluster/p2p'
 import type { StreamingMethod, UnaryMethod } from './service.ts'
 
@@ -34,7 +34,8 @@ export interface RpcNetwork {
  * malformed. Aborting throws the signal's reason and cancels the remote handler.
  */
 export interface RpcClient {
-  call<A, R>(peer: PeerId, method: UnaryMethod<A, R>, argument: A, options?: AbortOptions): Promise<R>
+  /** @param options - `onProgress` is called after every 16 KiB of the reply */
+  call<A, R>(peer: PeerId, method: UnaryMethod<A, R>, argument: A, options?: WaitOptions): Promise<R>
 
   /**
    * Starts when the first reply is requested. Arguments are sent as fast as the peer reads them; leaving the loop ends

@@ -1,5 +1,4 @@
 import { ClusterError } from '@ipfs-cluster/api'
-import type { ByteStream } from '@ipfs-cluster/p2p'
 import * as msgpack from './msgpack/index.ts'
 
 /** An encoded value. */
@@ -17,7 +16,7 @@ export class ValueReader {
   #position = 0
 
   /** @param maxTotal - maximum bytes of all values together */
-  constructor(stream: ByteStream, maxTotal = Infinity) {
+  constructor(stream: AsyncIterable<Uint8Array, void>, maxTotal = Infinity) {
     this.#maxTotal = maxTotal
     this.#chunks = stream[Symbol.asyncIterator]()
   }

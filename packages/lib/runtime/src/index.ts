@@ -6,6 +6,7 @@
 export * from './address-listener.ts'
 export * from './byte-queue.ts'
 export * from './bytes-builder.ts'
+export * from './concurrency/backlog.ts'
 export * from './concurrency/backoff.ts'
 export * from './concurrency/budget.ts'
 export * from './concurrency/group-commit.ts'

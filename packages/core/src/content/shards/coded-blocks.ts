@@ -1,7 +1,7 @@
 import * as dagPb from '@ipld/dag-pb'
 import type { Pin } from '@ipfs-cluster/api'
 import { abortable } from '@ipfs-cluster/runtime'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { AbortOptions, WaitOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { blockKey } from '@ipfs-cluster/dag'
@@ -20,7 +20,7 @@ export interface CodedContentComponents extends Pick<ShardsComponents, 'logger' 
   finder: ShardFinder
 }
 
-export interface CodedOptions extends AbortOptions {
+export interface CodedOptions extends WaitOptions {
   /**
    * Gets blocks through the local IPFS node where possible, instead of calling other peers.
    *

@@ -1,5 +1,5 @@
 import { IDENTITY } from '@ipfs-cluster/dag'
-import { abortable, hedge, withDeadline } from '@ipfs-cluster/runtime'
+import { abortable, Backlog, hedge, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Account } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ContentSource, GetContentOptions } from '../../ipfs/interface.ts'
@@ -35,12 +35,13 @@ export function contentOf(
   { memory, fallback, ...options }: OpenOptions & { fallback?: Fallback } = {}
 ): ContentSource {
   let codedPin: Promise<CodedBlocks | undefined> | undefined
+  const reads = new Backlog()
   const open = async (): Promise<CodedBlocks | undefined> => {
-    const blocks = await CodedBlocks.open(components, root, { ...options, usesNode: true })
+    const blocks = await openCoded(components, root, reads, options)
     if (blocks !== undefined) memory?.charge(CODED_READER_BYTES)
     return blocks
   }
-  return new CodedContent(components.ipfs, () => (codedPin ??= open()), { memory, fallback })
+  return new CodedContent(components.ipfs, () => (codedPin ??= open()), reads, { memory, fallback })
 }
 
 /**
@@ -52,14 +53,26 @@ export async function incompleteContent(
   root: CID,
   options: AbortOptions = {}
 ): Promise<ContentSource | undefined> {
-  const codedPin = await CodedBlocks.open(components, root, { ...options, usesNode: true })
+  const reads = new Backlog()
+  const codedPin = await openCoded(components, root, reads, options)
   if (codedPin === undefined || (await codedPin.isIntact())) return undefined
-  return new CodedContent(components.ipfs, async () => codedPin)
+  return new CodedContent(components.ipfs, async () => codedPin, reads)
+}
+
+/** The reads of an erasure-coded pin share their fetches, each of which has a timeout of its own. */
+function openCoded(
+  components: CodedContentComponents,
+  root: CID,
+  reads: Backlog,
+  options: AbortOptions
+): Promise<CodedBlocks | undefined> {
+  return CodedBlocks.open(components, root, { ...options, usesNode: true, onProgress: () => reads.reportToAll() })
 }
 
 class CodedContent implements ContentSource {
   readonly #ipfs: CodedContentComponents['ipfs']
   readonly #codedPin: () => Promise<CodedBlocks | undefined>
+  readonly #reads: Backlog
   readonly #memory: Account | undefined
   readonly #fallback: Fallback | undefined
   #exported: ExportedBlocks | undefined
@@ -67,8 +80,10 @@ class CodedContent implements ContentSource {
   constructor(
     ipfs: CodedContentComponents['ipfs'],
     codedPin: () => Promise<CodedBlocks | undefined>,
+    reads: Backlog,
     { memory, fallback }: Pick<OpenOptions, 'memory'> & { fallback?: Fallback | undefined } = {}
   ) {
+    this.#reads = reads
     this.#fallback = fallback
     this.#memory = memory
     this.#ipfs = ipfs
@@ -88,7 +103,12 @@ class CodedContent implements ContentSource {
     if (exported !== undefined) return exported
     const fallback = async (signal: AbortSignal): Promise<Uint8Array | undefined> => this.#fallback?.(cid, { signal })
     return readContent(cid, options, (signal, renew) =>
-      hedge((each) => this.#read(cid, { ...options, signal: each }, renew), fallback, { signal, delay: FALLBACK_DELAY })
+      this.#reads.run({ onProgress: renew }, (report) =>
+        hedge((each) => this.#read(cid, { ...options, signal: each }, report), fallback, {
+          signal,
+          delay: FALLBACK_DELAY
+        })
+      )
     )
   }
 
@@ -101,9 +121,11 @@ class CodedContent implements ContentSource {
     const fetch = async (): Promise<Uint8Array> => {
       // An erasure-coded pin has a read-ahead of its own, which needs sequential reads.
       if (codedPin === undefined && this.#exported?.hasFailed === true) onCacheMiss?.()
-      return (await codedPin?.getBlock(cid, { signal, onProgress })) ?? getVerified(this.#ipfs, cid, { signal })
+      return (
+        (await codedPin?.getBlock(cid, { signal, onProgress })) ?? getVerified(this.#ipfs, cid, { signal, onProgress })
+      )
     }
-    return this.#exported === undefined ? fetch() : abortable(this.#exported.get(cid, fetch), { signal })
+    return this.#exported === undefined ? fetch() : abortable(this.#exported.get(cid, fetch, onProgress), { signal })
   }
 
   /**

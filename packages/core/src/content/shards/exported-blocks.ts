@@ -45,10 +45,13 @@ export class ExportedBlocks {
     return this.#hasFailed
   }
 
-  /** @param fetch - gets and verifies the block in another way */
-  get(cid: CID, fetch: () => Promise<Uint8Array>): Promise<Uint8Array> {
+  /**
+   * @param fetch - gets and verifies the block in another way
+   * @param onProgress - called for each block of the export that the request waits behind
+   */
+  get(cid: CID, fetch: () => Promise<Uint8Array>, onProgress?: () => void): Promise<Uint8Array> {
     const key = blockKey(cid)
-    return this.#recent.get(key, async () => (await this.#take(key)) ?? fetch())
+    return this.#recent.get(key, async () => (await this.#take(key, onProgress)) ?? fetch())
   }
 
   /**
@@ -73,11 +76,12 @@ export class ExportedBlocks {
     return !this.#hasEnded && this.#aheadBytes < MAX_AHEAD_BYTES && this.#ahead.size < MAX_AHEAD_BLOCKS
   }
 
-  async #take(key: string): Promise<Uint8Array | undefined> {
+  async #take(key: string, onProgress: (() => void) | undefined): Promise<Uint8Array | undefined> {
     const mayWait = this.#allowance()
     while (!this.#ahead.has(key) && mayWait()) {
       this.#reading ??= this.#readNext()
       await this.#reading
+      onProgress?.()
     }
     const data = this.#remove(key)
     if (data === undefined && this.#fetched.add(key).size > MAX_AHEAD_BLOCKS) {

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { cidToText } from '@ipfs-cluster/api'
-import { withDeadline } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import { withIdleTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, WaitOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ErasureCode, GroupLayout } from '@ipfs-cluster/erasure'
 import { blockKey } from '@ipfs-cluster/dag'
@@ -87,7 +87,7 @@ export class GroupBlocks {
    * only the index shard of most groups.
    */
   #located: Promise<StoredGroup> | undefined
-  readonly #options: AbortOptions
+  readonly #options: WaitOptions
   /** The IPFS node to read from. Undefined once the node has failed to get a block. */
   #ipfs: GroupBlocksComponents['ipfs']
   readonly #layout: GroupLayout
@@ -101,12 +101,7 @@ export class GroupBlocks {
   readonly #requested: Promise<Uint8Array>[] = []
   #turn: Promise<void> | undefined
 
-  private constructor(
-    components: GroupBlocksComponents,
-    found: FoundGroup,
-    layout: GroupLayout,
-    options: AbortOptions
-  ) {
+  private constructor(components: GroupBlocksComponents, found: FoundGroup, layout: GroupLayout, options: WaitOptions) {
     this.#components = components
     this.#ipfs = components.ipfs
     this.#found = found
@@ -115,7 +110,7 @@ export class GroupBlocks {
   }
 
   /** Reads the layout of a group. @param options - the signal aborts all reads */
-  static async open(components: GroupBlocksComponents, found: FoundGroup, options: AbortOptions): Promise<GroupBlocks> {
+  static async open(components: GroupBlocksComponents, found: FoundGroup, options: WaitOptions): Promise<GroupBlocks> {
     return new GroupBlocks(components, found, await found.layout(options), options)
   }
 
@@ -198,7 +193,7 @@ export class GroupBlocks {
     const { signal } = this.#options
     if (ipfs !== undefined && stored.isAvailable(shard)) {
       try {
-        return await withDeadline(BITSWAP_TIMEOUT, signal, (limited) => getVerified(ipfs, cid, { signal: limited }))
+        return await withIdleTimeout(BITSWAP_TIMEOUT, this.#options, (each) => getVerified(ipfs, cid, each))
       } catch {
         signal?.throwIfAborted()
         // The IPFS node is probably not connected to a node that stores the block, so later reads bypass it.

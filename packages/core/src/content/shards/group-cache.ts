@@ -7,8 +7,8 @@ import { ClusterError } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
 import { GroupLayout, readIndex, readLists } from '@ipfs-cluster/erasure'
 import type { GetBlock, GroupFilter, GroupIndex, Manifest } from '@ipfs-cluster/erasure'
-import { abortable, withDeadline } from '@ipfs-cluster/runtime'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { abortable, withIdleTimeout } from '@ipfs-cluster/runtime'
+import type { AbortOptions, WaitOptions } from '@ipfs-cluster/runtime'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { RecentReads } from './recent-reads.ts'
@@ -99,9 +99,9 @@ export class GroupCache {
   }
 }
 
-type Read<T> = (options: AbortOptions) => Promise<T>
+type Read<T> = (options: WaitOptions) => Promise<T>
 
-function readShared<T>(cache: RecentReads<T>, cid: CID, read: Read<T>, options: AbortOptions): Promise<T> {
-  const start = (): Promise<T> => withDeadline(READ_TIMEOUT, undefined, (signal) => read({ signal }))
+function readShared<T>(cache: RecentReads<T>, cid: CID, read: Read<T>, options: WaitOptions): Promise<T> {
+  const start = (): Promise<T> => withIdleTimeout(READ_TIMEOUT, { onProgress: options.onProgress }, read)
   return abortable(cache.get(blockKey(cid), start), options)
 }

@@ -6,7 +6,7 @@ import type {
   PinInfo,
   ShardRepairInfo
 } from '@ipfs-cluster/api'
-import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
+import type { AbortOptions, ComponentLogger, WaitOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { IpfsConnector } from '../../ipfs/interface.ts'
 import type { ClusterHoldings, Holders } from '../replicas/index.ts'
@@ -14,7 +14,7 @@ import type { ListOptions, PinState } from '../../state/interface.ts'
 import type { CodedCounts } from './coded-risks.ts'
 
 /** Options of calls that ask peers for the status of a pin. */
-export interface AskOptions extends AbortOptions {
+export interface AskOptions extends WaitOptions {
   /**
    * Milliseconds until a peer counts as unreachable.
    *
@@ -42,7 +42,7 @@ export interface ShardsComponents {
   /** True if a peer has pinned a CID; undefined if the peer is unreachable. */
   hasContent(peer: PeerId, cid: CID, options: AskOptions): Promise<boolean | undefined>
   /** Reads a block from the IPFS node of a peer. Returns unverified bytes. */
-  readBlock(peer: PeerId, cid: CID, options: AbortOptions & { isUncached?: boolean | undefined }): Promise<Uint8Array>
+  readBlock(peer: PeerId, cid: CID, options: WaitOptions & { isUncached?: boolean | undefined }): Promise<Uint8Array>
 }
 
 /** Status, checks and repairs of erasure-coded pins. */

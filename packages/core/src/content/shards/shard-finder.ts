@@ -1,7 +1,7 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { ErrorCode, PeerId, Pin } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, WaitOptions } from '@ipfs-cluster/runtime'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import type { ErasureCode, GetBlock, GroupIndex, GroupLayout, ShardState } from '@ipfs-cluster/erasure'
@@ -161,7 +161,7 @@ export class ShardFinder {
     {
       onUnreachable,
       ...options
-    }: AbortOptions & { /** Called for peers that do not respond. */ onUnreachable?: (peer: PeerId) => void }
+    }: WaitOptions & { /** Called for peers that do not respond. */ onUnreachable?: (peer: PeerId) => void }
   ): Promise<Uint8Array> {
     const reasons: string[] = []
     for (const peer of holders) {

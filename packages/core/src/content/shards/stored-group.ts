@@ -1,7 +1,7 @@
 import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
-import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger, WaitOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { BlockRange, ReadBlock, RepairPlan, ShardBlock, ShardList } from '@ipfs-cluster/erasure'
 import { planRepair, rebuildBlocks } from '@ipfs-cluster/erasure'
@@ -72,7 +72,7 @@ export class StoredGroup {
    *
    * @throws ClusterError `ERR_SHARDS_LOST` if no peer returns the block
    */
-  async read(shard: number, cid: CID, options: AbortOptions): Promise<Uint8Array> {
+  async read(shard: number, cid: CID, options: WaitOptions): Promise<Uint8Array> {
     return this.#finder.read(this.#holders(shard), cid, {
       ...options,
       onUnreachable: (peer) => this.#unreachable.add(peer)

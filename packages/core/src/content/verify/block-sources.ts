@@ -74,7 +74,8 @@ export class BlockSources {
   /** Fetches a block over IPFS. This is the only source of a follower, whose calls the other peers refuse. */
   async #fetch(cid: CID, options: AbortOptions): Promise<Uint8Array | undefined> {
     if (!this.#usesNetwork) return undefined
-    const fetch = (signal: AbortSignal): Promise<Uint8Array> => this.#components.ipfs.getBlock(cid, { signal })
+    const fetch = (signal: AbortSignal, onProgress: () => void): Promise<Uint8Array> =>
+      this.#components.ipfs.getBlock(cid, { signal, onProgress })
     const data = await withDeadline(FETCH_TIMEOUT, options.signal, fetch).catch((err: unknown) => {
       this.#usesNetwork = false
       throw err

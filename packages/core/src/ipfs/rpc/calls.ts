@@ -35,7 +35,9 @@ export const CALL_LIMITS = {
   'pin/ls': { ...STREAMED, blocksPins: true },
   'repo/gc': { kind: 'total', setting: 'repogc_timeout', blocksPins: true },
   'repo/stat': SHORT,
-  'block/get': SHORT,
+  'bitswap/stat': SHORT,
+  // The call can wait behind other blocks that the node fetches.
+  'block/get': { kind: 'progress', setting: 'ipfs_request_timeout' },
   'block/put': SHORT,
   'block/rm': SHORT,
   'block/stat': SHORT,

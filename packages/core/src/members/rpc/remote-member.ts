@@ -2,7 +2,7 @@ import { cidToText, ClusterError, parseStatusFilter } from '@ipfs-cluster/api'
 import type { Id, IpfsRepoStat, LogLine, PeerId, PinInfo, RepoGc, StatusFilter } from '@ipfs-cluster/api'
 import type { RpcClient, StreamingMethod, UnaryMethod } from '@ipfs-cluster/gorpc'
 import { DeadPeerDetection, endIfDead, withDeadline, withTimeout } from '@ipfs-cluster/runtime'
-import type { AbortOptions, DeadPeerDetectionInit } from '@ipfs-cluster/runtime'
+import type { AbortOptions, DeadPeerDetectionInit, WaitOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { msgpack } from '../../state/codec/index.ts'
 import type { MemberEntry } from '../../tracker/index.ts'
@@ -144,7 +144,7 @@ export class RemoteMember implements Member {
     return (await this.#rpc.call(this.#peer, IPFSConnector.SwarmPeers, {}, options)) ?? []
   }
 
-  async getBlock(cid: CID, options: AbortOptions = {}): Promise<Uint8Array> {
+  async getBlock(cid: CID, options: WaitOptions = {}): Promise<Uint8Array> {
     return this.#callExtension(EXTENSIONS.IPFSConnector.LocalBlock, cid, options)
   }
 
@@ -251,7 +251,7 @@ export class RemoteMember implements Member {
     )
   }
 
-  async #callExtension<A, R>(method: UnaryMethod<A, R>, argument: A, options: AbortOptions): Promise<R> {
+  async #callExtension<A, R>(method: UnaryMethod<A, R>, argument: A, options: WaitOptions): Promise<R> {
     return (await this.#requireExtensions(options)).call(this.#peer, method, argument, options)
   }
 

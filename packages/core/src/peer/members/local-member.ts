@@ -438,7 +438,9 @@ export class LocalMember implements Member, LocalPeer {
 
   /** Like {@link getBlock}, but the IPFS node fetches a block that it lacks. */
   fetchBlock(cid: CID, options: AbortOptions = {}): Promise<Uint8Array> {
-    return withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => this.#components.ipfs.getBlock(cid, { signal }))
+    return withDeadline(MEMBER_TIMEOUT, options.signal, (signal, onProgress) =>
+      this.#components.ipfs.getBlock(cid, { signal, onProgress })
+    )
   }
 
   async putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: PutBlocksOptions): Promise<void> {

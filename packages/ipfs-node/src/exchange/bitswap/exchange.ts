@@ -153,7 +153,7 @@ export class BitswapExchange implements BlockBroker {
   }
 
   stat(): BitswapStat {
-    return { wantlist: this.#wantManager.wantlist(), ...structuredClone(this.#counters) }
+    return { wantlist: this.#sharedWants.list(), ...structuredClone(this.#counters) }
   }
 
   /** Counts a block that was sent to another node, by Bitswap or by another protocol. */

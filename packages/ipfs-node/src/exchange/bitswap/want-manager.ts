@@ -52,10 +52,6 @@ export class WantManager {
     this.#findMorePeers = findMorePeers
   }
 
-  wantlist(): CID[] {
-    return [...this.#wants.values()].map(({ cid }) => cid)
-  }
-
   /** Requests a block until the signal aborts. There must be one request for it at a time. */
   async request(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
     signal.throwIfAborted()

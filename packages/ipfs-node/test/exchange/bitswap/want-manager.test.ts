@@ -84,7 +84,9 @@ describe('WantManager', () => {
     manager.onDisconnect(second)
     expect(takeSent(peers)).toEqual([[], [], ['block']])
     manager.onBlock(third, keyOfCid(one.cid), one.bytes)
-    expect(manager.wantlist()).toEqual([])
+    const next = new RecordingPeer()
+    manager.onConnect(next)
+    expect(next.sent).toEqual([])
   })
 
   it('asks a trusted peer at once, although a stranger has claimed the block before', () => {
@@ -146,6 +148,8 @@ describe('WantManager', () => {
     abort.abort(new Error('enough'))
     await expect(received).rejects.toThrow('enough')
     expect(late.sent).toEqual(['have', 'cancel'])
-    expect(manager.wantlist()).toEqual([])
+    const next = new RecordingPeer()
+    manager.onConnect(next)
+    expect(next.sent).toEqual([])
   })
 })

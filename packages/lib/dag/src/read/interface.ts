@@ -12,6 +12,8 @@ export interface ReadOptions extends AbortOptions {
   fetching?: Set<CID>
   /** Called before a block is fetched from other nodes. */
   onCacheMiss?: (() => void) | undefined
+  /** Called when a block arrives that this read may be waiting behind. */
+  onBacklogProgress?: (() => void) | undefined
   /** Called for each block that a walk with a lease has fetched, verified and stored. */
   onFetched?: () => void
   /**
