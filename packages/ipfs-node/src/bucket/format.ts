@@ -1,5 +1,6 @@
 import type { AbortOptions } from '@libp2p/interface'
 import { BucketError } from '../errors.ts'
+import { UNNUMBERED_FORMAT } from '../legacy/unnumbered.ts'
 import { checkFormat, FORMAT_NAME } from '../repo/format.ts'
 import type { Bucket } from './interface.ts'
 
@@ -14,22 +15,18 @@ export const BUCKET_FORMAT = 1
 const MAX_SIZE = 64
 
 /**
- * @param mayBeNewer - called if the format version is missing; returns true if a newer release may have used the prefix
- * @returns false if the format version is missing and may be written
+ * @returns false if the format version is missing, because the prefix is unused or unnumbered
  * @throws BucketError with the fault `conflict` if this release must not use the prefix
  */
-export async function checkBucketFormat(
-  bucket: Bucket,
-  mayBeNewer: () => Promise<boolean>,
-  options: AbortOptions
-): Promise<boolean> {
+export async function checkBucketFormat(bucket: Bucket, options: AbortOptions): Promise<boolean> {
   const text = (await bucket.get(FORMAT_NAME, { ...options, length: MAX_SIZE }))?.toString()
-  if (text === undefined && !(await mayBeNewer())) return false
+  if (text === undefined) return false
   const refusal = checkFormat(bucket.url, text, BUCKET_FORMAT)
   if (refusal !== undefined) throw new BucketError('conflict', `${refusal.problem}. ${refusal.advice}`)
   return true
 }
 
-export async function writeBucketFormat(bucket: Bucket, options: AbortOptions): Promise<void> {
-  await bucket.put(FORMAT_NAME, Buffer.from(`${BUCKET_FORMAT}\n`), options)
+/** @param isUsed - true if a node has used the prefix before */
+export async function writeBucketFormat(bucket: Bucket, isUsed: boolean, options: AbortOptions): Promise<void> {
+  await bucket.put(FORMAT_NAME, Buffer.from(`${isUsed ? UNNUMBERED_FORMAT : BUCKET_FORMAT}\n`), options)
 }

@@ -1,6 +1,7 @@
 /** A manifest lists the blocks of an object. For the format, see docs/dev/decisions/0072-blocks-in-s3.md. */
 import { createHash } from 'node:crypto'
 import { isPbLeaf } from '@ipfs-cluster/dag/read'
+import { HEAD_SIZE } from '../legacy/bucket.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import type { ListedBlock } from '../store/remote.ts'
 import { scanSegment } from '../store/scan.ts'
@@ -44,13 +45,16 @@ function encodeEntry({ multihash, offset, bytes }: ScannedBlock): Buffer {
 export function* decodeManifest(manifest: Buffer): Generator<ListedBlock> {
   for (let start = 0; start < manifest.length;) {
     const end = start + FIXED_SIZE + manifest.readUInt8(start + 8)
+    const length = manifest.readUInt32BE(start + 4)
+    const flag = manifest.readUInt8(start + 9)
+    const head = manifest.subarray(end, flag === HEAD_SIZE ? end + HEAD_SIZE : end)
     yield {
       offset: manifest.readUInt32BE(start),
-      length: manifest.readUInt32BE(start + 4),
+      length,
       multihash: manifest.subarray(start + FIXED_SIZE, end),
-      isLeaf: manifest.readUInt8(start + 9) === 1
+      isLeaf: head.length > 0 ? isPbLeaf(head, length) : flag === 1
     }
-    start = end
+    start = end + head.length
   }
 }
 

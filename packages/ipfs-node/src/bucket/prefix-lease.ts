@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { AbortOptions } from '@libp2p/interface'
 import { BucketError } from '../errors.ts'
+import { hashedRepo, isHashedRepo } from '../legacy/bucket.ts'
 import { writeDurably } from '../store/files.ts'
 import { checkBucketFormat, writeBucketFormat } from './format.ts'
 import type { Bucket } from './interface.ts'
-import { listObjects } from './restore.ts'
 
 /** Name of the object that holds the lease. */
 export const LEASE_OBJECT = 'owner'
@@ -86,15 +86,18 @@ export class PrefixLease {
       return false
     }
     if (owner !== undefined) {
-      if (takeOver !== owner.run) {
+      // Such a lease does not show whether its holder was this repo in another container, so silence alone ends it.
+      const isOwnEarlier = owner.node === this.#init.node && isHashedRepo(owner.repo)
+      if (takeOver !== owner.run && !isOwnEarlier) {
         const advice = `To replace that node permanently, stop it and set ipfs_node.s3.take_over to ${owner.run}`
         throw new BucketError('conflict', `${this.#conflict(owner).message}, also for a restore drill. ${advice}`)
       }
       log(`${this.#bucket.url} belongs to ${this.#describe(owner)}: checking whether it is still running`)
       // A holder that skips renewals resumes them when its record changes, so a `?` is appended to make a running
       // holder respond.
-      const request = owner.record.replace(/\??\n$/, '?\n')
-      await this.#bucket.put(LEASE_OBJECT, Buffer.from(request), options)
+      const request = isHashedRepo(owner.repo) ? owner.record : owner.record.replace(/\??\n$/, '?\n')
+      // The holder of an earlier lease skips none, and would take the `?` for damage.
+      if (!isHashedRepo(owner.repo)) await this.#bucket.put(LEASE_OBJECT, Buffer.from(request), options)
       for (let i = 0; i < MISSED_RENEWALS; i++) {
         await sleep(interval, undefined, options)
         if ((await this.#read(options))?.record !== request) throw this.#conflict(owner)
@@ -136,8 +139,7 @@ export class PrefixLease {
     const owner = parseRecord(record)
     // Only the holder of the lease can change the format, so it is checked only if this process is not the holder. The
     // check comes first, because a lease in a newer format need not be readable, and must not look damaged.
-    if (owner?.run !== this.#run)
-      this.#lacksFormat = !(await checkBucketFormat(this.#bucket, () => this.#isForeign(record, options), options))
+    if (owner?.run !== this.#run) this.#lacksFormat = !(await checkBucketFormat(this.#bucket, options))
     if (record === undefined || owner !== undefined) return owner
     throw new BucketError(
       'damaged',
@@ -145,16 +147,9 @@ export class PrefixLease {
     )
   }
 
-  /** False if the prefix is unused, or this repo is its last writer. */
-  async #isForeign(record: string | undefined, options: AbortOptions): Promise<boolean> {
-    if (record === undefined) return !this.#hasWritten && (await listObjects(this.#bucket, options)).size > 0
-    const owner = parseRecord(record)
-    return owner === undefined || !this.#isThisRepo(owner)
-  }
-
   async #write(previous: Owner | undefined, options: AbortOptions): Promise<void> {
     // The format version is written first, so that every prefix with a lease also stores a version.
-    if (this.#lacksFormat) await writeBucketFormat(this.#bucket, options)
+    if (this.#lacksFormat) await writeBucketFormat(this.#bucket, previous !== undefined, options)
     this.#lacksFormat = false
     // A new process skips a number, which its predecessor may have stored without sending it.
     this.#renewal = (previous?.renewal ?? this.#renewal) + (this.#hasWritten ? 1 : 2)
@@ -166,7 +161,8 @@ export class PrefixLease {
   }
 
   #isThisRepo({ node, repo, renewal }: Owner): boolean {
-    return node === this.#init.node && repo === this.#repo && renewal <= this.#renewal
+    if (node !== this.#init.node) return false
+    return (repo === this.#repo && renewal <= this.#renewal) || repo === hashedRepo(this.#init.path)
   }
 
   #describe({ node }: Owner): string {

@@ -21,16 +21,15 @@ export interface Refusal {
 
 /**
  * @param subject - path or URL of the storage
- * @param text - content of its {@link FORMAT_NAME}; undefined if that is missing
+ * @param text - content of its {@link FORMAT_NAME}
  * @returns undefined if this version can open the storage
  */
-export function checkFormat(subject: string, text: string | undefined, supported: number): Refusal | undefined {
-  const found = /^[1-9]\d{0,8}\s*$/.test(text ?? '') ? Number(text) : undefined
+export function checkFormat(subject: string, text: string, supported: number): Refusal | undefined {
+  const found = /^[1-9]\d{0,8}\s*$/.test(text) ? Number(text) : undefined
   if (found === undefined) {
-    const state = text === undefined ? 'missing' : 'malformed'
     return {
       problem:
-        `${UNSUPPORTED_FORMAT}${subject}/${FORMAT_NAME} is ${state}, so the data may be newer than format ` +
+        `${UNSUPPORTED_FORMAT}${subject}/${FORMAT_NAME} is malformed, so the data may be newer than format ` +
         `${supported}, the highest that version ${VERSION} reads`,
       advice: `Restore it from a backup. If only this version has written the data, write ${supported} to it.`
     }
@@ -45,13 +44,11 @@ export function checkFormat(subject: string, text: string | undefined, supported
 /**
  * Checks the format without modifying the repo.
  *
- * @returns undefined if this version can open the repo, or the repo is new
+ * @returns undefined if this version can open the repo, or the repo is new or unnumbered
  */
 export function checkRepoFormat(path: string): Refusal | undefined {
   const file = join(path, FORMAT_NAME)
-  // The number is written before the index. In this order, a concurrent first start does not look like a lost number.
-  const hasIndex = existsSync(join(path, 'index', 'CURRENT'))
-  if (!existsSync(file)) return hasIndex ? checkFormat(path, undefined, REPO_FORMAT) : undefined
+  if (!existsSync(file)) return undefined
   try {
     return checkFormat(path, readFileSync(file, 'utf8'), REPO_FORMAT)
   } catch (err) {

@@ -2,6 +2,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RepeatingTask } from '@ipfs-cluster/runtime'
 import { codeOf, messageOf, StartError } from '../errors.ts'
+import { convertRestoreMarker, reindexUnstamped } from '../legacy/unstamped-repo.ts'
 import { Database } from '../store/database.ts'
 import { writeDurably } from '../store/files.ts'
 import { recoverDatabase } from '../store/recover-database.ts'
@@ -68,6 +69,7 @@ export class Repo {
    */
   static async open(path: string, { profile, owner, log }: RepoInit): Promise<Repo> {
     await prepareRepo(path, 0o700)
+    await convertRestoreMarker(path, join(path, OBJECTS))
     // The recovery must precede the constructor, as a ClassicLevel starts to open as soon as it is created.
     const aside = join(path, DAMAGED_INDEX + new Date().toISOString().replaceAll(':', '-'))
     const onDamage = async (): Promise<void> => {
@@ -161,6 +163,9 @@ export class Repo {
     const onError = (err: unknown): void => log(`cannot renew the stamp of the blocks: ${messageOf(err)}`)
     if (await stamp.check()) {
       await stamp.renew().catch(onError)
+    } else if (await reindexUnstamped(this)) {
+      await stamp.write()
+      log('the index is from an earlier version: rebuilding it once')
     } else {
       await resetIndex(this)
       await stamp.write()

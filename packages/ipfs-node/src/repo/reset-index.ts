@@ -8,7 +8,7 @@ import type { RestoreMarker, UnknownBlocks } from './restore-marker.ts'
 
 export interface ResetIndexComponents {
   database: Database
-  restored: RestoreMarker
+  restored: Pick<RestoreMarker, 'add'>
   blocksPath: string
   objectsPath: string
 }

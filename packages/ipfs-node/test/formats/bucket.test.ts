@@ -109,18 +109,6 @@ it('refuses a bucket whose format number is malformed', async () => {
   await expect(takeOver(bucket, path)).rejects.toThrow('s3://test/node/format is malformed')
 })
 
-it('refuses the lease or the objects of another node without a format number', async () => {
-  const { bucket } = await uploaded()
-  bucket.objects.delete('format')
-  const leaseOnly = new MemoryBucket(new Map([['owner', bucket.objects.get('owner')!]]))
-  bucket.objects.delete('owner')
-  for (const each of [bucket, leaseOnly]) {
-    const before = new Map(each.objects)
-    await expect(takeOver(each)).rejects.toThrow('s3://test/node/format is missing')
-    expect(each.objects).toEqual(before)
-  }
-})
-
 it('writes a lost format number again if it holds the lease, or the bucket is emptied while it runs', async () => {
   const { bucket, path } = await uploaded()
   bucket.objects.delete('format')

@@ -1,4 +1,4 @@
-import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { VERSION } from '@ipfs-cluster/api'
 import { CodedGroup } from '@ipfs-cluster/testing/ipfs-node/exchange/coded-group'
@@ -174,12 +174,12 @@ describe.each([
     expect(await stateOf(repo)).toEqual(before)
   })
 
-  it('refuses a repository whose format number is malformed or missing', async () => {
+  it('refuses a repository whose format number is malformed', async () => {
     const repo = await usedRepo()
-    for (const text of ['', '0\n', '1.5\n', '1 more\n', '1\n2\n', undefined]) {
-      await (text === undefined ? rm(join(repo, 'format')) : writeFile(join(repo, 'format'), text))
+    for (const text of ['', '0\n', '1.5\n', '1 more\n', '1\n2\n']) {
+      await writeFile(join(repo, 'format'), text)
       const before = await stateOf(repo)
-      await expect(open(repo)).rejects.toThrow(`${repo}/format is ${text === undefined ? 'missing' : 'malformed'}`)
+      await expect(open(repo)).rejects.toThrow(`${repo}/format is malformed`)
       expect(await stateOf(repo)).toEqual(before)
     }
   })

@@ -265,14 +265,18 @@ export async function decoding<T>(
 /** Maximum size of the varint that encodes the length of a field. */
 const MAX_LENGTH_SIZE = 5
 
-/** True if a block contains no links when it is read as dag-pb, because its data field spans all of it. */
-export function isPbLeaf(bytes: Uint8Array): boolean {
+/**
+ * True if a block contains no links when it is read as dag-pb, because its data field spans all of it.
+ *
+ * @param size - of the block, if `bytes` is only its start
+ */
+export function isPbLeaf(bytes: Uint8Array, size: number = bytes.length): boolean {
   if (bytes.length === 0) return true
   if (bytes[0] !== PB_DATA) return false
   let length = 0
   for (const [i, byte] of bytes.subarray(1, 1 + MAX_LENGTH_SIZE).entries()) {
     length += (byte & 0x7f) * 128 ** i
-    if (byte < 0x80) return i + 2 + length === bytes.length
+    if (byte < 0x80) return i + 2 + length === size
   }
   return false
 }
