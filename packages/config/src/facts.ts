@@ -1,9 +1,11 @@
 import { readFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { ClusterFacts, parseJSON, stringify } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { replaceIn } from './edit.ts'
 import { ConfigError } from './errors.ts'
 import { fileFailure, writeFileAtomic } from './files.ts'
+import { loadRevokedPeers } from './legacy/revoked-peers.ts'
 import { parseDocument, parseServiceConfig, sourceOf } from './service-config.ts'
 
 /**
@@ -12,6 +14,12 @@ import { parseDocument, parseServiceConfig, sourceOf } from './service-config.ts
  * @throws ConfigError if the file is unreadable or malformed, because the peer could then trust a revoked peer
  */
 export async function loadFacts(path: string): Promise<ClusterFacts> {
+  const facts = await readFacts(path)
+  const earlier = await loadRevokedPeers(dirname(path))
+  return earlier.length === 0 ? facts : { ...facts, revoked: [...new Set([...facts.revoked, ...earlier])] }
+}
+
+async function readFacts(path: string): Promise<ClusterFacts> {
   try {
     return ClusterFacts.fromJSON(parseJSON(await readFile(path, 'utf8')))
   } catch (cause) {
