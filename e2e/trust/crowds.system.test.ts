@@ -11,6 +11,12 @@ import { until } from '../harness/until.ts'
 
 const QUICK_CHECKS = { CLUSTER_PEERWATCHINTERVAL: '500ms', CLUSTER_IPFSHTTP_CONNECTSWARMSDELAY: '10ms' }
 
+interface NameCheck {
+  name: string
+  state: string
+  advice: string
+}
+
 const networks = new TestNetworks()
 afterEach(() => networks.stop())
 
@@ -25,6 +31,37 @@ describe('two clusters with one secret and different names', () => {
   }
   const asRoot = (peer: Peer, command: string): Promise<string> =>
     ctl(peer, `--basic-auth root:secret --force-http ${command}`)
+
+  async function nameCheckOf(peer: Peer): Promise<NameCheck | undefined> {
+    const checks = JSON.parse(await send(peer, 'GET', '/health/checks')) as NameCheck[]
+    return checks.find(({ name }) => name === 'cluster_name')
+  }
+
+  it('warn while a member has the name of the other, until its name is corrected or it is removed', async () => {
+    await using cluster = new TestCluster({
+      env: { ...QUICK_CHECKS, CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: 'root:secret', CLUSTER_CRDT_CLUSTERNAME: 'red' }
+    })
+    const first = await cluster.add()
+    const member = await cluster.add()
+    await until(async () => (await send(first, 'GET', '/monitor/metrics/freespace')).includes(member.id))
+    async function restartAs(name: string, state: string): Promise<void> {
+      await member.stop()
+      member.env.CLUSTER_CRDT_CLUSTERNAME = name
+      await cluster.join(member)
+      await until(async () => (await nameCheckOf(first))?.state === state)
+    }
+
+    await restartAs('blue', 'warning')
+    const { code, stdout } = await first.ctl('--basic-auth', 'root:secret', '--force-http', 'health', 'checks')
+    expect([code, stdout]).toEqual([1, expect.stringContaining('peer1 declares the cluster_name "blue"')])
+    await first.daemon.waitFor(/peer1 counts as a peer of another cluster/)
+    await restartAs('red', 'ok')
+
+    await restartAs('blue', 'warning')
+    const [, command = ''] = /run "ipfs-cluster-ctl (.*)"/.exec((await nameCheckOf(first))?.advice ?? '') ?? []
+    await asRoot(first, command)
+    expect(await nameCheckOf(first)).toMatchObject({ state: 'ok' })
+  })
 
   it('keep their pinsets, records and facts apart', async () => {
     await using cluster = new TestCluster({
@@ -58,6 +95,8 @@ describe('two clusters with one secret and different names', () => {
     expect(await holds(blue, 'blue')).toEqual([true, true, true])
     expect(await holds(blue, 'red')).toEqual([false, false, false])
     for (const peer of [red, late]) expect(await holds(peer, 'blue')).toEqual([false, false, false])
+
+    for (const peer of [red, blue]) expect(await nameCheckOf(peer)).toMatchObject({ state: 'ok' })
 
     // The peers of the other cluster would never pin the content.
     await asRoot(blue, `peers cordon --cancel ${blue.id}`)

@@ -47,6 +47,7 @@ export const NO_FACTS: Pick<
   | 'followers'
   | 'facts'
   | 'otherEpochs'
+  | 'foreignMembers'
   | 'networks'
   | 'settings'
   | 'writeFailures'
@@ -58,6 +59,7 @@ export const NO_FACTS: Pick<
   followers: [],
   facts: ClusterFacts.zero(),
   otherEpochs: new Map(),
+  foreignMembers: new Map(),
   networks: new Map(),
   settings: new Map(),
   possiblyUnavailable: 0,

@@ -8,7 +8,7 @@ import { aliasCheck } from './alias-check.ts'
 import { ipnsCheck } from './ipns-check.ts'
 import { policyCheck } from './policy-check.ts'
 import { writesCheck } from './writes.ts'
-import { admissionCheck, factsProblem, privacyCheck, settingsCheck } from './consistency-checks.ts'
+import { admissionCheck, clusterNameCheck, factsProblem, privacyCheck, settingsCheck } from './consistency-checks.ts'
 
 /** Maximum number of sentences in the text of a check. */
 const MAX_SENTENCES = 3
@@ -271,6 +271,7 @@ export const clusterChecks: readonly ClusterCheck[] = [
   untrusted,
   shards,
   members,
+  clusterNameCheck,
   repair,
   policyCheck,
   aliasCheck,

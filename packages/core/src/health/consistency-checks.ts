@@ -4,7 +4,7 @@ import { plainLine } from '@ipfs-cluster/runtime'
 import { epochAdvice } from '../members/trust/epochs.ts'
 import { isFull } from '../members/trust/merge-facts.ts'
 import type { ClusterCheck, ClusterState, Problem } from './interface.ts'
-import { namesOf } from './names.ts'
+import { nameOf, namesOf } from './names.ts'
 import { isGoPeer } from './open-apis.ts'
 
 export const privacyCheck: ClusterCheck = {
@@ -45,6 +45,33 @@ export function factsProblem({ facts, otherEpochs, peers, peer: self }: ClusterS
   if (full.length === 0) return undefined
   const text = `the cluster facts are full (${full.join(', ')}), which suggests that a trusted peer is compromised`
   return warning([], text, 'revoke that peer, and then run "ipfs-cluster-service access new-epoch" on each other peer')
+}
+
+export const clusterNameCheck: ClusterCheck = {
+  name: 'cluster_name',
+  severity: 'warning',
+  ok: 'no member counts as a peer of another cluster',
+  isDisabled: ({ quorum }) => quorum !== undefined,
+  find({ peers, followers, foreignMembers, cluster }) {
+    const foreign = [...peers, ...followers].filter(({ id }) => foreignMembers.has(id))
+    const [first] = foreign
+    if (first === undefined) return undefined
+    const names = namesOf(foreign)
+    const declared = foreignMembers.get(first.id)
+    const text =
+      `${names} ${foreign.length === 1 ? 'counts as a peer' : 'count as peers'} of another cluster, ` +
+      'so replicas and revocations may not arrive there'
+    const theirs = declared === undefined ? 'no cluster_name' : `the cluster_name "${plainLine(declared)}"`
+    const rename = `set consensus.crdt.cluster_name to the same value on ${names} as on the other members, and restart the peers that you change`
+    // Earlier versions declare no name, and neither does a peer with the default one.
+    const fix = declared === undefined ? `finish the upgrade of ${names}. If the versions are equal, ${rename}` : rename
+    const advice = `${fix}. If ${nameOf(first)} has left this cluster permanently, run "ipfs-cluster-ctl peers rm --revoke ${first.id}"`
+    return {
+      ...warning(foreign, text, advice),
+      isCertain: true,
+      detail: `${nameOf(first)} declares ${theirs}, and this peer has "${cluster}"`
+    }
+  }
 }
 
 export const admissionCheck: ClusterCheck = {

@@ -23,6 +23,8 @@ export interface ClusterState extends Omit<Overview, 'next'> {
   readonly facts: ClusterFacts
   /** See `Facts.otherEpochs`. */
   readonly otherEpochs: ReadonlyMap<PeerId, number>
+  /** See `PeerTable.foreignMembers`. */
+  readonly foreignMembers: ReadonlyMap<PeerId, string | undefined>
   /** The network of each embedded IPFS node, by peer. */
   readonly networks: ReadonlyMap<PeerId, NodeNetwork | undefined>
   /** See `PeerReport.settings`. */

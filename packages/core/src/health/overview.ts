@@ -56,7 +56,7 @@ export interface OverviewComponents {
   aliases: { describe(): Promise<Alias[]> }
   policySurvey: Pick<PolicySurvey, 'report'>
   health: Pick<HealthRegistry, 'checks' | 'known'>
-  peerTable: Pick<PeerTable, 'get' | 'up' | 'members'>
+  peerTable: Pick<PeerTable, 'get' | 'up' | 'members' | 'foreignMembers'>
   erasure: SafetyComponents['erasure'] & Pick<ClusterErasure, 'shardsPerPeer'>
   holdings: Pick<ClusterHoldings, 'latest' | 'lastReport' | 'lastMissing' | 'lastFailed'>
   repair: Pick<ClusterRepair, 'progress'>
@@ -156,6 +156,7 @@ export async function readState(
     ...(otherTrusted.length > 0 && { otherTrusted }),
     facts,
     otherEpochs: components.facts.otherEpochs,
+    foreignMembers: peerTable.foreignMembers(),
     networks: new Map(members.map((peer) => [peer, pingOf(metrics, peer).ipfsNetwork])),
     settings: new Map(replies.map(({ peer, settings }) => [peer.id, settings])),
     writeFailures,
@@ -190,6 +191,7 @@ export function overviewOf(state: ClusterState): Overview {
     followers,
     facts: _facts,
     otherEpochs: _otherEpochs,
+    foreignMembers: _foreignMembers,
     networks: _networks,
     settings: _settings,
     writeFailures: _writeFailures,

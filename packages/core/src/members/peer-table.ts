@@ -26,6 +26,8 @@ interface KnownMember {
   /** See {@link PeerTable.countAbsence}. */
   readonly absentFor?: number
   readonly tags?: Tags | undefined
+  /** Time of its last ping as a writer of this cluster, in Unix milliseconds. Set while it declares another cluster. */
+  readonly lastSeenAsWriter?: number | undefined
 }
 
 export interface PeerTableComponents {
@@ -38,6 +40,8 @@ export interface PeerTableComponents {
   facts: Pick<Facts, 'current' | 'isListed' | 'isRevoked' | 'tagsOf'>
   /** Members of a Raft cluster. Absent with CRDT consensus, which has no explicit membership. */
   peerset?: (() => readonly PeerId[]) | undefined
+  /** The connected peers that subscribe to the CRDT topic of this cluster. Absent with Raft. */
+  subscribers?: (() => readonly PeerId[]) | undefined
   datastore: LedgerStore
   /** Returns the current time in Unix milliseconds. */
   now?(): number
@@ -156,6 +160,26 @@ export class PeerTable implements Startable {
     const rows = this.up().slice(1).map(this.#reader()).filter(isAble)
     const others = rows.filter(({ id, role }) => role === 'writer' && isTrusted(id) && isConnected(id))
     return [peerId, ...others.map(({ id }) => id)].sort()
+  }
+
+  /**
+   * The members that count as peers of another cluster, each with the `cluster_name` that it declares. Clusters may
+   * share a secret, and trust every peer that has it. So a trusted writer is a member only if it replicates this
+   * pinset, as do versions that declare no name, or if it is listed or has been a writer here, and was not removed.
+   */
+  foreignMembers(): Map<PeerId, string | undefined> {
+    const { metrics, schedulingStates, subscribers } = this.#components
+    const isMember = (id: PeerId): boolean => {
+      if (!['trusted', 'listed'].includes(this.#grantOf(id))) return false
+      if (subscribers?.().includes(id) === true) return true
+      const lastSeen = lastSeenAsWriter(this.#known.get(id)) ?? 0
+      const isExpected = this.#components.facts.isListed(id) || this.#now() - lastSeen <= FORGET_AFTER
+      return isExpected && !schedulingStates.hasLeft(id, lastSeen)
+    }
+    const foreign = metrics.latest('ping').filter((ping) => isForeignWriter(ping, this.#declaration))
+    return new Map(
+      foreign.filter(({ peer }) => isMember(peer)).map((ping) => [ping.peer, valueOfPing(ping).declaration?.cluster])
+    )
   }
 
   /** True for a Raft member, and for a peer that has been up lately, even if it is revoked. */
@@ -301,7 +325,8 @@ export class PeerTable implements Startable {
         id: ping.peer,
         peername: valueOfPing(ping).peername || (before?.peername ?? ''),
         tags: this.#tagsToRemember(ping.peer, lastSeen, published.get(ping.peer)),
-        declaration: declarationIn(ping, this.#declaration) ?? before?.declaration
+        declaration: declarationIn(ping, this.#declaration) ?? before?.declaration,
+        lastSeenAsWriter: isForeignWriter(ping, this.#declaration) ? lastSeenAsWriter(before) : undefined
       }
       this.#known.set(member.id, { ...before, ...member, lastSeen, absentFor: 0 })
       hasChanged ||= !isDeepStrictEqual({ ...before, ...member }, before)
@@ -385,8 +410,19 @@ function declarationIn(ping: ReceivedMetric, own: Declaration): Declaration | un
   return own.role === 'writer' && isForeign(declared, own) ? { role: 'follower', features: [] } : declared
 }
 
+/** True if a writer has received the ping of a writer that declares another cluster. */
+function isForeignWriter(ping: ReceivedMetric, own: Declaration): boolean {
+  const { declaration } = valueOfPing(ping)
+  return own.role === 'writer' && declaration?.role === 'writer' && isForeign(declaration, own)
+}
+
+function lastSeenAsWriter(member: KnownMember | undefined): number | undefined {
+  return member?.declaration?.role === 'writer' ? member.lastSeen : member?.lastSeenAsWriter
+}
+
 function readMember(value: unknown): KnownMember {
-  const { id, peername, lastSeen, tags, declaration, absentFor, ...unknown } = (value ?? {}) as Record<string, unknown>
+  const stored = (value ?? {}) as Record<string, unknown>
+  const { id, peername, lastSeen, tags, declaration, absentFor, ...unknown } = stored
   if (typeof id !== 'string' || typeof peername !== 'string' || !Number.isSafeInteger(lastSeen)) {
     throw new TypeError('malformed member')
   }
@@ -399,6 +435,7 @@ function readMember(value: unknown): KnownMember {
     lastSeen: Number(lastSeen),
     declaration: declaration ? readDeclaration(declaration as Record<string, unknown>) : undefined,
     absentFor: Number(absentFor) || 0,
+    lastSeenAsWriter: Number(stored['lastSeenAsWriter']) || undefined,
     tags: hasTags ? (tags as Tags) : undefined
   }
 }

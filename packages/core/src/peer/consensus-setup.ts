@@ -45,6 +45,8 @@ export interface ConsensusSetup {
   readonly isDamaged?: () => boolean
   /** Returns the members whose metrics count. If absent, all peers that publish metrics count. */
   readonly peerset?: () => readonly PeerId[]
+  /** Returns the connected peers that subscribe to the CRDT topic. */
+  readonly subscribers?: () => readonly PeerId[]
   /** RPC services for peers of this implementation. */
   readonly services?: readonly ServedService[]
   /** Called if the peer could not be started. */
@@ -71,6 +73,8 @@ export function crdtSetup(
       logger,
       dag: () => consensus.set
     })
+  const topic = connections?.network.pubsub.topic(crdtTopic(init.clusterName))
+  const subscribers = (): PeerId[] => topic?.subscribers() ?? []
   const components: CrdtComponents = {
     peerId,
     datastore,
@@ -80,11 +84,11 @@ export function crdtSetup(
     members: { members },
     isMember,
     ...(init.files && { onDamage: (reason) => recovery.onDamage(reason) }),
-    ...(connections && deltas && { deltas, broadcaster: connections.network.pubsub.topic(crdtTopic(init.clusterName)) })
+    ...(topic && deltas && { deltas, broadcaster: topic })
   }
   const consensus: CrdtConsensus = makeReplica(components)
   const helpers = deltas === undefined ? [] : [deltas]
-  if (init.files === undefined) return { consensus, helpers }
+  if (init.files === undefined) return { consensus, helpers, subscribers }
   const recovery: DatastoreRecovery = new DatastoreRecovery({
     ...init.files,
     replica: consensus,
@@ -97,6 +101,7 @@ export function crdtSetup(
     consensus,
     store: recovery.store,
     helpers,
+    subscribers,
     onDamage: (reason) => recovery.onDamage(reason),
     isDamaged: () => recovery.isDamaged,
     onStartFailure: (error) => recovery.requestRebuild(error)

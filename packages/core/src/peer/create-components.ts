@@ -233,7 +233,7 @@ export function createTracking(
 export function createMonitoring(
   init: PeerInit,
   events: EventBus<ClusterEvents>,
-  { connections, network, datastore, consensus, facts, setup: { peerset } }: Stores,
+  { connections, network, datastore, consensus, facts, setup: { peerset, subscribers } }: Stores,
   { ipfs, nodeWatch, capacity, identity, tracker, share }: Tracking,
   later: LaterParts
 ): Monitoring {
@@ -287,7 +287,7 @@ export function createMonitoring(
   events.on('ready', () => facts.refresh())
   const isConnected = (peer: PeerId): boolean => network.isConnected(peer)
   const peerTable = new PeerTable(
-    { log, peerId, metrics, schedulingStates, datastore, facts, isTrusted, isConnected, peerset },
+    { log, peerId, metrics, schedulingStates, datastore, facts, isTrusted, isConnected, peerset, subscribers },
     { interval, pingTtl: pingTtl(pingInterval), declaration }
   )
   const member = (peer: PeerId): Member => later.useCases().peers.member(peer)

@@ -457,3 +457,17 @@ it('checks no quorum with CRDT, also on a revoked peer', () => {
   const steps = nextSteps(state([peer('node1', { trust: 'revoked' }), peer('node2')]))
   expect(steps.map(({ reason }) => reason)).not.toContain('quorum')
 })
+
+it.each([
+  [undefined, 'no cluster_name', /^finish the upgrade of node2\. If the versions are equal, set /],
+  ['flims', 'the cluster_name "flims"', /^set consensus\.crdt\.cluster_name /]
+])('warns of a member that declares the cluster %s, although it counts as a follower', (declared, text, advice) => {
+  const foreignMembers = new Map([[node2.id, declared]])
+  const checks = healthChecks({ ...state([node1]), followers: [node2], foreignMembers, isComplete: false })
+  expect(checks.find(({ name }) => name === 'cluster_name')).toMatchObject({
+    state: 'warning',
+    text: expect.stringContaining(`(node2 declares ${text}, and this peer has "films")`),
+    advice: expect.stringMatching(advice),
+    peers: [node2.id]
+  })
+})

@@ -28,6 +28,8 @@ class Cluster {
   readonly warnings: string[] = []
   declaration: Declaration | undefined = WRITER
   peerset: (() => PeerId[]) | undefined
+  readonly listed = new Set<PeerId>()
+  readonly subscribers: PeerId[] = []
 
   async start(datastore: Datastore, pingTtl = 0, interval = 1): Promise<PeerTable> {
     const warn = (line: string): void => void this.warnings.push(line)
@@ -49,11 +51,12 @@ class Cluster {
         isTrusted: (peer) => peer === PEER,
         facts: {
           current: ClusterFacts.zero(),
-          isListed: () => false,
+          isListed: (peer) => this.listed.has(peer),
           isRevoked: (peer) => this.revoked.has(peer),
           tagsOf: () => ({})
         },
         peerset: this.peerset,
+        subscribers: () => this.subscribers,
         datastore,
         now: () => this.time
       },
@@ -285,4 +288,53 @@ it.each([
 ])('in the cluster %s, gives a writer of the cluster %s the vote "%s"', (own, cluster, vote) => {
   const table = testPeerTable(() => [declaredPing(OTHER_PEER, { ...WRITER, cluster })], {}, { ...WRITER, cluster: own })
   expect(table.members().find(({ id }) => id === OTHER_PEER)).toMatchObject({ liveness: 'up', vote })
+})
+
+describe('the members that count as peers of another cluster', () => {
+  const BLUE: Declaration = { ...WRITER, cluster: 'blue' }
+
+  it.each<[string, PeerId, Declaration | undefined, ('listed' | 'subscribed' | 'left' | 'revoked')[], boolean]>([
+    ['a listed writer', PEER, BLUE, ['listed'], true],
+    ['a listed writer that could not show its epoch', OTHER_PEER, BLUE, ['listed'], true],
+    ['a trusted writer that replicates this pinset', PEER, BLUE, ['subscribed'], true],
+    ['a writer of this cluster', PEER, WRITER, ['listed', 'subscribed'], false],
+    ['a Go peer', PEER, undefined, ['listed', 'subscribed'], false],
+    ['a stranger that only "*" trusts', PEER, BLUE, [], false],
+    ['an untrusted writer', OTHER_PEER, BLUE, ['subscribed'], false],
+    ['a follower', PEER, { ...FOLLOWER, cluster: 'blue' }, ['listed', 'subscribed'], false],
+    ['a removed peer', PEER, BLUE, ['listed', 'left'], false],
+    ['a revoked peer', PEER, BLUE, ['listed', 'subscribed', 'revoked'], false]
+  ])('given %s', async (_, peer, declaration, evidence, isReported) => {
+    const cluster = new Cluster()
+    cluster.names.set(peer, 'node1')
+    cluster.declaration = declaration
+    for (const kind of evidence) {
+      if (kind === 'subscribed') cluster.subscribers.push(peer)
+      else cluster[kind].add(peer)
+    }
+    const table = await cluster.start(await store())
+    await table.update()
+    await table.stop()
+    expect([...table.foreignMembers()]).toEqual(isReported ? [[peer, 'blue']] : [])
+  })
+
+  it('include a former writer, also after a restart, until it returns or would be forgotten', async () => {
+    const cluster = new Cluster()
+    const datastore = await store()
+    async function reportedAfterRestart(declaration: Declaration, days: number): Promise<PeerId[]> {
+      cluster.declaration = declaration
+      cluster.time += days * DAY
+      const table = await cluster.start(datastore)
+      await table.update()
+      await table.stop()
+      return [...table.foreignMembers().keys()]
+    }
+    cluster.names.set(PEER, 'node1')
+    expect(await reportedAfterRestart(WRITER, 0)).toEqual([])
+    expect(await reportedAfterRestart(BLUE, 1)).toEqual([PEER])
+    expect(await reportedAfterRestart(WRITER, 20)).toEqual([])
+    expect(await reportedAfterRestart(BLUE, 1)).toEqual([PEER])
+    expect(await reportedAfterRestart(BLUE, 28)).toEqual([PEER])
+    expect(await reportedAfterRestart(BLUE, 2)).toEqual([])
+  })
 })
