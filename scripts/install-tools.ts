@@ -18,7 +18,7 @@ if (suites.length === 0) {
 
 const needs = needsOf(suites.flatMap(select))
 process.on('exit', restoreOwner)
-await installPackages(needs)
+await installPackages(needs).catch(failWith)
 const missing = findMissing(needs)
 const packages = [...new Set(missing.flatMap((each) => each.packages ?? []))]
 const commands = [

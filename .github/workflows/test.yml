@@ -17,6 +17,9 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
+        with:
+          # The upgrade test builds the previous main.
+          fetch-depth: 0
       - uses: ./.github/actions/setup
       # Some tests run the programs as another user, who must be able to reach the checkout.
       - run: chmod o+x "$HOME"

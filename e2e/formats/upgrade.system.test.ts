@@ -3,17 +3,17 @@ import { hash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
-import { parseCid, VERSION } from '@ipfs-cluster/api'
+import { VERSION } from '@ipfs-cluster/api'
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { TestCluster } from '../harness/cluster.ts'
 import { ctl, OUR_BINS } from '../harness/peer.ts'
 import type { Peer } from '../harness/peer.ts'
 import { Program, runProgram } from '../harness/process.ts'
 import { LONG_GRACE_PERIOD } from '../harness/safeguards.ts'
-import { storesIntact } from '../harness/stored-dag.ts'
 import { until } from '../harness/until.ts'
 import { invite, tryCtl } from '../trust/production.shared.ts'
 import { buildNextVersion, NEXT_CONTROL_KEY, NEXT_VERSION } from './next-version.ts'
+import { add, Load, request, statusOf } from './upgrade.shared.ts'
 
 const OLD = process.env['IPFS_CLUSTER_PREVIOUS_BINS'] ?? OUR_BINS
 const OLD_VERSION = OLD === OUR_BINS ? VERSION : '1.1.6+ts.'
@@ -24,60 +24,6 @@ beforeAll(async () => {
   next = await buildNextVersion()
 })
 afterAll(() => next[Symbol.dispose]())
-
-async function request(peer: Peer, line: string, init: RequestInit = {}): Promise<{ status: number; text: string }> {
-  const [method, path] = line.split(' ')
-  const response = await fetch(`${peer.rest}${path}`, { method, ...init })
-  return { status: response.status, text: await response.text() }
-}
-
-/** @returns the CID; undefined unless the peer has acknowledged the upload */
-async function add(peer: Peer, content: string): Promise<string | undefined> {
-  const body = new FormData()
-  body.append('file', new Blob([content]), 'file')
-  const result = await request(peer, 'POST /add?stream-channels=false', { body }).catch(() => undefined)
-  return result?.status === 200 ? (JSON.parse(result.text) as { cid: string }[]).at(-1)?.cid : undefined
-}
-
-/** Adds and removes content through all peers until it is disposed, and remembers what they have acknowledged. */
-class Load implements AsyncDisposable {
-  readonly kept: string[] = []
-  readonly removed: string[] = []
-  readonly #running: Promise<void>
-  #isStopped = false
-
-  constructor(peers: readonly Peer[]) {
-    this.#running = this.#run(peers)
-  }
-
-  /** Resolves once the cluster has accepted further changes. */
-  async progress(): Promise<void> {
-    const count = this.kept.length
-    await until(async () => this.kept.length >= count + 3)
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#isStopped = true
-    await this.#running
-  }
-
-  async #run(peers: readonly Peer[]): Promise<void> {
-    let i = 0
-    let last = 0
-    // The pace leaves CPU time for the starts of the peers.
-    await until(async () => {
-      if (performance.now() - last < 250) return this.#isStopped
-      last = performance.now()
-      const peer = peers[++i % peers.length]!
-      const cid = await add(peer, `content ${i}`)
-      if (cid !== undefined && i % 5 !== 0) this.kept.push(cid)
-      const removal =
-        cid !== undefined && i % 5 === 0 && (await request(peer, `DELETE /pins/${cid}`).catch(() => undefined))
-      if (removal && removal.status === 200) this.removed.push(cid)
-      return this.#isStopped
-    }, 600_000)
-  }
-}
 
 function formatOf({ directory }: Peer): unknown {
   return (JSON.parse(readFileSync(join(directory, 'peer/format.json'), 'utf8')) as { format: unknown }).format
@@ -105,8 +51,6 @@ it.each(['crdt', 'raft'])(
     const early = await newToken()
     const late = await newToken()
     await ctl(a, `token rm ${early}`)
-    const statusOf = async (peer: Peer, token: string): Promise<number> =>
-      (await request(peer, 'GET /whoami', { headers: { authorization: `Bearer ${token}` } })).status
     const format = formatOf(a)
 
     await using load = new Load(cluster.peers)
@@ -179,21 +123,12 @@ it.each(['crdt', 'raft'])(
     await restart(b, next.bins)
     await restart(c, next.bins)
     expect(formatOf(c)).toBe(formatOf(a))
-    await load[Symbol.asyncDispose]()
 
+    await load.verify()
     for (const peer of cluster.peers) {
-      const isSettled = (pinset: string): boolean =>
-        load.kept.every((cid) => pinset.includes(cid)) && !load.removed.some((cid) => pinset.includes(cid))
-      await until(async () => isSettled((await request(peer, 'GET /allocations')).text))
       expect([await statusOf(peer, valid), await statusOf(peer, early), await statusOf(peer, late)]).toEqual([
         200, 401, 401
       ])
-    }
-    await request(a, 'DELETE /trash?all=true')
-    for (const peer of cluster.peers) await (await peer.callNode('repo/gc')).text()
-    for (const cid of load.kept) {
-      const intact = await Promise.all(cluster.peers.map((peer) => storesIntact(peer, parseCid(cid))))
-      expect([cid, intact.filter(Boolean).length >= 2]).toEqual([cid, true])
     }
     expect(load.removed).not.toEqual([])
     console.log(`${consensus}: ${load.kept.length} kept, ${load.removed.length} removed`)

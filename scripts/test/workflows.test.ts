@@ -7,7 +7,7 @@ import { root } from '../lib/project.ts'
 interface Job {
   readonly needs?: string | readonly string[]
   readonly uses?: string
-  readonly steps?: readonly { readonly run?: string }[]
+  readonly steps?: readonly { readonly run?: string; readonly with?: object }[]
 }
 
 const jobsOf = (path: string): Record<string, Job> => parse(readFileSync(join(root, path), 'utf8')).jobs
@@ -52,6 +52,14 @@ it('checks the bundled runtimes each week, but not for each change', () => {
   const commandsIn = (path: string): string[] => Object.values(jobsOf(path)).flatMap(commandsOf)
   expect(commandsIn('.github/workflows/weekly.yml')).toContain('npm run runtimes')
   expect(commandsIn('.github/workflows/test.yml')).not.toContain('npm run runtimes')
+})
+
+it('fetches the history for each job that runs the upgrade from the previous main', () => {
+  const jobs = globSync('.github/workflows/*.yml', { cwd: root })
+    .flatMap((path) => Object.values(jobsOf(path)))
+    .filter(({ steps }) => steps?.some(({ run = '' }) => /\.ci\/run$|test:gate|test:system -- --shard/.test(run)))
+  expect(jobs).not.toEqual([])
+  for (const { steps } of jobs) expect(steps?.[0]?.with).toMatchObject({ 'fetch-depth': 0 })
 })
 
 it('pins each action to a commit, with its version in a comment for Dependabot', () => {

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { accessSync, constants, existsSync, globSync, statSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
+import { buildCommit, findBuild } from '../earlier-build.ts'
 import { root } from '../project.ts'
 import type { Tool } from '../tools.ts'
 import { findBun, installTool, isInstalled, toolDirectory } from '../tools.ts'
@@ -11,6 +12,9 @@ const TOOLS = '.tools'
 
 /** The Kubo of the tests, the Helm chart and the Compose file. */
 export const KUBO_VERSION = '0.40.1'
+
+/** Full hash of the commit that the gate upgrades from. See docs/dev/releasing.md#the-previous-main. */
+const PREVIOUS_MAIN = '65a8d08d594e0091d778498dcfcf033af636ede1'
 
 const GO_VERSION = '1.1.6'
 const GO_PROGRAMS = ['ipfs-cluster-service', 'ipfs-cluster-ctl', 'ipfs-cluster-follow']
@@ -38,6 +42,8 @@ interface Prerequisite {
   readonly implies?: readonly string[]
   /** npm packages that it includes. The test commands install them. */
   readonly tool?: Tool
+  /** Builds it from this repository, unless it is built. The test commands do that before they leave the network. */
+  build?(): Promise<unknown>
   /** Returns its path (empty if it has none), or the reason why it is not available. */
   locate(): string | Missing
 }
@@ -112,6 +118,16 @@ const PREREQUISITES = {
     }),
     implies: ['namespaces']
   },
+  /** The directory of the programs of the previous main. */
+  'previous-main': {
+    implies: ['bun'],
+    build: () => buildCommit(PREVIOUS_MAIN),
+    locate: () =>
+      findBuild(PREVIOUS_MAIN) ?? {
+        problem: 'the previous main is not built',
+        command: 'npm run install-tools -- gate upgrade'
+      }
+  },
   procps: { ...debian('procps', 'pgrep'), isPossible: isLinux },
   psmisc: { ...debian('psmisc', 'killall'), isPossible: isLinux },
   prlimit: { ...debian('util-linux', 'prlimit'), isPossible: isLinux },
@@ -163,9 +179,17 @@ export function findImpossible(needs: readonly Need[]): Need | undefined {
   return expand(needs).find((need) => prerequisite(need).isPossible === false)
 }
 
-/** Installs the npm packages that belong to needs. Unlike the other prerequisites, they do not require root. */
+/**
+ * Installs the npm packages that belong to needs, and builds the programs of earlier commits. Unlike the other
+ * prerequisites, they do not require root.
+ *
+ * @throws Error with the next step if a build fails
+ */
 export async function installPackages(needs: readonly Need[]): Promise<void> {
-  for (const { tool } of expand(needs).map(prerequisite)) if (tool !== undefined) await installTool(tool)
+  for (const each of expand(needs).map(prerequisite)) {
+    if (each.tool !== undefined) await installTool(each.tool)
+    await each.build?.()
+  }
 }
 
 /** Checks needs on this machine. Returns the problems. */
@@ -176,7 +200,7 @@ export function findMissing(needs: readonly Need[]): Missing[] {
 }
 
 /**
- * Path of a prerequisite: its program, or the directory of the programs for `go-release` and `kubernetes`.
+ * Path of a prerequisite: its program, or the directory of the programs for `go-release`, `kubernetes` and `previous-main`.
  *
  * @throws Error with installation instructions if it is missing
  */
