@@ -6,5 +6,8 @@ export const AGE_VERSION_LINE = 'age-encryption.org/v1\n'
 /** Entry of a directory that marks it as encrypted. */
 export const INDEX_NAME = 'encrypted-index.age'
 
+/** Takes the place of the index in the directories of an earlier release (docs/dev/spec/encryption.md#9-older-formats). */
+export const MANIFEST_NAME = 'encrypted-manifest.age'
+
 /** Names of the page directories beside the index, and of the objects in them. */
 export const OBJECT_NAME = /^[0-9a-f]{32}$/

@@ -1,4 +1,4 @@
-import { AGE_VERSION_LINE, INDEX_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
+import { AGE_VERSION_LINE, INDEX_NAME, MANIFEST_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
 import type { FileInfo } from '@ipfs-cluster/api'
 import { hasCode } from '@ipfs-cluster/client'
 import { imageTypeOf, textOf } from '../logic/preview.ts'
@@ -44,7 +44,7 @@ export async function loadPreview(path: string, maxEntries: number, signal: Abor
 }
 
 /**
- * True for a directory with only encrypted pages and their index.
+ * True for a directory with only encrypted objects and their index or manifest.
  *
  * @param isCut - true if the index may be among further entries
  */
@@ -55,8 +55,10 @@ async function isEncrypted(
   signal: AbortSignal
 ): Promise<boolean> {
   const others = entries.filter(({ name }) => !OBJECT_NAME.test(name))
-  if (others.length > 0 || !isCut) return others.length === 1 && others[0]?.name === INDEX_NAME
-  return client.value.contentStat(`${path}/${INDEX_NAME}`, { signal }).then(Boolean, () => false)
+  const markers = [INDEX_NAME, MANIFEST_NAME]
+  if (others.length > 0 || !isCut) return others.length === 1 && markers.includes(others[0]?.name ?? '')
+  const stats = markers.map((name) => client.value.contentStat(`${path}/${name}`, { signal }))
+  return Promise.any(stats).then(Boolean, () => false)
 }
 
 /**

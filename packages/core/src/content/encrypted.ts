@@ -3,9 +3,9 @@
  * put anything behind the first line of an age file. Uploads are checked before their blocks are stored, because an
  * IPFS node serves every block that it stores.
  */
-import { AGE_VERSION_LINE, INDEX_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
+import { AGE_VERSION_LINE, INDEX_NAME, MANIFEST_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
 import type { AddEntry, Block } from '@ipfs-cluster/dag'
-import { KuboError, listDirectory, parseNode, readFile, resolve, unixfsNode } from '@ipfs-cluster/dag/read'
+import { KuboError, listDirectory, NoLinkError, parseNode, readFile, resolve, unixfsNode } from '@ipfs-cluster/dag/read'
 import type { BlockReader, UnixfsNode } from '@ipfs-cluster/dag/read'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -20,15 +20,17 @@ export async function isEncryptedDag(blocks: BlockReader, root: CID, options: Ab
   try {
     const node = await unixfsNode(blocks, root, options)
     if (node.type !== 'directory') return await isAgeFile(blocks, node, options)
-    const index = await resolve(blocks, { namespace: 'ipfs', root, segments: [INDEX_NAME] }, options)
+    const marker =
+      (await findEntry(blocks, root, INDEX_NAME, options)) ?? (await findEntry(blocks, root, MANIFEST_NAME, options))
+    if (marker === undefined) return false
     let count = 0
     for await (const { name } of listDirectory(blocks, node, options)) {
-      if (name !== INDEX_NAME && !OBJECT_NAME.test(name)) return false
+      if (name !== marker.name && !OBJECT_NAME.test(name)) return false
       if (++count === MAX_LISTED) break
     }
-    return await isAgeFile(blocks, await unixfsNode(blocks, index.cid, options), options)
+    return await isAgeFile(blocks, await unixfsNode(blocks, marker.cid, options), options)
   } catch (err) {
-    // The DAG is not UnixFS, or the directory lacks an index.
+    // The DAG is not UnixFS.
     if (err instanceof KuboError) return false
     throw err
   }
@@ -60,6 +62,20 @@ export function firstFileCheck(refusal: Error): (block: Block) => void {
     const start = node.data.subarray(0, SIGNATURE.length)
     if (!SIGNATURE.subarray(0, start.length).equals(start)) throw refusal
     isChecked = true
+  }
+}
+
+async function findEntry(
+  blocks: BlockReader,
+  root: CID,
+  name: string,
+  options: AbortOptions
+): Promise<{ name: string; cid: CID } | undefined> {
+  try {
+    return { name, cid: (await resolve(blocks, { namespace: 'ipfs', root, segments: [name] }, options)).cid }
+  } catch (err) {
+    if (err instanceof NoLinkError) return undefined
+    throw err
   }
 }
 
