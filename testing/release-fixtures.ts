@@ -18,8 +18,8 @@ export interface ReleaseFixture {
   temporaryDirectory(): Promise<string>
   /** Writes the data with the code of this build. */
   make(directory: string): Promise<void>
-  /** Compares the data with literal values. It can change the directory. */
-  check(directory: string): Promise<void>
+  /** Compares the data with literal values. It can change the directory. `release` is absent for this build. */
+  check(directory: string, release?: string): Promise<void>
 }
 
 /**
@@ -45,7 +45,7 @@ export function testReleaseFixtures(name: string, fixture: ReleaseFixture): void
     it.each([...releases])('of release %s has the expected content', async (release) => {
       const directory = await fixture.temporaryDirectory()
       await unpackArchive(archiveOf(release), directory)
-      await fixture.check(directory)
+      await fixture.check(directory, release)
     })
   })
 }

@@ -32,7 +32,7 @@ const DIRECTORIES = {
     'hosting',
     'rpc'
   ],
-  snapshots: ['cache', 'files', 'format', 'tree', 'trust', 'restorer', 'writer', 'run'],
+  snapshots: ['cache', 'files', 'format', 'tree', 'trust', 'legacy', 'restorer', 'writer', 'run'],
   ctl: ['output', 'connection', 'arguments', 'pin', 'import', 'add', 'get', 'alias', 'webdav', 'commands']
 }
 

@@ -21,6 +21,10 @@ export function userRecords(io: Pick<Io, 'env'>, hosts: readonly string[]): Reco
       const onError = kind === 'seen-versions' ? ignoreDamage : undefined
       return withUserFile(path, () => readEntries(path).catch(onError))
     },
+    async readConfirmedUsers() {
+      const path = userFile(io, 'recipients.json')
+      return path === undefined || !mayExist(path) ? {} : withUserFile(path, readEntries)
+    },
     async update(kind, change) {
       const path = userFile(io, `${kind}.json`)
       if (path === undefined && kind !== 'trusted-keys') return

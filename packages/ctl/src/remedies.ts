@@ -26,12 +26,15 @@ const FLAGS: Readonly<Record<Exclude<keyof RemedyOptions, 'version'>, string>> =
 const LASTING: readonly string[] = ['alias', 'keyFile', 'encrypt', 'sourceName'] satisfies (keyof RemedyOptions)[]
 
 /** @param context - the command that has failed. Another command in the hint reaches the same peer. */
-export function hintOf({ text, add = {}, omit = {}, restore, command }: Remedy, context?: Context): string {
-  const words = restore === undefined ? command : getCommand(restore)
-  if (words !== undefined) {
-    const line = [...words, ...(context === undefined ? [] : repeatedFlags(words, context))].map(shellWord).join(' ')
-    return `${text}, run "ipfs-cluster-ctl ${line}". Then repeat this command.`
+export function hintOf({ text, add = {}, omit = {}, restore, download, command }: Remedy, context?: Context): string {
+  const run = (words: readonly string[], needsKey: boolean): string => {
+    const flags = context === undefined || words[0] === 'key' ? [] : repeatedFlags(context, needsKey)
+    return `${text}, run "ipfs-cluster-ctl ${[...words, ...flags].map(shellWord).join(' ')}".`
   }
+  if (download !== undefined)
+    return run(['get', '--archive', [cidToText(download.cid), ...download.path].join('/')], true)
+  const words = restore === undefined ? command : getCommand(restore)
+  if (words !== undefined) return `${run(words, words[0] === 'ls')} Then repeat this command.`
   if (add.version !== undefined) return `${text}, use "@${add.alias}@${add.version}".`
   const changes = [
     ...(flagsOf(omit) === '' ? [] : [`without "${flagsOf(omit)}"`]),
@@ -67,15 +70,14 @@ function getCommand({ alias, version, target, archive, encrypt, keyFile }: Remed
   ]
 }
 
-/** Returns the global flags that select the peer, and for `ls` the key. Credentials must not reach the mail of cron. */
-function repeatedFlags([name]: readonly string[], { globals, given, env }: Context): string[] {
-  if (name === 'key') return []
+/** Returns the global flags that select the peer and the key. Credentials must not reach the mail of cron. */
+function repeatedFlags({ globals, given, env }: Context, needsKey: boolean): string[] {
   const hasContext = given.has('context') || (env.CLUSTER_CONTEXT !== undefined && !given.has('host'))
   const switches = (['https', 'force-http', 'no-check-certificate'] as const).filter(
     (flag) => given.has(flag) && globals[flag]
   )
   return [
-    ...(name === 'ls' && globals['key-file'] !== '' ? ['--key-file', resolve(globals['key-file'])] : []),
+    ...(needsKey && globals['key-file'] !== '' ? ['--key-file', resolve(globals['key-file'])] : []),
     ...(hasContext && globals.context !== '' ? ['--context', globals.context] : []),
     ...(given.has('host') ? ['--host', globals.host] : []),
     ...switches.map((flag) => `--${flag}`)

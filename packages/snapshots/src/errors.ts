@@ -69,6 +69,13 @@ export interface RemedyRestore {
   readonly keyFile?: string | undefined
 }
 
+/** The call of `restoreSnapshot` that reads content by its CID, and so without verifying its writer. */
+export interface RemedyDownload {
+  readonly cid: CID
+  /** The names of the path below the root. */
+  readonly path: readonly string[]
+}
+
 /** A way to end a refusal or a warning. */
 export interface Remedy {
   /** The aim or the condition, which begins a sentence. If no other field is set, it is the whole advice. */
@@ -79,6 +86,8 @@ export interface Remedy {
   readonly omit?: RemedyOptions
   /** The restore to run before the call is repeated. */
   readonly restore?: RemedyRestore
+  /** The restore to run instead of the call. Give it a new directory, because the peer has chosen the CID. */
+  readonly download?: RemedyDownload
   /** The arguments of `ipfs-cluster-ctl` to run before the call is repeated. */
   readonly command?: readonly string[]
 }
@@ -108,7 +117,7 @@ export type SnapshotErrorCode =
   | 'ERR_INVALID_CONTENT'
   /** The snapshot was written by a later version of this package. */
   | 'ERR_NEWER_FORMAT'
-  /** The snapshot was written by a build from before the first release. */
+  /** The snapshot has a format that only a development build has written. */
   | 'ERR_OLDER_FORMAT'
   /** A path does not exist in an encrypted snapshot. */
   | 'ERR_NO_ENTRY'

@@ -9,7 +9,7 @@
  * await restoreSnapshot(client, { alias: 'documents', cid, target: 'restored', keyFile })
  */
 export { REFUSALS, SnapshotError } from './errors.ts'
-export type { RefusalCode, Remedy, RemedyOptions, RemedyRestore, SnapshotErrorCode } from './errors.ts'
+export type { RefusalCode, Remedy, RemedyDownload, RemedyOptions, RemedyRestore, SnapshotErrorCode } from './errors.ts'
 export type { Source, Stream } from './files/interface.ts'
 export { createKeyFile, readKeyFile } from './format/key-file.ts'
 export type { KeyFile } from './format/key-file.ts'

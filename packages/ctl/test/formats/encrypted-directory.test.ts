@@ -60,13 +60,15 @@ testReleaseFixtures('encrypted-snapshot', {
     fs.writeFileSync(join(directory, 'snapshot.car'), await car.bytes())
     fs.writeFileSync(join(directory, 'alias.txt'), alias)
   },
-  async check(directory) {
+  async check(directory, release) {
     const alias = fs.readFileSync(join(directory, 'alias.txt'), 'utf8')
     const root = await outputOf(['add', '-Q', '--format', 'car', join(directory, 'snapshot.car')])
     await outputOf(['alias', 'set', '--wait', alias, root])
     const env = { HOME: at('reader'), CLUSTER_KEY_FILE: join(directory, 'key.txt') }
     const quiet = { status: 0, stderr: '' }
-    const dated = { status: 0, stderr: expect.stringMatching(/^This snapshot is from 20[\d-]+T[\d:]+Z\.\n$/) }
+    const isFormat1 = release === 'fd760648'
+    const date = isFormat1 ? 'an earlier release, which has not stored its date' : String.raw`20[\d-]+T[\d:]+Z`
+    const dated = { status: 0, stderr: expect.stringMatching(`^This snapshot is from ${date}\\.\n$`) }
     expect(await ctl(['get', '--archive', '-o', at('out'), `@${alias}`], env)).toMatchObject(dated)
     const tree = {
       '.': '750',
@@ -74,7 +76,7 @@ testReleaseFixtures('encrypted-snapshot', {
       'bin/edited': '640 1700000000250 added by an edit',
       'bin/run': '755 1700000000250 #!/bin/sh\n',
       'bin/tab\tand é': '644 1700000000250 ',
-      large: `644 1700000000250 ${LARGE}`,
+      ...(!isFormat1 && { large: `644 1700000000250 ${LARGE}` }),
       link: '-> bin/run',
       'notes.txt': '600 1700000000250 secret notes'
     }
@@ -136,21 +138,16 @@ describe('an encrypted directory of another version', () => {
     expect(await versionsOf(alias)).toHaveLength(1)
   })
 
-  const publishOlder = (): Promise<void> => publish({ index: (text) => text.replace(/ \d+\n/, ' 1\n') })
-  const refusedAsOlder = { status: 1, stderr: expect.stringContaining('has format 1') }
+  const publishOlder = (): Promise<void> => publish({ index: (text) => compressed(text.replace(/ \d+\n/, ' 2\n')) })
+  const refusedAsOlder = { status: 1, stderr: expect.stringContaining('has format 2') }
 
-  it('is refused by name if it has format 1, and gets no version that would prune it', async () => {
+  it('is refused by name if it has format 2, which no release has written, and gets no version that would prune it', async () => {
     await publishOlder()
     for (const line of [...READS, ...EDITS, ...UPLOADS, 'alias serve NAME'])
       expect([line, await run(line)]).toMatchObject([line, refusedAsOlder])
     await publish({ index: (text) => text.replace(/mac\t.*\n/, '') })
     expect(await run(UPLOADS[0]!)).toMatchObject(refusedAsOlder)
     expect(await versionsOf(alias)).toHaveLength(2)
-  })
-
-  it('is refused by name if its index is compressed', async () => {
-    await publish({ index: (text) => compressed(text.replace(/ \d+\n/, ' 3\n')) })
-    expect(await run(READS[0]!)).toMatchObject({ status: 1, stderr: expect.stringContaining('has format 3') })
   })
 
   it('does not prevent an upload once it is no longer the newest version', async () => {

@@ -55,6 +55,30 @@ const RECORD: TrustRecord = {
   acceptsOtherKeys: true
 }
 
+const EARLIER_RECORD = { ...NO_RECORD, isEncrypted: true, counter: 7, recipients: RECORD.recipients }
+
+/** How the files of earlier releases are read. */
+const EARLIER: Record<string, { record: object; seen: object }> = {
+  fd760648: {
+    record: {
+      ...EARLIER_RECORD,
+      typed: Object.entries({ bob: 'reader', eve: 'canceled' }),
+      shared: ['bob'],
+      canceled: ['eve']
+    },
+    seen: { version: SEEN.version, isDownload: false }
+  },
+  f4758c739: {
+    record: {
+      ...EARLIER_RECORD,
+      history: RECORD.history,
+      typed: RECORD.typed.toSpliced(3, 0, ['writer-user', 'reader']),
+      acceptsOtherKeys: true
+    },
+    seen: { version: SEEN.version, source: SEEN.source, isDownload: true }
+  }
+}
+
 /** The files of a user. */
 function machineAt(HOME: string) {
   const io = { env: { HOME }, stderr: { write() {} } } as unknown as Io
@@ -98,10 +122,11 @@ testReleaseFixtures('user-files', {
   fixtures: new URL('../fixtures/frozen/', import.meta.url),
   temporaryDirectory: async () => mkdtempSync(at('fixture-')),
   make: use,
-  async check(home) {
+  async check(home, release = '') {
     const machine = machineAt(home)
-    expect(await machine.local.read()).toEqual(RECORD)
-    expect(await machine.findSeen()).toEqual(SEEN)
+    const { record, seen } = EARLIER[release] ?? { record: RECORD, seen: SEEN }
+    expect(await machine.local.read()).toEqual(record)
+    expect(await machine.findSeen()).toEqual(seen)
     await expect(machine.encryptForBob(KEYS.other)).rejects.toThrow('the public keys of bob have changed')
     expect((await machine.encryptForBob(KEYS.trusted)).recipients).toEqual(RECORD.recipients)
     expect(await machine.login.read()).toEqual({ token: 'login-token' })

@@ -5,7 +5,7 @@
  * supplies, so its size would confirm the guesses of that peer.
  */
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
-import { malformed, olderFormat } from './pages.ts'
+import { malformed } from './pages.ts'
 
 /** The magic number of a skippable frame, and the size of its header in bytes (RFC 8878, section 3.1.2). */
 const SKIPPABLE = { magic: 0x184d2a50, header: 8 }
@@ -15,9 +15,6 @@ const MAX_WINDOW_LOG = 23
 
 /** The maximum size of an output buffer in bytes. */
 const MAX_CHUNK = 512 << 10
-
-/** The first bytes of a Zstandard frame, with which the index began up to format 3. */
-const FRAME_MAGIC = Buffer.from('28b52ffd', 'hex')
 
 /** The minimum size of a padded index in bytes. Below it, Padmé would reveal the length of a path. */
 const MIN_INDEX_SIZE = 2048
@@ -31,9 +28,7 @@ export function padIndex(text: Uint8Array): Buffer {
   return padded
 }
 
-/** @throws SnapshotError if the index is compressed */
 export function unpadIndex(data: Uint8Array): string {
-  if (FRAME_MAGIC.equals(data.subarray(0, FRAME_MAGIC.length))) throw olderFormat(3)
   const end = data.findLastIndex((byte) => byte !== LINE_FEED) + 2
   return Buffer.from(data.subarray(0, end)).toString()
 }

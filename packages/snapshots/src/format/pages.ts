@@ -28,7 +28,7 @@ const MAX_INDEX_LINES = 400_000
 /** The highest counter of an index. A writer who has reached it on purpose must not stop the other writers. */
 export const MAX_COUNTER = 999_999_999_999_999
 
-/** The only format of an index or page that this version writes and reads. Any new line or field needs a new format. */
+/** The format that this version writes. Any new line or field needs a new format, and a reader in `legacy` for this one. */
 export const ENCRYPTION_FORMAT = 4
 
 const HEADERS = { index: `ipfs-cluster-index ${ENCRYPTION_FORMAT}`, page: `ipfs-cluster-page ${ENCRYPTION_FORMAT}` }
@@ -150,7 +150,7 @@ export interface Index {
   readonly history: string
   /** A number that is higher than the counter of every earlier version that the writer had seen. */
   readonly counter: number
-  /** Unix seconds of the last change, on the clock of the writer. */
+  /** Unix seconds of the last change, on the clock of the writer. 0 if the format stores no time. */
   readonly time: number
   /** True if the tree lacks paths that its writer could not read. */
   readonly isIncomplete: boolean
@@ -206,7 +206,7 @@ export function formatPage(rows: readonly string[]): string {
 
 /** @throws SnapshotError if the text is malformed or in another format, or if its rows are not in order */
 export function parsePage(text: string): Row[] {
-  refuseOtherFormat(text)
+  refuseNewerFormat(text)
   const [header, ...lines] = text.split('\n')
   if (header !== HEADERS.page || lines.pop() !== '') throw malformed('the page has an unknown format')
   const rows = lines.map(parseRow)
@@ -247,7 +247,7 @@ export function formatIndex(index: Index, identities: readonly string[]): string
  * @throws SnapshotError if the text is malformed or in another format
  */
 export function parseIndex(text: string, identities: readonly string[]): { index: Index; isAuthentic: boolean } {
-  refuseOtherFormat(text)
+  refuseNewerFormat(text)
   checkLineCount(text)
   const match = INDEX.exec(text)
   const head = match?.[0]
@@ -280,13 +280,9 @@ export function parseIndex(text: string, identities: readonly string[]): { index
     role: unescapeName(role)
   }))
   const pages = take(INDEX_LINES.page).map(parsePageLine)
-  const macs = take(INDEX_LINES.mac).map(([mac = '']) => Buffer.from(mac, 'hex'))
+  take(INDEX_LINES.mac)
   if (lines.length > 0) throw malformed('the index has an invalid line')
   checkOrder(pages.map(({ first }) => first))
-  const body = macs.length === 0 ? text : text.slice(0, text.indexOf('\nmac\t') + 1)
-  const isAuthentic = identities
-    .map((each) => macOf(body, each))
-    .some((own) => macs.some((mac) => timingSafeEqual(mac, own)))
   const index = {
     alias: unescapeName(alias),
     owner: unescapeName(owner),
@@ -300,13 +296,29 @@ export function parseIndex(text: string, identities: readonly string[]): { index
     recipients,
     pages
   }
-  return { index, isAuthentic }
+  return { index, isAuthentic: writersOf(text, identities).length > 0 }
 }
 
-/** @throws SnapshotError if the first line of an index or a page names another format */
-export function refuseOtherFormat(text: string): void {
-  const found = Number(/^ipfs-cluster-(?:index|page) (\d{1,9})\s/.exec(text)?.[1])
-  if (found < ENCRYPTION_FORMAT) throw olderFormat(found)
+/** Returns the private keys that have written an index of any format. @param text - an index that has been parsed */
+export function writersOf(text: string, identities: readonly string[]): string[] {
+  const end = text.indexOf('\nmac\t') + 1
+  if (end === 0) return []
+  const lines = text.slice(end, -1).split('\n')
+  const macs = lines.map((line) => Buffer.from(line.slice('mac\t'.length), 'hex'))
+  return identities.filter((identity) => {
+    const own = macOf(text.slice(0, end), identity)
+    return macs.some((mac) => timingSafeEqual(mac, own))
+  })
+}
+
+/** Returns the number in the first line of an index or a page, or NaN. */
+export function formatOf(text: string): number {
+  return Number(/^ipfs-cluster-(?:index|page) (\d{1,9})\s/.exec(text)?.[1])
+}
+
+/** @throws SnapshotError if the first line of an index or a page names a newer format */
+export function refuseNewerFormat(text: string): void {
+  const found = formatOf(text)
   if (found > ENCRYPTION_FORMAT)
     throw new SnapshotError(
       'ERR_NEWER_FORMAT',
@@ -314,13 +326,8 @@ export function refuseOtherFormat(text: string): void {
     )
 }
 
-export function olderFormat(format: number): SnapshotError {
-  const problem = `the encrypted directory has format ${format}, which no release reads`
-  const advice = 'Restore it with the build that has written it. Use another alias for new snapshots'
-  return new SnapshotError('ERR_OLDER_FORMAT', `${problem}. ${advice}`)
-}
-
-function checkLineCount(text: string): void {
+/** @throws SnapshotError if an index has too many lines to be parsed */
+export function checkLineCount(text: string): void {
   let count = 0
   for (let end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', end + 1)) {
     count++
@@ -329,7 +336,8 @@ function checkLineCount(text: string): void {
 }
 
 function macOf(body: string, identity: string): Buffer {
-  const key = hkdfSync('sha256', identity.toUpperCase(), '', HEADERS.index, 32)
+  // The first line selects the key, so that the MAC of one format is worthless in another.
+  const key = hkdfSync('sha256', identity.toUpperCase(), '', body.slice(0, body.indexOf('\n')), 32)
   return createHmac('sha256', Buffer.from(key)).update(body).digest()
 }
 
@@ -352,7 +360,8 @@ function parsePart(line: string): PartRow | undefined {
   return { type: 'part', path: parsePath(path), piece: { name, size: Number(size), sha256 }, offset: Number(offset) }
 }
 
-function parseEntry(line: string): EntryRow | undefined {
+/** @returns undefined for an invalid line @throws SnapshotError for an invalid name */
+export function parseEntry(line: string): EntryRow | undefined {
   const match = ENTRY_ROW.exec(line)
   if (match === null) return undefined
   const [sizeText, sha256, name, pieceSize, pieceHash = '', offset, path = '', target] = match.slice(6)
@@ -373,7 +382,8 @@ function parsePath(text: string): string {
   throw malformed(`invalid file name: ${JSON.stringify(path)}`)
 }
 
-function checkOrder(places: readonly RowPlace[]): void {
+/** @throws SnapshotError unless the places ascend */
+export function checkOrder(places: readonly RowPlace[]): void {
   const keys = places.map(rowKey)
   const misplaced = places.find((_, i) => i > 0 && (keys[i] ?? '') <= (keys[i - 1] ?? ''))
   if (misplaced !== undefined) throw outOfOrder(misplaced)

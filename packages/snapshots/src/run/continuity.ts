@@ -5,11 +5,12 @@
 import { resolve } from 'node:path'
 import { cidToText } from '@ipfs-cluster/api'
 import type { Alias, WhoAmI } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
 import { refusal } from '../errors.ts'
 import type { Remedy, SnapshotError } from '../errors.ts'
 import type { KeyFile } from '../format/key-file.ts'
 import type { TrustRecord } from '../trust/record.ts'
-import { DOUBTS } from '../trust/versions.ts'
+import { DOUBTS, isUnauthenticatedFormat } from '../trust/versions.ts'
 import type { Doubt } from '../trust/versions.ts'
 import { isOfOtherUser, liveVersions } from './alias.ts'
 import type { CopyUpload } from './copy-upload.ts'
@@ -26,6 +27,8 @@ export interface Continuity extends Search {
   readonly copy: Pick<CopyUpload, 'seen' | 'ownAlias' | 'defaultSource'>
   readonly force: boolean
   readonly hasSourceName: boolean
+  /** The users that an earlier release has made recipients, and who must now be named. */
+  readonly formerReaders: readonly string[]
 }
 
 /**
@@ -39,7 +42,8 @@ export function checkContinuity(continuity: Continuity): string | undefined {
   const isEncrypted = record.counter > 0 || described?.encrypt === true
   // Plaintext has no key to hand over, so any writer can begin to encrypt it.
   if (newest === 'plaintext' && record.counter === 0) return undefined
-  if (newest === 'unreadable' && isEncrypted && record.history === undefined && previous.index === undefined) {
+  const hasRecord = record.history !== undefined || record.counter > 0
+  if (newest === 'unreadable' && isEncrypted && !hasRecord && previous.index === undefined) {
     if (force || continuity.hasSourceName) return undefined
     const sourceName = liveVersions(described).find(({ source }) => source)?.source ?? copy.defaultSource
     throw refusal(
@@ -108,6 +112,22 @@ export function aliasKey({ keyFile: recorded }: TrustRecord, used: KeyFile | und
     : { text: 'To use the key file that this machine has last used for the alias', add: { keyFile: recorded } }
 }
 
+/** The remedy that reads a version whose writer cannot be verified. */
+export function readByCid(cid: CID, path: readonly string[]): Remedy {
+  return {
+    text: 'That version can be read only by its CID. Keep the result out of each directory that you share. To download it',
+    download: { cid, path }
+  }
+}
+
+/** The remedy that adds the first authenticated version to an alias of an earlier release. */
+function upgrade({ formerReaders }: Continuity): Remedy {
+  return {
+    text: 'If an earlier release has written it, add your files as the next version. The alias keeps its versions and its retention. To do so',
+    add: { force: true, ...(formerReaders.length > 0 && { recipients: formerReaders }) }
+  }
+}
+
 /** True if this machine has seen the alias move away from the key. An excluded writer or a thief may have it. */
 function isRetired({ record, keyFile }: Continuity): boolean {
   return keyFile?.publicKeys.some((key) => record.retired.includes(key)) === true
@@ -131,6 +151,9 @@ function checkHandover(continuity: Continuity, doubt: Doubt | 'wrong-key'): stri
 
   const useKey = isOtherKey && aliasKey(record, keyFile)
   if (!isOwner) throw otherKey(name, doubt, useKey, { text: 'Only its owner can hand the alias over to another key.' })
+  // A machine that has recorded a later format is being shown a rollback or a forgery, and not the result of an upgrade.
+  if (isUnauthenticatedFormat(doubt) && (record.history === undefined || record.counter === 0))
+    throw otherKey(name, doubt, upgrade(continuity), newest && readByCid(newest.cid, []))
   const handOver: Remedy = {
     text: 'To switch the alias to this key, and upload your files without merging',
     add: { force: true }

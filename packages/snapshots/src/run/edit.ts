@@ -11,10 +11,9 @@ import type { ClusterClient } from '@ipfs-cluster/client'
 import { backoff, messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { isSnapshotError, SnapshotError } from '../errors.ts'
+import { ENCRYPTION_FORMAT } from '../format/pages.ts'
 import type { Recipient } from '../format/pages.ts'
-import { Download } from '../tree/download.ts'
-import { EncryptedDirectory } from '../tree/encrypted-directory.ts'
-import { findIndex } from '../tree/open.ts'
+import { editBaseOf } from '../legacy/index.ts'
 import { withIndex } from '../trust/record.ts'
 import type { TrustRecord } from '../trust/record.ts'
 import { acceptVersion, evidenceOf } from '../trust/versions.ts'
@@ -24,6 +23,7 @@ import type { Edit, TransferProgress } from '../writer/interface.ts'
 import { randomId } from '../writer/objects.ts'
 import { callerOf, findAlias, liveVersions, ownerOf } from './alias.ts'
 import { aliasKey, otherHistory, otherKey } from './continuity.ts'
+import { inspect } from './previous.ts'
 import { parseRecipients, resolveRecipients } from './recipients.ts'
 import type { ResolvedRecipients } from './recipients.ts'
 import type { AliasRecord } from './records.ts'
@@ -122,7 +122,7 @@ class EditAttempts {
     if (root === undefined && recorded.counter > 0 && !force) throw otherHistory(alias, 'older')
     if (root === undefined) return { described, record: recorded, base: undefined }
 
-    const directory = await this.#open(root, recorded)
+    const { tree, protection } = await this.#open(root, recorded)
     const typed = {
       alias,
       isOfOtherUser: false,
@@ -130,11 +130,11 @@ class EditAttempts {
       requiresEncryption: true,
       allowsUnauthenticated: false
     }
-    const inputs = { typed, ...evidenceOf(directory?.protection ?? { type: 'plain' }) }
+    const inputs = { typed, ...evidenceOf(protection) }
     const { doubt, record } = acceptVersion({ ...inputs, recorded })
     if (doubt === 'other-history' || (doubt === 'older' && !force)) throw otherHistory(alias, doubt)
-    const index = directory?.index
-    if ((doubt !== undefined && doubt !== 'older') || directory === undefined || index === undefined)
+    const index = tree?.directory.index
+    if ((doubt !== undefined && doubt !== 'older') || tree === undefined || index === undefined)
       throw otherKey(
         alias,
         doubt ?? 'plaintext',
@@ -146,16 +146,15 @@ class EditAttempts {
     if (index.root.type === 'file')
       throw new SnapshotError('ERR_FAILED', `cannot edit the alias ${alias}: its newest version is a single file`)
     await this.#local.update((current) => acceptVersion({ ...inputs, recorded: current }).record)
-    return { described, record, base: { root, directory, index } }
+    const { directory } = tree
+    const older = directory.format === ENCRYPTION_FORMAT ? undefined : editBaseOf(tree, index)
+    return { described, record, base: { root, directory, index, ...older } }
   }
 
-  /** @returns undefined if the version is not an encrypted directory */
-  async #open(root: CID, record: TrustRecord): Promise<EncryptedDirectory | undefined> {
+  async #open(root: CID, record: TrustRecord): ReturnType<typeof inspect> {
     const session = this.#session
-    const download = new Download(session.client, root, session.signal)
     try {
-      const place = await findIndex(download)
-      return place && (await EncryptedDirectory.open(download, place, () => session.requireKeys(cidToText(root))))
+      return await inspect(session, root, () => session.requireKeys(cidToText(root)))
     } catch (error) {
       if (!isSnapshotError(error, 'ERR_WRONG_KEY')) throw error
       throw otherKey(this.#init.alias, 'wrong-key', aliasKey(record, await session.keys()))

@@ -1,8 +1,11 @@
 /** Decides on what an encrypted upload builds, and for whom it is encrypted. Import this module dynamically. */
 import { resolve } from 'node:path'
 import type { Index } from '../format/pages.ts'
+import { hasKeptItsSize, WholeFileTree } from '../legacy/index.ts'
+import { confirmedUsers } from '../legacy/records.ts'
 import { withIndex } from '../trust/record.ts'
 import type { TrustRecord } from '../trust/record.ts'
+import { isUnauthenticatedFormat } from '../trust/versions.ts'
 import { checkSources, encryptedSource } from '../writer/encrypted-source.ts'
 import type { UploadSource } from '../writer/interface.ts'
 import { randomId } from '../writer/objects.ts'
@@ -31,8 +34,14 @@ export interface EncryptedAddInit extends SourceInit {
   readonly hasSourceName: boolean
 }
 
-/** @throws SnapshotError for a refusal, for a source that cannot be added, and if the newest version has another format */
-export async function encryptedUpload(session: Session, init: EncryptedAddInit): Promise<UploadSource> {
+export interface EncryptedUpload {
+  readonly source: UploadSource
+  /** True if the client has ruled out a collapse, because the stored sizes cannot be compared. */
+  readonly isSizeChecked: boolean
+}
+
+/** @throws SnapshotError for a refusal, for a source that cannot be added, and if the newest version has a newer format */
+export async function encryptedUpload(session: Session, init: EncryptedAddInit): Promise<EncryptedUpload> {
   const { local, copy, isDryRun = false } = init
   const name = local?.name ?? ''
   const described = init.alias?.described
@@ -42,7 +51,8 @@ export async function encryptedUpload(session: Session, init: EncryptedAddInit):
   const known = { name, described, keyFile, record: init.record }
   const [caller, search] = await Promise.all([callerOf(session.client, session.signal), findPrevious(session, known)])
   const { previous } = search
-  const warning = copy && checkContinuity({ ...init, ...known, ...search, copy, caller })
+  const formerReaders = isUnauthenticatedFormat(search.newest) ? await formerReadersOf(session, init) : []
+  const warning = copy && checkContinuity({ ...init, ...known, ...search, copy, caller, formerReaders })
   const withPrevious = (record: TrustRecord): TrustRecord =>
     previous.index ? withIndex(record, previous.index, 'read') : record
   // The version is recorded first. Otherwise, the peer could hide it after the upload is refused because of its
@@ -59,15 +69,26 @@ export async function encryptedUpload(session: Session, init: EncryptedAddInit):
   const owner = local === undefined ? '' : ownerOf(name, caller)
   const onAdded = async (index: Index): Promise<void> =>
     local?.update((current) => ({ ...withIndex(current, index, 'written'), keyFile: keyFile && resolve(keyFile.path) }))
-  return encryptedSource({
+  const uncompressed = search.tree instanceof WholeFileTree ? search.tree : undefined
+  const isSizeChecked = uncompressed !== undefined && (await hasKeptItsSize(uncompressed, init.sources, init.walk))
+  const source = await encryptedSource({
     ...init,
     cluster: session.store.hosts.join(' '),
     header: { alias: name, owner, history, counter: record.counter, recipients },
     keyFile,
-    previous,
+    previous: uncompressed === undefined ? previous : { reason: 'the previous version has an older format' },
     warn: session.warn,
     onAdded
   })
+  return { source, isSizeChecked }
+}
+
+/** Returns the users for whom an earlier release has encrypted the alias without `recipients`, and who still share it. */
+async function formerReadersOf({ store }: Session, { alias, record }: EncryptedAddInit): Promise<string[]> {
+  const { name = '', readers = [], writers = [] } = alias?.described ?? {}
+  const confirmed = confirmedUsers((await store.readConfirmedUsers?.()) ?? {}, name)
+  const isDecided = (user: string): boolean => record.typed.some(([typed]) => typed === user)
+  return confirmed.filter((user) => [...readers, ...writers].includes(user) && !isDecided(user))
 }
 
 async function startHistory(local: AliasRecord, isDryRun: boolean): Promise<string> {

@@ -6,13 +6,13 @@ import type { CID } from 'multiformats/cid'
 import { invalid, isSnapshotError, refusal, RESTORE_KEY, SnapshotError } from '../errors.ts'
 import type { Remedy } from '../errors.ts'
 import type { Tree } from '../tree/interface.ts'
-import { openTree } from '../tree/open.ts'
 import { splitAliasName } from '../trust/record.ts'
 import type { TrustRecord } from '../trust/record.ts'
-import { acceptVersion, canOverride, DOUBTS, evidenceOf } from '../trust/versions.ts'
+import { acceptVersion, canOverride, DOUBTS, evidenceOf, isUnauthenticatedFormat } from '../trust/versions.ts'
 import type { Doubt, VersionInputs } from '../trust/versions.ts'
 import { callerOf, isOfOtherUser, listVersions } from './alias.ts'
-import { aliasKey } from './continuity.ts'
+import { aliasKey, readByCid } from './continuity.ts'
+import { openTree } from './open-tree.ts'
 import { Session } from './session.ts'
 import type { SessionInit } from './session.ts'
 import { WorkingCopy } from './working-copy.ts'
@@ -47,6 +47,9 @@ export interface Opened {
   readonly doubt?: Doubt | undefined
 }
 
+/** `path` has the names of the entry that the reader wants, below the root. */
+type OpenInit = OpenSnapshotInit & { readonly path?: readonly string[] | undefined }
+
 type Evidence = Pick<VersionInputs, 'authenticated' | 'reported'>
 
 /**
@@ -59,7 +62,7 @@ export async function openSnapshot(client: ClusterClient, init: OpenSnapshotInit
 }
 
 /** @param target - the local path that the content is meant for, if that is known */
-export async function open(session: Session, init: OpenSnapshotInit, target?: string): Promise<Opened> {
+export async function open(session: Session, init: OpenInit, target?: string): Promise<Opened> {
   const { client, signal } = session
   const { alias, version, isRaw = false, encrypt = true } = init
   const name = version === undefined ? `@${alias}` : `@${alias}@${version}`
@@ -86,7 +89,7 @@ export async function open(session: Session, init: OpenSnapshotInit, target?: st
   return { tree, isCurrent }
 }
 
-interface Selected extends OpenSnapshotInit {
+interface Selected extends OpenInit {
   readonly alias: string
   readonly isCurrent: boolean
   readonly root: CID
@@ -113,7 +116,8 @@ async function checkVersion(session: Session, selected: Selected, evidence: Evid
   if (doubt !== undefined) session.warn(`this version ${DOUBTS[doubt]}`)
   // The time is reported, because only the user can notice that the peer withholds a later version from a new machine.
   const time = recorded.history === undefined ? evidence.reported.index?.time : undefined
-  if (time !== undefined) {
+  if (time === 0) session.notify('This snapshot is from an earlier release, which has not stored its date.')
+  else if (time !== undefined) {
     const date = new Date(1000 * time).toISOString().replace('.000', '')
     session.notify(`This snapshot ${isOwn ? 'is' : 'claims to be'} from ${date}.`)
   }
@@ -151,10 +155,14 @@ async function refusedVersion(
     : {
         text: `It can be read only by its CID, ${cidToText(root)}. Download it into a new directory, and keep that out of your uploads.`
       }
+  // No release adds a single age file after an authentic version, so that one is more likely a private file as bait.
+  const isBait = doubt === 'age-file' && isCurrent && version !== undefined
+  const byCid = isUnauthenticatedFormat(doubt) && !isBait && readByCid(root, selected.path ?? [])
   return refusal(
     'ERR_NOT_AUTHENTIC',
     `${isCurrent ? 'the current version' : 'that version'} of ${alias} ${DOUBTS[doubt]}`,
     doubt === 'other-key' && useKey.add?.keyFile !== '' && useKey,
+    !isCurrent && byCid,
     // A working copy has that version already, and its job needs an alias that ends with it.
     version !== undefined &&
       isCurrent &&
@@ -163,7 +171,7 @@ async function refusedVersion(
         command: ['alias', 'rollback', '--wait', alias, version]
       },
     version !== undefined && { text: 'To read the last version that your key has written', add: { alias, version } },
-    expected
+    byCid === false ? expected : isCurrent && byCid
   )
 }
 

@@ -4,6 +4,7 @@ import { ApiError } from '@ipfs-cluster/client'
 import { refusal, RESTORE_KEY, SnapshotError } from '../errors.ts'
 import { isPublicKey } from '../format/cipher.ts'
 import type { Recipient } from '../format/pages.ts'
+import { inheritedStates } from '../legacy/records.ts'
 import { chooseRecipients, isKey, usersToLookUp } from '../trust/recipients.ts'
 import { ROLES, splitAliasName, withStates } from '../trust/record.ts'
 import type { TrustRecord } from '../trust/record.ts'
@@ -59,9 +60,11 @@ export async function resolveRecipients(session: Session, init: RecipientsInit):
   checkOwner(init)
   if (keyFile === undefined && omitsKeyFile(init)) throw noKey(init)
   const users = usersToLookUp(typed, record.typed)
+  const userKeys = await trustedKeys(session.store, users)
+  const inherited = inheritedStates(record, userKeys)
   const choice = chooseRecipients({
     typed,
-    recorded: { ...record, userKeys: await trustedKeys(session.store, users) },
+    recorded: { ...withStates(record, inherited), userKeys },
     authenticated: record.recipients,
     reported: { caller: caller?.name, shares: described, userKeys: await publishedKeys(session, users, to) }
   })
@@ -73,7 +76,11 @@ export async function resolveRecipients(session: Session, init: RecipientsInit):
   for (const { text, remedy } of choice.warnings) session.warn(text, remedy)
   if (keyFile === undefined) session.warn('you have no key file, so only the recipients can decrypt this content')
   const save = async (): Promise<void> =>
-    local?.update((current) => ({ ...withStates(current, choice.changes), isEncrypted: true }))
+    local?.update((current) => ({
+      ...withStates(current, [...inherited, ...choice.changes]),
+      inherited: undefined,
+      isEncrypted: true
+    }))
   return { recipients: choice.recipients, save }
 }
 

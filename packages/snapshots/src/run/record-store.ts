@@ -21,6 +21,8 @@ export interface RecordStore {
   read(kind: RecordKind): Promise<Entries>
   /** Saves the entries that `change` returns for the present ones, and keeps all others. */
   update(kind: RecordKind, change: (entries: Entries) => Entries): Promise<void>
+  /** Reads `recipients.json`, in which an earlier release of `ipfs-cluster-ctl` has confirmed the users of each alias. */
+  readConfirmedUsers?(): Promise<Entries>
 }
 
 /**

@@ -1,4 +1,5 @@
 import { reasonOf, SnapshotError } from '../errors.ts'
+import { upgradeRecord } from '../legacy/records.ts'
 import { NO_RECORD, RECIPIENT_STATES, splitAliasName, withStates } from '../trust/record.ts'
 import type { RecipientState, TrustRecord } from '../trust/record.ts'
 import type { Entries, RecordStore } from './record-store.ts'
@@ -72,7 +73,7 @@ export class AliasRecord {
   }
 
   #recordIn(entries: Entries): TrustRecord {
-    const records = this.#keys.map((key) => entries[key] ?? NO_RECORD)
+    const records = this.#keys.map((key) => upgradeRecord(entries[key] ?? NO_RECORD, this.name))
     if (!records.every(isRecord))
       throw new SnapshotError(
         'ERR_FAILED',
@@ -92,8 +93,17 @@ function withoutCancellation(user: string): (entry: Typed) => Typed {
 }
 
 function isRecord(value: unknown): value is TrustRecord {
-  const { isEncrypted, counter, history, recipients, typed, omitted, retired, acceptsOtherKeys } =
-    value as Partial<TrustRecord>
+  const {
+    isEncrypted,
+    counter,
+    history,
+    recipients,
+    typed,
+    omitted,
+    retired,
+    inherited = [],
+    acceptsOtherKeys
+  } = value as Partial<TrustRecord>
   const isState = (entry: unknown): boolean =>
     Array.isArray(entry) && typeof entry[0] === 'string' && RECIPIENT_STATES.includes(entry[1] as RecipientState)
   return (
@@ -104,6 +114,7 @@ function isRecord(value: unknown): value is TrustRecord {
     Array.isArray(recipients) &&
     Array.isArray(omitted) &&
     Array.isArray(retired) &&
+    Array.isArray(inherited) &&
     Array.isArray(typed) &&
     typed.every(isState)
   )

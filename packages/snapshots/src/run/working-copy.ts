@@ -8,6 +8,7 @@ import { Manifests } from '../cache/manifest.ts'
 import { reasonOf } from '../errors.ts'
 import { identityOf, isSameIdentity } from '../files/source-id.ts'
 import type { Identity } from '../files/source-id.ts'
+import { upgradeSeen } from '../legacy/records.ts'
 import { splitAliasName } from '../trust/record.ts'
 import { versionNumber } from './alias.ts'
 import type { Entries } from './record-store.ts'
@@ -63,7 +64,9 @@ export class WorkingCopy {
     const isListed = (seen: Seen): boolean => alias.versions.some(({ version }) => version === seen.version)
     const found = Object.entries(await this.#session.store.read('seen-versions'))
       .filter(([key]) => key.endsWith(` ${alias.name}`))
-      .flatMap(([key, copies]) => Object.entries((copies ?? {}) as Copies).map(([path, seen]) => ({ key, path, seen })))
+      .flatMap(([key, copies]) =>
+        Object.entries((copies ?? {}) as Copies).map(([path, seen]) => ({ key, path, seen: upgradeSeen(seen) }))
+      )
       .flatMap(({ key, path, seen }) => (isSeen(seen) && (keys.includes(key) || isListed(seen)) ? { path, seen } : []))
       .sort((a, b) => versionNumber(b.seen.version) - versionNumber(a.seen.version))
     return (found.find(({ seen }) => this.isProvenBy(seen)) ?? found.find(({ path }) => path === this.path))?.seen

@@ -183,9 +183,10 @@ async function startRun(session: Session, init: WriteSnapshotInit, isDryRun: boo
       force,
       hasSourceName: sourceName !== undefined
     }
-    const source = encrypt
+    const { source, isSizeChecked } = encrypt
       ? await (await import('./encrypted-add.ts')).encryptedUpload(session, { ...common, ...encryption })
-      : await plainSource(common)
+      : { source: await plainSource(common), isSizeChecked: false }
+    if (isSizeChecked && target !== undefined) target.refusesShrink = false
     return {
       ...common,
       source,

@@ -89,21 +89,36 @@ export class Download {
   async resolve(steps: readonly string[]): Promise<Place> {
     if (steps.length === 0) return { steps, cid: this.root }
     using stream = this.open({ scope: 'path', below: steps })
-    const { cid, remainder } = await resolve(stream, {
-      namespace: 'ipfs',
-      root: this.root,
-      segments: [...steps]
-    }).catch(explain)
-    if (remainder.length > 0) throw invalid(`${remainder.join('/')} is a value in ${cidToText(cid)}, not a file`)
-    return { steps, cid }
+    return await this.#resolveIn(stream, steps)
   }
 
   /** Like {@link resolve}. @returns undefined if the blocks prove that the path does not exist */
   async find(steps: readonly string[]): Promise<Place | undefined> {
-    return this.resolve(steps).catch((error: unknown) => {
-      if (!((error as Error).cause instanceof NoLinkError)) throw error
-      return undefined
-    })
+    return this.resolve(steps).catch(ignoreMissing)
+  }
+
+  /**
+   * Finds the first of several entries of the root. That takes one request, unless the root is sharded.
+   *
+   * @returns undefined if the blocks prove that none exists
+   */
+  async findEntry([first = '', ...others]: readonly string[]): Promise<Place | undefined> {
+    using stream = this.open({ scope: 'path', below: [first] })
+    const root = await stream.get(this.root)
+    const blocks: BlockReader = { get: async (cid) => (cid.equals(this.root) ? root : stream.get(cid)) }
+    const found = await this.#resolveIn(blocks, [first]).catch(ignoreMissing)
+    if (found !== undefined || others.length === 0) return found
+    const node = parseNode(this.root, root)
+    if (node.type === 'directory' && node.fanout !== undefined) return await this.findEntry(others)
+    const places = await Promise.all(others.map((name) => this.#resolveIn(blocks, [name]).catch(ignoreMissing)))
+    return places.find(Boolean)
+  }
+
+  async #resolveIn(blocks: BlockReader, steps: readonly string[]): Promise<Place> {
+    const path = { namespace: 'ipfs' as const, root: this.root, segments: [...steps] }
+    const { cid, remainder } = await resolve(blocks, path).catch(explain)
+    if (remainder.length > 0) throw invalid(`${remainder.join('/')} is a value in ${cidToText(cid)}, not a file`)
+    return { steps, cid }
   }
 
   /** Downloads and parses the first block of an entry. */
@@ -265,6 +280,11 @@ export class BlockStream implements BlockReader, Disposable {
     if (node.type === 'file' && node.size === size) return node
     throw invalid(`malformed file: ${cidToText(cid)} is not a part of ${size} bytes`)
   }
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (!((error as Error).cause instanceof NoLinkError)) throw error
+  return undefined
 }
 
 /** Converts decoding errors to the errors that a peer returns for the same content. */

@@ -1,29 +1,13 @@
-import { hash } from 'node:crypto'
-import { cidToText, compareText, escapeBytes, INDEX_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
+import { cidToText, escapeBytes } from '@ipfs-cluster/api'
 import { LRUCache } from 'lru-cache'
 import { pMapIterable } from 'p-map'
 import { invalid, isFatal, reasonOf } from '../errors.ts'
 import type { SnapshotError } from '../errors.ts'
-import type { KeyFile } from '../format/key-file.ts'
-import {
-  keyRangeOf,
-  malformed,
-  MAX_TEXT,
-  PAGE_NAME,
-  parseIndex,
-  parsePage,
-  placeOf,
-  PRIVATE_ROOT,
-  rowKey,
-  sortKey,
-  subtreeKey
-} from '../format/pages.ts'
+import { keyRangeOf, malformed, placeOf, PRIVATE_ROOT, rowKey, sortKey, subtreeKey } from '../format/pages.ts'
 import type { EntryRow, Index, Page, Row, RowPlace, StoredRow } from '../format/pages.ts'
-import { isEncrypted, peek } from '../format/signature.ts'
-import type { Download, Entry, Place } from './download.ts'
+import type { Download } from './download.ts'
 import type { ByteRange, Protection } from './interface.ts'
-import { PieceReader, readObject } from './pieces.ts'
-import type { StoredPiece } from './pieces.ts'
+import type { PieceReader, StoredPiece } from './pieces.ts'
 
 /**
  * The number of pages that stay in memory, and the number that a loop loads ahead. A page of a large file covers
@@ -54,56 +38,44 @@ export interface Loss {
 }
 
 /** The parsed index. If the index is lost: the error, and the pages that cannot be read either. */
-type Opened =
+export type Opened =
   | { index: Index; isAuthentic: boolean; ciphertext: Uint8Array }
   | { index?: undefined; isAuthentic: false; error: unknown; lostPages: readonly Loss[] }
+
+export interface DirectoryInit {
+  readonly download: Download
+  /** The number of the stored format, or 0 for a manifest. */
+  readonly format: number
+  readonly pieces: PieceReader
+  readonly opened: Opened
+  /** In the order of their rows. */
+  readonly pages: readonly Page[]
+  /** Downloads and parses a page. It must prove that the writer of the index could read that page. */
+  readonly readPage: (page: Page) => Promise<LoadedPage>
+}
 
 /**
  * Reads an encrypted directory. Each call fetches only the pages that it needs, and verifies them against the index.
  */
 export class EncryptedDirectory {
+  readonly format: number
   readonly pieces: PieceReader
   readonly opened: Opened
   readonly pages: readonly PageRange[]
   readonly #download: Download
+  readonly #readPage: DirectoryInit['readPage']
   /** The `rowKey` of the first row of each page. */
   readonly #keys: readonly string[]
   readonly #loaded = new LRUCache<PageRange, Promise<LoadedPage>>({ max: PAGES.kept })
 
-  private constructor(download: Download, pieces: PieceReader, opened: Opened, pages: readonly Page[]) {
+  constructor({ download, format, pieces, opened, pages, readPage }: DirectoryInit) {
     this.#download = download
+    this.#readPage = readPage
+    this.format = format
     this.pieces = pieces
     this.opened = opened
     this.pages = pages.map((page, i) => ({ ...page, next: pages[i + 1]?.first }))
     this.#keys = pages.map(({ first }) => rowKey(first))
-  }
-
-  /**
-   * @param place - the location of the index
-   * @returns undefined if the index is not an age file
-   * @throws SnapshotError without a matching key, and for an index that is malformed or in another format
-   */
-  static async open(
-    download: Download,
-    place: Place,
-    requireKey: () => Promise<KeyFile>
-  ): Promise<EncryptedDirectory | undefined> {
-    let ciphertext: Buffer | undefined
-    try {
-      ciphertext = await readIndex(download, place)
-    } catch (error) {
-      const entries = isFatal(error) ? undefined : await findPages(download)
-      if (entries === undefined) throw error
-      const pieces = new PieceReader(download, await requireKey())
-      const { pages, lostPages } = await orderPages(download, pieces, entries)
-      return new EncryptedDirectory(download, pieces, { isAuthentic: false, error, lostPages }, pages)
-    }
-    if (ciphertext === undefined) return undefined
-    const keyFile = await requireKey()
-    const pieces = new PieceReader(download, keyFile)
-    const text = await pieces.indexText(ciphertext)
-    const { index, isAuthentic } = parseIndex(text, keyFile.privateKeys)
-    return new EncryptedDirectory(download, pieces, { index, isAuthentic, ciphertext }, index.pages)
   }
 
   /** The index, or undefined if its blocks are lost. The pages store full paths, so they remain usable without it. */
@@ -255,9 +227,7 @@ export class EncryptedDirectory {
   }
 
   async #fetch(page: PageRange): Promise<LoadedPage> {
-    const loaded = await fetchPage(this.#download, this.pieces, page)
-    if (hash('sha256', loaded.text) !== page.sha256)
-      throw invalid('the page does not match the hash in the index, so the index is forged')
+    const loaded = await this.#readPage(page)
     const keyAt = (i: number): string | undefined => {
       const row = loaded.rows.at(i)?.row
       return row && rowKey(placeOf(row))
@@ -275,60 +245,6 @@ export function mapPages<T, R>(
   ahead: number = PAGES.ahead
 ): AsyncIterable<R> {
   return pMapIterable(pages, read, { concurrency: ahead }) as AsyncIterable<R>
-}
-
-async function fetchPage(download: Download, pieces: PieceReader, { name, cid }: Entry): Promise<LoadedPage> {
-  const { entries } = await download.list({ steps: [name], cid })
-  const links = new Map(entries.map((entry) => [entry.name, entry]))
-  const linkOf = (object: string): Entry => {
-    const link = links.get(object)
-    if (link === undefined) throw invalid(`the page directory has no ${object}`)
-    return link
-  }
-  const ciphertext = download.read({ steps: [name, PAGE_NAME], cid: linkOf(PAGE_NAME).cid })
-  const text = await pieces.pageText(await readObject(ciphertext, MAX_TEXT.page))
-  const rows = parsePage(text).map((row): PagedRow => {
-    if (row.piece === undefined) return { row }
-    const link = linkOf(row.piece.name)
-    return { row, link, stored: { ...row.piece, page: name, cid: link.cid } }
-  })
-  return { text, rows }
-}
-
-/** @returns undefined for an entry that is not an age file */
-async function readIndex(download: Download, { steps, cid }: Place): Promise<Buffer | undefined> {
-  using stream = download.open({ below: steps })
-  const node = await stream.node(cid)
-  const content = node.type === 'file' ? await peek(stream.content(node)) : undefined
-  return content !== undefined && isEncrypted(content) ? await readObject(content, MAX_TEXT.index) : undefined
-}
-
-/** Lists the entries beside a lost index. Returns undefined unless they all look like page directories. */
-async function findPages(download: Download): Promise<Entry[] | undefined> {
-  const { entries } = await download.list({ steps: [], cid: download.root })
-  const pages = entries.filter(({ name }) => name !== INDEX_NAME)
-  return pages.every(({ name }) => OBJECT_NAME.test(name)) ? pages : undefined
-}
-
-/** Sorts the pages without the index, by reading the first row of each. */
-async function orderPages(
-  download: Download,
-  pieces: PieceReader,
-  entries: readonly Entry[]
-): Promise<{ pages: Page[]; lostPages: Loss[] }> {
-  async function read(entry: Entry): Promise<Page | Loss | undefined> {
-    try {
-      const { text, rows } = await fetchPage(download, pieces, entry)
-      return rows[0] && { ...entry, sha256: hash('sha256', text), first: placeOf(rows[0].row) }
-    } catch (error) {
-      if (isFatal(error)) throw error
-      return { subject: `the entries of the page ${entry.name}`, error }
-    }
-  }
-  const results = (await Array.fromAsync(mapPages(entries, read))).filter((result) => result !== undefined)
-  const pages = results.filter((result) => 'first' in result)
-  const lostPages = results.filter((result) => 'error' in result)
-  return { pages: pages.sort((a, b) => compareText(rowKey(a.first), rowKey(b.first))), lostPages }
 }
 
 function isEntry(paged: PagedRow): paged is PagedRow<EntryRow> {

@@ -6,7 +6,6 @@ import { sortKey } from '../format/pages.ts'
 import type { EntryRow } from '../format/pages.ts'
 import type { EncryptedDirectory, PagedRow } from './encrypted-directory.ts'
 import { isSameTime } from '../times.ts'
-import { EncryptedRestore, verified } from './encrypted-restore.ts'
 import type {
   ByteRange,
   Difference,
@@ -20,6 +19,8 @@ import type {
 } from './interface.ts'
 import { bytesOf } from './pieces.ts'
 import type { Wanted } from './pieces.ts'
+import { restorePieces } from './piece-restore.ts'
+import { RowRestore, verified } from './row-restore.ts'
 import { MIN_JOURNALED } from './sink.ts'
 import type { Sink } from './sink.ts'
 
@@ -30,20 +31,20 @@ const TIME_RANGE = { min: -62_135_596_800n, max: 253_402_300_799n }
 export class EncryptedTree implements Tree {
   readonly root: CID
   readonly isIncomplete: boolean | undefined
-  readonly #directory: EncryptedDirectory
+  readonly directory: EncryptedDirectory
 
   constructor(root: CID, directory: EncryptedDirectory) {
     this.root = root
     this.isIncomplete = directory.index?.isIncomplete
-    this.#directory = directory
+    this.directory = directory
   }
 
   async protection(): Promise<Protection> {
-    return this.#directory.protection
+    return this.directory.protection
   }
 
   async find(steps: readonly string[], signal: AbortSignal): Promise<Resource | undefined> {
-    const found = await this.#directory.lookUp(steps)
+    const found = await this.directory.lookUp(steps)
     if (found === undefined || found.row.type === 'symlink') return undefined
     const { row } = found
     if (row.type === 'directory')
@@ -55,15 +56,15 @@ export class EncryptedTree implements Tree {
   async *list(steps: readonly string[]): AsyncGenerator<FileInfo, void, void> {
     const { row: top } = await this.#require(steps)
     if (top.type !== 'directory') return yield infoOf(top)
-    for await (const row of this.#directory.rowsIn(top)) yield infoOf(row)
+    for await (const row of this.directory.rowsIn(top)) yield infoOf(row)
   }
 
   async select(steps: readonly string[], { archive }: { archive: boolean }): Promise<Selection> {
     const found = await this.#require(steps)
     const { type, size, mode } = found.row
-    const isPrivate = !archive && ((this.#directory.index?.root.mode ?? 0) & 0o077) === 0
+    const isPrivate = !archive && ((this.directory.index?.root.mode ?? 0) & 0o077) === 0
     const top = { ...found, row: { ...found.row, mode: isPrivate ? mode & 0o700 : mode } }
-    const restore = (sink: Sink): Promise<void> => new EncryptedRestore(this.#directory, top, sink).run()
+    const restore = (sink: Sink): Promise<void> => this.restoreFiles(new RowRestore(this.directory, top, sink))
     const needsJournal = type === 'directory' || size >= MIN_JOURNALED
     return { type, size: type === 'file' ? size : undefined, needsJournal, restore }
   }
@@ -73,19 +74,18 @@ export class EncryptedTree implements Tree {
     if (before.root.equals(this.root)) return
     const { row: oldTop } = await before.#require([])
     const { row: newTop } = await this.#require([])
-    if (oldTop.type === 'directory' && newTop.type === 'directory')
-      yield* differences(before.#directory, this.#directory)
+    if (oldTop.type === 'directory' && newTop.type === 'directory') yield* differences(before.directory, this.directory)
     else if (isModified(oldTop, newTop)) yield { change: 'modified', path: '.' }
   }
 
   async #require(steps: readonly string[]): Promise<PagedRow<EntryRow>> {
-    const found = await this.#directory.lookUp(steps)
+    const found = await this.directory.lookUp(steps)
     if (found !== undefined) return found
     throw new SnapshotError('ERR_NO_ENTRY', `the encrypted directory has no entry ${JSON.stringify(steps.join('/'))}`)
   }
 
   async *#membersOf(top: EntryRow): AsyncGenerator<Member, void, void> {
-    for await (const row of this.#directory.rowsIn(top))
+    for await (const row of this.directory.rowsIn(top))
       yield { ...propertiesOf(row), name: row.path.slice(row.path.lastIndexOf('/') + 1) }
   }
 
@@ -96,16 +96,22 @@ export class EncryptedTree implements Tree {
   ): AsyncGenerator<Uint8Array, void, void> {
     const { row } = file
     if (row.size === 0) return
-    const content = this.#readRange(file, range ?? { first: 0, last: row.size - 1 }, signal)
+    const content = this.readRange(file, range ?? { first: 0, last: row.size - 1 }, signal)
     yield* range === undefined ? verified(row, content) : content
   }
 
-  async *#readRange(
+  /** Downloads and writes the files that a restore lacks. */
+  protected restoreFiles(restore: RowRestore): Promise<void> {
+    return restorePieces(this.directory, restore)
+  }
+
+  /** Yields a range of a file that is not empty. */
+  protected async *readRange(
     { row, stored }: PagedRow<EntryRow>,
     range: ByteRange,
     signal: AbortSignal
   ): AsyncGenerator<Uint8Array, void, void> {
-    const directory = this.#directory
+    const directory = this.directory
     // Here, the `purpose` of a piece is the file position of its first byte.
     async function* wanted(): AsyncGenerator<Wanted<number>, void, void> {
       if (stored !== undefined) return yield { piece: stored, purpose: -(row.offset ?? 0) }

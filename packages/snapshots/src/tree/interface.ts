@@ -66,6 +66,8 @@ export interface Difference {
 /** How the root of a tree is stored. Only a snapshot has a writer that can be verified. */
 export type Protection =
   | { readonly type: 'plain' | 'age-file' }
+  /** An encrypted directory in an older format, which no key of the reader has authenticated. */
+  | { readonly type: 'legacy' }
   /** The index is undefined if its blocks are lost. */
   | { readonly type: 'snapshot'; readonly index: Index | undefined; readonly isAuthentic: boolean }
 

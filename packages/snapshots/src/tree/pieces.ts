@@ -5,12 +5,13 @@ import pLimit from 'p-limit'
 import { pMapIterable } from 'p-map'
 import { invalid, isFatal } from '../errors.ts'
 import { bytesDecrypter, MAX_HEADER_SIZE } from '../format/cipher.ts'
-import { decompress, unpadIndex } from '../format/compression.ts'
+import { decompress } from '../format/compression.ts'
 import type { KeyFile } from '../format/key-file.ts'
-import { malformed, MAX_TEXT, refuseOtherFormat } from '../format/pages.ts'
+import { malformed } from '../format/pages.ts'
 import type { Piece } from '../format/pages.ts'
+import { isEncrypted, peek } from '../format/signature.ts'
 import { garbageCounter } from '../garbage.ts'
-import type { Download } from './download.ts'
+import type { Download, Place } from './download.ts'
 
 /** The limits of one request. Its names must fit into the query string, and its pieces wait in memory. */
 const BATCH = { pieces: 64, bytes: 4 << 20 }
@@ -100,17 +101,6 @@ export class PieceReader {
     return bytesOf(await this.#decode(await downloadOne(this.#download, { purpose: undefined, piece })))
   }
 
-  async indexText(ciphertext: Buffer): Promise<string> {
-    return unpadIndex(await this.#decrypt(ciphertext))
-  }
-
-  async pageText(ciphertext: Buffer): Promise<string> {
-    const data = await this.#decrypt(ciphertext)
-    // The format is checked before decompression, because another format need not be compressed.
-    refuseOtherFormat(Buffer.from(data.subarray(0, 64)).toString('latin1'))
-    return decompress(data, MAX_TEXT.page).toString()
-  }
-
   /**
    * Decrypts and verifies a piece. Another writer can name any object in a row, so no byte is used before the hash
    * matches.
@@ -135,6 +125,14 @@ export class PieceReader {
 export function bytesOf(received: Received<unknown>): Buffer {
   if ('error' in received) throw received.error
   return received.bytes
+}
+
+/** Downloads an entry, unless it is not an age file. @param limit - see {@link readObject} */
+export async function readAgeObject(download: Download, place: Place, limit: number): Promise<Buffer | undefined> {
+  using stream = download.open({ below: place.steps })
+  const node = await stream.node(place.cid)
+  const content = node.type === 'file' ? await peek(stream.content(node)) : undefined
+  return content !== undefined && isEncrypted(content) ? await readObject(content, limit) : undefined
 }
 
 /** Reads an age file into memory. @param limit - the maximum size of its content in bytes */

@@ -118,7 +118,8 @@ function decrypting(sink: Sink, keys: () => Promise<KeyFile>): Sink {
   }
 }
 
-function plainFile(download: Download, { steps, cid }: Place, node: FileNode): FileResource {
+/** @param node - the first block of the file */
+export function plainFile(download: Download, { steps, cid }: Place, node: FileNode): FileResource {
   return {
     ...propertiesOf(node),
     type: 'file',

@@ -34,6 +34,8 @@ export interface TrustRecord {
   readonly omitted: readonly string[]
   /** The public keys that have written an earlier version, but not the one with that counter. */
   readonly retired: readonly string[]
+  /** The keys that a record of format 1 has kept as recipients without typed input, until the next upload types them. */
+  readonly inherited?: readonly string[] | undefined
   /** The path of the key file that has last written or authenticated a version. */
   readonly keyFile?: string | undefined
   /** True if the user reads the alias of another user, and has permanently accepted the versions of other keys. */
@@ -70,7 +72,13 @@ export function withIndex(
   const { history, counter, owner, recipients } = index
   const isHigher = counter > record.counter || counter === MAX_COUNTER
   const isNewer = record.counter === 0 || (!isOtherHistory(record, index) && isHigher)
-  if (!isNewer) return { ...record, isEncrypted: true }
+  // A record of format 1 has a counter without a history.
+  if (!isNewer)
+    return {
+      ...record,
+      isEncrypted: true,
+      history: record.history ?? (counter === record.counter ? history : undefined)
+    }
   const isOmitted = (name: string): boolean =>
     !recipients.some(({ key, role }) => key === name || role === ROLES.user + name)
   const candidates = origin === 'read' ? record.typed.map(([name]) => name) : record.omitted

@@ -26,12 +26,21 @@ export interface VersionInputs {
 }
 
 /** Why a version may not be the one that the user has written last. */
-export type Doubt = 'plaintext' | 'age-file' | 'no-index' | 'other-alias' | 'other-key' | 'other-history' | 'older'
+export type Doubt =
+  | 'plaintext'
+  | 'age-file'
+  | 'legacy'
+  | 'no-index'
+  | 'other-alias'
+  | 'other-key'
+  | 'other-history'
+  | 'older'
 
 /** For each doubt, the end of a sentence whose subject is the version. */
 export const DOUBTS: Readonly<Record<Doubt, string>> = {
   plaintext: 'is plaintext, which anyone could have written',
   'age-file': 'is a single age file, which anyone could have written',
+  legacy: 'is in an older format, and nothing proves that your key has written it',
   'no-index': 'has no index that you can read, so its writer is unknown',
   'other-alias': 'was written for another alias, or for none',
   'other-key': 'was written by another key, or forged',
@@ -45,6 +54,11 @@ export const DOUBTS: Readonly<Record<Doubt, string>> = {
  */
 export function canOverride(doubt: Doubt | undefined): boolean {
   return doubt === 'other-key' || doubt === 'other-history' || doubt === 'plaintext'
+}
+
+/** True for a doubt about content that an earlier release has stored without authenticating it. */
+export function isUnauthenticatedFormat(doubt: string | undefined): boolean {
+  return doubt === 'age-file' || doubt === 'legacy'
 }
 
 export interface Verdict {
@@ -78,7 +92,7 @@ export function evidenceOf(protection: Protection): Pick<VersionInputs, 'authent
 
 function doubtOf({ typed, recorded, authenticated, reported }: VersionInputs): Doubt | undefined {
   if (reported.type === 'plain') return typed.requiresEncryption || recorded.isEncrypted ? 'plaintext' : undefined
-  if (reported.type === 'age-file') return 'age-file'
+  if (reported.type === 'age-file' || reported.type === 'legacy') return reported.type
   if (reported.type === 'ciphertext') return 'other-key'
   const index = authenticated ?? reported.index
   if (index === undefined) return 'no-index'

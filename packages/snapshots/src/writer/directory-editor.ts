@@ -27,6 +27,8 @@ export type DirectoryEdit = Edit<LocalTree>
 export interface Base {
   readonly directory: Pick<EncryptedDirectory, 'pages' | 'load'>
   readonly index: Index
+  /** Set if no page can be linked, because of its format. It returns the content of a file that must be stored again. */
+  readonly convert?: (row: PagedRow) => LocalEntry | undefined
 }
 
 /** An entry or a row of the new version. The place of an entry is the place of its first row. */
@@ -94,7 +96,7 @@ export class DirectoryEditor {
     for (const [position, { first }] of this.#pages.entries()) {
       const end = this.#keys[position + 1]
       const loss = this.#lossOf(position)
-      if (loss === 'none' && !isDue(end)) {
+      if (loss === 'none' && !isDue(end) && this.#base?.convert === undefined) {
         await this.#release(writer, first)
         if (writer.startsPage(first)) this.#held = position
       }
@@ -190,7 +192,9 @@ export class DirectoryEditor {
 
   async #add(writer: DirectoryWriter, item: Item): Promise<void> {
     await this.#release(writer, item.place)
-    await ('entry' in item ? writer.addEntry(item.place.path, item.entry) : writer.addRow(item.stored))
+    if ('entry' in item) return writer.addEntry(item.place.path, item.entry)
+    const converted = this.#base?.convert?.(item.stored)
+    await (converted === undefined ? writer.addRow(item.stored) : writer.addEntry(item.place.path, converted))
   }
 
   /** Links the held page if it still ends before the next row, and otherwise opens it again. */

@@ -13,7 +13,7 @@ import type { Index } from '../format/pages.ts'
 import type { EncryptedDirectory } from '../tree/encrypted-directory.ts'
 import { DagBuilder } from './dag-builder.ts'
 import { DirectoryEditor, newMetadata } from './directory-editor.ts'
-import type { DirectoryEdit, LocalTree } from './directory-editor.ts'
+import type { Base, DirectoryEdit, LocalTree } from './directory-editor.ts'
 import { DirectoryWriter, PRIVATE_FILE } from './directory-writer.ts'
 import { outputOf } from './encrypted-source.ts'
 import { IncrementalUpload } from './incremental.ts'
@@ -24,10 +24,9 @@ import type { WrittenDirectory } from './page-writer.ts'
 import { importQuery } from './source.ts'
 
 /** A version that an edit can build on. A key of the user must have authenticated it. */
-export interface EditBase {
+export interface EditBase extends Base {
   readonly root: CID
   readonly directory: EncryptedDirectory
-  readonly index: Index
 }
 
 export interface EditAttempt extends UploadListeners {
