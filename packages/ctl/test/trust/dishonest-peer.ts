@@ -1,8 +1,8 @@
 /**
  * Two machines of one user run random commands. Meanwhile, their peer changes fields of its responses, and replays or forges
- * versions. The checks decrypt what was stored, and read what was written.
+ * versions in each format. The checks decrypt what was stored, and read what was written.
  */
-import { randomUUID } from 'node:crypto'
+import { hash, randomUUID } from 'node:crypto'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { INDEX_NAME } from '@ipfs-cluster/api'
 import type { TrustRecord } from '@ipfs-cluster/snapshots/trust'
@@ -11,6 +11,7 @@ import { until } from '@ipfs-cluster/testing/until'
 import { expect } from '@jest/globals'
 import * as fc from 'fast-check'
 import { EncryptedContent, fileIn, pieceOf } from '../encrypted-content.ts'
+import { OlderFormats } from '../older-formats.ts'
 import type { ServedContent, Tamper } from '../served-content.ts'
 import { Machine } from './machine.ts'
 
@@ -51,6 +52,15 @@ const COMMANDS = [
   'get VERSION'
 ] as const
 
+/** The format of the first version, which an earlier release can have written. */
+const START = fc.constantFrom('current', 'format3', 'format1')
+type Start = 'current' | 'format3' | 'format1'
+
+const BEFORE_UPGRADE = 'before the upgrade'
+
+/** The content of the versions that no override accepts: those of another alias, and unauthenticated older formats. */
+const UNREADABLE = 'unreadable'
+
 const step = fc.record({
   machine: fc.nat(1),
   command: fc.constantFrom(...COMMANDS),
@@ -85,7 +95,7 @@ class Scenario {
   readonly #written: string[] = []
   #owner = ''
   #carol = ''
-  #otherHistory = ''
+  readonly #otherHistories: (string | undefined)[] = []
 
   constructor(served: ServedContent, keys: Record<Holder, string>, counts: Counts) {
     this.#served = served
@@ -93,7 +103,7 @@ class Scenario {
     this.#counts = counts
   }
 
-  async run(steps: readonly Step[]): Promise<void> {
+  async run(start: Start, steps: readonly Step[]): Promise<void> {
     const served = this.#served
     const user = await served.peer.user()
     const carol = await served.peer.user()
@@ -103,6 +113,7 @@ class Scenario {
     const env = { CLUSTER_TOKEN: user.token, CLUSTER_KEY_FILE: served.at('.config/ipfs-cluster-ctl/key.txt') }
     const machine = (name: string): Machine => new Machine(served, this.#alias + name, this.#alias, env)
     await this.#prepareReplays(machine('work'))
+    if (start !== 'current') await this.#startWith(start, machine('work'))
     const models = ['first', 'second'].map((name): Model => ({
       machine: machine(name),
       typed: new Set(),
@@ -126,7 +137,7 @@ class Scenario {
     await add('other cluster', `${forEmployer} NAME`)
     this.#roots.push(
       await add('other cluster again', `${forEmployer} NAME`),
-      await add('other alias', `${forEmployer} NAME-other`),
+      await add(UNREADABLE, `${forEmployer} NAME-other`),
       await add('plaintext', ''),
       await encrypted.forge({
         rows: [{ path: 'file', ...fileIn(piece) }],
@@ -135,9 +146,33 @@ class Scenario {
         header
       })
     )
-    this.#otherHistory = (await encrypted.index(this.#roots[0]!)).index.history
+    const { history } = (await encrypted.index(this.#roots[0]!)).index
+    const key = '1'.repeat(64)
+    this.#otherHistories.push(history, hash('sha256', key).slice(0, 32))
+    const older = new OlderFormats(this.#served)
+    const own = { writer: encrypted.identity, header: { ...header, history, key } }
+    const ofOtherAlias = { ...own, header: { ...own.header, alias: `${this.#alias}-other` } }
+    this.#roots.push(
+      await older.ageFile(UNREADABLE),
+      await older.manifest({ content: UNREADABLE }),
+      await older.format1({ content: UNREADABLE, header }),
+      await older.format1({ ...ofOtherAlias, content: UNREADABLE }),
+      await older.format1({ ...own, content: 'other cluster in format 1' }),
+      await older.format3({ content: 'forged', header }),
+      await older.format3({ ...ofOtherAlias, content: UNREADABLE }),
+      await older.format3({ ...own, content: 'other cluster in format 3' })
+    )
     for (const root of this.#roots) await work.succeed(`pin add --wait ${root}`)
     await work.succeed('alias rm --force NAME')
+  }
+
+  async #startWith(format: Exclude<Start, 'current'>, machine: Machine): Promise<void> {
+    const header = { alias: this.#alias, owner: this.#owner, counter: 1 }
+    const writer = new EncryptedContent(this.#served).identity
+    const root = await new OlderFormats(this.#served)[format]({ content: BEFORE_UPGRADE, header, writer })
+    await machine.succeed(`alias set --wait --keep 50 NAME ${root}`)
+    this.#roots.push(root)
+    this.#written.push(BEFORE_UPGRADE)
   }
 
   async #apply(model: Model, { command, replay, lies, isSubstituting }: Step): Promise<void> {
@@ -212,16 +247,17 @@ class Scenario {
     const { file: content = '', ...others } = machine.files('out')
     if (status !== 0) return status
     expect(others).toEqual({})
+    // The format of a version must not hide that it is stale.
+    if (content === BEFORE_UPGRADE && !isNamed && record.counter > 1) expect(stderr).toMatch(/is older|another history/)
     const isOtherCluster = content.startsWith('other cluster')
     const exceptions: Record<string, boolean> = {
       'an older version': this.#written.includes(content),
-      // No override accepts a version of another alias.
-      'an override': isOverride && content !== 'other alias',
+      'an override': isOverride && content !== UNREADABLE,
       'plaintext without a record or a flag':
         content === 'plaintext' && !record.isEncrypted && !command.includes('--encrypt'),
       // The check of the history shows that a machine adopts this one only without a record, or with an override.
       'another cluster without a record':
-        isOtherCluster && (record.counter === 0 || record.history === this.#otherHistory),
+        isOtherCluster && (record.counter === 0 || this.#otherHistories.includes(record.history)),
       'another cluster in a named version': isOtherCluster && isNamed && stderr.includes('another history')
     }
     const exception = EXCEPTIONS.find((each) => exceptions[each])
@@ -308,7 +344,7 @@ export async function checkDishonestPeer(served: ServedContent, numRuns: number)
   for (const holder of HOLDERS) keys[holder] = await served.outputOf(['key', 'add', '--key-file', served.at(holder)])
   const counts = Object.fromEntries([...EXCEPTIONS, 'succeeded', 'failed'].map((name) => [name, 0])) as Counts
   const steps = fc.array(step, { minLength: 25, maxLength: 25 })
-  const property = fc.property(steps, (each) => new Scenario(served, keys, counts).run(each))
+  const property = fc.property(START, steps, (start, each) => new Scenario(served, keys, counts).run(start, each))
   await fc.assert(property, { numRuns, endOnFailure: true })
   return counts
 }
