@@ -113,9 +113,10 @@ export function aliasKey({ keyFile: recorded }: TrustRecord, used: KeyFile | und
 }
 
 /** The remedy that reads a version whose writer cannot be verified. */
-export function readByCid(cid: CID, path: readonly string[]): Remedy {
+export function readByCid(doubt: string, cid: CID, path: readonly string[] = []): Remedy {
+  const archive = doubt === 'age-file' ? ' A directory arrives as an archive for tar.' : ''
   return {
-    text: 'That version can be read only by its CID. Keep the result out of each directory that you share. To download it',
+    text: `That version can be read only by its CID.${archive} Keep the result out of each directory that you share. To download it`,
     download: { cid, path }
   }
 }
@@ -153,7 +154,7 @@ function checkHandover(continuity: Continuity, doubt: Doubt | 'wrong-key'): stri
   if (!isOwner) throw otherKey(name, doubt, useKey, { text: 'Only its owner can hand the alias over to another key.' })
   // A machine that has recorded a later format is being shown a rollback or a forgery, and not the result of an upgrade.
   if (isUnauthenticatedFormat(doubt) && (record.history === undefined || record.counter === 0))
-    throw otherKey(name, doubt, upgrade(continuity), newest && readByCid(newest.cid, []))
+    throw otherKey(name, doubt, upgrade(continuity), newest && readByCid(doubt, newest.cid))
   const handOver: Remedy = {
     text: 'To switch the alias to this key, and upload your files without merging',
     add: { force: true }

@@ -157,7 +157,7 @@ async function refusedVersion(
       }
   // No release adds a single age file after an authentic version, so that one is more likely a private file as bait.
   const isBait = doubt === 'age-file' && isCurrent && version !== undefined
-  const byCid = isUnauthenticatedFormat(doubt) && !isBait && readByCid(root, selected.path ?? [])
+  const byCid = isUnauthenticatedFormat(doubt) && !isBait && readByCid(doubt, root, selected.path)
   return refusal(
     'ERR_NOT_AUTHENTIC',
     `${isCurrent ? 'the current version' : 'that version'} of ${alias} ${DOUBTS[doubt]}`,
