@@ -72,10 +72,12 @@ beforeAll(async () => {
 })
 afterAll(() => resources.disposeAsync())
 
-it('reads every block of a read-ahead', async () => {
+it('reads every block of a read-ahead, and few of them twice', async () => {
   const cids = await newBlocks(QUEUED)
+  const before = link.bytes.down
   const blocks = await Promise.all(cids.map((cid) => content.getBlock(cid, { timeout: TIMEOUT })))
   expect(blocks.map((data) => rawBlock(data).cid)).toEqual(cids)
+  expect(link.bytes.down - before).toBeLessThan(1.2 * QUEUED * BLOCK_SIZE)
 })
 
 it('reads and pins behind the blocks that the node fetches for another client', async () => {

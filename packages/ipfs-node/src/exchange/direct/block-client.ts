@@ -65,6 +65,8 @@ export class BlockClient {
   #timer: NodeJS.Timeout | undefined
   /** Bytes received since data last extended the deadline. */
   #received = 0
+  /** Time at which data last extended the deadline. */
+  #receivedAt = -Infinity
 
   /** @param open - opens a stream to the peer */
   constructor(open: () => Promise<Stream>, init: BlockClientInit = {}) {
@@ -89,6 +91,11 @@ export class BlockClient {
   /** True if at least `count` responses have arrived since a time on the clock `performance.now()`. */
   hasResponded(count: number, since: number): boolean {
     return (this.#responseTimes.at(-count) ?? -Infinity) >= since
+  }
+
+  /** True if part of a block has arrived since a time on the clock `performance.now()`. */
+  hasReceived(since: number): boolean {
+    return this.#receivedAt > since
   }
 
   /**
@@ -175,6 +182,7 @@ export class BlockClient {
     this.#received += bytes
     if (this.#received < MIN_SLICE_SIZE) return
     this.#received = 0
+    this.#receivedAt = performance.now()
     if (this.#sent.length > 0) this.#timer?.refresh()
   }
 

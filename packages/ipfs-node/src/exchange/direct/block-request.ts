@@ -118,9 +118,14 @@ export class BlockRequest {
     this.#init.onSlow()
   }
 
-  /** Demotes the sources that have had a head start. */
+  /**
+   * Demotes the sources that have had a head start, unless they kept sending. If our own link is the bottleneck, any
+   * new request overtakes their queue, and a demotion would have all its blocks fetched twice.
+   */
   #demoteAskedBefore(time: number): void {
     const { reputation, hedgeDelay } = this.#init
-    for (const [{ id }, askedAt] of this.#pending) if (time - askedAt > hedgeDelay / 2) reputation.demote(id)
+    for (const [{ id, client }, askedAt] of this.#pending) {
+      if (time - askedAt > hedgeDelay / 2 && !client.hasReceived(time)) reputation.demote(id)
+    }
   }
 }

@@ -39,3 +39,8 @@ export const SERVER_IDLE_CLOSE = 60_000
 export const BUSY_BACKOFF = 5_000
 /** Milliseconds after which the next unproven source gets a share of the requests. */
 export const TRIAL_INTERVAL = 2_000
+/**
+ * The pause after a probe of a slow source: a multiple of its duration, and at most `max` milliseconds. A probe fetches
+ * a block twice, so continuous ones would take half of a slow link.
+ */
+export const PROBE_PAUSE = { factor: 10, max: 30_000 } as const

@@ -5,7 +5,7 @@ import { HEDGE_DELAY, STALL_TIMEOUT } from '../../network/hedging.ts'
 import type { Reputation } from '../../network/reputation.ts'
 import type { MemoryAccount } from '../../network/stream-memory.ts'
 import { BlockClient, PeerBusyError, ProtocolError } from './block-client.ts'
-import { BUSY_BACKOFF } from './defaults.ts'
+import { BUSY_BACKOFF, PROBE_PAUSE } from './defaults.ts'
 
 export interface SourceComponents {
   /** Opens a stream to the node. */
@@ -22,7 +22,8 @@ export class Source {
   missedLast = false
   readonly #reputation: Reputation
   #busyUntil = -Infinity
-  #probe: object | undefined
+  #probe: { request: object; startedAt: number } | undefined
+  #nextProbeAt = -Infinity
 
   constructor(id: string, { open, reputation, memory }: SourceComponents) {
     this.id = id
@@ -68,14 +69,19 @@ export class Source {
    * Lets one overdue request at a time try another way. That detects a source that is slow on purpose, without fetching
    * all blocks twice over a slow link.
    *
-   * @returns false if another request is already probing
+   * @returns false if another request is probing, or has recently
    */
   beginProbe(request: object): boolean {
-    return (this.#probe ??= request) === request
+    const now = performance.now()
+    if (now >= this.#nextProbeAt) this.#probe ??= { request, startedAt: now }
+    return this.#probe?.request === request
   }
 
   endProbe(request: object): void {
-    if (this.#probe === request) this.#probe = undefined
+    if (this.#probe?.request !== request) return
+    const now = performance.now()
+    this.#nextProbeAt = now + Math.min(PROBE_PAUSE.factor * (now - this.#probe.startedAt), PROBE_PAUSE.max)
+    this.#probe = undefined
   }
 
   /** Call when the node has disconnected. Running requests skip it, as they would dial it again. */
