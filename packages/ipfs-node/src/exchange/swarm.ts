@@ -135,7 +135,8 @@ export class Swarm {
       download,
       // A node repeats its slow requests by Bitswap. Sending those blocks twice would waste the limited rate, so
       // Bitswap defers a node that is being served directly.
-      isDeferred: (id) => upload !== undefined && direct.isServing(id)
+      isDeferred: (id) => upload !== undefined && direct.isServing(id),
+      isSendingDirectly: (id) => direct.isWaitingFor(id)
     })
     const bootstrapper = new Bootstrapper({
       missing: () => publicNetwork?.bootstrapPeers(init.bootstrap) ?? init.bootstrap,

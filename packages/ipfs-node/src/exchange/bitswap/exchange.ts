@@ -55,6 +55,8 @@ export interface BitswapComponents {
   download?: BandwidthLimiter | undefined
   /** True for a peer whose wants should wait. */
   isDeferred?: (id: string) => boolean
+  /** True while a node owes us blocks that we have requested directly. */
+  isSendingDirectly?: (id: string) => boolean
 }
 
 /** A number of blocks, and their size in bytes. */
@@ -102,7 +104,7 @@ export class BitswapExchange implements BlockBroker {
     const { reputation, log } = components
     this.#unread = new StreamMemory(MAX_UNREAD, { members: reputation, log })
     this.#unsent = new StreamMemory(MAX_UNSENT, { members: reputation, log })
-    this.#wantManager = new WantManager(reputation, (cid) => this.#searchProviders(cid))
+    this.#wantManager = new WantManager(reputation, (cid) => this.#searchProviders(cid), components.isSendingDirectly)
     this.#sharedWants = new SharedWants(
       (cid, signal) => this.#request(cid, signal),
       components.fetchFirst,

@@ -39,6 +39,7 @@ interface Want {
 export class WantManager {
   readonly #reputation: Reputation
   readonly #findMorePeers: FindMorePeers
+  readonly #isSendingDirectly: (id: string) => boolean
   readonly #peers = new Set<WantPeer>()
   readonly #wants = new Map<string, Want>()
   readonly #lastBlockAt = new WeakMap<WantPeer, number>()
@@ -46,8 +47,16 @@ export class WantManager {
   /** Overdue want that tests whether another peer is faster than its sender, which may be slow on purpose. */
   #probe: { want: Want; senders: WantPeer[] } | undefined
 
-  /** @param findMorePeers - called for blocks that all connected peers are asked for */
-  constructor(reputation: Reputation, findMorePeers: FindMorePeers = () => {}) {
+  /**
+   * @param findMorePeers - called for blocks that all connected peers are asked for
+   * @param isSendingDirectly - true if a peer owes us blocks of the direct protocol, behind which its responses wait
+   */
+  constructor(
+    reputation: Reputation,
+    findMorePeers: FindMorePeers = () => {},
+    isSendingDirectly: (id: string) => boolean = () => false
+  ) {
+    this.#isSendingDirectly = isSendingDirectly
     this.#reputation = reputation
     this.#findMorePeers = findMorePeers
   }
@@ -210,7 +219,9 @@ export class WantManager {
       if (senders.some(isActive)) {
         if (!isOverdue || this.#probe !== undefined) return this.#watch(want, true)
         this.#probe = { want, senders }
-      } else if (mayTakeLong) for (const { id } of senders) this.#reputation.demote(id)
+      } else if (mayTakeLong) {
+        for (const { id } of senders) if (!this.#isSendingDirectly(id)) this.#reputation.demote(id)
+      }
       this.#askNext(want)
     }
     want.timer = setTimeout(onTimeout, mayTakeLong ? STALL_TIMEOUT : HEDGE_DELAY).unref()

@@ -114,6 +114,11 @@ export class DirectExchange {
     return this.#server.isServing(id)
   }
 
+  /** True while blocks are requested from the node with this peer ID. */
+  isWaitingFor(id: string): boolean {
+    return (this.#sources.get(id)?.client.pending ?? 0) > 0
+  }
+
   #sortedSources(): Source[] {
     const available = [...this.#sources.values()].filter(({ isAvailable }) => isAvailable)
     const trial = this.#chooseTrial(available)

@@ -153,3 +153,13 @@ describe('WantManager', () => {
     expect(next.sent).toEqual([])
   })
 })
+
+it.each([true, false])('demotes a stalled sender unless it is sending blocks directly (%s)', (isSendingDirectly) => {
+  const { reputation } = new Neighbors()
+  const manager = new WantManager(reputation, undefined, () => isSendingDirectly)
+  const peer = new RecordingPeer()
+  manager.onConnect(peer)
+  void manager.request(one.cid, never)
+  jest.advanceTimersByTime(STALL_TIMEOUT)
+  expect(reputation.isDemoted(peer.id)).toBe(!isSendingDirectly)
+})
