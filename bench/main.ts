@@ -1,18 +1,20 @@
 /**
  * Measures the built programs as a user runs them:
- * `npm run bench -- [--small | --large] [--runs N] [--against DIR [--against-env NAME=VALUE]] [--pins N] [--keep DIR]
- * [--profile DIR] [--json FILE] [NAME ...]`.
+ * `npm run bench -- [--small | --large] [--published] [--runs N] [--against DIR [--against-env NAME=VALUE] |
+ * --against-commit COMMIT] [--pins N] [--keep DIR] [--profile DIR] [--json FILE] [NAME ...]`.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { OUR_BINS } from '../e2e/harness/peer.ts'
 import { GO_DEFAULTS } from '../e2e/harness/safeguards.ts'
-import { rowsOf } from './lib/rows.ts'
+import { buildCommit } from '../scripts/lib/earlier-build.ts'
+import { runWithBuild } from './lib/other-process.ts'
+import { isWorse, rowsOf } from './lib/rows.ts'
 import type { Row, Run } from './lib/rows.ts'
-import type { Scenario } from './lib/scenario.ts'
+import type { Figure, Scenario } from './lib/scenario.ts'
 import { median } from './lib/statistics.ts'
 import { adds } from './scenarios/adds.ts'
 import { backup } from './scenarios/backup.ts'
@@ -46,6 +48,7 @@ import { status } from './scenarios/status.ts'
 import { content } from './scenarios/content.ts'
 import { snapshot } from './scenarios/snapshot.ts'
 import { replacement } from './scenarios/replacement.ts'
+import { wan } from './scenarios/wan.ts'
 
 const SCENARIOS: readonly Scenario[] = [
   commands,
@@ -70,6 +73,7 @@ const SCENARIOS: readonly Scenario[] = [
   adds,
   gateway,
   content,
+  wan,
   snapshot,
   distance,
   nightly,
@@ -87,14 +91,36 @@ const SCENARIOS: readonly Scenario[] = [
   webConsole
 ]
 
+/** The scenarios behind docs/performance.md. */
+const PUBLISHED: readonly Scenario[] = [
+  commands,
+  ctlStart,
+  pinRates,
+  cluster,
+  follower,
+  status,
+  state,
+  recovery,
+  adds,
+  content,
+  wan,
+  snapshot,
+  distance,
+  oneFile,
+  tenants
+]
+
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     small: { type: 'boolean', default: false },
     large: { type: 'boolean', default: false },
+    published: { type: 'boolean', default: false },
+    'no-restic': { type: 'boolean', default: false },
     runs: { type: 'string', default: '1' },
     against: { type: 'string' },
     'against-env': { type: 'string', multiple: true, default: [] },
+    'against-commit': { type: 'string' },
     pins: { type: 'string' },
     keep: { type: 'string' },
     profile: { type: 'string' },
@@ -102,30 +128,29 @@ const { values, positionals } = parseArgs({
   }
 })
 const scale = values.small ? 'small' : values.large ? 'large' : 'full'
-const chosen = SCENARIOS.filter(({ name }) => positionals.length === 0 || positionals.includes(name))
-if (chosen.length === 0) {
-  process.stderr.write(`unknown scenario. Use one of: ${SCENARIOS.map(({ name }) => name).join(', ')}\n`)
-  process.exit(1)
-}
+const names = SCENARIOS.map(({ name }) => name)
+if (positionals.some((name) => !names.includes(name))) fail(`unknown scenario. Use one of: ${names.join(', ')}`)
+const byDefault = values.published ? PUBLISHED : SCENARIOS
+const chosen = positionals.length === 0 ? byDefault : SCENARIOS.filter(({ name }) => positionals.includes(name))
 
 const runCount = positiveInteger('--runs', values.runs)
 const pinCount = values.pins === undefined ? undefined : positiveInteger('--pins', values.pins)
 
 const theirEnv = Object.fromEntries(values['against-env'].map((words) => words.split(/=(.*)/s, 2)))
+const againstCommit = values['against-commit']
+const earlierBins = againstCommit === undefined ? undefined : await buildEarlier(againstCommit)
 const rows: Row[] = []
 for (const scenario of chosen) {
   const runs: Run[] = []
-  while (runs.length < runCount) {
-    process.stderr.write(`${scenario.name} ...\n`)
-    runs.push(await runOnce(scenario))
-  }
+  while (runs.length < runCount)
+    runs.push(await (earlierBins === undefined ? runOnce(scenario) : runBothBuilds(scenario, earlierBins)))
   rows.push(...rowsOf(scenario.name, runs))
 }
 
 print()
 if (values.json !== undefined) {
   const machine = { cpu: cpus()[0]?.model ?? 'unknown', cores: cpus().length, node: process.version, commit: commit() }
-  const against = values.against === undefined ? {} : { theirEnv }
+  const against = values.against === undefined ? { againstCommit } : { theirEnv }
   writeFileSync(
     values.json,
     `${JSON.stringify({ date: new Date().toISOString(), scale, machine, ...against, rows }, null, 2)}\n`
@@ -134,26 +159,64 @@ if (values.json !== undefined) {
 
 function positiveInteger(option: string, text: string): number {
   if (/^[1-9]\d*$/.test(text)) return Number(text)
-  process.stderr.write(`${option} must be a positive integer, not ${text}\n`)
+  fail(`${option} must be a positive integer, not ${text}`)
+}
+
+function fail(message: string): never {
+  process.stderr.write(`${message}\n`)
   process.exit(1)
 }
 
+/** @returns the directory of the programs of a commit */
+async function buildEarlier(name: string): Promise<string> {
+  if (values.against !== undefined || values['against-env'].length > 0)
+    fail('--against-commit cannot be combined with --against or --against-env')
+  if (values.json !== undefined && dirname(resolve(values.json)) === join(import.meta.dirname, 'results'))
+    fail('bench/results has the comparison with the Go release. Pass a file in another directory to --json')
+  return buildCommit(name).catch((err: Error) => fail(err.message))
+}
+
+/** A build that fails leaves its column empty, so that a long comparison keeps its other scenarios. */
+async function runBothBuilds({ name }: Scenario, earlier: string): Promise<Run> {
+  const option = (key: 'pins' | 'keep' | 'profile'): string[] =>
+    values[key] === undefined ? [] : [`--${key}`, values[key]]
+  const flags = (['small', 'large', 'published', 'no-restic'] as const)
+    .filter((key) => values[key])
+    .map((key) => `--${key}`)
+  const run = async (label: string, bins: string, args: string[]): Promise<Figure[]> => {
+    process.stderr.write(`${label}: `)
+    const start = performance.now()
+    const figures = await runWithBuild(bins, [...flags, ...option('pins'), ...args, name])
+    const seconds = ((performance.now() - start) / 1000).toFixed(0)
+    process.stderr.write(`${label}: ${name} ${figures === undefined ? 'FAILED after' : 'took'} ${seconds} s\n`)
+    if (figures === undefined) process.exitCode = 1
+    return figures ?? []
+  }
+  return {
+    // It gets no kept datastores, which it may be too old to open.
+    theirs: await run(String(againstCommit), earlier, ['--no-restic']),
+    ours: await run('ours', OUR_BINS, [...option('keep'), ...option('profile')])
+  }
+}
+
 async function runOnce(scenario: Scenario): Promise<Run> {
+  process.stderr.write(`${scenario.name} ...\n`)
   const { against, profile, keep } = values
+  const common = { pins: pinCount, isPublishedOnly: values.published, usesRestic: !values['no-restic'] }
   const theirs =
     against === undefined
       ? []
       : await scenario.run({
+          ...common,
           bins: against,
           scale: scale === 'large' ? 'full' : scale,
           hasBatches: false,
-          pins: pinCount,
           env: theirEnv
         })
   // Both sides do the same work, without the shortened timers of the tests.
   const env = { ...GO_DEFAULTS, ...(profile !== undefined && profiled(join(profile, scenario.name))) }
   return {
-    ours: await scenario.run({ bins: OUR_BINS, scale, hasBatches: true, pins: pinCount, keep, env }),
+    ours: await scenario.run({ ...common, bins: OUR_BINS, scale, hasBatches: true, keep, env }),
     theirs
   }
 }
@@ -166,6 +229,7 @@ function profiled(directory: string): Record<string, string> {
 }
 
 function print(): void {
+  if (againstCommit !== undefined) return printCommits(againstCommit)
   const lines = rows.map(({ ours, theirs, ratios }) => {
     const other = theirs === undefined ? ' | |' : ` | ${format(theirs.value)} | ${formatRatios(ratios)}`
     return `| ${ours.name} | ${format(ours.value)}${values.against === undefined ? '' : other} | ${ours.unit} |`
@@ -175,6 +239,16 @@ function print(): void {
       ? ['| figure | value | unit |', '|---|---|---|']
       : ['| figure | ours | theirs | ours/theirs | unit |', '|---|---|---|---|---|']
   process.stdout.write(`${[...head, ...lines].join('\n')}\n`)
+}
+
+function printCommits(name: string): void {
+  const lines = rows.map((row) => {
+    const { scenario, ours, theirs, ratios } = row
+    const other = theirs === undefined ? ['', ''] : [format(theirs.value), formatRatios(ratios)]
+    return [scenario, ours.name, format(ours.value), ...other, ours.unit, isWorse(row) ? 'WORSE' : '']
+  })
+  const head = ['scenario', 'figure', 'ours', name, `ours/${name}`, 'unit', 'over 20% worse']
+  for (const cells of [head, head.map(() => '---'), ...lines]) process.stdout.write(`| ${cells.join(' | ')} |\n`)
 }
 
 /** The median, and of several runs the range. */

@@ -39,7 +39,7 @@ export function importedPeer({ name, sizes, isHeld, measure }: ImportedPeerInit)
     name,
     async run(context) {
       const figures: Figure[] = []
-      for (const count of sizes[context.scale]) {
+      for (const count of sizes[context.scale].slice(context.isPublishedOnly ? -1 : 0)) {
         const measured = await withImported(count, isHeld, context, (imported) => measure(imported, context))
         figures.push(...measured.map((figure) => withPrefix(`${count} pins: `, figure)))
       }

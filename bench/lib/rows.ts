@@ -27,6 +27,15 @@ export function rowsOf(scenario: string, runs: readonly Run[]): Row[] {
   })
 }
 
+/** Factor beyond which a figure counts as worse than that of another commit. */
+const TOLERANCE = 1.2
+
+/** True if ours is over 20% worse. A rate is better if it is higher, and any other figure if it is lower. */
+export function isWorse({ ours, ratios }: Row): boolean {
+  const ratio = median(ratios)
+  return ratios.length > 0 && (ours.unit.endsWith('/s') ? 1 / ratio : ratio) > TOLERANCE
+}
+
 function withMedian(figure: Figure, all: readonly Figure[]): Figure {
   return { ...figure, value: median(all.map(({ value }) => value)) }
 }

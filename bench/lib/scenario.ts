@@ -26,6 +26,10 @@ export interface ScenarioContext {
   scale: 'small' | 'full' | 'large'
   /** Whether the programs have the pages and batches that the Go release has not. */
   hasBatches: boolean
+  /** Whether to skip the slow steps whose figures docs/performance.md does not show. */
+  isPublishedOnly: boolean
+  /** Whether restic does the same work, if it is installed. */
+  usesRestic: boolean
   /** Pins of the scenario `scale`, instead of the number that follows from {@link scale}. */
   pins?: number | undefined
   /** Directory in which scenarios keep generated datastores for later runs. */

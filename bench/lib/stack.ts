@@ -1,11 +1,9 @@
 /** Clusters whose peers each have a real IPFS node: the embedded one for our programs, and Kubo for others. */
-import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
-import { connect, createServer } from 'node:net'
-import type { AddressInfo, Server, Socket } from 'node:net'
 import { join } from 'node:path'
 import { TestCluster } from '../../e2e/harness/cluster.ts'
 import { temporaryDirectory } from '../../e2e/harness/directory.ts'
+import { DistantLink } from '../../e2e/harness/distant-link.ts'
 import { startKubo } from '../../e2e/harness/ipfs.ts'
 import type { Kubo } from '../../e2e/harness/ipfs.ts'
 import { OUR_BINS } from '../../e2e/harness/peer.ts'
@@ -23,14 +21,17 @@ export class Stack implements AsyncDisposable {
   readonly #parts = new AsyncDisposableStack()
   readonly #directory = this.#parts.use(temporaryDirectory())
   readonly #kubos = new Map<Peer, Kubo>()
-  readonly #relays: Server[] = []
+  readonly #relays: DistantLink[] = []
   readonly #bins: string
+  readonly #peerRoundTrip: number
   readonly cluster: TestCluster
 
-  constructor({ bins, env }: ScenarioContext) {
+  /** @param peerRoundTrip - between the cluster peers, in milliseconds */
+  constructor({ bins, env }: ScenarioContext, peerRoundTrip = 0) {
+    this.#peerRoundTrip = peerRoundTrip
     this.#bins = bins
     this.#parts.defer(async () => {
-      for (const relay of this.#relays) relay.close()
+      for (const relay of this.#relays) relay[Symbol.dispose]()
       await Promise.all(this.#kubos.values().map((kubo) => kubo.kill()))
     })
     // The scenario connects the nodes, so that it controls their round trip.
@@ -51,7 +52,8 @@ export class Stack implements AsyncDisposable {
    */
   async add(roundTrip = 0, env: Record<string, string> = {}): Promise<Peer> {
     const kubo = this.#bins === OUR_BINS ? undefined : await this.#startKubo()
-    const peer = await this.cluster.add(this.#bins, { ipfsPort: kubo?.port, env })
+    const peer = await this.cluster.make(this.#bins, { ipfsPort: kubo?.port, env })
+    await (this.#peerRoundTrip === 0 ? this.cluster.join(peer) : this.#joinDistantly(peer))
     if (kubo !== undefined) this.#kubos.set(peer, kubo)
     await this.#connect(peer, roundTrip)
     return peer
@@ -69,13 +71,27 @@ export class Stack implements AsyncDisposable {
     await this.cluster.settled(followers)
   }
 
+  /** Starts a peer that the others reach only through a relay. */
+  async #joinDistantly(peer: Peer): Promise<void> {
+    const port = Number(peer.env.CLUSTER_LISTENMULTIADDRESS?.split('/').at(-1))
+    peer.env.CLUSTER_ANNOUNCEMULTIADDRESS = await this.#relay(port, this.#peerRoundTrip)
+    const others = this.cluster.peers.filter(({ running }) => running)
+    const bootstrap = others.map(({ env, id }) => `${env.CLUSTER_ANNOUNCEMULTIADDRESS}/p2p/${id}`).join(',')
+    await peer.start('ready', bootstrap === '' ? [] : ['--bootstrap', bootstrap])
+  }
+
   async #connect(peer: Peer, roundTrip: number): Promise<void> {
     for (const other of this.cluster.peers.filter((each) => each.running && each !== peer)) {
       const { Addresses } = JSON.parse(await ipfs(other, 'id')) as { Addresses: string[] }
       const [, port = '', id = ''] = /\/tcp\/(\d+)\/p2p\/(\w+)/.exec(Addresses.join()) ?? []
-      const reached = roundTrip === 0 ? port : await this.#relay(Number(port), roundTrip / 2)
-      await ipfs(peer, `swarm/connect?arg=/ip4/127.0.0.1/tcp/${reached}/p2p/${id}`)
+      const reached = roundTrip === 0 ? `/ip4/127.0.0.1/tcp/${port}` : await this.#relay(Number(port), roundTrip)
+      await ipfs(peer, `swarm/connect?arg=${reached}/p2p/${id}`)
     }
+  }
+
+  /** Bytes that have passed with a delay. */
+  get relayedBytes(): number {
+    return sum(this.#relays.map(({ bytes }) => bytes))
   }
 
   /** The port of the gateway of the IPFS node of a peer. */
@@ -131,20 +147,11 @@ export class Stack implements AsyncDisposable {
     return kubo
   }
 
-  /** Forwards connections to a port, with a delay in each direction. @returns its own port */
-  async #relay(port: number, delay: number): Promise<number> {
-    const forward = (from: Socket, to: Socket): void => {
-      from.setNoDelay().on('data', (bytes) => setTimeout(() => to.write(bytes), delay))
-      from.on('error', () => {}).on('close', () => setTimeout(() => to.destroy(), delay))
-    }
-    const relay = createServer((socket) => {
-      const target = connect(port, '127.0.0.1')
-      forward(socket, target)
-      forward(target, socket)
-    })
-    this.#relays.push(relay.listen(0, '127.0.0.1'))
-    await once(relay, 'listening')
-    return (relay.address() as AddressInfo).port
+  /** @returns the multiaddr at which a relay with that round trip leads to a port */
+  async #relay(port: number, roundTrip: number): Promise<string> {
+    const link = await DistantLink.open(port, roundTrip)
+    this.#relays.push(link)
+    return link.host
   }
 }
 

@@ -13,7 +13,7 @@ const THREE = 'replication-min=3&replication-max=3'
 const CLIENTS = 16
 const READS = 4
 /** Between the IPFS nodes of a wide-area network, in milliseconds. */
-const ROUND_TRIP = 80
+export const ROUND_TRIP = 80
 /** Between continents, in milliseconds. */
 const LONG_ROUND_TRIP = 120
 const SIZES = {
@@ -50,7 +50,7 @@ export const content: Scenario = {
       figures.push(...(await steps.pin(`pin a tree of ${files} files at ${ROUND_TRIP} ms`, tree(files, 20_000))))
     }
     // The Go release has no `get`.
-    if (context.bins !== OUR_BINS) return figures
+    if (context.bins !== OUR_BINS || context.isPublishedOnly) return figures
     await using stack = new Stack(context)
     const steps = await Steps.start(stack, LONG_ROUND_TRIP)
     const subject = `${nested} files in 111 directories at ${LONG_ROUND_TRIP} ms`
@@ -62,7 +62,7 @@ export const content: Scenario = {
   }
 }
 
-class Steps {
+export class Steps {
   readonly #stack: Stack
   readonly #first: Peer
 

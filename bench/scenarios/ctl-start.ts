@@ -25,11 +25,15 @@ export const ctlStart: Scenario = {
         `/ip4/127.0.0.1/tcp/${peer.restPort}`
       ]
       const cid = rawCid('ctl-start').toString()
+      const published = [
+        await cpuTime(context, 'ctl id', [...ctl, 'id']),
+        await cpuTime(context, 'ctl pin add --no-status', [...ctl, 'pin', 'add', '--no-status', cid])
+      ]
+      if (context.isPublishedOnly) return published
       return [
         await wallTime(context, 'ctl --version', [...ctl, '--version']),
         await wallTime(context, 'ctl id', [...ctl, 'id']),
-        await cpuTime(context, 'ctl id', [...ctl, 'id']),
-        await cpuTime(context, 'ctl pin add --no-status', [...ctl, 'pin', 'add', '--no-status', cid]),
+        ...published,
         await cpuTime(context, 'ctl pin ls CID', [...ctl, 'pin', 'ls', cid]),
         await cpuTime(context, 'ctl status CID', [...ctl, 'status', cid]),
         await cpuTime(context, 'service --version', [join(bins, 'ipfs-cluster-service'), '--version']),

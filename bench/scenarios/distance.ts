@@ -39,7 +39,7 @@ export const distance: Scenario = {
     const target = join(home, 'restored')
     copyRealTree(tree, FILES[context.scale])
     const tools = [await ours(parts.use(new Stack(context)), home, tree)]
-    if (await hasRestic()) tools.push(await restic(parts, home, tree))
+    if (context.usesRestic && (await hasRestic())) tools.push(await restic(parts, home, tree))
     const removeCache = (): void => rmSync(join(home, '.cache'), { recursive: true, force: true })
 
     const figures: Figure[] = []

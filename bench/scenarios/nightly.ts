@@ -40,7 +40,7 @@ export const nightly: Scenario = {
     const figures = context.scale === 'large' ? [] : await home.add(context, 'plain', [])
     await runClient(home.path, CTL, ['key', 'add'])
     figures.push(...(await home.add(context, 'encrypted', ['--encrypt'])))
-    if (!(await hasRestic())) return figures
+    if (!context.usesRestic || !(await hasRestic())) return figures
     await runClient(home.path, 'restic', ['init'])
     return [...figures, ...(await home.measure('restic', () => runClient(home.path, 'restic', ['backup', home.tree])))]
   }

@@ -32,6 +32,7 @@ const stalls = importedPeer({ name: 'recovery', sizes: SIZES, isHeld: false, mea
 export const recovery: Scenario = {
   name: 'recovery',
   async run(context) {
+    if (context.isPublishedOnly) return firstList.run(context)
     const figures = [...(await firstList.run(context)), ...(await lists.run(context))]
     // In a Go peer each pin without a provider holds a slot for two minutes, so that it would take hours.
     return [...figures, ...(context.hasBatches ? await stalls.run(context) : [])]

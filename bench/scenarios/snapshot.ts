@@ -38,7 +38,7 @@ export const snapshot: Scenario = {
     await runClient(home, CTL, ['key', 'add'])
     await using stack = new Stack(context)
     const tools = await clusterTools(stack, home)
-    if (await hasRestic()) tools.push(await restic(home))
+    if (context.usesRestic && (await hasRestic())) tools.push(await restic(home))
     const bench = new Measurements(tools, content, join(home, 'restored'))
     await bench.run(context)
     return bench.figures

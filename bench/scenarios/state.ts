@@ -16,7 +16,7 @@ export const state: Scenario = importedPeer({ name: 'state', sizes: SIZES, isHel
 
 async function measure(
   { peer, directory, count, seconds }: ImportedPeer,
-  { hasBatches: hasPages, scale }: ScenarioContext
+  { hasBatches: hasPages, scale, isPublishedOnly }: ScenarioContext
 ): Promise<Figure[]> {
   const start = performance.now()
   await peer.start('rest')
@@ -29,8 +29,10 @@ async function measure(
     ...memoryOf(peer, 'after the lists'),
     { name: 'peak memory', value: peakMemory(peer.daemon.pid), unit: 'MiB' }
   ]
-  await rested(peer, scale)
-  figures.push(...memoryOf(peer, 'at rest again'))
+  if (!isPublishedOnly) {
+    await rested(peer, scale)
+    figures.push(...memoryOf(peer, 'at rest again'))
+  }
   await peer.stop()
   figures.push({ name: 'disk', value: sizeOf(join(directory, 'peer')) / MIB, unit: 'MiB' })
   const exported = await timeService(peer, ['state', 'export', '-f', join(directory, 'out.json')])

@@ -39,10 +39,11 @@ export const status: Scenario = {
 }
 
 /** Numbers of peers and of pins. */
-function casesOf({ scale, hasBatches }: ScenarioContext): (readonly [number, number])[] {
+function casesOf({ scale, hasBatches, isPublishedOnly }: ScenarioContext): (readonly [number, number])[] {
   const cases = (scale === 'large' ? [1, 3, 9] : [3]).flatMap((size) =>
     PINS[scale].map((count) => [size, count] as const)
   )
+  if (isPublishedOnly) return cases.slice(-1)
   // For the time of a page, which the Go release does not have.
   return scale === 'full' && hasBatches ? [...cases, [5, 20_000]] : cases
 }

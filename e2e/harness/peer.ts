@@ -7,8 +7,8 @@ import { Program, runProgram } from './process.ts'
 import { killAllIn } from './processes.ts'
 import { SAFEGUARDS } from './safeguards.ts'
 
-/** Directory with the programs of this repository. */
-export const OUR_BINS: string = join(import.meta.dirname, '../../dist/bin')
+/** Directory with the programs of this repository. The benchmarks set the variable to measure another commit. */
+export const OUR_BINS: string = process.env.IPFS_CLUSTER_TEST_BINS ?? join(import.meta.dirname, '../../dist/bin')
 
 /** Milliseconds in which a peer must start. It takes two seconds on an idle machine. */
 const START_TIMEOUT = 180_000

@@ -41,6 +41,27 @@ it('the benchmark reports the median of several runs and compares results by nam
   }
 }, 300_000)
 
+it('the benchmark compares the embedded nodes of two commits', async () => {
+  const args = ['--against-commit', 'HEAD', 'wan']
+  const { code, stdout, stderr } = await runProgram(process.execPath, [...NODE_ARGS, ...args])
+  expect({ code, ...(code !== 0 && { stderr }) }).toEqual({ code: 0 })
+  expect(stdout).toContain('| ours | HEAD | ours/HEAD |')
+  expect(stdout).toMatch(/\| wan \| pin a file of 4 MiB at 80 ms( \| [\d.]+){3} \| s \|/)
+}, 900_000)
+
+it('the benchmark does not save a comparison of commits as the published results', async () => {
+  const file = join(BENCH, '../results/go.json')
+  const { code, stderr } = await runProgram(process.execPath, [
+    ...NODE_ARGS,
+    '--against-commit',
+    'HEAD',
+    '--json',
+    file
+  ])
+  expect(code).toBe(1)
+  expect(stderr).toContain('bench/results has the comparison with the Go release')
+})
+
 it('the benchmark lists the valid scenarios when given an unknown name', async () => {
   const { code, stderr } = await runProgram(process.execPath, [...NODE_ARGS, 'nothing'])
   expect(code).toBe(1)

@@ -1,11 +1,12 @@
 /** Generates docs/performance.md and its chart from the recorded run of the benchmarks. */
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './project.ts'
 
 const RESULTS = 'bench/results/go.json'
 const COMMAND_RESULTS = 'bench/results/commands.json'
 const CONTENT_RESULTS = 'bench/results/content.json'
+const WAN_RESULTS = 'bench/results/wan.json'
 const RATE_RESULTS = 'bench/results/pin-rates.json'
 const TENANT_RESULTS = 'bench/results/tenants.json'
 const SNAPSHOT_RESULTS = 'bench/results/snapshot.json'
@@ -47,14 +48,19 @@ const FIGURES: readonly (readonly [label: string, scenario: string, figure: stri
 const TIME_TARGETS: Readonly<Record<string, number>> = {
   'pin a file of 128 MiB': 1.5,
   'read a file of 128 MiB 4 times through the gateway': 1.5,
-  'add 1000 files of 8 KiB one by one': 1.3
+  'add 1000 files of 8 KiB one by one': 1.3,
+  'add a file of 32 MiB at 80 ms': 1.3,
+  'pin a file of 32 MiB at 80 ms': 0.5
 }
 
 /** Upper limit for the latency under attack, relative to that of an idle cluster. */
 const TENANT_TARGET = 5
 
 function read(path: string): { date: string; machine: { cpu: string; cores: number }; rows: Row[] } {
-  return JSON.parse(readFileSync(join(root, path), 'utf8')) as ReturnType<typeof read>
+  const file = JSON.parse(readFileSync(join(root, path), 'utf8')) as ReturnType<typeof read>
+  if ('againstCommit' in file)
+    throw new Error(`${path} compares two commits: run its scenarios without --against-commit`)
+  return file
 }
 
 const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1] ?? NaN
@@ -142,10 +148,11 @@ function commandTable(): string {
 
 /** Has three rows for each step: its time, its CPU time and its peak memory. */
 const content = read(CONTENT_RESULTS)
-const contentRow = finder(content.rows)
+const contentRows = [...content.rows, ...(existsSync(join(root, WAN_RESULTS)) ? read(WAN_RESULTS).rows : [])]
+const contentRow = finder(contentRows)
 
 function contentTable(): string {
-  const lines = content.rows
+  const lines = contentRows
     .filter(({ ours, theirs }) => theirs !== undefined && !ours.name.includes(':'))
     .map(({ ours: { name, value }, theirs, ratios }) => [
       capitalized(name),
@@ -263,7 +270,7 @@ ${contentTable()}
 
 The figures are medians of three runs on ${content.date.slice(0, 10)}, on two shared cores without SHA instructions, and can vary by 20%.
 The embedded node syncs blocks to disk and checks a checksum on every read, which Kubo does not by default. No node announced
-content. A TCP relay between the nodes added the 80 ms.
+content. TCP relays added the 80 ms between the nodes, and for a single large file also between the peers.
 
 ## Tenants
 
@@ -301,7 +308,7 @@ the path of Kubo. Go peers search the local network for gateways, so use a netwo
 npm run bench -- --against DIR --json ${COMMAND_RESULTS} commands follower
 npm run bench -- --against DIR --runs 3 --json ${RESULTS} \\
   ${[...new Set(results.map(({ scenario }) => scenario))].join(' ')}
-for scenario in pin-rates content; do
+for scenario in pin-rates content wan; do
   npm run bench -- --against DIR --runs 3 --json bench/results/$scenario.json \\
     --against-env CLUSTER_CRDT_BATCHING_MAXBATCHSIZE=100 \\
     --against-env CLUSTER_CRDT_BATCHING_MAXBATCHAGE=500ms $scenario
@@ -311,6 +318,7 @@ npm run bench -- --runs 3 --json ${SNAPSHOT_RESULTS} snapshot distance one-file
 npm run docs
 \`\`\`
 
+To compare every figure with an earlier commit, run \`npm run bench -- --published --against-commit COMMIT\`.
 See [bench/README.md](../bench/README.md) for all options and scenarios, and [limits.md](limits.md) for known limits.
 `
 }
