@@ -8,12 +8,12 @@ import { temporaryDirectory } from '../../e2e/harness/directory.ts'
 import { Link } from '../../e2e/harness/link.ts'
 import { OUR_BINS } from '../../e2e/harness/peer.ts'
 import type { Peer } from '../../e2e/harness/peer.ts'
-import { profileOf } from '../../packages/snapshots/src/writer/incremental.ts'
+import type * as Incremental from '../../packages/snapshots/src/writer/incremental.ts'
 import type { LocalEntry } from '../../packages/snapshots/src/files/interface.ts'
-import { DagBuilder } from '../../packages/snapshots/src/writer/dag-builder.ts'
-import { ObjectCache } from '../../packages/snapshots/src/writer/object-cache.ts'
-import { encryptingStore, randomId } from '../../packages/snapshots/src/writer/objects.ts'
-import { DirectoryWriter } from '../../packages/snapshots/src/writer/directory-writer.ts'
+import type * as DagBuilders from '../../packages/snapshots/src/writer/dag-builder.ts'
+import type * as ObjectCaches from '../../packages/snapshots/src/writer/object-cache.ts'
+import type * as Objects from '../../packages/snapshots/src/writer/objects.ts'
+import type * as DirectoryWriters from '../../packages/snapshots/src/writer/directory-writer.ts'
 import { hasRestic, runClient } from '../lib/client-run.ts'
 import type { ClientRun } from '../lib/client-run.ts'
 import type { Figure, Scenario, ScenarioContext } from '../lib/scenario.ts'
@@ -130,8 +130,18 @@ function pathOf(i: number): string {
   return `projects/project-${digits(4800, 3)}/packages/module-${digits(240, 4)}/source-${digits(12, 5)}/document-${digits(1, 7)}.txt`
 }
 
+/** Loads a module of the writer from the commit that is measured, whose `get` may not read today's format. */
+async function loadWriter<T>(name: string): Promise<T> {
+  return (await import(join(OUR_BINS, '../../packages/snapshots/src/writer', `${name}.ts`))) as T
+}
+
 /** @returns the CID of its root */
 async function addSyntheticTree(peer: Peer, count: number, publicKey: string): Promise<string> {
+  const { profileOf } = await loadWriter<typeof Incremental>('incremental')
+  const { DagBuilder } = await loadWriter<typeof DagBuilders>('dag-builder')
+  const { ObjectCache } = await loadWriter<typeof ObjectCaches>('object-cache')
+  const { encryptingStore, randomId } = await loadWriter<typeof Objects>('objects')
+  const { DirectoryWriter } = await loadWriter<typeof DirectoryWriters>('directory-writer')
   async function* tree(): AsyncGenerator<LocalEntry, void, void> {
     yield { type: 'directory', name: 'tree' }
     for (let i = 0; i < count; i++) {
