@@ -26,8 +26,8 @@ interface KnownMember {
   /** See {@link PeerTable.countAbsence}. */
   readonly absentFor?: number
   readonly tags?: Tags | undefined
-  /** Time of its last ping as a writer of this cluster, in Unix milliseconds. Set while it declares another cluster. */
-  readonly lastSeenAsWriter?: number | undefined
+  /** Time of its last ping as a writer that subscribed to the CRDT topic of this cluster, in Unix milliseconds. */
+  readonly lastSubscribed?: number | undefined
 }
 
 export interface PeerTableComponents {
@@ -164,17 +164,16 @@ export class PeerTable implements Startable {
 
   /**
    * The members that count as peers of another cluster, each with the `cluster_name` that it declares. Clusters may
-   * share a secret, and trust every peer that has it. So a trusted writer is a member only if it replicates this
-   * pinset, as do versions that declare no name, or if it is listed or has been a writer here, and was not removed.
+   * share a secret, and trust every peer that has it. So a trusted writer is a member only if it is listed, or
+   * has lately subscribed to this pinset, as do the versions that declare no name. A removal ends both.
    */
   foreignMembers(): Map<PeerId, string | undefined> {
-    const { metrics, schedulingStates, subscribers } = this.#components
+    const { metrics, schedulingStates, facts } = this.#components
     const isMember = (id: PeerId): boolean => {
       if (!['trusted', 'listed'].includes(this.#grantOf(id))) return false
-      if (subscribers?.().includes(id) === true) return true
-      const lastSeen = lastSeenAsWriter(this.#known.get(id)) ?? 0
-      const isExpected = this.#components.facts.isListed(id) || this.#now() - lastSeen <= FORGET_AFTER
-      return isExpected && !schedulingStates.hasLeft(id, lastSeen)
+      const { lastSubscribed = 0 } = this.#known.get(id) ?? {}
+      const isExpected = facts.isListed(id) || this.#now() - lastSubscribed <= FORGET_AFTER
+      return isExpected && !schedulingStates.hasLeft(id, lastSubscribed)
     }
     const foreign = metrics.latest('ping').filter((ping) => isForeignWriter(ping, this.#declaration))
     return new Map(
@@ -317,6 +316,7 @@ export class PeerTable implements Startable {
       this.#known.set(id, { id, peername: '', ...this.#known.get(id), lastSeen: this.#now(), absentFor: 0 })
     }
     const published = this.#publishedTags()
+    const subscribers = new Set(this.#components.subscribers?.())
     for (const peer of this.#lacksTagSince.keys()) if (!online.has(peer)) this.#lacksTagSince.delete(peer)
     for (const ping of pings) {
       const before = this.#known.get(ping.peer)
@@ -325,10 +325,12 @@ export class PeerTable implements Startable {
         id: ping.peer,
         peername: valueOfPing(ping).peername || (before?.peername ?? ''),
         tags: this.#tagsToRemember(ping.peer, lastSeen, published.get(ping.peer)),
-        declaration: declarationIn(ping, this.#declaration) ?? before?.declaration,
-        lastSeenAsWriter: isForeignWriter(ping, this.#declaration) ? lastSeenAsWriter(before) : undefined
+        declaration: declarationIn(ping, this.#declaration) ?? before?.declaration
       }
-      this.#known.set(member.id, { ...before, ...member, lastSeen, absentFor: 0 })
+      const isSubscribed = subscribers.has(ping.peer) && valueOfPing(ping).declaration?.role === 'writer'
+      const lastSubscribed = isSubscribed ? lastSeen : before?.lastSubscribed
+      this.#known.set(member.id, { ...before, ...member, lastSeen, lastSubscribed, absentFor: 0 })
+      hasChanged ||= isSubscribed && before?.lastSubscribed === undefined
       hasChanged ||= !isDeepStrictEqual({ ...before, ...member }, before)
     }
     if (this.#forget() || hasChanged || this.#now() - this.#writtenAt >= WRITE_INTERVAL) this.#written = this.#write()
@@ -416,10 +418,6 @@ function isForeignWriter(ping: ReceivedMetric, own: Declaration): boolean {
   return own.role === 'writer' && declaration?.role === 'writer' && isForeign(declaration, own)
 }
 
-function lastSeenAsWriter(member: KnownMember | undefined): number | undefined {
-  return member?.declaration?.role === 'writer' ? member.lastSeen : member?.lastSeenAsWriter
-}
-
 function readMember(value: unknown): KnownMember {
   const stored = (value ?? {}) as Record<string, unknown>
   const { id, peername, lastSeen, tags, declaration, absentFor, ...unknown } = stored
@@ -435,7 +433,7 @@ function readMember(value: unknown): KnownMember {
     lastSeen: Number(lastSeen),
     declaration: declaration ? readDeclaration(declaration as Record<string, unknown>) : undefined,
     absentFor: Number(absentFor) || 0,
-    lastSeenAsWriter: Number(stored['lastSeenAsWriter']) || undefined,
+    lastSubscribed: Number(stored['lastSubscribed']) || undefined,
     tags: hasTags ? (tags as Tags) : undefined
   }
 }

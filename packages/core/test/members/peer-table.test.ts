@@ -29,7 +29,7 @@ class Cluster {
   declaration: Declaration | undefined = WRITER
   peerset: (() => PeerId[]) | undefined
   readonly listed = new Set<PeerId>()
-  readonly subscribers: PeerId[] = []
+  subscribers: PeerId[] = []
 
   async start(datastore: Datastore, pingTtl = 0, interval = 1): Promise<PeerTable> {
     const warn = (line: string): void => void this.warnings.push(line)
@@ -318,11 +318,25 @@ describe('the members that count as peers of another cluster', () => {
     expect([...table.foreignMembers()]).toEqual(isReported ? [[peer, 'blue']] : [])
   })
 
+  it('exclude a stranger that an earlier version has remembered as a writer', async () => {
+    const cluster = new Cluster()
+    const datastore = await store()
+    const stored = [{ id: PEER, peername: 'node1', lastSeen: cluster.time, declaration: WRITER }]
+    await datastore.put('/ts/members/all', new TextEncoder().encode(JSON.stringify(stored)))
+    cluster.names.set(PEER, 'node1')
+    cluster.declaration = BLUE
+    const table = await cluster.start(datastore)
+    await table.update()
+    await table.stop()
+    expect(table.foreignMembers().size).toBe(0)
+  })
+
   it('include a former writer, also after a restart, until it returns or would be forgotten', async () => {
     const cluster = new Cluster()
     const datastore = await store()
     async function reportedAfterRestart(declaration: Declaration, days: number): Promise<PeerId[]> {
       cluster.declaration = declaration
+      cluster.subscribers = declaration === WRITER ? [PEER] : []
       cluster.time += days * DAY
       const table = await cluster.start(datastore)
       await table.update()
