@@ -6,6 +6,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { messageOf, syncDirectory } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
+import { migrateRaftLog } from '../../legacy/raft-log.ts'
 import type { StoredPin } from '../../state/index.ts'
 import {
   DAMAGED_DATABASE,
@@ -41,6 +42,7 @@ export class RaftDisk {
   readonly state: RaftState
   readonly snapshots: SnapshotFiles
   readonly #peerId: PeerId
+  readonly #datastore: RaftComponents['datastore']
   readonly #init: Pick<RaftInit, 'backupsRotate' | 'dataFolder' | 'importPeerset' | 'initPeerset'>
   readonly #log: Logger
   /** The newest snapshot when the directory was read. */
@@ -50,6 +52,7 @@ export class RaftDisk {
 
   constructor(components: RaftComponents, init: RaftInit) {
     this.#peerId = components.peerId
+    this.#datastore = components.datastore
     this.#init = init
     this.#log = components.logger.forComponent('raft')
     this.store = new RaftLogStore(init.dataFolder)
@@ -267,6 +270,7 @@ export class RaftDisk {
 
   async #readFiles(): Promise<void> {
     const { dataFolder } = this.#init
+    await migrateRaftLog(this.#datastore, dataFolder)
     this.#snapshot = await this.snapshots.newest()
     const snapshot = this.#snapshot?.position
     const { index = 0, term = 0 } = snapshot?.last ?? {}
