@@ -3,6 +3,7 @@ import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import type { PeerId } from '@ipfs-cluster/api'
 import { countRefusals } from '../access/admission/count-refusals.ts'
 import { adder } from '../content/import/index.ts'
+import { migrateLedgers } from '../legacy/ledgers.ts'
 import type { ClusterEvents } from '../members/events.ts'
 import type { Network } from '../network/index.ts'
 import { dropOutdatedLedgers } from '../state/index.ts'
@@ -84,6 +85,7 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
   const { tracker, identity } = tracking
   const { metrics, swarm: ipfsSwarm } = monitoring
   const lifecycle = new Lifecycle(useCases, init.cluster)
+  const isFollower = init.cluster.followerMode === true
   const inStartOrder: readonly Startable[] = [
     connections?.network,
     store,
@@ -92,6 +94,7 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
     { start: () => (init.isDatastoreOutdated === true ? dropOutdatedLedgers(stores.datastore) : undefined) },
     // The facts start before anything that accepts the changes of other peers.
     stores.facts,
+    { start: () => migrateLedgers({ log, datastore: stores.datastore, facts: isFollower ? undefined : stores.facts }) },
     ...helpers,
     // The share loads its threshold before the consensus passes pins to the tracker.
     tracking.share,
