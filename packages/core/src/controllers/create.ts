@@ -3,6 +3,7 @@ import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import type { Consensus, Freshness } from '../consensus/index.ts'
 import type { Capacity } from '../ipfs/index.ts'
+import { legacyControllers } from '../legacy/controllers.ts'
 import type { LowerParts, OperationsDependencies, OperationsParts } from '../operations/create.ts'
 import type { PinTracker } from '../tracker/index.ts'
 import { acceptedLossController } from './accepted-losses.ts'
@@ -121,6 +122,7 @@ export function createControllers(
     acceptedLossController({ log, events, records, losses, damaged, ipfs, tracker, holdings, peerTable, coordination })
   )
   runtime.add(drainVerification)
+  for (const each of legacyControllers({ datastore, state, writer, records, ipfs, replacements })) runtime.add(each)
 
   // This registers `repair`, `moves`, `supplements`, `shard-placement`, `failed-replicas` and `drains`, which pass
   // keys to each other.
