@@ -26,6 +26,7 @@ import {
 } from '../../consensus/records/index.ts'
 import { replicationStateOf } from '../../content/replicas/holders.ts'
 import type { ClusterHoldings, Holders } from '../../content/replicas/index.ts'
+import { REMOVED_ALIASES } from '../../legacy/aliases.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import { withoutControl } from '../../state/index.ts'
 import { pinKey } from '../../state/codec/index.ts'
@@ -637,7 +638,7 @@ export class Aliases {
     const { author = '', isEdit = false } = deployment
     const importOptions = deployment.importOptions ?? modelOf(history, cid, deployment)?.alias.importOptions ?? ''
     const hasBase = versions.some((version) => version.id === base?.id && isLive(version))
-    const number = Math.max(highestNumber, removed) + 1
+    const number = Math.max(highestNumber, removed, (await records.get(REMOVED_ALIASES, name))?.number ?? 0) + 1
     return {
       ...AliasTag.zero(),
       name: alias.name,

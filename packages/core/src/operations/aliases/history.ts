@@ -1,6 +1,7 @@
 import { AliasRules, DEFAULT_KEEP, MAX_KEEP, Time } from '@ipfs-cluster/api'
 import type { Alias, AliasVersion, KeepReason, RunOrder } from '@ipfs-cluster/api'
 import { TAKEDOWN } from '../requests/request-view.ts'
+import { keepOf } from '../../legacy/aliases.ts'
 import { findForks } from './forks.ts'
 import { retain } from './retention.ts'
 import { isLive, isPending, isReady, isUnconfirmed, newestFirst, versionId, wasReady } from './version.ts'
@@ -28,7 +29,7 @@ export class History {
     this.versions = versions.toSorted(newestFirst)
     this.published = this.versions.find(wasReady)
     // A lost record is no reason to remove versions, so the default of `keep` covers the existing versions.
-    const keep = Math.min(MAX_KEEP, Math.max(DEFAULT_KEEP, versions.length))
+    const keep = keepOf(this.baseline?.alias) ?? Math.min(MAX_KEEP, Math.max(DEFAULT_KEEP, versions.length))
     this.rules = { ...AliasRules.zero(), keep, ...(versions.length > 0 && stored) }
   }
 

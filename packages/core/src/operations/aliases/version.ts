@@ -1,5 +1,6 @@
 import { compareText } from '@ipfs-cluster/api'
 import type { AliasTag, PinRequest, RunOrder } from '@ipfs-cluster/api'
+import { compareWithoutRuns } from '../../legacy/aliases.ts'
 
 /** A pin request that is a version of an alias. */
 export interface Version extends PinRequest {
@@ -49,5 +50,5 @@ export function compareRuns(a: RunOrder, b: RunOrder): number {
 
 /** Sorts versions from the newest to the oldest. */
 export function newestFirst(a: Version, b: Version): number {
-  return compareRuns(b.alias.order, a.alias.order) || compareText(b.id, a.id)
+  return compareRuns(b.alias.order, a.alias.order) || compareWithoutRuns(b.alias, a.alias) || compareText(b.id, a.id)
 }

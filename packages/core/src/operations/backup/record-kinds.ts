@@ -20,6 +20,7 @@ import {
   WEBHOOKS
 } from '../../consensus/records/index.ts'
 import type { RecordKind } from '../../consensus/records/index.ts'
+import { REMOVED_ALIASES } from '../../legacy/aliases.ts'
 
 export type AnyKind = Pick<RecordKind<unknown>, 'prefix' | 'idOf' | 'decode'>
 
@@ -51,6 +52,7 @@ export const BACKUP_KINDS: readonly AnyKind[] = [
   TOKENS,
   PEER_CREATORS,
   VERSION_NUMBERS,
+  REMOVED_ALIASES,
   SHARES,
   ...IPNS_KINDS,
   WEBHOOKS
