@@ -4,6 +4,7 @@ import { stat } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import { BackupFooter, parseJSON } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
+import { endsWithRecord, RECORDS_START, RECORDS_WARNING } from './legacy/records-export.ts'
 
 /** Maximum size of the footer at the end of a backup, in bytes. */
 const MAX_FOOTER = 256 * 1024
@@ -36,9 +37,16 @@ export class BackupVerifier {
     this.#tail = all.subarray(end)
   }
 
-  /** @throws ExitError if the backup is empty, truncated or corrupt */
-  end(): BackupFooter {
+  /**
+   * @param acceptsRecords - true to accept the file of an earlier `records export` too, which has no checksum
+   * @throws ExitError if the backup is empty, truncated or corrupt
+   */
+  end(acceptsRecords = false): BackupFooter {
     if (this.size === 0) throw this.#refusal('is empty')
+    if (acceptsRecords && this.#start.startsWith(RECORDS_START)) {
+      if (!endsWithRecord(this.#tail)) throw this.#refusal('is truncated: its last line is no record')
+      return { ...BackupFooter.zero(), warnings: [RECORDS_WARNING] }
+    }
     if (this.#start !== START)
       throw this.#refusal('is not a backup', 'To import an export, use "ipfs-cluster-service state import FILE".')
     const footer = footerOf(this.#tail)

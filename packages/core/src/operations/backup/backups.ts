@@ -19,6 +19,7 @@ import pMap from 'p-map'
 import type { Consensus } from '../../consensus/index.ts'
 import { SIZES } from '../../consensus/records/index.ts'
 import { isNodeUnreachable } from '../../ipfs/index.ts'
+import { asBackup } from '../../legacy/records-export.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { Facts } from '../../members/trust/facts.ts'
 import { decodePin, keyToText, pinKey, pinKeyToCid } from '../../state/codec/index.ts'
@@ -104,7 +105,7 @@ export class Backups {
     const reason = (await this.#whyOutdated(options)) ?? this.#components.removalGate.whyNoMajority
     if (reason !== undefined) throw notSynced('restore', reason)
     const { requiredFeatures } = this.#components.facts.current
-    yield* new Restore(this.#components, { ...options, requiredFeatures }).run(lines)
+    yield* new Restore(this.#components, { ...options, requiredFeatures }).run(asBackup(lines))
   }
 
   async #whyOutdated(options: AbortOptions): Promise<string | undefined> {

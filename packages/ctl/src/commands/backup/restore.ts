@@ -65,7 +65,7 @@ that are missing. If an entry fails, it continues and exits with status 2.
     const verifier = new BackupVerifier(file)
     for await (const bytes of read('Verifying')) verifier.add(bytes)
     line.clear()
-    for (const warning of verifier.end().warnings) warn(`when the backup was created: ${warning}`)
+    for (const warning of verifier.end(true).warnings) warn(`when the backup was created: ${warning}`)
 
     return await this.ask(async (client, output) => {
       await requireExtended(client, 'restore backups')
