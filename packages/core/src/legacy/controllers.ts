@@ -64,41 +64,50 @@ function metadataController({ state, writer, records }: LegacyComponents): Contr
   }
 }
 
-/** Marks the erasure-coded shards of 564076a1, which only the manifest of their pin tells from other shards. */
+/**
+ * Marks the erasure-coded pins of 564076a1 and their shards, which looked like those of any sharded pin. Only an index
+ * shard gives them away in a scan, so it is marked last.
+ */
 function shardsController({ state, writer, ipfs }: LegacyComponents): Controller {
-  /** The unmarked shards at the last scan. Those of the Go release stay unmarked, and must not cause further work. */
-  let unmarked = 0
   return {
     name: 'legacy-shards',
     needs: ['pinset'],
     takeoverAfter: TAKEOVER,
     async *keys({ scan }) {
       const roots: string[] = []
-      let count = 0
+      let hasUnmarked = false as boolean
       await scan((views) => {
         for (const view of views) {
-          if (isCodedPin(view)) roots.push(view.key)
-          else if (view.type === 'shard-pin' && !view.metadata.includes('tolerance":')) count++
+          if (view.type === 'meta-pin') roots.push(view.key)
+          else if (view.type === 'shard-pin' && !view.metadata.includes('tolerance":'))
+            hasUnmarked ||= isIndexShard(view.decode())
         }
       })
-      const hasMore = count > unmarked
-      unmarked = count
-      if (hasMore) yield* roots
+      if (hasUnmarked) yield* roots
     },
     async reconcile(key, { signal, coordinates }) {
       const root = await state.get(pinKeyToCid(key), { signal })
       const manifest = root && (await readManifest(ipfs, root, { signal }))
-      if (root === undefined || manifest === undefined) return
+      if (root === undefined || manifest === undefined) return undefined
+      if (!isCodedPin(root)) {
+        const coded: Pin = { ...root, mode: 'recursive', maxDepth: -1 }
+        if (!coordinates(root.cid) || !(await writer.swap(root, coded, 'edit', { signal }))) return 'wait'
+      }
+      const mark = (pin: Pin | undefined): Pin | undefined =>
+        isUnmarked(pin) ? withControl(pin, { tolerance: manifest.code.parity }) : undefined
       for (const cid of manifest.groups.flat()) {
         if (!isUnmarked(await state.get(cid, { signal }))) continue
         if (!coordinates(root.cid)) return 'wait'
-        const mark = (pin: Pin | undefined): Pin | undefined =>
-          isUnmarked(pin) ? withControl(pin, { tolerance: manifest.code.parity }) : undefined
         await writer.update(cid, 'edit', mark, { signal })
       }
       return undefined
     }
   }
+}
+
+/** Without an erasure code, only the first shard has no reference. */
+function isIndexShard({ reference, name }: Pin): boolean {
+  return reference === null && /-shard-[1-9]\d*$/.test(name)
 }
 
 function isUnmarked(pin: Pin | undefined): pin is Pin {
