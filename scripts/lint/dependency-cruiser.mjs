@@ -36,6 +36,9 @@ const DIRECTORIES = {
   ctl: ['output', 'connection', 'arguments', 'pin', 'import', 'add', 'get', 'alias', 'webdav', 'commands']
 }
 
+/** The readers of earlier formats. Unless the order of a package lists them, they serve all its directories. */
+const LEGACY = 'legacy'
+
 /** What each package may import of the others. */
 const PACKAGES = {
   api: [],
@@ -95,8 +98,9 @@ const PACKAGES = {
 
 const directoryRules = Object.entries(DIRECTORIES).flatMap(([name, directories]) => {
   const source = `^packages/${name}/src/`
+  const unordered = directories.includes(LEGACY) ? [] : [LEGACY]
   const order = directories.map((directory, index) => {
-    const allowed = directories.slice(0, index + 1)
+    const allowed = [...directories.slice(0, index + 1), ...unordered]
     return {
       name: `${name}-${directory}`,
       comment: `${name}/src/${directory} may import only: ${allowed.join(', ')}`,
@@ -110,7 +114,7 @@ const directoryRules = Object.entries(DIRECTORIES).flatMap(([name, directories])
     comment: `A feature belongs in the existing directories of ${name}.`,
     severity: 'error',
     from: {},
-    to: { path: `${source}[^/]+/`, pathNot: `${source}(${directories.join('|')})/` }
+    to: { path: `${source}[^/]+/`, pathNot: `${source}(${[...directories, ...unordered].join('|')})/` }
   }
   return [...order, listed]
 })
