@@ -25,7 +25,8 @@ export interface ReleaseFixture {
 /**
  * Declares the tests that this build reads the data of each release, and its own.
  *
- * With `IPFS_CLUSTER_TEST_FREEZE=1`, it also saves its own as the fixture of this release. It never overwrites a fixture.
+ * With `IPFS_CLUSTER_TEST_FREEZE=COMMIT`, it also saves its own as the fixture of that main. The value 1 stands for the
+ * version number. It never overwrites a fixture.
  */
 export function testReleaseFixtures(name: string, fixture: ReleaseFixture): void {
   const archiveOf = (release: string): URL => new URL(`${release}/${name}.tar.gz`, fixture.fixtures)
@@ -36,9 +37,11 @@ export function testReleaseFixtures(name: string, fixture: ReleaseFixture): void
       await fixture.make(directory)
       const archive = gzipSync(await buffer(packTar(directory)))
       await fixture.check(directory)
-      if (process.env['IPFS_CLUSTER_TEST_FREEZE'] !== '1') return
-      await mkdir(new URL('.', archiveOf(manifest.version)), { recursive: true })
-      await writeFile(archiveOf(manifest.version), archive, { flag: 'wx' })
+      const main = process.env['IPFS_CLUSTER_TEST_FREEZE']
+      if (!main) return
+      const target = archiveOf(main === '1' ? manifest.version : main)
+      await mkdir(new URL('.', target), { recursive: true })
+      await writeFile(target, archive, { flag: 'wx' })
     })
 
     const releases = new Set([FIRST_RELEASE, ...readdirSync(fixture.fixtures)])

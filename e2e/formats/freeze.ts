@@ -1,10 +1,14 @@
 /**
- * `node -C @ipfs-cluster/source e2e/formats/freeze.ts`: writes the frozen fixtures of this version with the built programs.
- * Run it once for each release.
+ * `node -C @ipfs-cluster/source e2e/formats/freeze.ts [NAME]`: adds the fixtures of this main, written by the built
+ * programs. NAME is their directory, by default the ID of the current commit.
+ *
+ * With `--types`, it only adds the new fields of the stored types.
  */
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { hash } from 'node:crypto'
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Time, VERSION } from '@ipfs-cluster/api'
+import { parseArgs } from 'node:util'
+import { Time } from '@ipfs-cluster/api'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import {
@@ -14,6 +18,10 @@ import {
   IDENTITIES,
   Records
 } from '../../packages/core/src/consensus/records/index.ts'
+import { REMOVED_ALIASES } from '../../packages/core/src/legacy/aliases.ts'
+import { listNewFrozenFiles } from '../../scripts/lib/frozen-files.ts'
+import { git } from '../../scripts/lib/git.ts'
+import { failWith, root } from '../../scripts/lib/project.ts'
 import { packDirectory } from '../../scripts/lib/tar.ts'
 import { rawCid } from '../harness/cids.ts'
 import { TestCluster } from '../harness/cluster.ts'
@@ -25,6 +33,7 @@ import { until } from '../harness/until.ts'
 import { CODED_CONTENT, FROZEN } from './frozen.ts'
 import type { Facts } from './frozen.ts'
 import { RECORD_KINDS, storedNames } from './stored-names.ts'
+import { breakingChanges, FROZEN_TYPES, frozenLines, linesOf, storedTypes } from './stored-types.ts'
 
 const PASSWORD = 'frozen'
 const CENTURY = '870000h'
@@ -32,16 +41,31 @@ const CENTURY = '870000h'
 /** One for each shard of the erasure-coded pin. */
 const PEERS = { crdt: 3, raft: 1 }
 
-const target = join(FROZEN, VERSION.replace(/.*\+ts\./, ''))
-if (existsSync(target)) throw new Error(`${target} exists. Frozen fixtures never change: raise the version first`)
-const draft = `${target}.new`
-rmSync(draft, { recursive: true, force: true })
-mkdirSync(draft, { recursive: true })
-writeFileSync(join(draft, 'names.txt'), `${storedNames().join('\n')}\n`)
-for (const consensus of ['raft', 'crdt'] as const) await freeze(consensus)
-renameSync(draft, target)
+const { values, positionals } = parseArgs({ allowPositionals: true, options: { types: { type: 'boolean' } } })
+freezeTypes()
+if (values.types !== true) await freezeMain(join(FROZEN, positionals[0] ?? git('rev-parse', '--short=9', 'HEAD')))
+for (const path of listNewFrozenFiles(root)) process.stdout.write(`Added ${path}\n`)
 
-async function freeze(consensus: keyof typeof PEERS): Promise<void> {
+function freezeTypes(): void {
+  const problems = breakingChanges(storedTypes(), frozenLines())
+  if (problems.length > 0) failWith(problems.join('\n'))
+  const added = [...new Set(linesOf(storedTypes())).difference(new Set(frozenLines()))]
+  const text = `${added.sort().join('\n')}\n`
+  // Two branches that add fields write different files.
+  if (added.length > 0) writeFileSync(join(FROZEN_TYPES, `${hash('sha256', text).slice(0, 8)}.txt`), text)
+}
+
+async function freezeMain(target: string): Promise<void> {
+  if (existsSync(target)) failWith(`${target} exists. Frozen fixtures never change, so choose another name`)
+  // A failed run must leave nothing among the frozen files.
+  using draft = temporaryDirectory()
+  writeFileSync(join(draft.path, 'names.txt'), `${storedNames().join('\n')}\n`)
+  for (const consensus of ['raft', 'crdt'] as const) await freeze(consensus, draft.path)
+  mkdirSync(target)
+  cpSync(draft.path, target, { recursive: true })
+}
+
+async function freeze(consensus: keyof typeof PEERS, draft: string): Promise<void> {
   await using cluster = new TestCluster({ env: { ...NO_REPAIR, ...LONG_TRASH_RETENTION } })
   for (let i = 0; i < PEERS[consensus]; i++)
     await cluster.add(OUR_BINS, { ipfsPort: undefined, init: ['--consensus', consensus] })
@@ -131,7 +155,7 @@ async function completeRecords(peer: Peer): Promise<string[]> {
     FOLLOW_FAILURES.put('alice:site', { version: '1-000000', error: 'no such host' })
   ])
   const lines: string[] = []
-  for (const kind of RECORD_KINDS) {
+  for (const kind of RECORD_KINDS.filter((each) => each !== REMOVED_ALIASES)) {
     const entries = (await Array.fromAsync(records.entries(kind))).flat()
     if (entries.length === 0) throw new Error(`the fixture has no record ${kind.prefix} Create one in fill()`)
     lines.push(...entries.map(({ key, value }) => `${key}\t${Buffer.from(value).toString()}\n`))

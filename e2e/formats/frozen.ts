@@ -1,6 +1,6 @@
 /** The data that each release has written (docs/dev/spec/formats.md#frozen-fixtures). Never edit these fixtures. */
 import { hash } from 'node:crypto'
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const FROZEN: string = join(import.meta.dirname, 'fixtures/frozen')
@@ -21,9 +21,16 @@ export interface Facts {
   readonly invitation: string
 }
 
+/** The releases whose fixtures `freeze.ts` has written. `0.1.0` is 65a8d08d5. */
 export function frozenReleases(): string[] {
-  return readdirSync(FROZEN)
+  return readdirSync(FROZEN).filter((name) => existsSync(join(FROZEN, name, 'names.txt')))
 }
+
+/** The mains before format numbers, oldest first. Their own programs wrote their fixtures, with their own commands. */
+export const UNNUMBERED_MAINS = ['347c45e', '564076a1', 'fe4d6e92', 'dc76407a']
+
+/** The fixtures that the gate reads. Of the unnumbered mains, this one needs the most conversions. */
+export const IN_GATE = { release: '0.1.0', unnumbered: 'fe4d6e92' }
 
 export function readFrozen(release: string, name: string): string {
   return readFileSync(join(FROZEN, release, name), 'utf8')

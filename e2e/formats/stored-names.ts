@@ -11,11 +11,12 @@ import {
 import type { JsonObject, JsonType } from '@ipfs-cluster/api'
 import { EXTENSION_PROTOCOL } from '@ipfs-cluster/gorpc'
 import * as records from '../../packages/core/src/consensus/records/index.ts'
+import { REMOVED_ALIASES } from '../../packages/core/src/legacy/aliases.ts'
 import { FEATURES } from '../../packages/core/src/members/metrics.ts'
 import { EXTENSIONS } from '../../packages/core/src/members/rpc/extensions.ts'
 import { LEDGER_NAMES, ledgerPrefix } from '../../packages/core/src/state/ledger.ts'
 
-export const RECORD_KINDS = Object.values<unknown>(records).filter(
+export const RECORD_KINDS = [...Object.values<unknown>(records), REMOVED_ALIASES].filter(
   (each): each is records.RecordKind<unknown> => each instanceof records.RecordKind
 )
 
@@ -45,18 +46,28 @@ export function storedNames(): string[] {
 }
 
 function namesOf(place: string, type: JsonType): string[] {
-  return [
-    ...walk(
-      `${place} `,
-      type.schema((_, schema) => schema)
-    )
-  ]
+  return fieldsOf(type).map((field) => `${place} ${field}`)
+}
+
+/** One line for each field of a type, with its path. */
+export function fieldsOf(type: JsonType): string[] {
+  const schema = type.schema((_, each) => each)
+  return [...walk('', schema)]
 }
 
 function* walk(path: string, schema: JsonObject): Generator<string> {
-  const { type, properties = {}, items, additionalProperties, anyOf = [], enum: words = [] } = schema as Schema
+  const {
+    type,
+    properties = {},
+    items,
+    additionalProperties,
+    anyOf = [],
+    required = [],
+    enum: words = []
+  } = schema as Schema
   if (typeof type === 'string') yield `${path} ${type}`
   for (const word of words) yield `${path} = ${word}`
+  for (const key of required) yield `${path}/${key} required`
   for (const [key, member] of Object.entries(properties)) yield* walk(`${path}/${key}`, member)
   for (const element of [items, additionalProperties])
     if (typeof element === 'object') yield* walk(`${path}/*`, element)
@@ -69,5 +80,6 @@ interface Schema {
   items?: JsonObject
   additionalProperties?: JsonObject | boolean
   anyOf?: JsonObject[]
+  required?: string[]
   enum?: string[]
 }
