@@ -155,8 +155,9 @@ export function testUnnumberedMain(main: string): void {
 
       const restore = (): Promise<unknown> => peer.ctl('backup', 'restore', '--webhooks', join(FROZEN, main, file))
       expect(await restore()).toMatchObject({ code: 0 })
-      await until(async () => (await get(peer, `/allocations/${rawCid('requested')}`)).status === 200)
-      await expectRecords(peer, factsOf(main, 'crdt'))
+      const facts = factsOf(main, 'crdt')
+      await until(async () => (await get(peer, `/allocations/${facts.cids.requested}`)).status === 200)
+      await expectRecords(peer, facts)
       expect(await restore()).toMatchObject({ code: 0, stderr: expect.stringContaining('Restored: 0.') })
     })
 }

@@ -114,7 +114,8 @@ describe.each(['fe4d6e92', 'dc76407a'])('a bucket of %s', (main) => {
 
   it('is not taken from its node while that renews the lease', async () => {
     const { bucket, repo } = await thaw()
-    const [lease, get] = [String(bucket.objects.get('owner')), bucket.get.bind(bucket)]
+    const lease = String(bucket.objects.get('owner'))
+    const get = bucket.get.bind(bucket)
     let renewal = 100
     jest.spyOn(bucket, 'get').mockImplementation((name, options) => {
       bucket.objects.set('owner', Buffer.from(lease.replace(/\d+\n$/, `${renewal++}\n`)))
