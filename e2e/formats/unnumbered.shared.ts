@@ -151,6 +151,9 @@ export function testUnnumberedMain(main: string): void {
         code: 1,
         stderr: expect.stringContaining('truncated')
       })
+      const body = readFrozen('dc76407a', 'backup.jsonl').replace(/.*\n/, '')
+      const headless = await fetch(`${peer.rest}/backup/restore`, { method: 'POST', body })
+      expect(await headless.text()).toContain('is not a backup')
       expect((await get(peer, '/users/alice')).status).toBe(404)
 
       const restore = (): Promise<unknown> => peer.ctl('backup', 'restore', '--webhooks', join(FROZEN, main, file))

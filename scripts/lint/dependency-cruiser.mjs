@@ -183,7 +183,7 @@ export default {
       comment: 'Every directory can import the files in ctl/src, so they must not import a feature.',
       severity: 'error',
       from: { path: '^packages/ctl/src/[^/]+$', pathNot: '/program\\.ts$' },
-      to: { path: '^packages/ctl/src/[^/]+/', pathNot: '^packages/ctl/src/(output|connection|arguments)/' }
+      to: { path: '^packages/ctl/src/[^/]+/', pathNot: '^packages/ctl/src/(output|connection|arguments|legacy)/' }
     },
     {
       name: 'ctl-printers',

@@ -44,7 +44,7 @@ export class BackupVerifier {
   end(acceptsRecords = false): BackupFooter {
     if (this.size === 0) throw this.#refusal('is empty')
     if (acceptsRecords && this.#start.startsWith(RECORDS_START)) {
-      if (!endsWithRecord(this.#tail)) throw this.#refusal('is truncated: its last line is no record')
+      if (!endsWithRecord(this.#tail)) throw this.#refusal('is not a backup, or is a truncated export of the records')
       return { ...BackupFooter.zero(), warnings: [RECORDS_WARNING] }
     }
     if (this.#start !== START)

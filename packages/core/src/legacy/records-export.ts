@@ -1,5 +1,5 @@
 /** Reads the file of `records export` of fe4d6e92: one record on each line, sorted by key, without a header or pins. */
-import { BACKUP_FORMAT, BackupEntry } from '@ipfs-cluster/api'
+import { BACKUP_FORMAT, BackupEntry, ClusterError } from '@ipfs-cluster/api'
 import type { PinRequest } from '@ipfs-cluster/api'
 import { FOLLOW_FAILURES, REQUESTS, SIZES, USERS } from '../consensus/records/index.ts'
 import { BACKUP_KINDS } from '../operations/backup/record-kinds.ts'
@@ -36,12 +36,18 @@ class Converter {
 
   *add(line: Line): Generator<Line> {
     const { key, value } = entryOf(line)
+    // This also refuses a backup that has lost its header, before any of its records is restored.
+    if (key === '')
+      throw new ClusterError(
+        'ERR_BAD_BACKUP',
+        `the input is not a backup, and line ${line.number} is no exported record. Use an intact file`
+      )
     // Peers measure the sizes, and look up the followed names, again.
     if (SIZES.idOf(key) !== undefined || FOLLOW_FAILURES.idOf(key) !== undefined) return
     const request = REQUESTS.decode(key, Buffer.from(value))
     const held = this.#records[BACKUP_KINDS.findIndex((kind) => kind.idOf(key) !== undefined)]
     if (held !== undefined) held.push(line)
-    // The restore reports a line that is invalid.
+    // The restore reports a record that is invalid.
     else if (request === undefined) yield line
     else yield* this.#addRequest(request, line.number)
   }
