@@ -155,12 +155,14 @@ export class CopyUpload implements Disposable {
 
   /** Converts a refusal of the peer. Returns any other error unchanged. */
   explain(error: unknown): unknown {
+    // A writer that cannot decrypt the previous version cannot compare the plaintext instead.
+    const orUpgraded = this.#init.encrypt ? ', or an earlier release has stored it without compression' : ''
     if (hasCode(error, 'ERR_SHRUNKEN'))
       return refusal(
         'ERR_SHRUNKEN',
         messageOf(error),
         { text: 'Check that the volume is mounted, and that the program which writes the input has succeeded.' },
-        { text: 'If the content has shrunk on purpose', add: { allowsShrink: true } }
+        { text: `If the content has shrunk on purpose${orUpgraded}`, add: { allowsShrink: true } }
       )
     const { seen } = this
     const versions = liveVersions(this.#init.described)
