@@ -13,7 +13,9 @@ import {
   DIRECTORY_FORMAT,
   WebhookDeliveries
 } from '@ipfs-cluster/api'
+import { USER_FILE_FORMAT } from '../../packages/ctl/src/user-defaults.ts'
 import { REPO_FORMAT } from '../../packages/ipfs-node/src/repo/format.ts'
+import { ENCRYPTION_FORMAT } from '../../packages/snapshots/src/format/pages.ts'
 import { FROZEN } from './frozen.ts'
 import { fieldsOf, RECORD_KINDS } from './stored-names.ts'
 
@@ -33,8 +35,11 @@ export interface StoredType {
 
 export function storedTypes(): StoredType[] {
   const inDirectory = (name: string, fields: string[]): StoredType => ({ name, format: DIRECTORY_FORMAT, fields })
-  const declared = (name: string, file: string, type: string): StoredType =>
-    inDirectory(name, declaredFields(`packages/${file}.ts`, type))
+  const declared = (name: string, file: string, type: string, format = DIRECTORY_FORMAT): StoredType => ({
+    name,
+    format,
+    fields: declaredFields(`packages/${file}.ts`, type)
+  })
   return [
     ...RECORD_KINDS.map(({ prefix, codec }) => inDirectory(`record:${prefix.slice(0, -1)}`, fieldsOf(codec))),
     inDirectory('facts.json', fieldsOf(ClusterFacts)),
@@ -52,11 +57,13 @@ export function storedTypes(): StoredType[] {
     { name: 'backup:header', format: BACKUP_FORMAT, fields: fieldsOf(BackupHeader) },
     { name: 'backup:entry', format: BACKUP_FORMAT, fields: fieldsOf(BackupEntry) },
     { name: 'backup:footer', format: BACKUP_FORMAT, fields: fieldsOf(BackupFooter) },
-    {
-      name: 'node:config',
-      format: REPO_FORMAT,
-      fields: declaredFields('packages/ipfs-node/src/repo/config.ts', 'NodeConfig')
-    }
+    declared('node:config', 'ipfs-node/src/repo/config', 'NodeConfig', REPO_FORMAT),
+    declared('aliases.json', 'snapshots/src/trust/record', 'TrustRecord', USER_FILE_FORMAT),
+    declared('seen-versions.json', 'snapshots/src/run/working-copy', 'Seen', USER_FILE_FORMAT),
+    declared('contexts.json', 'ctl/src/connection/contexts', 'SavedContext', USER_FILE_FORMAT),
+    ...['Index', 'Page', 'Recipient', 'Metadata', 'EntryRow', 'PartRow', 'Piece'].map((type) =>
+      declared(`encrypted:${type}`, 'snapshots/src/format/pages', type, ENCRYPTION_FORMAT)
+    )
   ]
 }
 
