@@ -80,14 +80,14 @@ describe('a directory with a manifest', () => {
     expect(readdirSync(machine.at('out'))).toContain(MANIFEST_NAME)
   })
 
-  it.each([{ [MANIFEST_NAME]: 'text' }, { [MANIFEST_NAME]: 'age-encryption.org/v1\n', other: 'text' }])(
-    'is plain with the entries %j',
-    async (files) => {
-      machine.write(files)
-      await machine.succeed(`get -o ~/out ${await machine.succeed('add -r -Q ~/tree')}`)
-      expect(machine.files('out')).toEqual(files)
-    }
-  )
+  it.each<Record<string, string>>([
+    { [MANIFEST_NAME]: 'text' },
+    { [MANIFEST_NAME]: 'age-encryption.org/v1\n', other: 'text' }
+  ])('is plain with the entries %j', async (files) => {
+    machine.write(files)
+    await machine.succeed(`get -o ~/out ${await machine.succeed('add -r -Q ~/tree')}`)
+    expect(machine.files('out')).toEqual(files)
+  })
 })
 
 describe('a directory in format 1', () => {
