@@ -24,5 +24,7 @@ export async function runWithBuild(bins: string, args: readonly string[]): Promi
   })
   const [code] = await once(child, 'exit')
   if (code !== 0) return undefined
-  return (JSON.parse(readFileSync(file, 'utf8')) as { rows: Row[] }).rows.map(({ ours }) => ours)
+  const { rows } = JSON.parse(readFileSync(file, 'utf8')) as { rows: Row[] }
+  // JSON writes the NaN of a failed step as null.
+  return rows.map(({ ours }) => ({ ...ours, value: ours.value ?? Number.NaN }))
 }

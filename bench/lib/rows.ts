@@ -32,8 +32,9 @@ const TOLERANCE = 1.2
 
 /** True if ours is over 20% worse. A rate is better if it is higher, and any other figure if it is lower. */
 export function isWorse({ ours, ratios }: Row): boolean {
+  if (ratios.length === 0) return false
   const ratio = median(ratios)
-  return ratios.length > 0 && (ours.unit.endsWith('/s') ? 1 / ratio : ratio) > TOLERANCE
+  return (ours.unit.endsWith('/s') ? 1 / ratio : ratio) > TOLERANCE
 }
 
 function withMedian(figure: Figure, all: readonly Figure[]): Figure {
