@@ -17,10 +17,7 @@ export async function* asBackup(lines: AsyncIterable<Line>): AsyncGenerator<Line
   let converter: Converter | undefined
   let isFirst = true
   for await (const line of lines) {
-    if (isFirst && line.text?.startsWith(START) === true) {
-      converter = new Converter()
-      yield { number: 0, text: JSON.stringify({ backup: BACKUP_FORMAT }) }
-    }
+    if (isFirst && line.text?.startsWith(START) === true) converter = new Converter()
     isFirst = false
     if (converter === undefined) yield line
     else yield* converter.add(line)
@@ -30,6 +27,8 @@ export async function* asBackup(lines: AsyncIterable<Line>): AsyncGenerator<Line
 
 /** Streams the pin requests, and holds back the other records until they can follow in the order of a restore. */
 class Converter {
+  /** Held back too, so that the refusal of another kind of input is the first result. */
+  readonly #header: Line[] = [{ number: 0, text: JSON.stringify({ backup: BACKUP_FORMAT }) }]
   /** The records that are held back, by the position of their kind in `BACKUP_KINDS`. */
   readonly #records: Line[][] = BACKUP_KINDS.map(() => [])
   readonly #aliases = new Map<string, { number: number; versions: PinRequest[] }>();
@@ -48,7 +47,7 @@ class Converter {
     const held = this.#records[BACKUP_KINDS.findIndex((kind) => kind.idOf(key) !== undefined)]
     if (held !== undefined) held.push(line)
     // The restore reports a record that is invalid.
-    else if (request === undefined) yield line
+    else if (request === undefined) yield* [...this.#header.splice(0), line]
     else yield* this.#addRequest(request, line.number)
   }
 
@@ -74,7 +73,7 @@ class Converter {
 
   /** @param count - number of kinds, from the first */
   *#release(count: number): Generator<Line> {
-    for (const lines of this.#records.slice(0, count)) yield* lines.splice(0)
+    for (const lines of [this.#header, ...this.#records.slice(0, count)]) yield* lines.splice(0)
   }
 }
 
