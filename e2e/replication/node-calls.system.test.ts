@@ -122,7 +122,8 @@ const CASES: Readonly<Record<NodeCommand, Case>> = {
       proxy.called.delete('bitswap/stat')
       const block = newBlock()
       const stored = until(async () => proxy.called.has('bitswap/stat')).then(() => direct.putBlocks([block]))
-      await Promise.all([stored, ipfs.getBlock(block.cid).catch(() => stored.then(() => ipfs.getBlock(block.cid)))])
+      // A read can time out before its check, if an earlier check still hangs.
+      await Promise.all([stored, until(() => ipfs.getBlock(block.cid).then(Boolean, () => false))])
     }
   },
   'block/get': { run: ({ ipfs, pinned }) => ipfs.getBlock(pinned.cid) },
