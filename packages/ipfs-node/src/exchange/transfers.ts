@@ -12,7 +12,8 @@
  * neither stores nor parses them, and the flow control of the stream limits the memory of both.
  */
 import { addAbortListener } from 'node:events'
-import { frame, libp2pByteStream, STREAM_OPTIONS } from '@ipfs-cluster/p2p'
+import { frame, libp2pByteStream } from '@ipfs-cluster/p2p'
+import { expectBulk } from '@ipfs-cluster/p2p/muxer'
 import { toError, withDeadline } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
 import type { Libp2p, Stream } from '@libp2p/interface'
@@ -75,7 +76,7 @@ export class Transfers implements Startable {
     if (connection === undefined) throw new KuboError(`the node ${sender} is not connected`)
     return withDeadline(OPEN_TIMEOUT, signal, async (opening) => {
       const stream = await connection.newStream(TRANSFER_PROTOCOL, { signal: opening })
-      stream.maxReadBufferLength = STREAM_OPTIONS.maxReadBufferLength
+      expectBulk(stream)
       const bytes = libp2pByteStream(stream)
       const reset = (): void => bytes.abort(new Error('the transfer was canceled'))
       signal.addEventListener('abort', reset, { once: true })

@@ -1,4 +1,3 @@
-import { STREAM_OPTIONS } from '@ipfs-cluster/p2p'
 import type { Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { Uint8ArrayList } from 'uint8arraylist'
@@ -159,8 +158,6 @@ export class BlockClient {
       if (this.pending === 0) this.#init.onFailure?.(new PeerUnavailableError('cannot open a stream', { cause }))
       throw cause
     })
-    // Responses are read as they arrive, so the larger window takes no memory.
-    stream.maxReadBufferLength = STREAM_OPTIONS.maxReadBufferLength
     this.#stream = stream
     // All wants may have been aborted meanwhile.
     this.#restartTimer()

@@ -1,3 +1,4 @@
+import { expectBulk } from '@ipfs-cluster/p2p/muxer'
 import type { Libp2p, PeerId, Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { isKnownHash } from '../../store/hashes.ts'
@@ -158,8 +159,14 @@ export class DirectExchange {
     const id = peer.toString()
     // libp2p reports a peer again for each further connection, and when its addresses change.
     if (this.#sources.has(id)) return
-    const open = (): Promise<Stream> =>
-      this.#libp2p.dialProtocol(peer, BLOCKS_PROTOCOL, { signal: AbortSignal.timeout(STEP_TIMEOUT) })
+    const open = async (): Promise<Stream> => {
+      const stream = await this.#libp2p.dialProtocol(peer, BLOCKS_PROTOCOL, {
+        signal: AbortSignal.timeout(STEP_TIMEOUT)
+      })
+      // Responses are read as they arrive, so the larger window takes no memory.
+      expectBulk(stream)
+      return stream
+    }
     this.#sources.set(id, new Source(id, { open, reputation: this.#reputation, memory: this.#unread.of(id) }))
   }
 

@@ -7,4 +7,4 @@
 export { DHT_PROTOCOL } from './defaults.ts'
 export { coalescingYamux, muxerOf } from './coalescing-yamux.ts'
 export { MuxedStream } from './muxed-stream.ts'
-export { createYamux } from './yamux.ts'
+export { createYamux, expectBulk } from './yamux.ts'

@@ -1,5 +1,5 @@
 import { STREAM_OPTIONS } from '@ipfs-cluster/p2p'
-import type { MessageStream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
+import type { MessageStream, Stream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
 import { yamux } from '@libp2p/yamux'
 import type { YamuxMuxerInit } from '@libp2p/yamux'
 
@@ -9,13 +9,27 @@ import type { YamuxMuxerInit } from '@libp2p/yamux'
  */
 const CONTROL_FRAME_SIZE = 12
 
+/**
+ * The first window of a bulk stream has this many bytes for each millisecond of a round trip, which yamux then doubles.
+ * A nearby peer needs no larger window, and more data in flight would only delay the other streams.
+ */
+const BULK_WINDOW = { bytesPerMillisecond: 32 << 10, max: 4 << 20 }
+
+/** The members of the library's stream that its options cannot set (docs/upstream/yamux-initial-window.md). */
+interface YamuxWindow {
+  recvWindow: number
+  /** Milliseconds; -1 until the first ping has returned. */
+  getRTT(): number
+  sendWindowUpdate(): void
+}
+
 export interface YamuxInit extends Pick<
   YamuxMuxerInit,
   'maxInboundStreams' | 'maxOutboundStreams' | 'maxEarlyStreams'
 > {
   /**
-   * Bytes to which the window of a stream can grow. The other side can make each stream buffer as many. To change it
-   * for one stream, set its `maxReadBufferLength`.
+   * Bytes to which the window of a stream can grow. The other side can make each stream buffer as many. To raise it
+   * for one stream, see {@link expectBulk}.
    *
    * @default 16 MiB
    */
@@ -49,6 +63,20 @@ export function createYamux(init: YamuxInit = {}): () => YamuxFactory {
       return muxer
     }
   })
+}
+
+/**
+ * Prepares a new stream of {@link createYamux} for a large download. Its window starts at the size that the distance of
+ * the peer needs, instead of doubling for five round trips, and can grow to 16 MiB. Call it only for a stream that this
+ * side has opened, because the other side can then make it buffer that much.
+ */
+export function expectBulk(stream: Stream): void {
+  stream.maxReadBufferLength = STREAM_OPTIONS.maxReadBufferLength
+  const window = stream as Stream & YamuxWindow
+  const needed = Math.min(Math.floor(window.getRTT() * BULK_WINDOW.bytesPerMillisecond), BULK_WINDOW.max)
+  if (needed <= window.recvWindow) return
+  window.recvWindow = needed
+  window.sendWindowUpdate()
 }
 
 /** The ping has no timeout, because yamux aborts the connection when the response to an abandoned ping arrives. */

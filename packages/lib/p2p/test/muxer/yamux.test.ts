@@ -1,7 +1,7 @@
 import { expect, it, jest } from '@jest/globals'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { multiaddrConnectionPair } from '@libp2p/utils'
-import { createYamux } from '../../src/muxer/yamux.ts'
+import { createYamux, expectBulk } from '../../src/muxer/yamux.ts'
 import type { YamuxInit } from '../../src/muxer/yamux.ts'
 import { libp2pByteStream } from '../../src/streams/libp2p-byte-stream.ts'
 
@@ -57,6 +57,29 @@ it('enlarges the window of a stream from a distant peer', async () => {
 
 it('grants no more than the maximum window', async () => {
   expect(await largestGrant({ maxWindow: MIB })).toBeLessThanOrEqual(MIB)
+})
+
+it.each([
+  [0, []],
+  [100, [2 * 100 * (32 << 10) - MIB / 4]],
+  [1000, [8 * MIB - MIB / 4]]
+])('opens the window of a bulk stream at a round trip of %i ms before any data', async (roundTrip, expected) => {
+  jest.useFakeTimers()
+  try {
+    const [connection] = multiaddrConnectionPair()
+    const send = jest.spyOn(connection, 'send').mockReturnValue(true)
+    const muxer = createYamux({ maxWindow: MIB })().createStreamMuxer(connection)
+    await jest.advanceTimersByTimeAsync(roundTrip)
+    connection.push(PING_RESPONSE)
+    await jest.advanceTimersByTimeAsync(0)
+    const stream = await muxer.createStream()
+    await jest.advanceTimersByTimeAsync(0)
+    send.mockClear()
+    expectBulk(stream)
+    expect(send.mock.calls.map(([frame]) => Buffer.from(frame.subarray()).readUInt32BE(8))).toEqual(expected)
+  } finally {
+    jest.useRealTimers()
+  }
 })
 
 it('sends one ping, and nothing else on an idle connection', async () => {
