@@ -1,5 +1,5 @@
 /** Generates docs/performance.md and its chart from the recorded run of the benchmarks. */
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './project.ts'
 
@@ -148,7 +148,7 @@ function commandTable(): string {
 
 /** Has three rows for each step: its time, its CPU time and its peak memory. */
 const content = read(CONTENT_RESULTS)
-const contentRows = [...content.rows, ...(existsSync(join(root, WAN_RESULTS)) ? read(WAN_RESULTS).rows : [])]
+const contentRows = [...content.rows, ...read(WAN_RESULTS).rows]
 const contentRow = finder(contentRows)
 
 function contentTable(): string {
