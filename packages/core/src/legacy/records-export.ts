@@ -10,14 +10,14 @@ interface Line {
   readonly text?: string | undefined
 }
 
-const START = '{"key":"'
+const EXPORTED_KINDS = [...BACKUP_KINDS, REQUESTS, SIZES, FOLLOW_FAILURES]
 
 /** Turns an export of the records into the lines of a backup. Passes any other input through. */
 export async function* asBackup(lines: AsyncIterable<Line>): AsyncGenerator<Line> {
   let converter: Converter | undefined
   let isFirst = true
   for await (const line of lines) {
-    if (isFirst && line.text?.startsWith(START) === true) converter = new Converter()
+    if (isFirst && isExportedRecord(line)) converter = new Converter()
     isFirst = false
     if (converter === undefined) yield line
     else yield* converter.add(line)
@@ -75,6 +75,12 @@ class Converter {
   *#release(count: number): Generator<Line> {
     for (const lines of [this.#header, ...this.#records.slice(0, count)]) yield* lines.splice(0)
   }
+}
+
+/** The file has no header, so only a valid record identifies it. */
+function isExportedRecord(line: Line): boolean {
+  const { key, value } = entryOf(line)
+  return EXPORTED_KINDS.some((kind) => kind.decode(key, Buffer.from(value)) !== undefined)
 }
 
 function entryOf({ text = '' }: Line): Pick<BackupEntry, 'key' | 'value'> {
