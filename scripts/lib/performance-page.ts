@@ -148,7 +148,8 @@ function commandTable(): string {
 
 /** Has three rows for each step: its time, its CPU time and its peak memory. */
 const content = read(CONTENT_RESULTS)
-const contentRows = [...content.rows, ...read(WAN_RESULTS).rows]
+const wan = read(WAN_RESULTS)
+const contentRows = [...content.rows, ...wan.rows]
 const contentRow = finder(contentRows)
 
 function contentTable(): string {
@@ -268,7 +269,7 @@ PSS of the busiest peer with its node. On one machine, the Go programs share mos
 
 ${contentTable()}
 
-The figures are medians of three runs on ${content.date.slice(0, 10)}, on two shared cores without SHA instructions, and can vary by 20%.
+The figures are medians of three runs on ${content.date.slice(0, 10)}, or on ${wan.date.slice(0, 10)} for the file at 80 ms. They are from two shared cores without SHA instructions, and can vary by 20%.
 The embedded node syncs blocks to disk and checks a checksum on every read, which Kubo does not by default. No node announced
 content. TCP relays added the 80 ms between the nodes, and for a single large file also between the peers.
 
