@@ -13,8 +13,9 @@ const READERS: Readonly<Record<string, Reader>> = {
     const hasLabels = name !== '' || Object.keys(metadata ?? {}).some((key) => !REQUESTED_KEYS.includes(key))
     return value === 'true' && !hasLabels ? { isRequested: true } : undefined
   },
-  'leaving-peers': (value) => (arePeers(value) ? { leaving: value.split(' ') } : undefined),
-  'untrusted-allocations': (value) => (arePeers(value) ? { chosen: value.split(' ') } : undefined),
+  'leaving-peers': (value, pin) => (isMoving(pin, value.split(' ')) ? { leaving: value.split(' ') } : undefined),
+  'untrusted-allocations': (value, { allocations }) =>
+    value.split(' ').sort().join() === allocations.toSorted().join() ? { chosen: value.split(' ') } : undefined,
   pending: (value, pin) => (isChildPin(pin) && isPeerId(value) ? { adding: value } : undefined),
   removing: (value, pin) => (isChildPin(pin) && isPeerId(value.split(' ')[0] ?? '') ? { removing: value } : undefined),
   'erasure-tolerance': (value, { type }) =>
@@ -64,8 +65,10 @@ function isClusterDag({ type, cid }: Pin, text: string | undefined): boolean {
   return type === 'clusterdag-pin' && text === cidToText(cid)
 }
 
-function arePeers(value: string): boolean {
-  return value.split(' ').every((peer) => isPeerId(peer))
+/** Only a move allocates a pin to more peers than its maximum, so the metadata of a client never moves a replica. */
+function isMoving({ allocations, replicationFactorMax: max }: Pin, leaving: readonly string[]): boolean {
+  const isOverAllocated = max > 0 && allocations.length - leaving.length >= max
+  return isOverAllocated && leaving.every((peer) => allocations.includes(peer))
 }
 
 function isCount(value: string): boolean {

@@ -7,7 +7,7 @@ import { mayHaveEarlierControl, withEarlierControl } from '../../src/legacy/pin-
 const CID = testCid(1)
 
 function pinWith(type: Pin['type'], metadata: Record<string, string>): Pin {
-  return testPin(CID, { type, metadata, name: '' })
+  return testPin(CID, { type, metadata, name: '', allocations: [PEER, OTHER_PEER], replicationFactorMax: 1 })
 }
 
 it.each<[Pin['type'], Record<string, string>, ControlState]>([
@@ -28,6 +28,7 @@ it.each<[Pin['type'], Record<string, string>, ControlState]>([
 it('leaves the metadata of clients alone', () => {
   for (const pin of [
     pinWith('pin', { requested: 'true', by: 'alice' }),
+    { ...pinWith('pin', { 'leaving-peers': PEER, 'untrusted-allocations': PEER }), replicationFactorMax: 2 },
     { ...pinWith('pin', { requested: 'true' }), name: 'named' },
     pinWith('pin', { pending: PEER, items: '3', replaced: String(CID), 'erasure-tolerance': '1', constructor: 'x' }),
     pinWith('clusterdag-pin', { pending: 'review', items: '3', 'own-shards': 'yes', 'leaving-peers': 'all' })
