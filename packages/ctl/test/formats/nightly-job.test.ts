@@ -194,6 +194,17 @@ it('the job refuses a source that has collapsed since a version in format 1', as
   expect(await alice.run(JOB)).toMatchObject(outcome(4, 'under a tenth'))
 })
 
+it('the first hint for a version that another writer may have added loses nothing', async () => {
+  await install('dc76407a')
+  await alice.succeed('alias share --write NAME bob')
+  alice.write({ new: 'third' })
+  const [, first, second] = (await alice.run(JOB)).stderr.split('\n')
+  expect([first, second]).toEqual([
+    expect.stringContaining(`get --archive ${roots[1]}`),
+    expect.stringMatching(/merged it .*--force/)
+  ])
+})
+
 it('a reader of a shared alias in format 1 gets a command that reads it by its CID', async () => {
   await install('fd760648')
   cpSync(at('fixture/bob.txt'), at('bob/.config/ipfs-cluster-ctl/key.txt'))
@@ -218,6 +229,7 @@ describe.each([
   }
 
   it('is restored by the command in its refusal, and its job continues after one hint', async () => {
+    rmSync(await followDownload((await alice.run('get -o ~/out @NAME/trip')).stderr), { recursive: true })
     expect(await restored('')).toEqual(SECOND)
     alice.write({ new: 'third' })
     const refused = await alice.run(JOB)

@@ -62,6 +62,11 @@ export function upgradeSeen<T>(entry: T | string): T | { version: string; isDown
   return typeof entry === 'string' ? { version: entry, isDownload: false } : entry
 }
 
+/** True for a working copy whose record can prove neither its content nor that it is the same directory. */
+export function isEarlierSeen({ root, identity }: { root?: unknown; identity?: unknown }): boolean {
+  return root === undefined && identity === undefined
+}
+
 /** Returns the users for whom `recipients.json` has confirmed an alias. */
 export function confirmedUsers(entries: Readonly<Record<string, unknown>>, alias: string): string[] {
   const users = entries[alias]

@@ -69,7 +69,12 @@ export function checkContinuity(continuity: Continuity): string | undefined {
 }
 
 /** The refusal for an alias whose newest version does not continue the recorded history. */
-export function otherHistory(name: string, doubt: 'older' | 'other-history', first?: Remedy | false): SnapshotError {
+export function otherHistory(
+  name: string,
+  doubt: 'older' | 'other-history',
+  first?: Remedy | false,
+  isEdit = false
+): SnapshotError {
   const check = `Check it with "ipfs-cluster-ctl alias show ${name}".`
   if (doubt === 'older')
     return refusal(
@@ -84,7 +89,9 @@ export function otherHistory(name: string, doubt: 'older' | 'other-history', fir
     'ERR_OTHER_HISTORY',
     `the newest version of ${name} ${DOUBTS[doubt]}`,
     first,
-    { text: `${check} To continue the history of this machine`, add: { force: true } },
+    isEdit
+      ? { text: `${check} To continue the history of this machine, add the whole directory.` }
+      : { text: `${check} To continue the history of this machine`, add: { force: true } },
     { text: 'Only if you have recreated the alias yourself', command: ['ls', '--allow-unauthenticated', `@${name}`] }
   )
 }
@@ -114,19 +121,25 @@ export function aliasKey({ keyFile: recorded }: TrustRecord, used: KeyFile | und
 
 /** The remedy that reads a version whose writer cannot be verified. */
 export function readByCid(doubt: string, cid: CID, path: readonly string[] = []): Remedy {
-  const archive = doubt === 'age-file' ? ' A directory arrives as an archive for tar.' : ''
+  const isFile = doubt === 'age-file'
+  const archive = isFile ? ' A directory arrives as an archive for tar.' : ''
   return {
     text: `That version can be read only by its CID.${archive} Keep the result out of each directory that you share. To download it`,
-    download: { cid, path }
+    download: { cid, path: isFile ? [] : path }
   }
 }
 
-/** The remedy that adds the first authenticated version to an alias of an earlier release. */
-function upgrade({ formerReaders }: Continuity): Remedy {
-  return {
-    text: 'If an earlier release has written it, add your files as the next version. The alias keeps its versions and its retention. To do so',
-    add: { force: true, ...(formerReaders.length > 0 && { recipients: formerReaders }) }
-  }
+/** The remedies that add the first authenticated version to an alias of an earlier release. */
+function upgradeRemedies({ described, copy, formerReaders }: Continuity, doubt: string): (Remedy | undefined)[] {
+  const [newest] = liveVersions(described)
+  const download = newest && readByCid(doubt, newest.cid)
+  const add = { force: true, ...(formerReaders.length > 0 && { recipients: formerReaders }) } as const
+  const hasOtherWork = (described?.writers.length ?? 0) > 0 && copy.seen?.version !== newest?.version
+  if (hasOtherWork)
+    return [download, { text: 'Another writer may have added it. Once you have merged it into your files', add }]
+  const text =
+    'If an earlier release has written it, add your files as the next version. The alias keeps its versions and its retention. To do so'
+  return [{ text, add }, download]
 }
 
 /** True if this machine has seen the alias move away from the key. An excluded writer or a thief may have it. */
@@ -135,7 +148,7 @@ function isRetired({ record, keyFile }: Continuity): boolean {
 }
 
 /** @returns the warning for a handover to the key of this writer */
-function checkHandover(continuity: Continuity, doubt: Doubt | 'wrong-key'): string {
+function checkHandover(continuity: Continuity, doubt: Doubt | 'wrong-key'): string | undefined {
   const { name, described, record, keyFile, caller, force, copy, previous } = continuity
   const { seen } = copy
   const [newest] = liveVersions(described)
@@ -147,6 +160,8 @@ function checkHandover(continuity: Continuity, doubt: Doubt | 'wrong-key'): stri
   // A job that still has a former key, or lacks the option for the shared one, must not take over the alias.
   const isFormer = isRetired(continuity) || (doubt === 'wrong-key' && previous.index !== undefined)
   const isMistake = isFormer || (keyFile?.isPersonal === true && isShared)
+  // After an upgrade, the only writer of an alias keeps their key.
+  if (isOwner && force && !isShared && isUnauthenticatedFormat(doubt)) return undefined
   if (isOwner && (force || (hasNewest && seen?.isDownload === true && !isMistake)))
     return `${keyFile?.path} takes over the alias ${name}. Each other writer now needs that key`
 
@@ -154,7 +169,7 @@ function checkHandover(continuity: Continuity, doubt: Doubt | 'wrong-key'): stri
   if (!isOwner) throw otherKey(name, doubt, useKey, { text: 'Only its owner can hand the alias over to another key.' })
   // A machine that has recorded a later format is being shown a rollback or a forgery, and not the result of an upgrade.
   if (isUnauthenticatedFormat(doubt) && (record.history === undefined || record.counter === 0))
-    throw otherKey(name, doubt, upgrade(continuity), newest && readByCid(doubt, newest.cid))
+    throw otherKey(name, doubt, ...upgradeRemedies(continuity, doubt))
   const handOver: Remedy = {
     text: 'To switch the alias to this key, and upload your files without merging',
     add: { force: true }

@@ -8,6 +8,7 @@ import type { Manifest, ManifestDraft, Manifests } from '../cache/manifest.ts'
 import { isFatal, isSnapshotError } from '../errors.ts'
 import type { SnapshotError } from '../errors.ts'
 import { identityOf, isSameIdentity, sourceIdOf } from '../files/source-id.ts'
+import { isEarlierSeen } from '../legacy/records.ts'
 import type { Change } from '../restorer/merge.ts'
 import { isConflict, restore } from '../restorer/restore.ts'
 import type { RestoreOptions } from '../restorer/restore.ts'
@@ -67,9 +68,11 @@ export async function downloadCopy(
   const cached = seen && manifests.find(seen.version)
   const manifest = isNewer ? (cached ?? (await rebuildManifest(session, manifests, alias, seen))) : cached
   const isUpdate = isNewer && manifest !== undefined
-  if (isNewer && manifest === undefined)
+  if (isNewer && isEarlierSeen(seen))
+    session.notify(`${copy.path} was recorded by an earlier release, ${NO_DELETIONS}.`)
+  else if (isNewer && manifest === undefined)
     session.warn(`${copy.path} was last in sync with version ${seen.version}, which is not available, ${NO_DELETIONS}`)
-  if (isUpdate && isReplaced) session.notify(`${copy.path} was replaced, ${NO_DELETIONS}.`)
+  else if (isUpdate && isReplaced) session.notify(`${copy.path} was replaced, ${NO_DELETIONS}.`)
   const draft = manifests.draft()
   let conflict: string | undefined
   let hasLeftovers = false

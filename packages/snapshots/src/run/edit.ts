@@ -132,7 +132,7 @@ class EditAttempts {
     }
     const inputs = { typed, ...evidenceOf(protection) }
     const { doubt, record } = acceptVersion({ ...inputs, recorded })
-    if (doubt === 'other-history' || (doubt === 'older' && !force)) throw otherHistory(alias, doubt)
+    if (doubt === 'other-history' || (doubt === 'older' && !force)) throw otherHistory(alias, doubt, false, true)
     const index = tree?.directory.index
     if ((doubt !== undefined && doubt !== 'older') || tree === undefined || index === undefined)
       throw otherKey(

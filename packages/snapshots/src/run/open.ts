@@ -155,14 +155,15 @@ async function refusedVersion(
     : {
         text: `It can be read only by its CID, ${cidToText(root)}. Download it into a new directory, and keep that out of your uploads.`
       }
-  // No release adds a single age file after an authentic version, so that one is more likely a private file as bait.
-  const isBait = doubt === 'age-file' && isCurrent && version !== undefined
+  // No release writes an unauthenticated format after format 3, so a single age file is then more likely private bait.
+  const isDowngrade = isCurrent && (search?.tree?.directory.format ?? 0) >= 3
+  const isBait = doubt === 'age-file' && isDowngrade
   const byCid = isUnauthenticatedFormat(doubt) && !isBait && readByCid(doubt, root, selected.path)
   return refusal(
     'ERR_NOT_AUTHENTIC',
     `${isCurrent ? 'the current version' : 'that version'} of ${alias} ${DOUBTS[doubt]}`,
     doubt === 'other-key' && useKey.add?.keyFile !== '' && useKey,
-    !isCurrent && byCid,
+    !isDowngrade && byCid,
     // A working copy has that version already, and its job needs an alias that ends with it.
     version !== undefined &&
       isCurrent &&
@@ -171,7 +172,7 @@ async function refusedVersion(
         command: ['alias', 'rollback', '--wait', alias, version]
       },
     version !== undefined && { text: 'To read the last version that your key has written', add: { alias, version } },
-    byCid === false ? expected : isCurrent && byCid
+    byCid === false ? expected : isDowngrade && byCid
   )
 }
 
