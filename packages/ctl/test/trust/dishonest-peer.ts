@@ -148,7 +148,7 @@ class Scenario {
     )
     const { history } = (await encrypted.index(this.#roots[0]!)).index
     const key = '1'.repeat(64)
-    this.#otherHistories.push(history, hash('sha256', key).slice(0, 32))
+    this.#otherHistories.push(history, hash('sha256', `key\t${key}`).slice(0, 32))
     const older = new OlderFormats(this.#served)
     const own = { writer: encrypted.identity, header: { ...header, history, key } }
     const ofOtherAlias = { ...own, header: { ...own.header, alias: `${this.#alias}-other` } }
