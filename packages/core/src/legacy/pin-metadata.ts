@@ -15,7 +15,7 @@ const READERS: Readonly<Record<string, Reader>> = {
   },
   'leaving-peers': (value, pin) => (isMoving(pin, value.split(' ')) ? { leaving: value.split(' ') } : undefined),
   'untrusted-allocations': (value, { allocations }) =>
-    value.split(' ').sort().join() === allocations.toSorted().join() ? { chosen: value.split(' ') } : undefined,
+    value.split(' ').sort().join() === allocations?.toSorted().join() ? { chosen: value.split(' ') } : undefined,
   pending: (value, pin) => (isChildPin(pin) && isPeerId(value) ? { adding: value } : undefined),
   removing: (value, pin) => (isChildPin(pin) && isPeerId(value.split(' ')[0] ?? '') ? { removing: value } : undefined),
   'erasure-tolerance': (value, { type }) =>
@@ -67,6 +67,7 @@ function isClusterDag({ type, cid }: Pin, text: string | undefined): boolean {
 
 /** Only a move allocates a pin to more peers than its maximum, so the metadata of a client never moves a replica. */
 function isMoving({ allocations, replicationFactorMax: max }: Pin, leaving: readonly string[]): boolean {
+  if (allocations === null) return false
   const isOverAllocated = max > 0 && allocations.length - leaving.length >= max
   return isOverAllocated && leaving.every((peer) => allocations.includes(peer))
 }
