@@ -103,7 +103,7 @@ class Scenario {
     this.#counts = counts
   }
 
-  async run(start: Start, steps: readonly Step[]): Promise<void> {
+  async run(start: Start, olderMove: number, steps: readonly Step[]): Promise<void> {
     const served = this.#served
     const user = await served.peer.user()
     const carol = await served.peer.user()
@@ -112,7 +112,7 @@ class Scenario {
     this.#carol = carol.name
     const env = { CLUSTER_TOKEN: user.token, CLUSTER_KEY_FILE: served.at('.config/ipfs-cluster-ctl/key.txt') }
     const machine = (name: string): Machine => new Machine(served, this.#alias + name, this.#alias, env)
-    await this.#prepareReplays(machine('work'))
+    await this.#prepareReplays(machine('work'), olderMove)
     if (start !== 'current') await this.#startWith(start, machine('work'))
     const models = ['first', 'second'].map((name): Model => ({
       machine: machine(name),
@@ -123,8 +123,8 @@ class Scenario {
     for (const each of steps) await this.#apply(models[each.machine]!, each)
   }
 
-  /** Stores versions of another cluster and of another alias, a forgery and plaintext. */
-  async #prepareReplays(work: Machine): Promise<void> {
+  /** Stores versions of another cluster and of another alias, a forgery, plaintext, and one in an older format. */
+  async #prepareReplays(work: Machine, olderMove: number): Promise<void> {
     const add = (content: string, flags: string): Promise<string> => {
       work.write({ file: content })
       return work.succeed(`add -r -Q ${flags} ~/tree`)
@@ -152,16 +152,18 @@ class Scenario {
     const older = new OlderFormats(this.#served)
     const own = { writer: encrypted.identity, header: { ...header, history, key } }
     const ofOtherAlias = { ...own, header: { ...own.header, alias: `${this.#alias}-other` } }
-    this.#roots.push(
-      await older.ageFile(UNREADABLE),
-      await older.manifest({ content: UNREADABLE }),
-      await older.format1({ content: UNREADABLE, header }),
-      await older.format1({ ...ofOtherAlias, content: UNREADABLE }),
-      await older.format1({ ...own, content: 'other cluster in format 1' }),
-      await older.format3({ content: 'forged', header }),
-      await older.format3({ ...ofOtherAlias, content: UNREADABLE }),
-      await older.format3({ ...own, content: 'other cluster in format 3' })
-    )
+    const olderMoves = [
+      () => older.ageFile(UNREADABLE),
+      () => older.manifest({ content: UNREADABLE }),
+      () => older.format1({ content: UNREADABLE, header }),
+      () => older.format1({ ...ofOtherAlias, content: UNREADABLE }),
+      () => older.format1({ ...own, content: 'other cluster in format 1' }),
+      () => older.format3({ content: 'forged', header }),
+      () => older.format3({ ...ofOtherAlias, content: UNREADABLE }),
+      () => older.format3({ ...own, content: 'other cluster in format 3' })
+    ]
+    // With all of them in one scenario, the user would rarely meet a version of their own.
+    this.#roots.push(await olderMoves[olderMove % olderMoves.length]!())
     for (const root of this.#roots) await work.succeed(`pin add --wait ${root}`)
     await work.succeed('alias rm --force NAME')
   }
@@ -344,7 +346,10 @@ export async function checkDishonestPeer(served: ServedContent, numRuns: number)
   for (const holder of HOLDERS) keys[holder] = await served.outputOf(['key', 'add', '--key-file', served.at(holder)])
   const counts = Object.fromEntries([...EXCEPTIONS, 'succeeded', 'failed'].map((name) => [name, 0])) as Counts
   const steps = fc.array(step, { minLength: 25, maxLength: 25 })
-  const property = fc.property(START, steps, (start, each) => new Scenario(served, keys, counts).run(start, each))
+  let olderMove = 0
+  const property = fc.property(START, steps, (start, each) =>
+    new Scenario(served, keys, counts).run(start, olderMove++, each)
+  )
   await fc.assert(property, { numRuns, endOnFailure: true })
   return counts
 }
