@@ -1,11 +1,11 @@
 /** Lets a version in the current format follow an authentic one in an older format. */
 import { randomBytes } from 'node:crypto'
 import { isFatal } from '../errors.ts'
-import type { Source } from '../files/interface.ts'
+import type { LocalEntry, Source } from '../files/interface.ts'
 import { entriesOf } from '../files/survey.ts'
 import type { Filters } from '../files/walk.ts'
-import type { LocalEntry } from '../files/interface.ts'
 import type { Index } from '../format/pages.ts'
+import { mapPages } from '../tree/encrypted-directory.ts'
 import type { PagedRow } from '../tree/encrypted-directory.ts'
 import type { EncryptedTree } from '../tree/encrypted-tree.ts'
 import { WholeFileTree } from './whole-file-tree.ts'
@@ -34,8 +34,8 @@ export async function hasKeptItsSize(
 ): Promise<boolean> {
   let needed = 0
   try {
-    for (const page of directory.pages)
-      for (const { row } of (await directory.load(page)).rows) if (row.type === 'file') needed += COLLAPSE * row.size
+    for await (const { rows } of mapPages(directory.pages, (page) => directory.load(page)))
+      for (const { row } of rows) if (row.type === 'file') needed += COLLAPSE * row.size
   } catch (error) {
     if (isFatal(error)) throw error
     return false
