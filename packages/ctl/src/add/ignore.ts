@@ -1,46 +1,102 @@
+import { existsSync, lstatSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { basename, dirname, resolve } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
-import { escapeBytes, escapeControls, explainSystemError } from '@ipfs-cluster/api'
+import type { Io } from '@ipfs-cluster/cli-kit'
+import { explainSystemError } from '@ipfs-cluster/api'
 import type { WalkOptions } from '@ipfs-cluster/snapshots/files'
+import type { Ignore } from 'ignore'
+import { RulePaths } from './rule-paths.ts'
+
+interface IgnoreFlags {
+  readonly ignore: readonly string[]
+  /** File with further rules; empty for none. */
+  readonly 'ignore-rules-path': string
+}
 
 /**
- * Compiles rules in the format of `.gitignore`. A rule that begins with the absolute path of a source names one path
- * instead, as a warning prints it.
+ * Compiles rules in the format of `.gitignore`. Each rule also applies to the path that it names below a source. The
+ * last rule that matches a path decides, in either meaning.
  *
- * @param path - file with further rules; empty for none
- * @throws ExitError if that file cannot be read
+ * @param sources - the arguments of the command
+ * @throws ExitError if the file cannot be read, or a rule names one of several sources
  */
-export async function ignoreRules(rules: readonly string[], path: string): Promise<WalkOptions['ignores']> {
-  if (rules.length === 0 && path === '') return undefined
+export async function ignoreRules(
+  { ignore: typed, 'ignore-rules-path': file }: IgnoreFlags,
+  sources: readonly string[],
+  { env }: Pick<Io, 'env'>
+): Promise<WalkOptions['ignores']> {
+  if (typed.length === 0 && file === '') return undefined
   const { default: ignore } = await import('ignore')
-  const text =
-    path === ''
-      ? ''
-      : await readFile(path, 'utf8').catch((error: unknown) => {
-          throw ExitError.during('reading --ignore-rules-path', explainSystemError(error, 'open', path))
-        })
-  const all = [...text.split(/\r?\n/), ...rules]
-  const compile = (source: string): ((below: string) => boolean) => {
-    const prefix = source === '/' ? source : `${printed(source)}/`
-    const named = new Set(all.filter((rule) => rule.startsWith(prefix)))
-    const paths = new Set(Array.from(named, (rule) => withoutSlash(rule.slice(prefix.length))))
-    // Below the root directory, an absolute path is also a pattern with the same meaning.
-    const patterns = source === '/' ? all : all.filter((rule) => !named.has(rule))
-    const matcher = ignore({ ignorecase: false, allowRelativePaths: true }).add(patterns)
-    return (below) => matcher.ignores(below) || (paths.size > 0 && paths.has(printed(withoutSlash(below))))
+  const rules = [...(file === '' ? [] : await readRules(file)), ...typed]
+  const compile = (patterns: readonly string[]): Ignore =>
+    ignore({ ignorecase: false, allowRelativePaths: true }).add(patterns)
+  const matcherOf = (step: string): ((name: string) => boolean) => {
+    const matcher = compile([`/${step}/`])
+    return (name) => matcher.ignores(`${name}/`)
   }
-  const bySource = new Map<string, ReturnType<typeof compile>>()
-  return (below, source) => {
-    const ignores = bySource.get(source) ?? compile(source)
-    bySource.set(source, ignores)
-    return ignores(below)
+  const pathsBelow = (source: string): ((rule: string) => string[]) => {
+    const paths = new RulePaths({ source, home: env.HOME, matcherOf })
+    return (rule) => {
+      if (!rule.startsWith('!')) return paths.patternsOf(rule)
+      const negations = paths.patternsOf(rule.slice(1)).map((pattern) => `!${pattern}`)
+      // The name of a file can start with `!` too.
+      return existsSync(rule.replace(/\/.*/s, '')) ? [...negations, ...paths.patternsOf(rule)] : negations
+    }
+  }
+  if (sources.length > 1)
+    refuseIgnoredSources(sources, rules, (parent, some) => compile(some.flatMap(pathsBelow(parent))))
+  const bySource = new Map<string, Ignore>()
+  const compileFor = (source: string): Ignore => {
+    const patternsOf = pathsBelow(source)
+    return compile(rules.flatMap((rule) => [rule, ...patternsOf(rule)]))
+  }
+  return (below, source) => bySource.getOrInsertComputed(source, compileFor).ignores(below)
+}
+
+/** A source is always added, so in `--ignore site/drafts site/*`, the rule would have no effect. */
+function refuseIgnoredSources(
+  sources: readonly string[],
+  rules: readonly string[],
+  compile: (parent: string, rules: readonly string[]) => Ignore
+): void {
+  // A wildcard without a path, such as `*`, is meant for the entries of a directory.
+  const directoryRules = rules.filter((rule) => !rule.includes('*') || /\/./.test(rule))
+  for (const [parent, paths] of Map.groupBy(sources, (path) => dirname(resolve(path)))) {
+    const files = compile(parent, rules)
+    const directories = compile(parent, directoryRules)
+    const ignored = paths.find((path) => {
+      const name = basename(resolve(path))
+      if (!files.ignores(name) && !directories.ignores(`${name}/`)) return false
+      return lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true
+        ? directories.ignores(`${name}/`)
+        : files.ignores(name)
+    })
+    if (ignored === undefined) continue
+    throw new ExitError(`error : ${ignored} is a source, but an ignore rule names it`, 1, {
+      hints: ['Omit that source, or add its parent directory instead.']
+    })
   }
 }
 
-function printed(path: string): string {
-  return escapeControls(escapeBytes(path))
-}
-
-function withoutSlash(path: string): string {
-  return path.replace(/\/$/, '')
+/** @throws ExitError unless the file is text in UTF-8, since its rules would otherwise match nothing */
+async function readRules(file: string): Promise<string[]> {
+  const step = 'reading --ignore-rules-path'
+  const bytes = await readFile(file).catch((error: unknown) => {
+    throw ExitError.during(step, explainSystemError(error, 'open', file))
+  })
+  const refusal = (problem: string): ExitError =>
+    ExitError.during(step, `${file} ${problem}. Its encoding may be UTF-16, which ">" writes in Windows PowerShell`, [
+      'Save the file as UTF-8. In PowerShell, use "Set-Content -Encoding utf8".'
+    ])
+  let text: string
+  try {
+    text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+  } catch {
+    throw refusal('is not valid UTF-8')
+  }
+  if (text.includes('\0')) throw refusal('contains a NUL character, which no path has')
+  // Files that were concatenated have further byte order marks.
+  const lines = text.split(text.includes('\n') ? /\r?\n\uFEFF?/ : '\r')
+  return lines.filter((line) => line.trim() !== '' && !line.startsWith('#'))
 }
