@@ -112,7 +112,7 @@ async function showCtl({ restUrl, directory, password }: QuickstartPeer, words: 
   print(`$ ipfs-cluster-ctl ${words.join(' ')}`)
   const credentials = password === undefined ? '' : `${ADMIN}:${password}`
   // The saved defaults and credentials of the user are meant for another cluster.
-  const env = { ...process.env, XDG_CONFIG_HOME: directory, CLUSTER_CREDENTIALS: credentials, CLUSTER_TOKEN: '' }
+  const env = { ...process.env, XDG_CONFIG_HOME: directory, CLUSTER_CREDENTIALS: credentials, CLUSTER_TOKEN: undefined }
   const ctl = spawn(CTL, ['--host', restUrl, '--force-http', ...words], {
     env,
     signal,

@@ -131,7 +131,7 @@ needs('bash', 'tar').describe('the snapshots of a user', () => {
     await clientOf(peer).access.changeUser('carol', { encrypt: false })
     await expect(carol.run(add('bob:docs --encrypt=false --force'))).rejects.toThrow(/is encrypted|plaintext/)
     // The default of the owner applies to an administrator too.
-    await shell(peer, add('bob:imported --to bob'), { CLUSTER_KEY_FILE: '' })
+    await shell(peer, `unset CLUSTER_KEY_FILE; ${add('bob:imported --to bob')}`)
     expect(
       await bob.run(
         'GET="$CTL get --allow-unauthenticated -o -"; $GET @imported/file | cmp - docs/file; $GET --tar @imported | tar t'

@@ -15,6 +15,17 @@ const GO_PIN_FLAGS = ['name', 'replication-min', 'replication-max', 'allocations
 
 /** The flags that commands accept in the Go release (docs/dev/spec/ctl.md#3-commands). */
 const GO_FLAGS = {
+  global: [
+    'host',
+    'secret',
+    'https',
+    'no-check-certificate',
+    'encoding',
+    'timeout',
+    'debug',
+    'basic-auth',
+    'force-http'
+  ],
   pinAdd: [...GO_PIN_FLAGS, ...GO_WAIT_FLAGS, 'replication', 'mode'],
   pinUpdate: [...GO_WAIT_FLAGS, 'name', 'expire-in'],
   add: [
@@ -64,6 +75,7 @@ Commands that exist in the Go release print the same text as that release.
 Add "--enc table" for tables, or "--enc json" for scripts.
 `,
   globals,
+  goGlobals: GO_FLAGS.global,
   sections: {
     'Store and read content': ['add', 'get', 'ls', 'pin', 'status', 'alias', 'key', 'trash'],
     'Check the cluster': ['overview', 'health', 'safety', 'console', 'log', 'settings', 'id', 'version'],
@@ -164,7 +176,11 @@ Add "--enc table" for tables, or "--enc json" for scripts.
           name: 'workers',
           load: async () => (await import('./commands/health/workers.ts')).HealthWorkersCommand
         }),
-        { name: 'graph', load: async () => (await import('./commands/health/graph.ts')).HealthGraphCommand },
+        {
+          name: 'graph',
+          goFlags: ['file', 'all-ipfs-peers'],
+          load: async () => (await import('./commands/health/graph.ts')).HealthGraphCommand
+        },
         { name: 'metrics', load: async () => (await import('./commands/health/metrics.ts')).HealthMetricsCommand },
         { name: 'alerts', load: async () => (await import('./commands/health/alerts.ts')).HealthAlertsCommand },
         { name: 'bandwidth', load: async () => (await import('./commands/health/bandwidth.ts')).HealthBandwidthCommand }
@@ -174,7 +190,7 @@ Add "--enc table" for tables, or "--enc json" for scripts.
       name: 'ipfs',
       summary: 'Manage the IPFS nodes of the peers',
       commands: [
-        { name: 'gc', load: async () => (await import('./commands/ipfs/gc.ts')).IpfsGcCommand },
+        { name: 'gc', goFlags: ['local'], load: async () => (await import('./commands/ipfs/gc.ts')).IpfsGcCommand },
         ours({
           name: 'untracked',
           load: async () => (await import('./commands/ipfs/untracked.ts')).IpfsUntrackedCommand

@@ -42,6 +42,7 @@ export function followProgram(cluster: string = ANY_CLUSTER): Program<Globals> {
     description: DESCRIPTION,
     usage: `${ANY_CLUSTER} [subcommand]...`,
     globals,
+    goGlobals: ['config', 'cluster'],
     commands: [
       {
         name: cluster,

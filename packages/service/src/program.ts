@@ -41,9 +41,18 @@ export const program: Program<Globals> = {
   summary: 'IPFS Cluster peer',
   description: DESCRIPTION,
   globals,
+  goGlobals: ['config', 'force', 'debug', 'loglevel'],
   commands: [
-    { name: 'init', load: async () => (await import('./commands/init.ts')).Init },
-    { name: 'daemon', load: async () => (await import('./commands/daemon.ts')).Daemon },
+    {
+      name: 'init',
+      goFlags: ['consensus', 'datastore', 'custom-secret', 'peers', 'force', 'randomports'],
+      load: async () => (await import('./commands/init.ts')).Init
+    },
+    {
+      name: 'daemon',
+      goFlags: ['upgrade', 'bootstrap', 'leave', 'stats', 'tracing', 'no-trust'],
+      load: async () => (await import('./commands/daemon.ts')).Daemon
+    },
     {
       name: 'state',
       summary: "Manages the peer's persistent state (pinset)",
@@ -54,7 +63,11 @@ export const program: Program<Globals> = {
           before: async (context) => (await import('./state/require-consensus.ts')).requireConsensus('crdt', context),
           commands: [
             { name: 'info', load: async () => (await import('./commands/state/crdt/info.ts')).CrdtInfo },
-            { name: 'dot', load: async () => (await import('./commands/state/crdt/dot.ts')).CrdtDot },
+            {
+              name: 'dot',
+              goFlags: ['file'],
+              load: async () => (await import('./commands/state/crdt/dot.ts')).CrdtDot
+            },
             {
               name: 'mark-dirty',
               load: async () => (await import('./commands/state/crdt/mark-dirty.ts')).CrdtMarkDirty
@@ -83,9 +96,21 @@ export const program: Program<Globals> = {
             }
           ]
         },
-        { name: 'export', load: async () => (await import('./commands/state/export.ts')).StateExport },
-        { name: 'import', load: async () => (await import('./commands/state/import.ts')).StateImport },
-        { name: 'cleanup', load: async () => (await import('./commands/state/cleanup.ts')).StateCleanup },
+        {
+          name: 'export',
+          goFlags: ['file'],
+          load: async () => (await import('./commands/state/export.ts')).StateExport
+        },
+        {
+          name: 'import',
+          goFlags: ['force', 'replication-min', 'replication-max', 'allocations'],
+          load: async () => (await import('./commands/state/import.ts')).StateImport
+        },
+        {
+          name: 'cleanup',
+          goFlags: ['force'],
+          load: async () => (await import('./commands/state/cleanup.ts')).StateCleanup
+        },
         {
           name: 'compact',
           isAddition: true,

@@ -30,6 +30,10 @@ export const switchFlags = waitFlags('the version has its replicas, and the alia
  * @throws ExitError if the name is missing or invalid
  */
 export function readAliasName(text = ''): string {
+  if (/^\s*:/.test(text))
+    throw new ExitError(
+      `error : the user in ${JSON.stringify(text)} is empty. Write USER:NAME, or NAME for your own alias`
+    )
   if (ALIAS_NAME.test(text.slice(text.indexOf(':') + 1))) return text
   if (text === '') throw new ExitError('error : specify the name of the alias')
   throw new ExitError(

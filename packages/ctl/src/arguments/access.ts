@@ -11,8 +11,12 @@ export const userFlags = {
   'max-bytes': string({ summary: 'quota on the size of pinned content, such as 10GB (0 for no limit)' }),
   'max-pins': uint({ summary: 'quota on pin requests (0 for no limit)' }),
   'max-in-progress': uint({ summary: 'quota on CIDs that are still being fetched (0 for no limit)' }),
-  policy: string({ summary: 'placement policy of new pins ("" for the default of the cluster)' }),
-  'allow-policies': string({ summary: 'other policies that the user can select, separated by commas ("" for none)' }),
+  policy: string({ summary: 'placement policy of new pins', empty: 'for the default of the cluster' }),
+  'allow-policies': string({
+    summary: 'other policies that the user can select, separated by commas',
+    form: 'list',
+    empty: 'for none'
+  }),
   encrypt: bool({ summary: 'refuse plaintext from the user, and make "add" encrypt (--encrypt=false to end that)' })
 }
 

@@ -30,13 +30,14 @@ export const replicationFlags = {
 
 export const allocationsFlag = string({
   aliases: ['allocs'],
+  form: 'list',
   choices: peers,
   summary: 'names or IDs of preferred peers, separated by commas'
 })
 
 export const expireInFlag = string({ summary: 'duration until the pin expires, such as 48h' })
 
-export const metadataFlag = strings({ summary: 'metadata of the pin as key=value (repeatable)' })
+export const metadataFlag = strings({ form: 'key', summary: 'metadata of the pin as key=value (repeatable)' })
 
 const waitTimeoutFlag = duration({
   aliases: ['wt'],
@@ -55,8 +56,9 @@ export const selectionFlags = {
     default: 'exact',
     summary: 'how to match --name: exact or partial. Use iexact or ipartial to ignore case'
   }),
-  metadata: strings({ summary: 'list only pins with this key=value in their metadata (repeatable)' }),
+  metadata: strings({ form: 'pair', summary: 'list only pins with this key=value in their metadata (repeatable)' }),
   replicas: string({
+    form: 'list',
     choices: REPLICATION_STATES,
     summary: `filter by replication state (comma-separated): ${REPLICATION_STATES.join(', ')}`
   }),

@@ -20,6 +20,7 @@ Content that is already unavailable does not affect this result. For example:
 `
   static override flags = {
     without: strings({
+      form: 'list',
       choices: peers,
       summary: 'names or IDs of peers to treat as down, separated by commas (repeatable)'
     })

@@ -13,6 +13,8 @@ const SYSTEM_DIRECTORY = '/var/lib/ipfs-cluster'
 /** Finds the socket of a running peer on this machine that this account can open. */
 export async function findLocalSocket({ env }: Pick<Io, 'env'>): Promise<Endpoint | undefined> {
   const { IPFS_CLUSTER_PATH: named, HOME: home } = env
+  // The variable was meant to name a peer, so the socket of another one must not make the caller its administrator.
+  if (named?.trim() === '') return undefined
   const directories = named ? [named] : [...(home ? [`${home}/.ipfs-cluster`] : []), SYSTEM_DIRECTORY]
   for (const path of directories.map((directory) => resolve(directory, LOCAL_SOCKET)))
     if (existsSync(path) && (await isServed(path))) return parseEndpoint(`/unix${path}`)

@@ -63,9 +63,13 @@ export async function readSettings(context: CommandContext<Globals>): Promise<Se
   // An explicit --host disables an implicit context, whose token must not reach a host of another cluster.
   if (globals.context !== '' && (given.has('context') || !given.has('host')))
     return settingsFor(await new SavedContexts(context).get(globals.context), context)
-  const settings = parseSettings(globals)
+  // Like the token of a context, a saved one yields to a password on the command line.
+  const hasSavedToken = !given.has('token') && context.env.CLUSTER_TOKEN === undefined
+  const settings = parseSettings(hasSavedToken && given.has('basic-auth') ? { ...globals, token: '' } : globals)
   const { auth, hosts } = settings
   const isDefault = !given.has('host') && globals.host === DEFAULT_HOST && !globals.https
+  // Credentials without a user, as from "$USER:$PASSWORD", count as none in the Go release. They make no administrator.
+  if (auth === undefined && globals['basic-auth'] !== '') return settings
   // The local socket verifies the tokens of users, but would ignore other credentials, even wrong ones, so it is not
   // used with those.
   if (!isDefault || (auth !== undefined && (!('token' in auth) || JWT.test(auth.token)))) return settings

@@ -163,12 +163,14 @@ function retryAfter(response: TransportResponse): number | undefined {
 
 async function readAuth({ env, authVariable, authFile }: RemoteInit): Promise<string | undefined> {
   let secret = env[authVariable] ?? ''
-  if (authFile === '' && secret === '') return undefined
+  if (authFile === '' && env[authVariable] === undefined) return undefined
   if (authFile !== '') {
     secret = await readFile(authFile, 'utf8').catch((error: unknown) => {
       throw ExitError.during('', explainSystemError(error, 'open', authFile))
     })
   }
+  if (secret.trim() === '')
+    throw new ExitError(`error : ${authFile || authVariable} is empty. Give it credentials, or do not use it`)
   const authorization = authorizationOf(secret.trim())
   if (authorization !== undefined) return authorization
   throw new ExitError(

@@ -16,7 +16,11 @@ afterAll(() => removeDirectory(directory))
 
 /** Runs a command with a token, or as the administrator. */
 const ctl = (line: string, token?: string, terminal?: Parameters<typeof run>[2]): ReturnType<typeof ctlAt> =>
-  ctlAt(served, line, { login: token === undefined ? undefined : [], env: { CLUSTER_TOKEN: token ?? '' }, terminal })
+  ctlAt(served, line, {
+    login: token === undefined ? undefined : [],
+    env: token ? { CLUSTER_TOKEN: token } : {},
+    terminal
+  })
 
 async function outputOf(...args: Parameters<typeof ctl>): Promise<string> {
   const outcome = await ctl(...args)
@@ -141,7 +145,7 @@ it.each([
   ['pin rm dry-run bafkqaaa', 'unexpected argument "dry-run". Use --dry-run'],
   ['pin rm dryrun bafkqaaa', 'Use --dry-run as a flag'],
   ['pin rm bafkqaaa -- --dry-run', 'Use --dry-run as a flag'],
-  ['token add --user=', 'specify the name'],
+  ['token add --user=', '--user is empty'],
   ['token rm', 'specify a token ID'],
   ['token rm icj_x', 'specify the ID of the invitation'],
   ['backup restore /absent', 'no such file'],

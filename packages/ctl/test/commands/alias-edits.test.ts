@@ -100,7 +100,7 @@ describe.each(['', ' --encrypt'])('an alias with "%s"', (flag) => {
       ['rm --force --wait NAME', 1, 'needs a path'],
       ['rm NAME@1/a', 1, 'Omit @VERSION'],
       ['put NAME/x/ ~/tree/a', 1, 'ends with a slash'],
-      ['put NAME/x ', 1, 'either a source or --cid'],
+      ['put NAME/x', 1, 'either a source or --cid'],
       ['put NAME/x ~/missing', 1, 'no such file'],
       ['put NAME/x ~/tree/link', 1, 'symbolic link'],
       ['mv NAME/a NAME/b', 1, 'Omit that name'],

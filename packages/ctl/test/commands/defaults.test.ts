@@ -29,6 +29,17 @@ describe('defaults of the global options', () => {
     expect((await run(['version'], { HOME })).stdout).toBe('mine\n')
   })
 
+  it('have a token that yields to a password on the command line', async () => {
+    await using peer = await cannedPeer(() => (request, response) => {
+      response.end(JSON.stringify({ version: request.headers.authorization }))
+    })
+    await defaults('token', 'saved')
+    const version = (...flags: string[]): ReturnType<typeof run> =>
+      run(['--host', peer.host, '--force-http', ...flags, 'version'], { HOME })
+    expect((await version()).stdout).toBe('Bearer saved\n')
+    expect((await version('--basic-auth', 'a:b')).stdout).toBe(`Basic ${btoa('a:b')}\n`)
+  })
+
   it('are empty without a file, and in an empty file', async () => {
     expect(await defaults()).toEqual({ status: 0, stdout: '', stderr: '' })
     expect(readdirSync(HOME)).toEqual([])

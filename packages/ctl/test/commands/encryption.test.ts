@@ -88,7 +88,7 @@ describe('add --encrypt', () => {
     [['--key-file', 'key.txt'], 'needs --encrypt'],
     [['--encrypt', '--nocopy'], 'cannot be combined'],
     [['--encrypt', '--format', 'car'], 'cannot be combined'],
-    [['--encrypt', '--to', ''], 'a recipient is empty'],
+    [['--encrypt', '--to', ''], '--to is empty'],
     [['--encrypt', '--to', 'age1qqqq'], 'not a valid public key'],
     [['--encrypt', '--to', 'ssh-ed25519 AAAAC3Nza'], 'unsupported type of key'],
     [['--encrypt', '--to', 'AGE-SECRET-KEY-1QQQQ'], 'unsupported type of key'],

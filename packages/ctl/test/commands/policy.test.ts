@@ -121,7 +121,7 @@ it.each([
   ['policy add p --rmin 1 --after soon=p', 'after.age'],
   ['policy add p --rmin 1 --file f', 'cannot be combined'],
   ['policy rm ..', 'invalid policy name'],
-  ['pin add --policy= bafkqaala', 'specify the name'],
+  ['pin add --policy= bafkqaala', '--policy is empty'],
   ['pin add --policy p --allocations peer0 bafkqaala', 'with --allocations'],
   ['pin set --policy p --rmin 1 bafkqaala', 'with --replication-min'],
   ['add --policy p --redundancy max file', 'with --redundancy']

@@ -23,7 +23,11 @@ const pinOf = (cid: CID | string): Promise<Pin> => served.cluster.pinGet(CID.par
 const expires = async (cid: string): Promise<boolean> => !(await pinOf(cid)).expireAt.isZero
 
 function ctlWithInput(words: string, lines: readonly (CID | string)[] = [], token = ''): ReturnType<typeof run> {
-  const env = { CLUSTER_CREDENTIALS: 'root:secret', CLUSTER_TOKEN: token, CLUSTER_IMPORT_AUTH: SECRET }
+  const env = {
+    CLUSTER_CREDENTIALS: 'root:secret',
+    ...(token && { CLUSTER_TOKEN: token }),
+    CLUSTER_IMPORT_AUTH: SECRET
+  }
   return ctlAt(served, words.trim(), { login: ['--force-http'], env, terminal: { stdin: lines.join('\n') } })
 }
 

@@ -21,7 +21,7 @@ export class Init extends FollowCommand {
   }
   static override flags = {
     gateway,
-    peers: string({ summary: 'further multiaddresses of the inviting peer, separated by commas' })
+    peers: string({ form: 'list', summary: 'further multiaddresses of the inviting peer, separated by commas' })
   }
   static override description = `
 Creates a follower peer. The command generates an identity and saves the

@@ -1,6 +1,8 @@
 import { Command } from '@oclif/core/command'
 import type { Config } from '@oclif/core/config'
 import type { LoadOptions } from '@oclif/core/interfaces'
+import { refuseEmptyArguments, refuseEmptyFlags } from './empty-values.ts'
+import type { FlagInput } from './empty-values.ts'
 import { UsageError } from './errors.ts'
 import type { ArgMap, FlagMap } from './flags.ts'
 import { ProgramConfig } from './oclif/config.ts'
@@ -40,7 +42,8 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
   readonly context: CommandContext<G>
   /** True if the Go release lacks this command. */
   protected readonly isAddition: boolean
-  readonly #goFlags: readonly string[] | undefined
+  readonly #goFlags: readonly string[]
+  readonly #globalInput: FlagInput
   #input: Parsed | undefined
 
   constructor(argv: string[], config: ProgramConfig<G>) {
@@ -48,6 +51,7 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
     this.context = config.context
     this.isAddition = config.isAddition
     this.#goFlags = config.goFlags
+    this.#globalInput = config.globalInput
   }
 
   /**
@@ -55,7 +59,7 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
    * on such a command line.
    */
   protected get usesAddition(): boolean {
-    return this.isAddition || [...(this.#input?.given ?? [])].some((name) => this.#goFlags?.includes(name) === false)
+    return this.isAddition || [...(this.#input?.given ?? [])].some((name) => !this.#goFlags.includes(name))
   }
 
   /**
@@ -82,6 +86,7 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
     const declared = this.constructor as typeof GoCommand
     this.#input = await parseGo(this.argv, declared, { env: this.context.env, interspersed: true })
     this.parsed = true
+    this.#refuseEmptyValues(declared.flags ?? {}, this.#input)
     const surplus = declared.takesNames ? [] : this.#input.argv.slice(Object.keys(declared.args).length)
     const flags = new Map(Object.keys(declared.flags ?? {}).map((name) => [lettersOf(name), name]))
     // In a list of arguments, the first is no different from the others, so all are checked.
@@ -94,6 +99,13 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
     // may pass some.
     if (surplus.length > 0 && declared.strict && this.isAddition)
       throw new UsageError(`unexpected argument ${JSON.stringify(surplus[0])}`)
+  }
+
+  #refuseEmptyValues(declared: FlagMap, { flags: values, given, argv }: Parsed): void {
+    const { env } = this.context
+    refuseEmptyFlags(this.#globalInput, env)
+    refuseEmptyFlags({ declared, goFlags: this.#goFlags, values, given }, env)
+    if (this.usesAddition) refuseEmptyArguments(argv)
   }
 
   /** Leaves the error to `runProgram`. The inherited method would set `process.exitCode`, even for `--help`. */

@@ -30,6 +30,11 @@ export class UnknownFlagError extends UsageError {
   }
 }
 
+/** An empty value, which only flags and commands that the Go release lacks refuse. */
+export class EmptyValueError extends UsageError {
+  override name = 'EmptyValueError'
+}
+
 /** Thrown for `--help`, so that the command does not run. */
 export class HelpRequest extends Error {
   override name = 'HelpRequest'

@@ -23,8 +23,22 @@ export interface FlagOptions {
   hidden?: boolean
 }
 
+/**
+ * Structure of a value: a `list` with commas, a `pair` as in `KEY=VALUE`, or a `key` with a value that may be empty. No
+ * other part may be empty.
+ */
+export type ValueForm = 'list' | 'pair' | 'key'
+
+/** Rules for empty values. The flags of the Go release are exempt. */
+export interface EmptyRules {
+  /** Effect of an empty value for the help, such as `removes the policy`. @default an empty value is refused */
+  empty?: string
+  /** @default the value has no parts */
+  form?: ValueForm
+}
+
 /** Options of flags with a value. */
-export interface ValueFlagOptions<T> extends FlagOptions {
+export interface ValueFlagOptions<T> extends FlagOptions, EmptyRules {
   default?: T
   /** Values for shell completion, also for each item of a comma-separated list. @default file names */
   choices?: Choices
@@ -49,7 +63,7 @@ export type GoFlag<T = unknown> = (BooleanFlagProps | OptionFlagProps) & {
   defaultHelp?: () => Promise<string | undefined>
   go: GoValue<T>
   choices?: Choices
-}
+} & EmptyRules
 /** Flags of a command by their first name. */
 export type FlagMap = Record<string, GoFlag>
 /** Parsed values of a {@link FlagMap}. */
@@ -82,7 +96,7 @@ export function string(options: ValueFlagOptions<string> = {}): GoFlag<string> {
 }
 
 /** A list of strings, one per occurrence of the flag. Commas do not separate items. */
-export function strings(options: FlagOptions & { choices?: Choices } = {}): GoFlag<string[]> {
+export function strings(options: FlagOptions & EmptyRules & { choices?: Choices } = {}): GoFlag<string[]> {
   const parse = async (input: unknown): Promise<never> => input as never
   const go: GoValue<string[]> = { initial: [], shown: undefined, read: (text) => [text] }
   return { ...options, name: '', type: 'option', input: [], multiple: true, multipleNonGreedy: true, parse, go }

@@ -126,7 +126,8 @@ function flagText(flag: DescribedFlag): string {
   const shown = 'go' in flag ? flag.go.shown : (flag.default as string | undefined)
   const initial = shown === undefined ? '' : ` (default: ${shown})`
   const env = flag.env === undefined ? '' : ` [$${flag.env}]`
-  return `${flag.summary ?? ''}${initial}${env}`.trim()
+  const empty = 'go' in flag && flag.empty !== undefined ? ` ("" ${flag.empty})` : ''
+  return `${flag.summary ?? ''}${empty}${initial}${env}`.trim()
 }
 
 function commandList(commands: readonly Row[], sections: Program['sections']): string[] {

@@ -1,4 +1,5 @@
 import type { Command, Config } from '@oclif/core'
+import type { FlagInput } from './empty-values.ts'
 import type { ArgMap, FlagMap, FlagValues } from './flags.ts'
 import type { Io } from './io.ts'
 import type { FlagDefaults } from './parse.ts'
@@ -31,7 +32,8 @@ export interface CommandClass<G extends FlagMap = FlagMap> {
     config: Config & {
       readonly context: CommandContext<G>
       readonly isAddition: boolean
-      readonly goFlags: readonly string[] | undefined
+      readonly goFlags: readonly string[]
+      readonly globalInput: FlagInput
     }
   ): Pick<Command, 'run'>
 }
@@ -50,7 +52,11 @@ interface Named {
 
 /** A command, which is loaded on demand. */
 export interface Leaf<G extends FlagMap = FlagMap> extends Named {
-  /** The flags that this command accepts in the Go release, by their first names. @default all flags */
+  /**
+   * The flags that this command accepts in the Go release, by their first names. Other flags refuse empty values.
+   *
+   * @default none
+   */
   readonly goFlags?: readonly string[]
   load(): Promise<CommandClass<G>>
 }
@@ -83,6 +89,8 @@ export interface Program<G extends FlagMap = FlagMap> {
   readonly usage?: string
   /** Options of all commands. Their long names work in any position. */
   readonly globals: G
+  /** The global options of the Go release, by their first names. Others refuse empty values. @default none */
+  readonly goGlobals?: readonly string[]
   readonly commands: readonly CommandNode<G>[]
   /** Names of the visible commands by task, as the help lists them. @default one list in the order of `commands` */
   readonly sections?: Readonly<Record<string, readonly string[]>>

@@ -1,5 +1,5 @@
 import { ClusterError, escapeControls } from '@ipfs-cluster/api'
-import { ExitError, HelpRequest, UnknownFlagError, UsageError } from './errors.ts'
+import { EmptyValueError, ExitError, HelpRequest, UnknownFlagError, UsageError } from './errors.ts'
 import { bool } from './flags.ts'
 import { loadable, ProgramConfig } from './oclif/config.ts'
 import { parseGo } from './oclif/parse.ts'
@@ -149,7 +149,10 @@ class Run<G extends FlagMap> {
       const config = new ProgramConfig(this.#program, context, node)
       return (await config.runCommand<number | void>(id, argv, loadable(id, Command))) ?? 0
     } catch (err) {
-      if (err instanceof UsageError && namesAddedFlag(argv, Command.flags, node.goFlags))
+      if (
+        err instanceof EmptyValueError ||
+        (err instanceof UsageError && namesAddedFlag(argv, Command.flags, node.goFlags))
+      )
         return this.#usage(err, '', { id, node: { ...node, isAddition: true } })
       return this.#usage(err, 'Incorrect Usage: ', place)
     }
@@ -244,10 +247,8 @@ function namesAddition<G extends FlagMap>(
 }
 
 /** True if a command line names a flag that the Go release lacks. The line need not be valid. */
-function namesAddedFlag(argv: readonly string[], flags: FlagMap, goFlags: readonly string[] | undefined): boolean {
-  const added = Object.entries(flags).flatMap(([key, flag]) =>
-    goFlags?.includes(key) === false ? flagNames(key, flag) : []
-  )
+function namesAddedFlag(argv: readonly string[], flags: FlagMap, goFlags: readonly string[] = []): boolean {
+  const added = Object.entries(flags).flatMap(([key, flag]) => (goFlags.includes(key) ? [] : flagNames(key, flag)))
   return argv.some((word) => added.includes(/^--?([^=]+)/.exec(word)?.[1] ?? ''))
 }
 

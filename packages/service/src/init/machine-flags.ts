@@ -19,7 +19,7 @@ export const machineFlags = {
     summary: "network profile of the embedded IPFS node: 'online', 'private', 'loopback' or 'offline'"
   }),
   storage: string({ summary: 'maximum disk space for the IPFS node, such as 500GB' }),
-  tag: strings({ summary: 'tag of this peer, such as region=eu (repeatable)' }),
+  tag: strings({ form: 'pair', summary: 'tag of this peer, such as region=eu (repeatable)' }),
   'api-address': string({ summary: 'address at which the REST API listens, such as 0.0.0.0:9094' }),
   'tls-cert': string({ summary: 'file with the TLS certificate of the REST API' }),
   'tls-key': string({ summary: 'file with the private key of that certificate' })

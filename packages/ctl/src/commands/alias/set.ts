@@ -25,7 +25,7 @@ const versionFlags = {
   if: ifFlag,
   'follow-every': duration({ summary: 'interval between lookups of an /ipns/ target, such as 10m' }),
   name: string({ char: 'n', summary: 'description of the version, such as a commit hash' }),
-  metadata: strings({ summary: 'metadata of the version as key=value (repeatable)' }),
+  metadata: strings({ form: 'key', summary: 'metadata of the version as key=value (repeatable)' }),
   ...replicationFlags,
   policy: policyFlag,
   ...switchFlags
@@ -70,8 +70,6 @@ A version inherits the replication factors or the policy of the previous one.
   async run(): Promise<number> {
     const { args, flags, given } = this.input(AliasSetCommand)
     const name = readAliasName(args.alias)
-    // An empty target usually comes from a script whose upload has failed.
-    if (args.target === '') throw new ExitError('error : specify the CID or the path of the content')
     return args.target === undefined ? this.#change(name, flags, given) : this.#deploy(name, args.target, flags, given)
   }
 

@@ -45,7 +45,8 @@ that are missing. If an entry fails, it continues and exits with status 2.
     const { args, flags } = this.input(BackupRestoreCommand)
     const { file = '' } = args
     const { 'dry-run': dryRun, user: users, expired, webhooks } = flags
-    const options = { cids: flags.cid.map((text) => readCid(text, 'parsing cid')), users, expired, webhooks, dryRun }
+    const cids = flags.cid.map((text) => readCid(text, 'parsing cid'))
+    const options = { ...(cids.length > 0 && { cids }), ...(users.length > 0 && { users }), expired, webhooks, dryRun }
     const { stderr } = this.context
     const line = new LiveLine(stderr)
     // One handle serves both passes, because the next backup can replace the file meanwhile.

@@ -47,15 +47,16 @@ context with --context, CLUSTER_CONTEXT or "context use".
     throw new ExitError(`error : the context "${name}" already exists. To change it, run "context set ${name}"`)
   }
 
-  async #token(): Promise<string | undefined> {
-    const { token } = this.context.globals
-    return (token === '-' ? await text(this.context.stdin) : token).trim() || undefined
+  async #token(): Promise<string> {
+    const { globals, stdin } = this.context
+    const token = (globals.token === '-' ? await text(stdin) : globals.token).trim()
+    if (token === '') throw new ExitError('error : the token on standard input is empty. Pass one, or omit --token')
+    return token
   }
 }
 
 /** Reads the certificates in a PEM file, and drops everything else, such as a private key. */
-async function readCertificates(file: string): Promise<string | undefined> {
-  if (file === '') return undefined
+async function readCertificates(file: string): Promise<string> {
   const pem = await readFile(file, 'utf8').catch((error: unknown) => {
     throw ExitError.during('', explainSystemError(error, 'open', file))
   })

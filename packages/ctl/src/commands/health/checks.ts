@@ -31,7 +31,7 @@ catches up from the base of another peer.
 `
   static override flags = {
     all: bool({ summary: 'also list the checks that pass, except those of features that the cluster does not use' }),
-    skip: string({ summary: 'names of checks to skip, separated by commas' }),
+    skip: string({ form: 'list', summary: 'names of checks to skip, separated by commas' }),
     history: bool({ summary: 'check only history compaction, and show its state on the contacted peer' })
   }
 

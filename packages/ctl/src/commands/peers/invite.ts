@@ -25,7 +25,7 @@ A follower gets the pinset, but cannot change it. Followers require CRDT
 consensus with a list of trusted peers, as in a production cluster.
 `
   static override flags = {
-    tag: strings({ summary: 'tag of the new peer, such as region=us (repeatable)' }),
+    tag: strings({ form: 'pair', summary: 'tag of the new peer, such as region=us (repeatable)' }),
     address: strings({ summary: 'further multiaddress of this peer, such as its public one behind NAT (repeatable)' }),
     follower: bool({ summary: 'invite a read-only follower' }),
     'expire-in': duration({ default: '1h', summary: 'lifetime of the invitation, up to 7d' })

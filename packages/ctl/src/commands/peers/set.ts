@@ -25,7 +25,7 @@ A trusted peer receives content. If it uses a public Kubo, that publishes it.
   static override takesNames = true
   static override args = { peer: peerArg }
   static override flags = {
-    tag: strings({ summary: 'tag to set, such as region=eu (repeatable)' }),
+    tag: strings({ form: 'key', summary: 'tag to set, such as region=eu (repeatable)' }),
     trust: bool({ summary: 'accept the changes of the peer' })
   }
 

@@ -17,7 +17,7 @@ const flags = {
   }),
   ...replicationFlags,
   policy: policyFlag,
-  metadata: strings({ summary: 'additional metadata of new pins as key=value (repeatable)' }),
+  metadata: strings({ form: 'key', summary: 'additional metadata of new pins as key=value (repeatable)' }),
   prune: bool({ summary: 'set an expiry on imported pins that the source no longer lists' }),
   'prune-after': duration({ default: '168h', summary: 'duration until pruned pins expire' }),
   force: bool({ summary: 'allow --prune to affect more than 10% of the pins from this source' }),

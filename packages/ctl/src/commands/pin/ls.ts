@@ -57,7 +57,7 @@ select pins by type, use --filter with these values:
     })
   }
 
-  /** Parses `--filter`, and ignores unknown types. An empty filter must not be sent, as it selects everything. */
+  /** Parses `--filter`, and ignores unknown types. As in the Go release, a filter without a known type lists all. */
   #readTypes(filter: string): PinType[] {
     const words = filter.split(',')
     if (words.some((word) => word === 'all' || word === '')) return ['all']
@@ -65,6 +65,6 @@ select pins by type, use --filter with these values:
     if (unknown.length > 0)
       this.context.stderr.write(`warning: ignoring unknown pin type ${escapeControls(unknown.join(', '))}\n`)
     const types = TYPES.filter((type) => words.includes(type))
-    return types.length === TYPES.length ? ['all'] : types
+    return types.length === 0 || types.length === TYPES.length ? ['all'] : types
   }
 }

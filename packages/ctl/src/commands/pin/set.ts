@@ -6,7 +6,7 @@ import type { ClusterClient } from '@ipfs-cluster/client'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { readChoice } from '../../arguments/access.ts'
-import { allocationsFlag, nameFlag, replicationFlags, waitFlags } from '../../arguments/flags.ts'
+import { allocationsFlag, replicationFlags, waitFlags } from '../../arguments/flags.ts'
 import { pinPrinter } from '../../output/pin.ts'
 import { readCid } from '../../arguments/parse.ts'
 import { namesFor } from '../../peer-names.ts'
@@ -19,11 +19,14 @@ const NEVER = 'never'
 const PLACEMENT = ['policy', 'mode', 'allocations']
 
 const flags = {
-  name: nameFlag,
+  name: string({ char: 'n', summary: 'name of the pin', empty: 'removes the name' }),
   ...replicationFlags,
-  policy: string({ summary: 'placement policy. An empty value removes the policy, and keeps the current replicas' }),
+  policy: string({ summary: 'placement policy', empty: 'removes the policy, and keeps the current replicas' }),
   'expire-in': string({ summary: `duration until the pin expires, such as 48h, or ${NEVER}` }),
-  metadata: strings({ summary: 'metadata to change. Use key=value to set a key, or key- to remove it (repeatable)' }),
+  metadata: strings({
+    form: 'key',
+    summary: 'metadata to change. Use key=value to set a key, or key- to remove it (repeatable)'
+  }),
   allocations: allocationsFlag,
   mode: string({ summary: MODE_SUMMARY }),
   all: bool({ summary: 'change all pins of the cluster' }),
@@ -108,6 +111,8 @@ function readChanges(values: Values, given: ReadonlySet<string>): PinChanges {
   if (given.has('mode')) readChoice('mode', values.mode, ['recursive', 'direct'])
   const isForever = values['expire-in'] === NEVER
   const removed = values.metadata.filter((word) => !word.includes('=') && word.endsWith('-'))
+  if (removed.some((word) => word.trim() === '-'))
+    throw new ExitError('error : --metadata has an empty key in "-". Use key- to remove a key')
   if (given.has('policy') && values.policy === '') removed.push(`${POLICY_KEY}-`)
   const metadata = values.metadata.filter((word) => !removed.includes(word))
   const options = givenOptions({ ...values, metadata, ...(isForever && { 'expire-in': '' }) }, given)

@@ -15,15 +15,23 @@ import { openInput } from '../../pin/lines.ts'
 
 const REPLICA_FLAGS = Object.keys(replicationFlags)
 
+const RULE = { form: 'pair', empty: 'for no such rule' } as const
+
 const settings = {
   replication: replicationFlags.replication,
   'replication-min': int({ aliases: ['rmin'], summary: 'minimum number of replicas. A new policy defaults to --rmax' }),
   'replication-max': int({ aliases: ['rmax'], summary: 'maximum number of replicas. A new policy defaults to --rmin' }),
   redundancy: string({ summary: 'use erasure coding instead of replicas: standard, strong or max' }),
-  require: strings({ summary: 'use only peers with one of these tag values, such as region=eu,ch (repeatable)' }),
-  forbid: strings({ summary: 'exclude peers with one of these tag values, such as disk=sd-card (repeatable)' }),
-  spread: string({ summary: 'minimum number of tag values among the replicas of a pin, such as site=2' }),
-  after: string({ summary: 'age at which pins get another policy, such as 90d=archive' }),
+  require: strings({
+    ...RULE,
+    summary: 'use only peers with one of these tag values, such as region=eu,ch (repeatable)'
+  }),
+  forbid: strings({
+    ...RULE,
+    summary: 'exclude peers with one of these tag values, such as disk=sd-card (repeatable)'
+  }),
+  spread: string({ ...RULE, summary: 'minimum number of tag values among the replicas of a pin, such as site=2' }),
+  after: string({ ...RULE, summary: 'age at which pins get another policy, such as 90d=archive' }),
   'allow-untrusted': bool({ summary: 'accept the tags that untrusted peers report' }),
   'changes-per-hour': int({ default: 1000, summary: 'maximum number of pins to transition or convert each hour' })
 }

@@ -21,7 +21,7 @@ Failed deliveries are retried for a day.
   static override args = { url: arg({ required: true, description: 'HTTP or HTTPS URL of the receiver' }) }
   static override flags = {
     name: string({ char: 'n', summary: 'name to use instead of the ID in other commands' }),
-    events: string({ summary: 'comma-separated event types to send. If omitted, all types are sent' })
+    events: string({ form: 'list', summary: 'comma-separated event types to send. If omitted, all types are sent' })
   }
 
   async run(): Promise<number> {

@@ -1,5 +1,6 @@
 import type { Command } from '@oclif/core'
 import { Config } from '@oclif/core/config'
+import type { FlagInput } from '../empty-values.ts'
 import type { FlagMap } from '../flags.ts'
 import type { CommandClass, CommandContext, Leaf, Program } from '../program.ts'
 
@@ -15,18 +16,21 @@ export class ProgramConfig<G extends FlagMap = FlagMap> extends Config {
   /** True if the Go release lacks the command that is run. */
   readonly isAddition: boolean
   /** See `Leaf.goFlags`. */
-  readonly goFlags: readonly string[] | undefined
+  readonly goFlags: readonly string[]
+  /** The global options of the program, with their values. */
+  readonly globalInput: FlagInput
 
   constructor(
     program: Program<G>,
     context: CommandContext<G>,
-    { isAddition = false, goFlags }: Pick<Leaf<G>, 'isAddition' | 'goFlags'>
+    { isAddition = false, goFlags = [] }: Pick<Leaf<G>, 'isAddition' | 'goFlags'>
   ) {
     super({ root: '' })
-    const { bin, version, summary, description } = program
+    const { bin, version, summary, description, globals, goGlobals = [] } = program
     this.context = context
     this.isAddition = isAddition
     this.goFlags = goFlags
+    this.globalInput = { declared: globals, goFlags: goGlobals, values: context.globals, given: context.given }
     this.name = bin
     this.bin = bin
     this.version = version

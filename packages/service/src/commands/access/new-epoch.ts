@@ -34,8 +34,8 @@ its copy of the pinset, and syncs it again.
 `
   static override args = { number: arg({ description: 'number of the new epoch' }) }
   static override flags = {
-    'trusted-peers': strings({ summary: 'IDs of all peers that stay, separated by commas (repeatable)' }),
-    'revoked-peers': strings({ summary: 'IDs of the peers to revoke, separated by commas (repeatable)' }),
+    'trusted-peers': strings({ form: 'list', summary: 'IDs of all peers that stay, separated by commas (repeatable)' }),
+    'revoked-peers': strings({ form: 'list', summary: 'IDs of the peers to revoke, separated by commas (repeatable)' }),
     'earlier-revocations': string({
       choices: ['keep', 'drop'],
       summary: 'keep or drop the revocations of the peers that neither option names'
