@@ -1,5 +1,5 @@
 import { CREATOR_FIELDS } from './access/users.ts'
-import { absentable, boolean, list, text, unsigned, word } from './json/codec.ts'
+import { absentable, boolean, emptyMeans, list, text, unsigned, word } from './json/codec.ts'
 import { peerId, time } from './json/kinds.ts'
 import { field, optional, storedStruct, struct } from './json/struct.ts'
 import type { Infer } from './json/struct.ts'
@@ -16,7 +16,7 @@ export const WebhookSettings = struct('WebhookSettings', {
   /** HTTP or HTTPS URL of the receiver. A user name and a password in it are sent as Basic authentication. */
   url: field('url', text),
   /** Name to use instead of the ID: up to 63 lowercase letters, digits and characters of `._-`. */
-  name: optional('name', absentable(text)),
+  name: optional('name', absentable(emptyMeans(text, 'No name'))),
   /** Types of events to send. By default, all types are sent. */
   events: optional('events', absentable(events))
 })

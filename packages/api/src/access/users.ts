@@ -1,4 +1,15 @@
-import { absentable, boolean, choice, integer, list, openChoice, text, unsigned, word } from '../json/codec.ts'
+import {
+  absentable,
+  boolean,
+  choice,
+  emptyMeans,
+  integer,
+  list,
+  openChoice,
+  text,
+  unsigned,
+  word
+} from '../json/codec.ts'
 import { time } from '../json/kinds.ts'
 import { field, optional, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
@@ -93,9 +104,9 @@ export const UserSettings = struct('UserSettings', {
   /** Quota on CIDs that are still being fetched, or 0 for no limit. The default is 100. */
   maxInProgress: optional('max_in_progress', absentable(unsigned)),
   /** Placement policy of the user's new pins. The default is empty, which selects the default of the cluster. */
-  policy: optional('policy', absentable(text)),
+  policy: optional('policy', absentable(emptyMeans(text, 'The default of the cluster'))),
   /** Other placement policies that the user can select. The default is none. */
-  allowedPolicies: optional('allowed_policies', absentable(list(text))),
+  allowedPolicies: optional('allowed_policies', absentable(emptyMeans(list(text), 'No other policies'))),
   /** Makes the peers refuse plaintext from the user, and `ipfs-cluster-ctl add` encrypt. The default is false. */
   encrypt: optional('encrypt', absentable(boolean))
 })
@@ -137,7 +148,7 @@ export const UserInfo = struct('UserInfo', { ...User.fields, usage: field('usage
 export interface PublicKeys extends Infer<typeof PublicKeys> {}
 export const PublicKeys = struct('PublicKeys', {
   /** Recipients in the format of age, such as `age1…`. */
-  keys: field('keys', list(text))
+  keys: field('keys', emptyMeans(list(text), 'The user has no keys'))
 })
 
 /** Public keys as peers store them. */
@@ -150,7 +161,7 @@ export const TokenSettings = struct('TokenSettings', {
   /** User of the token. The default is the caller. Only administrators can name another user. */
   user: optional('user', absentable(text)),
   /** Description of the token, such as `deploy`. */
-  name: optional('name', absentable(text)),
+  name: optional('name', absentable(emptyMeans(text, 'No description'))),
   /** Scope of the token. The default is `full`. */
   scope: optional('scope', absentable(scope)),
   /** Lifetime in seconds. By default, the token expires with the credentials of the caller. */

@@ -1,4 +1,4 @@
-import { absentable, boolean, list, nullable, text, unsigned } from '../json/codec.ts'
+import { absentable, boolean, emptyMeans, list, nullable, text, unsigned } from '../json/codec.ts'
 import { cid, peerId } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
@@ -37,7 +37,7 @@ export const MAX_QUERIED_BLOCKS = 1000
 export interface BlockQuery extends Infer<typeof BlockQuery> {}
 export const BlockQuery = struct('BlockQuery', {
   /** CIDs of up to 1000 blocks. Without `holders`, send a sample of the content. */
-  cids: field('cids', list(cid)),
+  cids: field('cids', emptyMeans(list(cid), 'No blocks are looked up')),
   /** Counts a block as missing unless one holder also stores all blocks below it. Requires `holders`. */
   recursive: optional('recursive', absentable(boolean))
 })

@@ -1,4 +1,4 @@
-import { absentable, boolean, choice, integer, list, record, text, unsigned } from '../json/codec.ts'
+import { absentable, boolean, choice, emptyMeans, integer, list, record, text, unsigned } from '../json/codec.ts'
 import { cid, peerId, time } from '../json/kinds.ts'
 import { field, optional, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
@@ -365,9 +365,9 @@ export const NewAliasVersion = struct('NewAliasVersion', {
   /** Expected CID of the alias. The request also fails while a version with another CID is pending. */
   ifCid: optional('if_cid', absentable(cid)),
   /** Description of the version. */
-  name: optional('name', absentable(text)),
+  name: optional('name', absentable(emptyMeans(text, 'No description'))),
   /** Metadata of the version. The entry `policy` selects a placement policy. */
-  metadata: optional('metadata', absentable(record(text))),
+  metadata: optional('metadata', absentable(record(emptyMeans(text, 'Stored as it is')))),
   /**
    * Minimum number of replicas. Without replication factors and a policy, the settings of the previous version apply.
    */

@@ -138,6 +138,18 @@ export function refine<T>(codec: JsonCodec<T>, keywords: JsonObject): JsonCodec<
   return { ...codec, schema: (define) => ({ ...codec.schema(define), ...keywords }) }
 }
 
+/** The schema keyword of {@link emptyMeans}. */
+export const EMPTY_KEYWORD = 'x-empty'
+
+/**
+ * Allows empty text or an empty list in a request body, where the REST API otherwise refuses them.
+ *
+ * @param meaning - effect of the empty value, for the OpenAPI document
+ */
+export function emptyMeans<T>(codec: JsonCodec<T>, meaning: string): JsonCodec<T> {
+  return refine(codec, { [EMPTY_KEYWORD]: meaning })
+}
+
 /** Creates a codec for an enum. Decoding accepts any text, because newer peers may send additional words. */
 export function word(...words: string[]): JsonCodec<string> {
   return refine(text, { enum: words })

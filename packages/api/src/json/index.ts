@@ -1,3 +1,4 @@
+export { EMPTY_KEYWORD } from './codec.ts'
 export type { DefineSchema, JsonCodec, JsonType } from './codec.ts'
 export { compareText } from './compare.ts'
 export { parseJSON } from './parse.ts'

@@ -2,7 +2,7 @@ import { ClusterError } from '../errors.ts'
 import { defaultPinOptions } from '../pins/pin-defaults.ts'
 import type { PinChanges } from '../pins/pin-changes.ts'
 import { PinOptions } from '../pins/pin.ts'
-import { nullable, record, text } from './codec.ts'
+import { emptyMeans, nullable, record, text } from './codec.ts'
 import type { DefineSchema } from './codec.ts'
 import type { JsonObject, JsonValue } from './value.ts'
 
@@ -15,13 +15,21 @@ const NAMES: ReadonlyMap<string, Name> = new Map(
   Object.entries(changeable).map(([name, { key }]) => [key, name as Name])
 )
 
-const metadataChanges = nullable(record(nullable(text)))
+const metadataChanges = nullable(record(nullable(emptyMeans(text, 'Stored as it is'))))
+
+/** The options that an empty value clears, by their JSON keys. */
+const CLEARED: ReadonlySet<string> = new Set([
+  changeable.name.key,
+  changeable.userAllocations.key,
+  changeable.origins.key
+])
 
 /** JSON Schema of {@link pinChangesToJSON}. */
 export function pinChangesSchema(define: DefineSchema): JsonObject & { properties: JsonObject } {
-  const options = Object.values(changeable).map(
-    ({ key, codec }) => [key, nullable<unknown>(codec).schema(define)] as const
-  )
+  const options = Object.values(changeable).map(({ key, codec }) => {
+    const option = nullable<unknown>(codec)
+    return [key, (CLEARED.has(key) ? emptyMeans(option, 'Clears the option') : option).schema(define)] as const
+  })
   const metadata = {
     ...metadataChanges.schema(define),
     description: 'Metadata entries to set. A null value removes an entry. Entries that you omit are unchanged.'

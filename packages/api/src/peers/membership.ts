@@ -1,4 +1,4 @@
-import { absentable, boolean, list, record, text, unsigned, word } from '../json/codec.ts'
+import { absentable, boolean, emptyMeans, list, record, text, unsigned, word } from '../json/codec.ts'
 import { multiaddr, peerId, time } from '../json/kinds.ts'
 import { field, optional, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
@@ -126,7 +126,7 @@ export interface PeerChanges extends Infer<typeof PeerChanges> {}
 
 export const PeerChanges = struct('PeerChanges', {
   /** Tags to set. An empty value restores the value from the configuration of the peer. */
-  tags: optional('tags', record(text)),
+  tags: optional('tags', record(emptyMeans(text, 'The value from the configuration'))),
   /** Trusts the peer. Requires the role `admin`. To withdraw trust, remove the peer. */
   trust: optional('trust', boolean)
 })

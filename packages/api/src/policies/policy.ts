@@ -1,5 +1,5 @@
 import { formatGoDuration, parseDuration } from '../duration.ts'
-import { absentable, boolean, choice, integer, list, parsed, record, text } from '../json/codec.ts'
+import { absentable, boolean, choice, emptyMeans, integer, list, parsed, record, text } from '../json/codec.ts'
 import { field, optional, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 import { RebalancePlanInfo } from '../peers/operator.ts'
@@ -68,7 +68,7 @@ export const StoredPolicy = storedStruct('StoredPolicy', {
 export interface DefaultPolicy extends Infer<typeof DefaultPolicy> {}
 export const DefaultPolicy = storedStruct('DefaultPolicy', {
   /** Name of the policy. Empty if the replication factors in `service.json` apply. */
-  name: field('name', text)
+  name: field('name', emptyMeans(text, 'No default policy'))
 })
 
 /** The pins of a policy. */

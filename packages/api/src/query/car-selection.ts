@@ -36,8 +36,12 @@ export function carSelectionToQuery({
   offset = 0
 }: Partial<CarSelection>): [string, string][] {
   const encode = (names: readonly string[]): string => base64url.baseEncode(nameToBytes(names.join('/')))
-  const params = { scope, below: encode(below), entries: encode(entries), offset: offset === 0 ? '' : String(offset) }
-  return Object.entries(params).filter(([, value]) => value !== '')
+  return Object.entries({
+    scope,
+    ...(below.length > 0 && { below: encode(below) }),
+    ...(entries.length > 0 && { entries: encode(entries) }),
+    ...(offset !== 0 && { offset: String(offset) })
+  })
 }
 
 /** @throws ClusterError `ERR_BAD_REQUEST` if a parameter is invalid, or the query has too many entries */

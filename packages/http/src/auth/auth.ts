@@ -97,7 +97,10 @@ export class Auth {
     if (access === 'public') return anonymous
     const unsupported = this.#unsupported()
     if (unsupported !== undefined) return unsupported
-    if (this.isOpen && userTokenOf(request.raw) === undefined) {
+    // An empty token comes from an unset variable, and must not make its sender the administrator of the local socket.
+    const hasEmptyToken =
+      this.#init.isLocalSocket === true && /^bearer\s*$/i.test(request.raw.headers.authorization ?? '')
+    if (this.isOpen && userTokenOf(request.raw) === undefined && !hasEmptyToken) {
       // A peer that has just joined can receive the users before it receives the fact that requires credentials, so the
       // check is repeated once the facts are current.
       await this.#init.cluster.facts.untilCurrent()

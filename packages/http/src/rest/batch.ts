@@ -7,6 +7,8 @@ import { pMapIterable } from 'p-map'
 import { describeFor, statusOf } from '../reply/failure.ts'
 import type { HttpRequest } from '../routing/request.ts'
 import { parseArgument } from '../routing/parse-argument.ts'
+import { refuseEmptyMembers } from '../routing/empty-members.ts'
+import { pinChanges } from './openapi/schemas.ts'
 import { cidParameter } from './parameters.ts'
 import { textLines } from './text-lines.ts'
 import type { TextLine } from './text-lines.ts'
@@ -98,7 +100,9 @@ export function readObject(text: string): JsonObject {
 }
 
 export function readChanges(document: JsonObject): PinChanges {
-  return parseArgument('error decoding the changes', () => pinChangesFromJSON(document))
+  const changes = parseArgument('error decoding the changes', () => pinChangesFromJSON(document))
+  refuseEmptyMembers(document, pinChanges)
+  return changes
 }
 
 /** Refuses unknown members, because a misspelled `dry_run` would remove the pin. */

@@ -50,7 +50,7 @@ export const pathParameter: PathParameter<string> = {
   read: (text) => text
 }
 
-export const localFlag = flag('local', 'Apply the request only to the contacted peer')
+export const localFlag = flag('local', 'Apply the request only to the contacted peer', { isGo: true })
 
 export const explainFlag = flag(
   'explain',
@@ -88,11 +88,12 @@ export const statusSelection: QueryGroup<StatusSelection> = {
     {
       name: 'filter',
       type: 'string',
+      isGo: true,
       list: true,
       choices: STATUS_FILTER_WORDS,
       doc: 'Return only pins that have one of these statuses on at least one peer'
     },
-    { name: 'cids', type: 'cid', list: true, doc: 'Return only these CIDs. If set, `filter` is ignored' }
+    { name: 'cids', type: 'cid', isGo: true, list: true, doc: 'Return only these CIDs. If set, `filter` is ignored' }
   ],
   read: (query) => {
     const cids = query.get('cids') ?? ''
@@ -106,6 +107,7 @@ export const pinTypeFilter: QueryGroup<number> = {
     {
       name: 'filter',
       type: 'string',
+      isGo: true,
       list: true,
       choices: ['pin', 'meta-pin', 'clusterdag-pin', 'shard-pin', 'all'],
       default: 'all',
@@ -115,7 +117,7 @@ export const pinTypeFilter: QueryGroup<number> = {
   read: (query) => parsePinTypeFilter(query.get('filter') ?? '')
 }
 
-const pinOptionParameters: readonly Parameter[] = [
+const pinOptionParameters: readonly Parameter[] = ofGo([
   { name: 'name', type: 'string', doc: 'Name of the pin' },
   {
     name: 'mode',
@@ -159,7 +161,7 @@ const pinOptionParameters: readonly Parameter[] = [
     list: true,
     doc: 'Multiaddresses of IPFS nodes that have the content. Each address must include a peer ID'
   }
-]
+])
 
 /** Options of a request to pin. */
 export type PinRequest =
@@ -209,12 +211,13 @@ export const addParams: QueryGroup<AddParams> = {
     {
       name: 'stream-channels',
       type: 'boolean',
+      isGo: true,
       default: true,
       // Generated clients parse neither a stream nor the trailer with its error, so the preset is false.
       preset: false,
       doc: 'Stream results as files are added, instead of returning one array at the end'
     },
-    { name: 'alias', type: 'string', isNonEmpty: true, doc: 'Make the root a new version of this alias' },
+    { name: 'alias', type: 'string', doc: 'Make the root a new version of this alias' },
     {
       name: 'keep',
       type: 'integer',
@@ -234,28 +237,24 @@ export const addParams: QueryGroup<AddParams> = {
       name: 'run',
       type: 'string',
       requires: 'alias',
-      isNonEmpty: true,
       doc: 'The value from `POST /aliases/{name}/runs`. By default, the run starts with this request'
     },
     {
       name: 'if-seen',
       type: 'string',
       requires: 'alias',
-      isNonEmpty: true,
       doc: 'ID of a version, or `none`. Fail if the alias was edited since, or is shared for writing and has a later version of another user'
     },
     {
       name: 'source',
       type: 'string',
       requires: 'alias',
-      isNonEmpty: true,
       doc: 'Identifies the origin of a snapshot. Fail if the newest version that has a source has another one'
     },
     {
       name: 'take-over',
       type: 'string',
       requires: 'source',
-      isNonEmpty: true,
       doc: 'Accept another source: `always`, or the ID of a version that must have the newest content'
     },
     {
@@ -282,7 +281,6 @@ export const addParams: QueryGroup<AddParams> = {
       name: 'if-cid',
       type: 'string',
       requires: 'alias',
-      isNonEmpty: true,
       doc: 'Fail unless the alias points to this CID, and no other content is pending'
     },
     {
@@ -294,14 +292,16 @@ export const addParams: QueryGroup<AddParams> = {
     {
       name: 'format',
       type: 'string',
+      isGo: true,
       choices: ['unixfs', 'car', 'blocks'],
       default: 'unixfs',
       doc: 'Format of the upload: regular files, a CAR archive, or the blocks that `POST /add/missing` has reported'
     },
-    { name: 'holders', type: 'string', doc: 'Peers from `POST /add/missing`, separated by commas' },
+    { name: 'holders', type: 'string', list: true, doc: 'Peers from `POST /add/missing`' },
     {
       name: 'layout',
       type: 'string',
+      isGo: true,
       choices: ['balanced', 'trickle'],
       default: 'balanced',
       doc: 'Layout of the DAG of a file'
@@ -309,46 +309,53 @@ export const addParams: QueryGroup<AddParams> = {
     {
       name: 'chunker',
       type: 'string',
+      isGo: true,
       default: 'size-262144',
       doc: 'Algorithm that splits files into blocks: `size-N`, `rabin[-avg]`, `rabin-min-avg-max` or `buzhash`'
     },
-    { name: 'hash', type: 'string', default: 'sha2-256', doc: 'Name of a multihash function' },
+    { name: 'hash', type: 'string', isGo: true, default: 'sha2-256', doc: 'Name of a multihash function' },
     {
       name: 'cid-version',
       type: 'integer',
+      isGo: true,
       default: 0,
       doc: 'CID version, 0 or 1. Version 1 enables `raw-leaves` by default'
     },
-    { name: 'raw-leaves', type: 'boolean', default: false, doc: 'Use raw blocks for leaves' },
+    { name: 'raw-leaves', type: 'boolean', isGo: true, default: false, doc: 'Use raw blocks for leaves' },
     ...importParameters,
-    { name: 'wrap-with-directory', type: 'boolean', default: false, doc: 'Wrap the upload in a directory' },
+    { name: 'wrap-with-directory', type: 'boolean', isGo: true, default: false, doc: 'Wrap the upload in a directory' },
     {
       name: 'recursive',
       type: 'boolean',
+      isGo: true,
       default: false,
       doc: 'Has no effect, because the client selects the files to upload'
     },
     {
       name: 'hidden',
       type: 'boolean',
+      isGo: true,
       default: false,
       doc: 'Has no effect, because the client selects the files to upload'
     },
     {
       name: 'progress',
       type: 'boolean',
+      isGo: true,
       default: false,
       doc: 'Include progress updates with the number of bytes read'
     },
     {
       name: 'local',
       type: 'boolean',
+      isGo: true,
       default: false,
       doc: 'Send blocks to this peer only, and allocate the pin to it'
     },
     {
       name: 'shard',
       type: 'boolean',
+      isGo: true,
       default: false,
       doc: 'Split the content into shards that are stored on different peers'
     },
@@ -384,12 +391,13 @@ export const addParams: QueryGroup<AddParams> = {
     {
       name: 'nocopy',
       type: 'boolean',
+      isGo: true,
       default: false,
       doc:
         'In Kubo, this option references files instead of copying them. The cluster still copies the data into ' +
         'the IPFS repository, but requires an `Abspath` header for each file'
     },
-    { name: 'no-pin', type: 'boolean', default: false, doc: 'Store the blocks without pinning them' }
+    { name: 'no-pin', type: 'boolean', isGo: true, default: false, doc: 'Store the blocks without pinning them' }
   ],
   read: addParamsFromQuery
 }
@@ -398,6 +406,10 @@ export const addParams: QueryGroup<AddParams> = {
 export const ignoredAddParams: QueryGroup<undefined> = {
   parameters: pinOptionParameters.filter(({ name }) => !addParams.parameters.some((each) => each.name === name)),
   read: () => undefined
+}
+
+function ofGo(parameters: readonly Parameter[]): Parameter[] {
+  return parameters.map((each) => ({ ...each, isGo: true }))
 }
 
 function readCid(text: string): CID {

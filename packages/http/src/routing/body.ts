@@ -1,5 +1,6 @@
 import { ClusterError, parseJSON, quote } from '@ipfs-cluster/api'
 import type { JsonDocument, JsonFields } from '@ipfs-cluster/api'
+import { refuseEmptyMembers } from './empty-members.ts'
 import { parseArgument } from './parse-argument.ts'
 import type { HttpRequest } from './request.ts'
 
@@ -55,14 +56,15 @@ export async function readStrict<T>(request: BodySource, type: StrictType<T>): P
 }
 
 /**
- * Parses a JSON object, and rejects unknown keys. A misspelled restriction must not grant more than was intended.
+ * Parses a JSON object, and rejects unknown keys and empty values. A misspelled restriction must not grant more than was intended.
  *
  * @param source - name of the text in error messages
- * @throws ClusterError `ERR_BAD_REQUEST` if the text is malformed, or has an unknown key or a value of the wrong type
+ * @throws ClusterError `ERR_BAD_REQUEST` if the text is malformed, or has an unknown key or an invalid value
  */
 export function parseStrict<T>(text: string, type: StrictType<T>, source: string): T {
   return parseArgument(`error decoding ${source}`, () => {
     const json = parseJSON(text)
+    refuseEmptyMembers(json, type)
     const value = type.fromJSON(json)
     const known = Object.values(type.fields).map(({ key }) => key)
     const unknown = Object.keys(json ?? {}).find((key) => !known.includes(key))

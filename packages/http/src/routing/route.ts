@@ -23,8 +23,10 @@ export interface Parameter {
   readonly isRequired?: boolean
   /** Name of another parameter that must be present. Without it, this parameter is rejected. @default none */
   readonly requires?: string
-  /** True if an empty value is refused, because it would turn a safeguard off. @default false */
-  readonly isNonEmpty?: boolean
+  /** True for a parameter of the Go release, which keeps its lenient syntax. @default false */
+  readonly isGo?: boolean
+  /** Effect of an empty value. @default an empty value is refused, unless `isGo` is set */
+  readonly empty?: string
   /** Allowed values. @default any */
   readonly choices?: readonly string[]
   /** True for several values separated by commas. */
@@ -172,9 +174,9 @@ export function route<C>(): <
  * A boolean query parameter. Only the exact text `true` sets it. `checkQuery` rejects values other than `true` and
  * `false`, except in parameters of the Go release.
  */
-export function flag(name: string, doc: string): QueryGroup<boolean> {
+export function flag(name: string, doc: string, options: Pick<Parameter, 'isGo'> = {}): QueryGroup<boolean> {
   return {
-    parameters: [{ name, type: 'boolean', default: false, doc }],
+    parameters: [{ name, type: 'boolean', default: false, doc, ...options }],
     read: (query) => query.get(name) === 'true'
   }
 }

@@ -21,7 +21,7 @@ import { empty } from '../reply/reply.ts'
 import type { Reply } from '../reply/reply.ts'
 import type { Route } from '../routing/route.ts'
 import { Router } from '../routing/router.ts'
-import { checkQuery } from '../routing/strict-query.ts'
+import { checkPath, checkQuery } from '../routing/strict-query.ts'
 import { writeReply } from '../reply/write-reply.ts'
 import type { ReplyDefaults } from '../reply/write-reply.ts'
 
@@ -120,7 +120,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
   }
 
   async #reply(exchange: RoutedExchange<C>): Promise<Reply> {
-    const { request, redirect, route } = exchange
+    const { request, route } = exchange
     const { raw } = request
     const hostless = missingHost(raw)
     if (hostless !== undefined) return hostless
@@ -143,13 +143,15 @@ export class ApiHandler<C> implements RequestHandler<C> {
     if (crossOrigin !== undefined) return failure(this.#api.errorBody, refused('ERR_FORBIDDEN', crossOrigin))
     if (auth.user !== undefined) await continueAs(`user ${encodeURIComponent(auth.user)}`, exchange.request)
     this.#auth.watch(exchange, auth)
-    return redirect ?? this.#callRoute(exchange, auth)
+    return this.#callRoute(exchange, auth)
   }
 
   async #callRoute(exchange: RoutedExchange<C>, caller: Caller): Promise<Reply> {
-    const { request, route } = exchange
-    if (route === undefined) return this.#noRoute(request.url)
+    const { request, redirect, route } = exchange
+    if (route === undefined) return redirect ?? this.#noRoute(request.url)
     try {
+      if (this.#api.hasStrictQueries === true) checkPath(route, request.params)
+      if (redirect !== undefined) return redirect
       if (this.#api.hasStrictQueries === true) checkQuery(route, request.url)
       await exchange.admit(caller, route)
       return await route.handle(this.#contextOf(caller, request.raw), request)

@@ -218,13 +218,13 @@ function setFilter(filters: Filters, name: keyof Filters, value: string): void {
 
 /** A search for `meta:key=value` matches the metadata, and any other search the names, which may contain `=`. */
 function pageOptionsOf({ search, state, peer, owner, policy }: Filters): PageOptions {
-  const [, key, value = ''] = /^meta:([^=]+)=(.*)$/.exec(search) ?? []
+  const [, key, value = ''] = /^meta:(\s*[^=\s][^=]*)=(.*\S.*)$/.exec(search) ?? []
   const replicas = REPLICATION_STATES.filter((each) => each === state)
   return {
     order: 'newest',
     limit: PAGE_SIZE,
     metadata: { ...(key !== undefined && { [key]: value }), ...(policy !== '' && { [POLICY_KEY]: policy }) },
-    ...(key === undefined && search !== '' && { name: search, match: 'ipartial' }),
+    ...(key === undefined && search.trim() !== '' && { name: search, match: 'ipartial' }),
     ...(replicas.length > 0 && { replicas }),
     ...(peer !== '' && { peer }),
     ...(owner !== '' && { owner })

@@ -1,4 +1,4 @@
-import { ERROR_CODE_HEADER, ErrorBody, FRAMED_STREAM_TYPE, PERMISSIONS } from '@ipfs-cluster/api'
+import { EMPTY_KEYWORD, ERROR_CODE_HEADER, ErrorBody, FRAMED_STREAM_TYPE, PERMISSIONS } from '@ipfs-cluster/api'
 import type { DefineSchema, JsonObject, JsonValue } from '@ipfs-cluster/api'
 import { NDJSON } from '../../routing/route.ts'
 import type { ResponseDoc, BodyDoc, Parameter, ParameterType, RouteDoc } from '../../routing/route.ts'
@@ -21,6 +21,9 @@ const STREAM_TYPES = [NDJSON, 'text/event-stream']
 const STREAM_ERROR =
   'Trailer that contains the error message if the stream is incomplete. If your client cannot read trailers, ' +
   `send \`Accept: ${FRAMED_STREAM_TYPE}\` to receive errors in the response body`
+
+/** Errors that any request with parameters can return on a route that the Go release lacks. */
+const READ_ERRORS = { 400: 'A parameter is empty or invalid' }
 
 /** Errors that any change can return on a route that the Go release lacks. */
 const CHANGE_ERRORS = {
@@ -85,6 +88,7 @@ function operation(route: DescribedRoute, define: DefineSchema): JsonObject {
   const { name, summary, body, responses, errors, access } = route
   const isOpen = access === 'public'
   const allErrors = {
+    ...(route.isExtension === true && route.pathParameters.length + route.queryParameters.length > 0 && READ_ERRORS),
     ...(route.isExtension === true && route.method !== 'GET' && CHANGE_ERRORS),
     ...errors,
     ...(!isOpen && {
@@ -103,7 +107,11 @@ function operation(route: DescribedRoute, define: DefineSchema): JsonObject {
       ? { security: [{}] }
       : { description: `Requires the permission \`${access}\`. Roles: ${PERMISSIONS[access].join(', ')}.` }),
     parameters: [
-      ...route.pathParameters.map((each) => ({ ...parameter(each), in: 'path', required: true })),
+      ...route.pathParameters.map((each) => ({
+        ...parameter(each, { allowsEmpty: false }),
+        in: 'path',
+        required: true
+      })),
       ...route.queryParameters.map((each) => queryParameter(each)),
       ...Object.entries(route.requestHeaders ?? {}).map(([header, doc]) => ({
         ...parameter({ name: header, type: 'string', doc }),
@@ -123,20 +131,17 @@ function operation(route: DescribedRoute, define: DefineSchema): JsonObject {
  * schema with every request. That differs from an absent parameter: it would override `cid-version=1` with
  * `raw-leaves=false`, or a policy with `redundancy=none`.
  */
-function parameter({
-  name,
-  type,
-  doc,
-  choices,
-  list,
-  range,
-  default: absent,
-  preset,
-  isRequired
-}: Parameter): JsonObject {
-  const limits = range && { minimum: range[0], maximum: range[1] }
+function parameter(
+  { name, type, doc, choices, list, range, default: absent, preset, isRequired }: Parameter,
+  { allowsEmpty = true } = {}
+): JsonObject {
+  const isText = TYPES[type]['type'] === 'string' && choices === undefined
+  const limits = {
+    ...(range && { minimum: range[0], maximum: range[1] }),
+    ...(isText && !allowsEmpty && { minLength: 1 })
+  }
   const item = { ...TYPES[type], ...limits, ...(choices !== undefined && { enum: choices }) }
-  const schema = list === true ? { type: 'array', items: item } : item
+  const schema = list === true ? { type: 'array', items: item, ...(!allowsEmpty && { minItems: 1 }) } : item
   return {
     name,
     description: absent === undefined ? doc : `${doc}. Default: \`${absent === '' ? '""' : absent}\``,
@@ -147,13 +152,18 @@ function parameter({
 
 /** Parameters with a common prefix, such as `meta-<key>`, are an object in OpenAPI. */
 function queryParameter(each: Parameter): JsonObject {
-  const description = parameter(each)
-  if (!each.name.endsWith('<key>')) {
-    return { ...description, in: 'query', ...(each.list === true && { style: 'form', explode: false }) }
+  const allowsEmpty = each.isGo === true || each.empty !== undefined
+  const description = {
+    ...parameter(each, { allowsEmpty }),
+    ...(each.empty !== undefined && { [EMPTY_KEYWORD]: each.empty }),
+    in: 'query'
   }
+  if (!each.name.endsWith('<key>'))
+    return { ...description, ...(each.list === true && { style: 'form', explode: false }) }
   const pattern = `^${each.name.slice(0, -'<key>'.length)}.+`
-  const schema = { type: 'object', patternProperties: { [pattern]: { type: 'string' } }, additionalProperties: false }
-  return { ...description, in: 'query', style: 'form', explode: true, schema }
+  const value = { type: 'string', ...(!allowsEmpty && { minLength: 1 }) }
+  const schema = { type: 'object', patternProperties: { [pattern]: value }, additionalProperties: false }
+  return { ...description, style: 'form', explode: true, schema }
 }
 
 function requestBody({ contentType, doc, type, optional = false }: BodyDoc, define: DefineSchema): JsonObject {

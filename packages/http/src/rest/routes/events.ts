@@ -31,6 +31,7 @@ const lastEventId: QueryGroup<string> = {
     {
       name: 'last-event-id',
       type: 'string',
+      empty: 'The client has received no event yet',
       doc: 'Resume the stream after the event with this ID. The `Last-Event-ID` header takes precedence'
     }
   ],

@@ -3,6 +3,7 @@ import { ACTIONS, ClusterError, LogLine, stringify } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
 import type { PeerLog } from '@ipfs-cluster/runtime'
 import { readText } from '../../routing/body.ts'
+import { refuseEmptyMembers } from '../../routing/empty-members.ts'
 import { document, lines } from '../../reply/reply.ts'
 import { flag } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
@@ -84,7 +85,9 @@ export function logRoutes(log: PeerLog = NO_LOG): readonly Route<Cluster>[] {
       errors: { 400: BAD_ARGUMENT },
       handle: async (cluster, _values, { raw, signal }) => {
         await cluster.admit({ kind: 'set-log-levels' }, { signal })
-        log.setLevels(readObject(await readText({ raw, signal })))
+        const levels = readObject(await readText({ raw, signal }))
+        refuseEmptyMembers(levels, schemas.logLevels)
+        log.setLevels(levels)
         return document(stringify(log.levels()))
       }
     })

@@ -14,7 +14,9 @@ const INFO = {
   description:
     'The REST API of an IPFS Cluster peer. Streamed responses contain one JSON object per line. Endpoints of the Go ' +
     'release label them as `application/json`, unless the request has `Accept: application/x-ndjson`. ' +
-    'Write boolean parameters as `true` or `false`.'
+    'Write boolean parameters as `true` or `false`. Empty or blank text is refused in parameters, list items, JSON ' +
+    'members and their keys, and so is an empty list. The exceptions are the parameters of the Go release, and those ' +
+    'parameters and members whose `x-empty` describes the effect.'
 }
 
 /** Generates the OpenAPI document of the given REST routes, and of the routes that are common to all APIs. */

@@ -15,6 +15,7 @@ import { failure, restErrorBody } from '../../reply/failure.ts'
 import { document, empty } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
 import { readStrict, readText } from '../../routing/body.ts'
+import { refuseEmptyMembers } from '../../routing/empty-members.ts'
 import { parseArgument } from '../../routing/parse-argument.ts'
 import type { HttpRequest } from '../../routing/request.ts'
 import { flag } from '../../routing/route.ts'
@@ -73,7 +74,9 @@ export const policyRoutes: readonly Route<Cluster>[] = [
     errors: { 400: 'The policy is invalid, or the request has an unknown parameter', 412: CHANGED, 500: FAILED },
     handle: async ({ policies }, { name, dryRun }, request) => {
       const text = await readText(request)
-      const policy = parseArgument('error decoding the request body', () => parsePolicy(parseJSON(text)))
+      const json = parseArgument('error decoding the request body', () => parseJSON(text))
+      refuseEmptyMembers(json, Policy)
+      const policy = parseArgument('error decoding the request body', () => parsePolicy(json))
       if (policy.name !== name) throw badPolicy(`name: use ${quote(name)}, as in the path`)
       if (dryRun) {
         const { plan, ...info } = await policies.dryRun(policy, conditionOf(request))

@@ -109,7 +109,7 @@ export const stateRoutes: readonly Route<Cluster>[] = [
 
 function listOf<T>(name: string, read: (text: string) => T, doc: string): QueryGroup<T[] | undefined> {
   return {
-    parameters: [{ name, type: 'string', doc: `${doc}. A comma-separated list` }],
+    parameters: [{ name, type: 'string', list: true, doc }],
     read: (query) =>
       query
         .get(name)
