@@ -2,7 +2,6 @@ import {
   cidToText,
   CreatedToken,
   Creation,
-  encodeQuery,
   OidcDeviceLogin,
   OidcLogin,
   OidcProvider,
@@ -19,6 +18,7 @@ import type { Permission } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { AbortOptions } from './abort-options.ts'
 import { anything, listOf, nothing } from './decoders.ts'
+import { queryOf } from './query.ts'
 import type { Requester } from './requester.ts'
 
 /** Selects the pins of one user. */
@@ -102,7 +102,7 @@ export class AccessClient {
 
   /** Lists tokens without their secrets. */
   tokens({ user, ...options }: UserOptions = {}): AsyncIterable<TokenInfo> {
-    return this.#requester.stream('GET', withQuery('/tokens', { user }), TokenInfo, options)
+    return this.#requester.stream('GET', `/tokens${queryOf({ user })}`, TokenInfo, options)
   }
 
   /** Creates a token. Store the result, because the peer cannot return the secret again. */
@@ -176,7 +176,7 @@ export class AccessClient {
   requests({ user, cid, ...options }: UserOptions & { cid?: CID | undefined } = {}): AsyncIterable<PinRequest> {
     return this.#requester.stream(
       'GET',
-      withQuery('/requests', { user, cid: cid && cidToText(cid) }),
+      `/requests${queryOf({ user, cid: cid && cidToText(cid) })}`,
       PinRequest,
       options
     )
@@ -185,9 +185,4 @@ export class AccessClient {
 
 function userPath(name: string): string {
   return `/users/${encodeURIComponent(name)}`
-}
-
-function withQuery(path: string, values: Readonly<Record<string, string | undefined>>): string {
-  const given = Object.entries(values).filter((entry): entry is [string, string] => entry[1] !== undefined)
-  return given.length === 0 ? path : `${path}?${encodeQuery(new Map(given))}`
 }

@@ -92,6 +92,7 @@ import { pageQuery } from './listing.ts'
 import type { Page, PageOptions } from './listing.ts'
 import { AliasClient } from './aliases.ts'
 import { PolicyClient } from './policies.ts'
+import { queryOf } from './query.ts'
 import { Requester } from './requester.ts'
 import type { RequesterInit } from './requester.ts'
 import type { Transport } from './transport/interface.ts'
@@ -483,7 +484,7 @@ export class ClusterClient {
 
   /** Lists the pinset, or the pins of some types. An empty filter means all types. */
   allocations(filter: readonly PinType[] = ['all'], options: SizeOptions = {}): AsyncIterable<SizedPin> {
-    const path = `/allocations?${encodeQuery(Object.entries({ filter: filter.join(','), ...detailsOf(options) }))}`
+    const path = `/allocations?${encodeQuery(Object.entries({ filter: typesOf(filter), ...detailsOf(options) }))}`
     return this.#requester.stream('GET', path, SizedPin, options)
   }
 
@@ -517,9 +518,10 @@ export class ClusterClient {
     return this.#requester.document('GET', path, CountedPinInfo, options)
   }
 
-  /** Yields the status of the given CIDs, in no particular order. */
-  statusOf(cids: readonly CID[], options: LocalOptions = {}): AsyncIterable<GlobalPinInfo> {
-    return this.#statusStream(0, cids, options)
+  /** Yields the status of the given CIDs, in no particular order. An empty list yields nothing. */
+  async *statusOf(cids: readonly CID[], options: LocalOptions = {}): AsyncIterable<GlobalPinInfo> {
+    // For an empty list, the peer would return all pins.
+    if (cids.length > 0) yield* this.#statusStream(0, cids, options)
   }
 
   /**
@@ -674,7 +676,7 @@ export class ClusterClient {
     filter: readonly PinType[] = ['all'],
     options: PageOptions & SizeOptions = {}
   ): Promise<Page<SizedPin>> {
-    const query = pageQuery(options, { filter: filter.join(','), ...detailsOf(options) })
+    const query = pageQuery(options, { filter: typesOf(filter), ...detailsOf(options) })
     return this.#page(`/allocations?${query}`, SizedPin, options)
   }
 
@@ -721,15 +723,12 @@ export class ClusterClient {
    * `id` of the last event. The timeout of the client does not apply.
    */
   async *events(options: EventsOptions = {}): AsyncGenerator<ClusterEvent, void, void> {
-    const { types = [], lastEventId = '', signal, onOpen } = options
+    const { types, lastEventId, signal, onOpen } = options
     // The last event ID goes in the query, because a header would need to be allowed by CORS.
-    const query = encodeQuery([
-      ['last-event-id', lastEventId],
-      ['types', types.join(',')]
-    ])
+    const query = queryOf({ 'last-event-id': lastEventId, types: types?.join() })
     const how = { isEndless: true, ...(signal && { signal }), ...(onOpen && { onAnswer: onOpen }) }
     // The stream is not framed, because proxies recognize this content type and do not buffer it.
-    const bytes = this.#requester.bytes(`/events?${query}`, { ...how, headers: { accept: 'text/event-stream' } })
+    const bytes = this.#requester.bytes(`/events${query}`, { ...how, headers: { accept: 'text/event-stream' } })
     const { readEvents } = await import('./events.ts')
     yield* readEvents(bytes)
   }
@@ -746,19 +745,17 @@ export class ClusterClient {
   /** Adds the entries of a {@link backup} that the cluster lacks. Verify the checksum in its `BackupFooter` first. */
   restore(
     bytes: AsyncIterable<Uint8Array>,
-    { cids = [], users = [], expired, webhooks, dryRun, ...options }: RestoreOptions & AbortOptions = {}
+    { cids, users, expired, webhooks, dryRun, ...options }: RestoreOptions & AbortOptions = {}
   ): AsyncIterable<RestoreResult> {
-    const values = {
-      cids: cids.length > 0 && cids.map(cidToText).join(),
-      users: users.length > 0 && users.join(),
-      expired,
-      webhooks,
-      'dry-run': dryRun
-    }
-    const given = Object.entries(values).filter(([, value]) => value !== undefined && value !== false)
-    const query = encodeQuery(new Map(given.map(([name, value]) => [name, String(value)])))
+    const query = queryOf({
+      cids: cids?.map(cidToText).join(),
+      users: users?.join(),
+      expired: expired || undefined,
+      webhooks: webhooks || undefined,
+      'dry-run': dryRun || undefined
+    })
     const body = { type: 'application/x-ndjson', bytes }
-    return this.#requester.stream('POST', `/backup/restore?${query}`, RestoreResult, { ...options, body })
+    return this.#requester.stream('POST', `/backup/restore${query}`, RestoreResult, { ...options, body })
   }
 
   /** Returns the progress of the peer in synchronizing the pinset with other peers. */
@@ -945,6 +942,12 @@ export class ClusterClient {
     const query = `local=${options.local === true}&filter=${names}&cids=${cids.map(cidToText).join(',')}`
     return this.#requester.stream('GET', `/pins?${query}`, GlobalPinInfo, options)
   }
+}
+
+/** Refuses an empty filter here, because the peer keeps the behavior of the Go release, and would return all pins. */
+function typesOf(filter: readonly PinType[]): string {
+  if (filter.length === 0) throw new RangeError('the list of pin types is empty. Name a type, or "all"')
+  return filter.join(',')
 }
 
 function detailsOf({ size, owners }: SizeOptions): Record<string, string> {

@@ -262,6 +262,9 @@ function signalOf(signal: AbortSignal | undefined, timeout: number | undefined):
 }
 
 function authorization(auth: BasicAuth | BearerAuth): string {
+  // A peer without credentials, or its local socket, would serve the request as that of an administrator.
+  if ('token' in auth && auth.token.trim() === '')
+    throw new RangeError('the token is empty. Pass a token, or omit auth')
   if ('token' in auth) return `Bearer ${auth.token}`
   const bytes = encoder.encode(`${auth.username}:${auth.password}`)
   return `Basic ${btoa(String.fromCharCode(...bytes))}`

@@ -39,7 +39,6 @@ describe('ClusterClient', () => {
     [`DELETE /peers/${PEER}`, (c) => c.peerRemove(PEER), null],
     ['GET /allocations?filter=all', (c) => all(c.allocations()), [PIN]],
     ['GET /allocations?filter=meta-pin%2Cshard-pin', (c) => all(c.allocations(['meta-pin', 'shard-pin'])), [PIN]],
-    ['GET /allocations?filter=', (c) => all(c.allocations([])), [PIN]],
     [`GET /allocations/${TEXT}`, (c) => c.allocation(CID), PIN],
     [`GET /pins/${TEXT}?local=false`, (c) => c.status(CID), INFO],
     [`GET /pins/${TEXT}?local=true`, (c) => c.status(CID, { local: true }), INFO],
