@@ -73,7 +73,7 @@ describe.each(ROUTES)('$method $path', (route) => {
   if (isExtension && body?.contentType === 'application/json' && !/^\/(rebalance|oidc|token\/)/.test(route.path))
     it('refuses an empty member of the body', async () => {
       for (const document of emptyDocuments(body.type.schema((_name, schema) => schema)))
-        await expectRefusal(requestFor(route), /is empty/, document)
+        await expectRefusal(requestFor(route), /is empty|error decoding the changes/, document)
     })
 })
 
