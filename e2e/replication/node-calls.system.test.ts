@@ -159,6 +159,7 @@ const CASES: Readonly<Record<NodeCommand, Case>> = {
   },
   'routing/get': { only: 'Kubo', run: getRecord },
   'routing/put': { only: 'Kubo', run: ({ ipfs }) => publish(ipfs) },
+  'swarm/addrs/listen': { only: 'Kubo', run: ({ ipfs }) => ipfs.hasSwarmKey() },
   'swarm/connect': { run: async ({ ipfs, other }) => ipfs.swarmConnect((await other.id()).addresses ?? []) },
   'swarm/peers': { run: ({ ipfs }) => ipfs.swarmPeers() },
   'cluster/accepted-losses': { only: 'embedded', run: ({ ipfs }) => ipfs.setAcceptedLosses([]) },

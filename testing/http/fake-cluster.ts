@@ -132,6 +132,7 @@ export class FakeCluster implements Cluster {
   }
   readonly countedPeers: Cluster['countedPeers'] = async ({ peerMap }) => Object.keys(peerMap)
   readonly missingRoot: Cluster['missingRoot'] = async () => undefined
+  readonly privacy: Cluster['privacy'] = async () => ({ isPrivate: false, reason: 'the IPFS node is public' })
   readonly admit = async (): Promise<void> => {}
   readonly state: PinState
   /** Without blocks, except those of identity CIDs. */

@@ -36,6 +36,7 @@ import {
   pinChangesToJSON,
   PinCountsInfo,
   pinOptionsToQuery,
+  Privacy,
   RebalancePlanInfo,
   RebalanceProgressInfo,
   Released,
@@ -340,6 +341,11 @@ export class ClusterClient {
   /** True if the credentials are the token of a user, so that roles, scopes and settings of that user apply. */
   get hasUserToken(): boolean {
     return this.#requester.hasUserToken
+  }
+
+  /** Reports whether the IPFS nodes of the cluster would publish new content. Not available on Go peers. */
+  async privacy(options: AbortOptions = {}): Promise<Privacy> {
+    return this.#requester.document('GET', '/privacy', Privacy, options)
   }
 
   /**

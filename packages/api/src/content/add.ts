@@ -30,6 +30,18 @@ export const AddedOutput = struct('AddedOutput', {
   warning: optional('warning', absentable(text))
 })
 
+/** Whether the IPFS nodes of a cluster would publish new content. */
+export interface Privacy extends Infer<typeof Privacy> {}
+export const Privacy = struct('Privacy', {
+  /**
+   * True if each member that can get content is up, and has an IPFS node with a swarm key or with the profile `private`,
+   * `loopback` or `offline`.
+   */
+  isPrivate: field('private', boolean),
+  /** Why the cluster counts as public. Omitted if it is private. */
+  reason: optional('reason', absentable(text))
+})
+
 /** Maximum number of CIDs in one {@link BlockQuery}. */
 export const MAX_QUERIED_BLOCKS = 1000
 

@@ -58,6 +58,7 @@ import type {
   StoredBlocks
 } from './interface.ts'
 import { compare, hasBlocks, hasDags, measure, refs } from './stored-blocks.ts'
+import { probeSwarmKey } from './swarm-key-probe.ts'
 import { WantlistWatch } from './wantlist-watch.ts'
 
 /** The response of `id`, without unused members. */
@@ -447,6 +448,13 @@ export class IpfsHttp implements IpfsConnector {
     if (nodes.length === 0 || !(await this.isEmbedded(options))) return
     const args = nodes.map((id) => `arg=${encodeURIComponent(id)}`).join('&')
     await this.#rpc.bytes(`cluster/members?${args}&trusted=${isTrusted}`, options)
+  }
+
+  async hasSwarmKey(options: AbortOptions = {}): Promise<boolean> {
+    const { agentVersion, features } = await this.#currentIdentity(options)
+    if (!agentVersion.startsWith('kubo/') || features.length > 0) return false
+    const { Strings } = await this.#rpc.json<{ Strings?: string[] | null }>('swarm/addrs/listen', options)
+    return probeSwarmKey(Strings ?? [], parseEndpoint(this.#settings.nodeMultiaddress), options)
   }
 
   async networkProblems(options: AbortOptions = {}): Promise<IpfsNetworkProblems> {

@@ -4,11 +4,12 @@ import type { IpfsConnector } from '../ipfs/interface.ts'
 
 /** The last known identity of the IPFS node, also while the node is unavailable. */
 export class IpfsIdentity {
-  readonly #ipfs: Pick<IpfsConnector, 'id'>
+  readonly #ipfs: Pick<IpfsConnector, 'id' | 'hasSwarmKey'>
   #last: { id: PeerId; addresses: Multiaddr[] } = { id: '', addresses: [] }
   #isUp = false
+  #hasSwarmKey = false
 
-  constructor(ipfs: Pick<IpfsConnector, 'id'>) {
+  constructor(ipfs: Pick<IpfsConnector, 'id' | 'hasSwarmKey'>) {
     this.#ipfs = ipfs
   }
 
@@ -22,6 +23,11 @@ export class IpfsIdentity {
     return this.#isUp
   }
 
+  /** True if the node is Kubo, and has proven at the last query that it has a swarm key. */
+  get hasSwarmKey(): boolean {
+    return this.#isUp && this.#hasSwarmKey
+  }
+
   /**
    * Queries the node.
    *
@@ -29,7 +35,11 @@ export class IpfsIdentity {
    */
   async refresh(options?: AbortOptions): Promise<void> {
     try {
-      const { id, addresses } = await this.#ipfs.id(options)
+      const [{ id, addresses }, hasSwarmKey = false] = await Promise.all([
+        this.#ipfs.id(options),
+        this.#ipfs.hasSwarmKey?.(options).catch(() => false)
+      ])
+      this.#hasSwarmKey = hasSwarmKey
       this.#last = { id, addresses: (addresses ?? []).filter(isReachable) }
       this.#isUp = true
     } catch (err) {

@@ -57,6 +57,8 @@ export interface PingValue {
   ipfsAddresses: Multiaddr[]
   /** The network of the IPFS node. Only peers with an embedded IPFS node report it, and Go peers ignore it. */
   ipfsNetwork?: NodeNetwork | undefined
+  /** True if the IPFS node is Kubo, and has proven that it has a swarm key. */
+  hasSwarmKey?: boolean | undefined
   /** See `PeerHoldings.incarnation`. Go peers send none. */
   incarnation?: string | undefined
   /** Undefined if the value is malformed. */
@@ -79,6 +81,7 @@ export function formatPing(ping: PingValue): string {
     ...(ipfsId !== '' && { ipfs_id: ipfsId }),
     ...(ipfsAddresses.length > 0 && { ipfs_addresses: ipfsAddresses }),
     ipfs_network: ipfsNetwork,
+    ...(ping.hasSwarmKey === true && { ipfs_swarm_key: true }),
     incarnation,
     ...declaration
   })
@@ -98,6 +101,7 @@ export function parsePing(text: string): PingValue {
       ipfsId: typeof ipfsId === 'string' && isPeerId(ipfsId) ? ipfsId : '',
       ipfsAddresses: Array.isArray(addresses) ? addresses.slice(0, MAX_PING_ADDRESSES).filter(isMultiaddr) : [],
       ipfsNetwork: NODE_NETWORKS.find((each) => each === value['ipfs_network']),
+      ...(value['ipfs_swarm_key'] === true && { hasSwarmKey: true }),
       incarnation: typeof incarnation === 'string' && INCARNATION.test(incarnation) ? incarnation : undefined,
       declaration: readDeclaration(value)
     }

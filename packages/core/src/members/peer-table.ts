@@ -141,6 +141,13 @@ export class PeerTable implements Startable {
     return [peerId, ...metrics.latest('ping').flatMap(({ peer }) => (peer === peerId ? [] : peer))]
   }
 
+  /** The peers that receive the pins of this cluster, but are no members because they have sent no valid ping. */
+  silent(): PeerId[] {
+    const { subscribers, facts } = this.#components
+    const read = this.#reader()
+    return subscribers?.().filter((id) => read(id).liveness === 'gone' && !facts.isRevoked(id)) ?? []
+  }
+
   /** The trusted members that run the Go release. */
   trustedGoPeers(): PeerId[] {
     return this.members().flatMap(({ id, role, trust }) => (role === 'go' && trust === 'trusted' ? id : []))

@@ -21,6 +21,7 @@ import { aliasesView } from './views/aliases-view.ts'
 import { reads } from './views/bound-methods.ts'
 import { contentView, denylistView } from './views/denylist-view.ts'
 import { explainMissingRoot, explainNeverStored } from './views/never-stored.ts'
+import { privacyOf } from './views/privacy.ts'
 import { ownerView } from './views/owner-view.ts'
 import { acceptLoss } from '../operations/accept-loss.ts'
 import { policiesView } from './views/policies-view.ts'
@@ -204,6 +205,7 @@ function statusMethods(
   | 'listStatuses'
   | 'countedPeers'
   | 'missingRoot'
+  | 'privacy'
   | 'explain'
   | 'recover'
   | 'recoverLocal'
@@ -215,6 +217,7 @@ function statusMethods(
     listStatuses: (filter, options) => statuses.list(filter, options),
     countedPeers: (status, options) => countedPeers({ state: consensus.state, peers }, status, options),
     missingRoot: (cid, options) => explainMissingRoot(useCases, consensus.state, cid, options),
+    privacy: (options) => privacyOf(useCases, options),
     async explain(cid, options) {
       const [info, allocation, ids] = await Promise.all([
         statuses.statusEverywhere(cid, options),

@@ -426,5 +426,6 @@ async function readPing(
   const refreshed = withDeadline(NODE_TIMEOUT, options.signal, (signal) => identity.refresh({ signal }))
   // A hung IPFS node must not delay the ping, or the peer itself would seem to be down.
   await withDeadline(timeout, options.signal, (signal) => abortable(refreshed, { signal })).catch(() => {})
-  return formatPing({ ...labels, ipfsId: identity.last.id, ipfsAddresses: identity.last.addresses })
+  const { last, hasSwarmKey } = identity
+  return formatPing({ ...labels, ipfsId: last.id, ipfsAddresses: last.addresses, hasSwarmKey })
 }

@@ -19,6 +19,7 @@ import type {
   PinOwner,
   Policy,
   PolicyInfo,
+  Privacy,
   Redundancy,
   RemovedPin,
   ReplacementInfo,
@@ -222,6 +223,8 @@ export interface Cluster {
    */
   acceptLoss(cid: CID, blocks: readonly CID[], options?: AcceptLossOptions): Promise<LostBlocks>
 
+  /** Reports whether an IPFS node would publish new content. If that is unknown, the cluster counts as public. */
+  privacy(options?: AbortOptions): Promise<Privacy>
   /**
    * Adds content. Yields one output for each node of the DAG, the root last. Unless `params.noPin` is set, the root is
    * pinned before the last output.

@@ -28,7 +28,7 @@ const READ_OWN =
 const ACCOUNT = names('publicKeysSet tokenCreate tokenRevoke')
 const CONTENT = names('content')
 const PINS =
-  names(`add missingBlocks aliasShare aliasUnshare pin pinSet pinPath pinBatch unpin unpinPath recover recoverAll addPin replacePinByRequestId
+  names(`add privacy missingBlocks aliasShare aliasUnshare pin pinSet pinPath pinBatch unpin unpinPath recover recoverAll addPin replacePinByRequestId
   deletePinByRequestId aliasSet aliasRollback aliasPut aliasEdit aliasRemove unpinDryRun trashRestore aliasRun aliasChange
   aliasRemoveVersion`)
 const PUBLISH = names('aliasPublish aliasUnpublish aliasExportKey')
@@ -64,13 +64,13 @@ async function permitted(session: Session, user: string): Promise<string[]> {
 }
 
 it.each<[Role, Scope, string[][]]>([
-  ['user', 'add-only', [['add']]],
+  ['user', 'add-only', [['add', 'privacy']]],
   [
     'user',
     'deploy',
     [
       names(
-        'add aliases alias aliasSet aliasRun aliasRollback aliasPut aliasEdit status allocation getPinByRequestId addPin'
+        'add privacy aliases alias aliasSet aliasRun aliasRollback aliasPut aliasEdit status allocation getPinByRequestId addPin'
       )
     ]
   ],

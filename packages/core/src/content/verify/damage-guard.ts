@@ -39,6 +39,7 @@ const TREATMENTS = {
   bucketStat: 'unaffected',
   checkPinning: 'unaffected',
   dagSize: 'unaffected',
+  hasSwarmKey: 'unaffected',
   id: 'unaffected',
   ipns: 'unaffected',
   isCluster: 'unaffected',

@@ -49,6 +49,7 @@ export const CALL_LIMITS = {
   resolve: SHORT,
   'routing/get': SHORT,
   'routing/put': SHORT,
+  'swarm/addrs/listen': SHORT,
   'swarm/connect': SHORT,
   'swarm/peers': SHORT,
   // Only the embedded node supports the following commands.

@@ -53,7 +53,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     backup: shared.backup,
     trash: shared.trash,
     ...reads(shared, 'as', 'admit', 'audit', 'ready', 'waitingFor', 'convert', 'owners', 'mayHaveOwners'),
-    ...reads(shared, 'invite', 'upgrade', 'countedPeers'),
+    ...reads(shared, 'invite', 'upgrade', 'countedPeers', 'privacy'),
     ...changes,
     ...statuses,
     pinGet,

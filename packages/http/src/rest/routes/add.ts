@@ -5,6 +5,7 @@ import {
   ClusterError,
   MAX_QUERIED_BLOCKS,
   MissingBlocks,
+  Privacy,
   REDUNDANCIES
 } from '@ipfs-cluster/api'
 import type { Redundancy } from '@ipfs-cluster/api'
@@ -73,6 +74,17 @@ export const addRoutes: readonly Route<Cluster>[] = [
     },
     handle: (cluster, { params }, request) =>
       addReply(params.expireAt.isZero ? cluster : withExpiryWarning(cluster), params, request, AddedOutput.toLine)
+  }),
+  clusterRoute({
+    name: 'privacy',
+    method: 'GET',
+    path: '/privacy',
+    access: ACTIONS.add,
+    isExtension: true,
+    summary: 'Reports whether the IPFS nodes would publish an upload. If that is unknown, the cluster counts as public',
+    responses: [{ status: 200, doc: 'The privacy of the cluster', type: Privacy }],
+    errors: { 500: FAILED },
+    handle: async (cluster, _values, { signal }) => document(Privacy.toText(await cluster.privacy({ signal })))
   }),
   clusterRoute({
     name: 'missingBlocks',
