@@ -37,7 +37,7 @@ export const nightly: Scenario = {
     if (context.bins !== OUR_BINS) return []
     using directory = temporaryDirectory()
     const home = new Home(directory.path, FILES[context.scale])
-    const figures = context.scale === 'large' ? [] : await home.add(context, 'plain', [])
+    const figures = context.scale === 'large' ? [] : await home.add(context, 'plain', ['--encrypt=false'])
     await runClient(home.path, CTL, ['key', 'add'])
     figures.push(...(await home.add(context, 'encrypted', ['--encrypt'])))
     if (!context.usesRestic || !(await hasRestic())) return figures

@@ -15,9 +15,9 @@ import type { Host } from './testbed.ts'
 
 /** Each alias has the snapshots of the directory with its name. */
 const ALIASES = [
-  { name: 'plain', keep: 3, keepDaily: 2, flags: [] },
+  { name: 'plain', keep: 3, keepDaily: 2, flags: ['--encrypt=false'] },
   { name: 'secret', keep: 3, keepDaily: 0, flags: ['--encrypt'] },
-  { name: 'all', keep: 100, keepDaily: 0, flags: [] }
+  { name: 'all', keep: 100, keepDaily: 0, flags: ['--encrypt=false'] }
 ] as const
 
 /** The ways in which an owner gets a removed alias back. */

@@ -34,24 +34,23 @@ export function hintOf({ text, add = {}, omit = {}, restore, download, command }
   if (download !== undefined)
     return run(['get', '--archive', [cidToText(download.cid), ...download.path].join('/')], true)
   const words = restore === undefined ? command : getCommand(restore)
-  if (words !== undefined) return `${run(words, words[0] === 'ls')} Then repeat this command.`
+  const first = words && run(words, words[0] === 'ls')
   if (add.version !== undefined) return `${text}, use "@${add.alias}@${add.version}".`
   const changes = [
     ...(flagsOf(omit) === '' ? [] : [`without "${flagsOf(omit)}"`]),
     ...(flagsOf(add) === '' ? [] : [`with "${flagsOf(add)}"`])
   ].join(' and ')
-  if (changes === '') return text
+  if (changes === '') return first === undefined ? text : `${first} Then repeat this command.`
   const isLasting = flagsOf(omit) !== '' || Object.keys(add).some((option) => LASTING.includes(option))
-  return isLasting
-    ? `${text}, run this command ${changes} from now on.`
-    : `${text}, repeat this command once ${changes}.`
+  const lead = first === undefined ? `${text},` : `${first} Then`
+  return isLasting ? `${lead} run this command ${changes} from now on.` : `${lead} repeat this command once ${changes}.`
 }
 
 function flagsOf(options: RemedyOptions): string {
   const wordsOf = ([option, flag]: [string, string]): string[] => {
     const value = options[option as keyof typeof FLAGS]
     if (value === undefined) return []
-    if (value === true) return [`--${flag}`]
+    if (typeof value === 'boolean') return [value ? `--${flag}` : `--${flag}=false`]
     const values = [value].flat().map((each) => (typeof each === 'string' ? each : cidToText(each)))
     return values.map((each) => `--${flag} ${shellWord(each || 'FILE')}`)
   }

@@ -48,6 +48,7 @@ const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
   ERR_WRONG_KEY: { status: EXIT.failed },
   ERR_NOT_AUTHENTIC: { status: EXIT.failed },
   ERR_ENCRYPTED_ALIAS: { status: EXIT.failed },
+  ERR_PUBLIC_CLUSTER: { status: EXIT.failed },
   ERR_OTHER_KEY: { status: EXIT.failed },
   ERR_OTHER_HISTORY: { status: EXIT.failed },
   ERR_UNKNOWN_HISTORY: { status: EXIT.failed },

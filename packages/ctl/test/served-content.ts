@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { ERROR_CODE_HEADER, nameToBytes } from '@ipfs-cluster/api'
+import type { PeerInit } from '@ipfs-cluster/core'
 import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterAll, afterEach, beforeAll, beforeEach } from '@jest/globals'
@@ -14,7 +15,7 @@ export type Tamper = (body: Buffer, url: string) => Buffer | undefined
 
 /** A real peer behind a relay that can be dishonest, and a new home directory for each test. */
 export class ServedContent {
-  readonly peer = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
+  readonly peer: ServedPeer
   home = ''
   tamper: Tamper = (body) => body
   /** A response waits for the result of this function. */
@@ -54,7 +55,10 @@ export class ServedContent {
     incoming.on('data', (chunk: Buffer) => (this.traffic.up += chunk.length)).pipe(upstream)
   })
 
-  constructor() {
+  /** @param network - what the peer reports of its node, which has the profile `loopback` in any case */
+  constructor(network: Pick<PeerInit, 'ipfsNetwork'> = { ipfsNetwork: 'private' }) {
+    const informers = { disk: {}, tags: { tags: { group: 'default' } } }
+    this.peer = new ServedPeer(informers, { configure: (init) => ({ ...init, ...network }) })
     beforeAll(() => once(this.#relay.listen(0, '127.0.0.1'), 'listening'))
     afterAll(() => void this.#relay.close().closeAllConnections())
     beforeEach(async () => {

@@ -14,6 +14,8 @@ export const REFUSALS = [
   'ERR_NOT_AUTHENTIC',
   /** The alias is encrypted, but the new content is not. */
   'ERR_ENCRYPTED_ALIAS',
+  /** The cluster may publish a snapshot whose user has chosen neither encryption nor plaintext. */
+  'ERR_PUBLIC_CLUSTER',
   /** The key of the writer has not written the newest version. */
   'ERR_OTHER_KEY',
   /** The newest version does not continue the recorded history, as after a rollback. */
@@ -46,7 +48,7 @@ export interface RemedyOptions {
   readonly version?: string
   /** The path of a key file. Empty if it is unknown. */
   readonly keyFile?: string
-  readonly encrypt?: true
+  readonly encrypt?: boolean
   readonly recipients?: readonly string[]
   readonly droppedRecipients?: readonly string[]
   readonly sourceName?: string

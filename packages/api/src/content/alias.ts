@@ -234,6 +234,8 @@ export const AliasVersion = struct('AliasVersion', {
   created: field('created', time),
   /** User who created the version. */
   author: optional('author', text),
+  /** True if the content is encrypted. */
+  isEncrypted: optional('encrypted', absentable(boolean)),
   /** True if the version changes one path. Retention counts edits separately from other versions. */
   isEdit: optional('edit', absentable(boolean)),
   /**

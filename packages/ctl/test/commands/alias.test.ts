@@ -38,9 +38,9 @@ async function file(content: string): Promise<string> {
 const read = (name: string): Promise<string> => outputOf(`get -o - @${name}`)
 const failure = (status: number, text: string): unknown => ({ status, text: expect.stringContaining(text) })
 
-it.each(['--archive', '-r'])('refuses an empty directory as the next version with %s', async (flag) => {
-  const name = `volume${flag}`
-  const path = join(directory, `volume${flag}`)
+it.each(['--archive --encrypt=false', '-r'])('refuses an empty directory as the next version with %s', async (flag) => {
+  const name = `volume${flag.length}`
+  const path = join(directory, `volume${flag.length}`)
   await mkdir(join(path, 'lost+found'), { recursive: true })
   await outputOf(`add ${flag} --alias ${name} --force --wait ${path}`)
   await outputOf(`add --alias ${name} --keep 1 --wait ${await file('photo')}`)

@@ -153,7 +153,7 @@ export class CtlDriver extends Driver {
       run: () => call(words),
       follow: async ({ hints }, { position = 0, placeholder } = {}) => {
         const hint = hints[position] ?? ''
-        const [, command] = /, run "ipfs-cluster-ctl ([^"]+)"\. Then repeat this command\.$/.exec(hint) ?? []
+        const [, command] = /, run "ipfs-cluster-ctl ([^"]+)"\. Then (?:repeat|run) this command\b/.exec(hint) ?? []
         const [, version] = /, use "(@[^"]+)"\.$/.exec(hint) ?? []
         const [, omitted] = / this command (?:once )?without "([^"]+)"/.exec(hint) ?? []
         const [, added] = / this command .*with "([^"]+)"/.exec(hint) ?? []
@@ -263,7 +263,9 @@ export class LibraryDriver extends Driver {
     try {
       let root = ''
       if (verb === 'add') {
-        root = String(await writeSnapshot(client, { ...init, alias, source, retention: { keep } }))
+        // As for `ctl`, plaintext means that the flag is absent.
+        const encrypt = options.encrypt === false ? 'unset' : true
+        root = String(await writeSnapshot(client, { ...init, encrypt, alias, source, retention: { keep } }))
         await until(async () => (await client.aliases.get(alias)).versions[0]?.state === 'current')
       } else {
         const content = cid === undefined ? { alias } : { cid: parseCid(cid) }

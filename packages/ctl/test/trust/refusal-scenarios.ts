@@ -371,6 +371,15 @@ export const SCENARIOS: Record<RefusalCode, readonly Scenario[]> = {
       }
     }
   ],
+  ERR_PUBLIC_CLUSTER: (['laptop', 'machine without a key'] as const).map((kind) => ({
+    name: `the first plain snapshot of a ${kind}`,
+    problem: 'the cluster may publish it',
+    hint: 'To encrypt it',
+    async arrange(world) {
+      world.served.tamper = (body, url) => (url === '/privacy' ? Buffer.from('{"private":false}') : body)
+      return unrelated(kind === 'laptop' ? world.laptop : world.machine(), { encrypt: false })
+    }
+  })),
   ERR_OTHER_KEY: [
     {
       name: 'the job of the owner still has the former key file, after a download',

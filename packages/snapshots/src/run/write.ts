@@ -18,6 +18,7 @@ import type { SourceInit } from '../writer/source.ts'
 import { changedFiles, checkComplete, upload } from '../writer/upload.ts'
 import { callerOf, findAlias, liveVersions, requireExtended } from './alias.ts'
 import { CopyUpload } from './copy-upload.ts'
+import { checkNotPublished } from './plaintext.ts'
 import type { AliasRecord } from './records.ts'
 import { Session } from './session.ts'
 import type { SessionInit } from './session.ts'
@@ -30,8 +31,14 @@ export interface WriteSnapshotInit extends SessionInit {
   readonly source: Source | readonly Source[]
   /** `NAME` or `OWNER:NAME`. @default the content gets a pin of its own */
   readonly alias?: string | undefined
-  /** False stores plaintext, which any IPFS node can read. @default true */
-  readonly encrypt?: boolean | undefined
+  /**
+   * False stores plaintext, which any IPFS node can read. `unset` is for a user who has made no choice, as with `add`
+   * without the flag. It stores plaintext too, but refuses an `archive` unless the cluster is known to be private, or the
+   * alias is plain already.
+   *
+   * @default true
+   */
+  readonly encrypt?: boolean | 'unset' | undefined
   /**
    * Stores dot files, modes, owners and times, and lets only this source add snapshots to the alias. Without it, `params`
    * selects what is stored.
@@ -95,7 +102,7 @@ export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotIn
   try {
     for await (const output of upload(client, source, run, { onProgress, warn, signal })) {
       // The age files of a directory mean nothing to the user, so they are not reported.
-      if (init.encrypt !== false && output.name.includes('/')) continue
+      if (encrypts(init) && output.name.includes('/')) continue
       if (output.warning !== undefined) warn(output.warning)
       init.onOutput?.(output)
       root = output.cid ?? root
@@ -106,7 +113,7 @@ export async function writeSnapshot(client: ClusterClient, init: WriteSnapshotIn
   }
   if (root === undefined) throw invalid('the peer has not confirmed the upload')
   await source.onAdded?.(root)
-  if (init.encrypt === false) await run.local?.update(() => ({ isEncrypted: false }))
+  if (!encrypts(init)) await run.local?.update(() => ({ isEncrypted: false }))
   await run.copy?.commit(root)
   checkComplete(run.walk.live)
   return root
@@ -157,7 +164,8 @@ interface Run extends SourceInit, Disposable {
 }
 
 async function startRun(session: Session, init: WriteSnapshotInit, isDryRun: boolean): Promise<Run> {
-  const { encrypt = true, archive = true, force = false, sourceName, ifCid, recipients, droppedRecipients } = init
+  const { archive = true, force = false, sourceName, ifCid, recipients, droppedRecipients } = init
+  const encrypt = encrypts(init)
   // Ignoring the recipients would publish content that the caller meant to encrypt.
   if (!encrypt && (recipients?.length ?? 0) > 0) throw new SnapshotError('ERR_FAILED', 'recipients need encryption')
   const local = init.alias === undefined ? undefined : session.recordOf(init.alias)
@@ -211,7 +219,8 @@ async function prepare(
   { local, record, isDryRun }: { local: AliasRecord | undefined; record: TrustRecord; isDryRun: boolean }
 ): Promise<SourceInit & { wrap: boolean }> {
   const { client, signal, cacheDirectory, onCacheFailure } = session
-  const { encrypt = true, archive = true, force = false, ignoresCache = false } = init
+  const { archive = true, force = false, ignoresCache = false } = init
+  const encrypt = encrypts(init)
   const isSnapshot = archive || encrypt
   const given = [init.source].flat()
   const sources = await Promise.all(
@@ -228,6 +237,7 @@ async function prepare(
       text: 'To add to it',
       add: { encrypt: true }
     })
+  if (archive && init.encrypt === 'unset') await checkNotPublished(session, described)
   params.alias = target && { ...target, refusesShrink: await refusesShrink(init, sources, params) }
   if (target !== undefined && archive && !encrypt && usesBuzhash(init, described)) params.chunker = 'buzhash'
   const walk = {
@@ -251,6 +261,10 @@ async function prepare(
   const needsOnlyRoot = init.needsOnlyRoot ?? init.onOutput === undefined
   const options = { cacheDirectory, onCacheFailure, ignoresCache, isDryRun, needsOnlyRoot }
   return { sources, walk, params, survey, alias, wrap: walk.wrap, ...options }
+}
+
+function encrypts({ encrypt }: WriteSnapshotInit): boolean {
+  return encrypt !== false && encrypt !== 'unset'
 }
 
 const NO_ALIAS = { target: undefined, described: undefined }
@@ -278,7 +292,7 @@ async function refusesShrink(
   { format }: AddParams
 ): Promise<boolean> {
   if (init.force === true || init.allowsShrink === true) return false
-  if (init.archive !== false || init.encrypt !== false) return true
+  if (init.archive !== false || encrypts(init)) return true
   if (others.length > 0 || format !== 'unixfs') return false
   return isStream(first) || !(await isDirectoryPath(first).catch(() => false))
 }

@@ -152,8 +152,12 @@ export class History {
     const state = this.#stateOf(version)
     const described = { version: versionId(version), cid, state, created, author: alias.author, name, metadata, reason }
     const chunker = new URLSearchParams(alias.importOptions).get('chunker')
-    const { isEdit, isIncomplete, source } = alias
-    const kind = { ...(isEdit && { isEdit }), ...(isIncomplete && { isIncomplete }) }
+    const { isEncrypted, isEdit, isIncomplete, source } = alias
+    const kind = {
+      ...(isEncrypted && { isEncrypted }),
+      ...(isEdit && { isEdit }),
+      ...(isIncomplete && { isIncomplete })
+    }
     return { ...described, ...kind, ...(source && { source }), ...(chunker && { chunker }) }
   }
 

@@ -12,8 +12,8 @@ export class BackupExportCommand extends CtlCommand {
   static override summary = 'Back up the pinset, users, aliases and policies'
   static override description = `
 Writes a backup to a file that only you can read. The backup lists the content,
-but does not contain it. To back up files, use "add --archive". The backup
-includes token hashes, the secrets of webhooks and, unless your token is
+but does not contain it. To back up files, use "add --archive --encrypt". The
+backup includes token hashes, the secrets of webhooks and, unless your token is
 read-only, the IPNS keys of aliases.
 
 The file is replaced only after the new backup is complete and verified. The
