@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import { isDisguisedPage } from '@ipfs-cluster/runtime'
 import type { NodeHeaders } from './node-headers.ts'
 
 /**
@@ -11,15 +12,6 @@ export async function isCrossOrigin(request: IncomingMessage, node: Pick<NodeHea
   if (origin === undefined && referer === undefined) return agent.startsWith('Mozilla') || isDisguisedPage(request)
   if (origin !== undefined && !(await node.allows(request, origin))) return true
   return referer !== undefined && !(await node.allows(request, originOf(referer)))
-}
-
-/**
- * Detects a page that hides its browser headers. In Firefox, a page can replace `User-Agent` and omit `Referer`, and a
- * GET for its own host name, as in DNS rebinding, includes no `Origin`. A page cannot remove `Accept-Language`. Node's
- * `fetch` sends that header too, but together with `Sec-Fetch-Mode`.
- */
-function isDisguisedPage({ method, headers }: IncomingMessage): boolean {
-  return method === 'GET' && headers['accept-language'] !== undefined && headers['sec-fetch-mode'] === undefined
 }
 
 function originOf(url: string): string {

@@ -156,6 +156,8 @@ describe('a browser', () => {
     const page = { Host, Origin: `http://${Host}`, 'Sec-Fetch-Site': 'same-origin' }
     expect(await statusOf(served, 'GET', '/id', { Host, 'User-Agent': AGENT })).toBe(status)
     expect(await statusOf(served, 'POST', `/pins/${CID}`, page)).toBe(status)
+    // A page in Firefox can replace the user agent, but cannot remove the language.
+    expect(await statusOf(served, 'GET', '/id', { Host, 'User-Agent': 'curl', 'Accept-Language': 'en' })).toBe(status)
     expect(await statusOf(served, 'GET', '/id', { Host, 'User-Agent': 'curl/8.5.0' })).toBe(200)
   })
 

@@ -72,8 +72,9 @@ export class MetricsEndpoint implements Startable {
   }
 
   /** Serves one request. Concurrent scrapes share their result. */
-  async #serve({ url = '', headers }: IncomingMessage, response: ServerResponse): Promise<void> {
-    const refusal = checkBrowserHost({ headers }, 'observations.metrics', this.#allowedHosts)
+  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { url = '' } = request
+    const refusal = checkBrowserHost(request, 'observations.metrics', this.#allowedHosts)
     if (refusal !== undefined) {
       response.writeHead(403, { 'Content-Type': 'text/plain; charset=utf-8' }).end(`${refusal}\n`)
       return

@@ -1,6 +1,8 @@
 import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 
+type Request = Pick<IncomingMessage, 'method' | 'headers'>
+
 /**
  * Protects a listener without authentication from DNS rebinding, in which a web page points its own host name at the
  * listener. Browsers may only use `localhost`, an IP address or an allowed name; other clients may use any name. The
@@ -11,12 +13,12 @@ import { isIP } from 'node:net'
  * @returns the reason to refuse the request, with the fix; undefined if it may pass
  */
 export function checkBrowserHost(
-  { headers }: Pick<IncomingMessage, 'headers'>,
+  request: Request,
   section: string,
   allowedHosts: readonly string[] = []
 ): string | undefined {
-  if (!isBrowser(headers)) return undefined
-  const name = hostName(headers.host ?? '')
+  if (!isBrowser(request.headers) && !isDisguisedPage(request)) return undefined
+  const name = hostName(request.headers.host ?? '')
   if (isAllowedHost(name, allowedHosts)) return undefined
   return `refused a browser request for the host ${name}: add the name to ${section}.allowed_hosts to allow it`
 }
@@ -46,6 +48,19 @@ export function isCrossOrigin({ headers }: Pick<IncomingMessage, 'headers'>): bo
   const { protocol, host: originHost } = new URL(origin)
   const requested = `${protocol}//${host}`
   return !URL.canParse(requested) || new URL(requested).host !== originHost
+}
+
+/**
+ * Detects a page that hides its browser headers. In Firefox, a page can replace `User-Agent` and omit `Referer`, and a
+ * GET for its own host name, as in DNS rebinding, includes no `Origin`. A page cannot remove `Accept-Language`. Node's
+ * `fetch` sends that header too, but together with `Sec-Fetch-Mode`.
+ */
+export function isDisguisedPage({ method, headers }: Request): boolean {
+  return (
+    (method === 'GET' || method === 'HEAD') &&
+    headers['accept-language'] !== undefined &&
+    headers['sec-fetch-mode'] === undefined
+  )
 }
 
 function isBrowser({ origin, 'sec-fetch-site': site, 'user-agent': agent = '' }: IncomingMessage['headers']): boolean {
