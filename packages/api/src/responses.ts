@@ -24,3 +24,10 @@ export const Token = struct('Token', {
   /** The bearer token. */
   token: field('token', text)
 })
+
+/** A secret that logs a browser in, and that can be used once. */
+export interface Ticket extends Infer<typeof Ticket> {}
+export const Ticket = struct('Ticket', {
+  /** The ticket. */
+  ticket: field('ticket', text)
+})

@@ -8,6 +8,8 @@ import {
   OidcStart,
   PinRequest,
   PublicKeys,
+  Ticket,
+  Token,
   TokenInfo,
   TokenSettings,
   UserInfo,
@@ -121,6 +123,16 @@ export class AccessClient {
   /** Lists the OpenID Connect providers that people can log in with. Requires no credentials. */
   async oidcProviders(options: AbortOptions = {}): Promise<OidcProvider[]> {
     return this.#requester.document('GET', '/oidc/providers', listOf(OidcProvider), options)
+  }
+
+  /** Gets a ticket that logs a browser in as the caller. It is valid once, on the same peer, for five minutes. */
+  async issueTicket(options: AbortOptions = {}): Promise<string> {
+    return (await this.#requester.document('POST', '/token/ticket', Ticket, options)).ticket
+  }
+
+  /** Exchanges the result of {@link issueTicket} for a token. Needs no credentials. */
+  async redeemTicket(ticket: string, options: AbortOptions = {}): Promise<string> {
+    return (await this.#requester.document('POST', '/token/redeem', Token, { ...options, content: { ticket } })).token
   }
 
   /** Starts a login in a browser. Store the result, open its `url`, and call {@link oidcRedeem} after the redirect. */

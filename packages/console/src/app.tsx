@@ -120,7 +120,7 @@ function Navigation(): JSX.Element {
       {isLoggedIn.value && caller.value && (
         <>
           <span class="muted account">
-            {plainText(caller.value.name, 64)} ({caller.value.role})
+            {plainText(caller.value.name, 64) || 'Local account'} ({caller.value.role})
           </span>
           <button type="button" onClick={() => void logOut().catch(reportLogoutFailure)}>
             Log out

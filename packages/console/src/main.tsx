@@ -4,6 +4,7 @@ import { App } from './app.tsx'
 import { followChanges } from './state/live.ts'
 import { completeOidcLogin } from './state/oidc.ts'
 import { loadTheme } from './state/theme.ts'
+import { redeemTicket } from './state/ticket.ts'
 import { isUploading } from './state/uploads.ts'
 import './style.css'
 
@@ -11,7 +12,9 @@ loadTheme()
 addEventListener('beforeunload', (event) => {
   if (isUploading()) event.preventDefault()
 })
-void completeOidcLogin().then(() => {
+void Promise.all([completeOidcLogin(), redeemTicket()]).then(() => {
+  // A link that is pasted into an open tab changes only the fragment, so the page does not load again.
+  addEventListener('hashchange', () => void redeemTicket())
   followChanges()
   render(<App />, document.body)
 })

@@ -11,7 +11,7 @@ import type { Peer, PeerOverrides } from '@ipfs-cluster/core'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import type { VolunteerInit } from '@ipfs-cluster/core/internal-do-not-import/tracker/volunteer'
-import { ipfsProxy, pinsvcApi, restApi } from '@ipfs-cluster/http'
+import { ConsoleLogins, ipfsProxy, pinsvcApi, restApi } from '@ipfs-cluster/http'
 import type { HttpApi, RestApiInit } from '@ipfs-cluster/http'
 import { IdleCollector, messageOf, RepeatingTask, startAll, stopAll, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { Logger, Metrics, Startable } from '@ipfs-cluster/runtime'
@@ -185,7 +185,8 @@ function createApis(
   const components = { cluster, logger, metrics, tracer: logger.tracer }
   const apis: Startable[] = []
   if (restapi !== undefined) {
-    const shared = { oidc: config.access?.oidc, workers: readWorkers, settings: () => publicSettings(init) }
+    const logins = new ConsoleLogins()
+    const shared = { logins, oidc: config.access?.oidc, workers: readWorkers, settings: () => publicSettings(init) }
     const createApi = (address: Multiaddr): HttpApi =>
       restApi({ ...shared, httpListenMultiaddress: [address], isLocalSocket: true })({ ...components, log: logger })
     const settings = { ...withAbsolutePaths(restapi, directory.path), ...shared, consoleDirectory: consoleDirectory() }

@@ -8,6 +8,7 @@
  * const api = restApi({ httpListenMultiaddress: ['/ip4/127.0.0.1/tcp/9094'] })({ cluster, logger })
  * await api.start()
  */
+export { ConsoleLogins } from './auth/console-logins.ts'
 export type { HttpApi, HttpApiInit, HttpServerComponents, Libp2pHost } from './server/interface.ts'
 export type { BodyDoc, Method, Parameter, ParameterType, ResponseDoc, Route, RouteDoc } from './routing/route.ts'
 export { ipfsProxy, ipfsProxyRoutes } from './proxy/index.ts'

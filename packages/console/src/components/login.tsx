@@ -14,6 +14,7 @@ export function Login(): JSX.Element {
   return (
     <>
       <h1>Log in</h1>
+      <CommandHint />
       <LoginForm />
       <p class="hint">
         A token needs no username. Passwords are set in restapi.basic_auth_credentials in service.json.
@@ -30,8 +31,17 @@ export function LoginAgain(): JSX.Element {
     <dialog ref={dialog} aria-labelledby="login" onClose={() => void logOut()}>
       <h2 id="login">Your session has expired</h2>
       <p>Log in to continue. If you use a password or token, your uploads and unsaved changes are kept.</p>
+      <CommandHint />
       <LoginForm />
     </dialog>
+  )
+}
+
+function CommandHint(): JSX.Element {
+  return (
+    <p>
+      On the machine of the peer, run <code>ipfs-cluster-ctl console</code> to log in without a password.
+    </p>
   )
 }
 

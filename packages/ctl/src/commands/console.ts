@@ -1,14 +1,12 @@
-import { spawn } from 'node:child_process'
 import { bool, ExitError } from '@ipfs-cluster/cli-kit'
-import { authority, parseEndpoint } from '@ipfs-cluster/client'
-import type { ClusterClient } from '@ipfs-cluster/client'
+import { authority, hasCode, parseEndpoint } from '@ipfs-cluster/client'
+import type { ClusterClient, Endpoint } from '@ipfs-cluster/client'
+import { openInBrowser, openPrivately } from '../browser.ts'
 import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
-import { readSettings } from '../connection/session.ts'
+import { openClient, readSettings } from '../connection/session.ts'
 import type { Host } from '../connection/session.ts'
-
-/** Programs that open a URL in the browser of the user, by platform. */
-const OPENERS: Readonly<Partial<Record<NodeJS.Platform, string>>> = { darwin: 'open', win32: 'explorer' }
+import { userFile } from '../user-defaults.ts'
 
 export class ConsoleCommand extends CtlCommand {
   static override summary = 'Open the web console'
@@ -16,20 +14,46 @@ export class ConsoleCommand extends CtlCommand {
 Prints the URL of the web console and opens it in your browser. The peer
 serves the console on its REST API port, by default at
 http://127.0.0.1:9094/console/.
+
+If the peer requires credentials, the browser is logged in with those of this
+command, for up to 12 hours. For a browser on another machine, the command
+also prints a link to standard error that logs in once, within five minutes.
 `
   static override flags = { 'print-only': bool({ summary: 'print the URL without opening a browser' }) }
 
   async run(): Promise<number> {
     const { flags } = this.input(ConsoleCommand)
-    const { hosts, isLocalSocket } = await readSettings(this.context)
-    const named = isLocalSocket ? undefined : consoleUrl(hosts)
+    const settings = await readSettings(this.context)
+    const isSocket = settings.hosts.every((host) => !('address' in host) && host.unixPath !== undefined)
+    const named = isSocket ? undefined : firstHttpHost(settings.hosts)
     return this.ask(async (client, output) => {
       await requireExtended(client, 'show a web console')
-      const url = named ?? consoleUrl(await listenersOf(client))
-      output.raw(`${url}\n`)
-      if (!flags['print-only']) openInBrowser(url)
+      // A user may not read the settings, but the account that can open the socket may.
+      const host =
+        named ?? firstHttpHost(await listenersOf(await openClient({ ...settings, auth: undefined }, this.context)))
+      const url = new URL(`${host.scheme}://${authority(host)}/console/`)
+      // A ticket is valid only on the peer that has issued it, so this request must not fail over.
+      const ticket = await ticketFrom(named ? await openClient({ ...settings, hosts: [named] }, this.context) : client)
+      output.raw(`${url.href}\n`)
+      if (ticket !== undefined) await this.#logIn(new URL(`#ticket=${ticket}`, url), !flags['print-only'])
+      else if (!flags['print-only']) openInBrowser(url)
     })
   }
+
+  async #logIn(link: URL, opensBrowser: boolean): Promise<void> {
+    const page = opensBrowser ? userFile(this.context, 'console-login.html') : undefined
+    const purpose = page === undefined ? 'To log in' : 'If no browser shows the console'
+    this.context.stderr.write(`${purpose}, open this link within five minutes. It works once:\n${link.href}\n`)
+    if (page !== undefined) await openPrivately(link, page)
+  }
+}
+
+/** @returns undefined if the API is open, or if the peer is too old to issue tickets */
+async function ticketFrom({ access }: ClusterClient): Promise<string | undefined> {
+  return access.issueTicket().catch((error: unknown) => {
+    if (hasCode(error, 'ERR_UNAUTHORIZED', 'ERR_NO_ROUTE')) return undefined
+    throw error
+  })
 }
 
 /** The addresses of the REST API of a peer on this machine. */
@@ -42,20 +66,11 @@ async function listenersOf(client: ClusterClient): Promise<Host[]> {
 }
 
 /** @throws ExitError if no browser can reach the hosts */
-function consoleUrl(hosts: readonly Host[]): string {
+function firstHttpHost(hosts: readonly Host[]): Endpoint {
   for (const host of hosts) {
-    if (!('address' in host) && host.unixPath === undefined) return `${host.scheme}://${authority(host)}/console/`
+    if (!('address' in host) && host.unixPath === undefined) return host
   }
   throw new ExitError(
     'error : a browser cannot connect to a Unix socket or libp2p address. Set --host to the HTTP address of the peer.'
   )
-}
-
-/**
- * Tries to open a URL. Errors are ignored: without a browser, such as over SSH, the user can copy the printed address.
- */
-function openInBrowser(url: string): void {
-  const opener = spawn(OPENERS[process.platform] ?? 'xdg-open', [url], { stdio: 'ignore', detached: true })
-  opener.on('error', () => {})
-  opener.unref()
 }

@@ -6,6 +6,8 @@ import type { Caller, Cluster } from '@ipfs-cluster/core'
 import type { Logger } from '@ipfs-cluster/runtime'
 import type { HeaderList } from '../reply/reply.ts'
 import { abortRequest } from '../routing/request-memory.ts'
+import { OWNER_SESSION_PREFIX, SESSION_LIFETIME } from './console-logins.ts'
+import type { ConsoleLogins } from './console-logins.ts'
 import { LoginThrottle, TOO_MANY_LOGINS } from './login-throttle.ts'
 import type { Failure } from '../reply/failure.ts'
 import type { Exchange } from '../routing/exchange.ts'
@@ -60,6 +62,8 @@ export interface AuthInit {
   readonly credentials: Readonly<Record<string, string>> | null
   /** True if only the OS account of the peer can connect, so that requests need no credentials. @default false */
   readonly isLocalSocket?: boolean | undefined
+  /** @default none, so that the account of the peer has no sessions */
+  readonly logins?: ConsoleLogins | undefined
   readonly cluster: Pick<Cluster, 'as' | 'access' | 'facts'>
   readonly log: Logger
 }
@@ -153,6 +157,17 @@ export class Auth {
   }
 
   /**
+   * Issues the token of a browser session for the caller of a request.
+   *
+   * @returns undefined for an anonymous caller of an open API, who would otherwise keep access after it is closed
+   */
+  async sessionFor(request: IncomingMessage): Promise<string | undefined> {
+    const { isLocalSocket = false, logins } = this.#init
+    if (isLocalSocket && userTokenOf(request) === undefined) return logins?.startOwnerSession()
+    return this.tokenFor(request, SESSION_LIFETIME)
+  }
+
+  /**
    * Authenticates a running request again. Requests with the same token share the result, because there can be
    * hundreds.
    */
@@ -200,10 +215,15 @@ export class Auth {
     if (userToken !== undefined)
       return this.#authenticateUser(userToken, anonymous, basic === undefined ? WRONG_TOKEN : WRONG_PASSWORD)
     if (basic !== undefined) return { refusal: WRONG_PASSWORD, isGuess: true }
-    const jwt = readBearer(header)
-    if (jwt === undefined) return { refusal: NO_AUTH, isGuess: false }
+    const bearer = readBearer(header)
+    if (bearer === undefined) return { refusal: NO_AUTH, isGuess: false }
+    // A restart ends these sessions, so an unknown one is no sign of guessing.
+    if (bearer.startsWith(OWNER_SESSION_PREFIX))
+      return this.#init.logins?.isOwnerSession(bearer)
+        ? { caller: anonymous }
+        : { refusal: WRONG_TOKEN, isGuess: false }
     const { verifyToken } = await import('./jwt.ts')
-    const verified = await verifyToken(jwt, (name) => this.#passwords.get(name))
+    const verified = await verifyToken(bearer, (name) => this.#passwords.get(name))
     // An expired token always gets 401, which makes its client log in again.
     if (verified?.isTimely !== true) return { refusal: WRONG_TOKEN, isGuess: verified === undefined }
     return { caller: { ...anonymous, user: verified.user, expiresAt: 1000 * verified.expiry } }

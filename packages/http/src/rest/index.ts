@@ -12,6 +12,7 @@ import type { IncomingMessage } from 'node:http'
 import type { OidcIssuerConfig } from '@ipfs-cluster/config'
 import type { Caller, Cluster } from '@ipfs-cluster/core'
 import type { PeerLog } from '@ipfs-cluster/runtime'
+import { ConsoleLogins } from '../auth/console-logins.ts'
 import { ApiHandler } from '../server/api-handler.ts'
 import { restErrorBody } from '../reply/failure.ts'
 import { HttpServer } from '../server/http-server.ts'
@@ -29,6 +30,8 @@ export { restRoutes } from './routes.ts'
 export interface RestApiInit extends HttpApiInit {
   /** Directory with the built web console, to be served at `/console/`. @default none */
   consoleDirectory?: string | undefined
+  /** Share one instance with the local socket, so that its tickets are valid here. @default a new one */
+  logins?: ConsoleLogins
   /** Returns the settings of the peer for `GET /config`, without the values of secrets. @default none */
   settings?: ReadSettings
   /** Returns the list for `GET /health/workers`. @default `cluster.local.workers()` */
@@ -46,7 +49,7 @@ export interface RestApiComponents extends HttpServerComponents {
 export function restApi(init: RestApiInit): (components: RestApiComponents) => HttpApi {
   return ({ cluster, log, ...components }) => {
     const feed = new EventFeed(cluster)
-    const { consoleDirectory } = init
+    const { consoleDirectory, logins = new ConsoleLogins() } = init
     const api = {
       name: 'restapi',
       routes: [
@@ -54,6 +57,7 @@ export function restApi(init: RestApiInit): (components: RestApiComponents) => H
         ...(consoleDirectory === undefined ? [] : consoleRoutes(consoleDirectory))
       ],
       cluster,
+      logins,
       contextFor: (caller: Caller) => cluster.as(caller),
       errorBody: restErrorBody,
       hasStrictQueries: true,

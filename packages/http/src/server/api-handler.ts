@@ -9,6 +9,8 @@ import { BrowserGuard } from '../auth/browser-guard.ts'
 import { callerContexts } from '../auth/caller-contexts.ts'
 import type { CallerContexts } from '../auth/caller-contexts.ts'
 import { healthRoute, tokenRoute } from './common-routes.ts'
+import type { ConsoleLogins } from '../auth/console-logins.ts'
+import { ticketRoutes } from './ticket-routes.ts'
 import { Cors } from '../auth/cors.ts'
 import { importFormToken } from '../auth/form-token.ts'
 import type { RoutedExchange } from '../routing/exchange.ts'
@@ -44,6 +46,8 @@ export interface ApiDefinition<C> {
   errorReply?(error: unknown): Reply | undefined
   /** Relative URL to which browsers that request `/` are redirected, without a login. @default not found */
   readonly homePage?: string | undefined
+  /** Lets commands log a browser in. @default no tickets */
+  readonly logins?: ConsoleLogins
   /** Headers about the state of the peer. */
   stateHeaders?(request: IncomingMessage): readonly string[]
   /** Called when the server has stopped. */
@@ -75,6 +79,7 @@ export class ApiHandler<C> implements RequestHandler<C> {
       api: api.name,
       credentials: init.basicAuthCredentials ?? null,
       isLocalSocket: init.isLocalSocket,
+      logins: api.logins,
       cluster: api.cluster,
       log: logger
     })
@@ -86,7 +91,8 @@ export class ApiHandler<C> implements RequestHandler<C> {
       auth: this.#auth,
       allowedHosts: init.allowedHosts ?? []
     })
-    this.router = new Router([...api.routes, tokenRoute(this.#auth), healthRoute])
+    const tickets = api.logins === undefined ? [] : ticketRoutes(this.#auth, api.logins)
+    this.router = new Router([...api.routes, ...tickets, tokenRoute(this.#auth), healthRoute])
     this.#defaults = {
       headers: Object.entries(init.headers ?? {}).flatMap(([name, values]) => values.flatMap((value) => [name, value])),
       errorBody: api.errorBody,

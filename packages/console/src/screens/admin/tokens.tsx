@@ -149,7 +149,7 @@ export function NewToken({ user, isMain = false }: { user: string; isMain?: bool
         placeholder="90d"
         hint="For example 12h or 90d. Leave it empty for the longest possible lifetime."
       />
-      {isLoggedIn.value && (
+      {isLoggedIn.value && caller.value?.name !== '' && (
         <Field
           label="Your password or token"
           name="password"

@@ -1066,6 +1066,8 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "Version.version": "Version of the peer.",
   "Token": "The response of `POST /token`.",
   "Token.token": "The bearer token.",
+  "Ticket": "A secret that logs a browser in, and that can be used once.",
+  "Ticket.ticket": "The ticket.",
   "PinOwner": "A user or an alias that keeps a CID pinned.",
   "PinOwner.user": "Name of the user. Omitted for an alias that belongs to no user.",
   "PinOwner.alias": "Full name of the alias, if the CID is one of its versions.",

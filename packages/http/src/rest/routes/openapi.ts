@@ -1,7 +1,9 @@
 import { stringify, VERSION } from '@ipfs-cluster/api'
 import type { JsonObject } from '@ipfs-cluster/api'
+import { ConsoleLogins } from '../../auth/console-logins.ts'
 import { document } from '../../reply/reply.ts'
 import { healthRoute, tokenRoute } from '../../server/common-routes.ts'
+import { ticketRoutes } from '../../server/ticket-routes.ts'
 import { route } from '../../routing/route.ts'
 import type { Route } from '../../routing/route.ts'
 import { openApiDocument } from '../openapi/document.ts'
@@ -21,7 +23,8 @@ const INFO = {
 
 /** Generates the OpenAPI document of the given REST routes, and of the routes that are common to all APIs. */
 export function restOpenApi(routes: readonly DescribedRoute[]): JsonObject {
-  return openApiDocument(INFO, [...routes, tokenRoute({ tokenFor: async () => undefined }), healthRoute])
+  const auth = { tokenFor: async () => undefined, sessionFor: async () => undefined }
+  return openApiDocument(INFO, [...routes, ...ticketRoutes(auth, new ConsoleLogins()), tokenRoute(auth), healthRoute])
 }
 
 /** Serves the OpenAPI document of all routes, including this one. */
