@@ -2,7 +2,7 @@
  * `npm start`: a demonstration of the whole system. Starts a cluster of peers with embedded IPFS nodes on this machine,
  * adds a file or directory, waits for its replicas, reads it back through another peer, and runs until Ctrl-C.
  */
-import { formatTable } from '@ipfs-cluster/cli-kit'
+import { formatTable, shellWord } from '@ipfs-cluster/cli-kit'
 import type { CID } from 'multiformats/cid'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -16,7 +16,7 @@ import { readSource } from './quickstart/content.ts'
 import { writeLoginScript } from './quickstart/login.ts'
 import { memoryOf } from './quickstart/memory.ts'
 import { readOptions, shown } from './quickstart/options.ts'
-import { ADMIN } from './quickstart/peer.ts'
+import { ADMIN, withoutClusterSettings } from './quickstart/peer.ts'
 import type { QuickstartPeer } from './quickstart/peer.ts'
 import type { BusyPort } from './quickstart/ports.ts'
 import { choosePorts, freePorts } from './quickstart/ports.ts'
@@ -65,7 +65,7 @@ async function main(): Promise<void> {
     if (options.once) return
     print(`\nView the content at ${added.reader.gatewayUrl}/ipfs/${added.cid.toString()}`)
     const { first } = cluster
-    print(`Web console: ${first.restUrl}/console/`)
+    print(`Web console: ${shown(CTL)} ${hostFlag(first)} console`)
     if (first.password === undefined) printNextSteps(cluster, source, added)
     else printUserSteps(first, await writeLoginScript(first.client, options.directory))
     await untilInterrupted(cluster)
@@ -108,12 +108,11 @@ async function addAndVerify(cluster: QuickstartCluster, source: Source): Promise
 }
 
 /** Prints a command line of ctl and runs it. */
-async function showCtl({ restUrl, directory, password }: QuickstartPeer, words: readonly string[]): Promise<void> {
+async function showCtl({ socketAddress, directory }: QuickstartPeer, words: readonly string[]): Promise<void> {
   print(`$ ipfs-cluster-ctl ${words.join(' ')}`)
-  const credentials = password === undefined ? '' : `${ADMIN}:${password}`
   // The saved defaults and credentials of the user are meant for another cluster.
-  const env = { ...process.env, XDG_CONFIG_HOME: directory, CLUSTER_CREDENTIALS: credentials, CLUSTER_TOKEN: undefined }
-  const ctl = spawn(CTL, ['--host', restUrl, '--force-http', ...words], {
+  const env = { ...withoutClusterSettings(process.env), XDG_CONFIG_HOME: directory }
+  const ctl = spawn(CTL, ['--host', socketAddress, ...words], {
     env,
     signal,
     stdio: ['ignore', 'inherit', 'inherit']
@@ -161,18 +160,19 @@ function printNextSteps({ first, peers }: QuickstartCluster, source: Source, { c
 }
 
 function printUserSteps(peer: QuickstartPeer, loginScript: string): void {
+  const portFlag = `--host /ip4/127.0.0.1/tcp/${peer.ports['REST API']}`
   printLines([
     `Log in as ${ADMIN} with the password ${peer.password}`,
     'To add a user with a quota, run in another terminal:',
     `  . ${shown(loginScript)}`,
-    `  ipfs-cluster-ctl ${hostFlag(peer)} user add alice --max-bytes 10MB`,
-    `  ipfs-cluster-ctl ${hostFlag(peer)} token add --user alice`
+    `  ipfs-cluster-ctl ${portFlag} user add alice --max-bytes 10MB`,
+    `  ipfs-cluster-ctl ${portFlag} token add --user alice`
   ])
 }
 
-/** Option for ctl to reach the peer. */
-function hostFlag({ ports }: QuickstartPeer): string {
-  return `--host /ip4/127.0.0.1/tcp/${ports['REST API']}`
+/** Option for ctl to reach the peer without credentials. */
+function hostFlag({ socketAddress }: QuickstartPeer): string {
+  return `--host ${shellWord(socketAddress)}`
 }
 
 function describeReady({ peers }: QuickstartCluster): string {

@@ -25,7 +25,7 @@ services:
     environment:
       <<: *settings
       CLUSTER_PEERNAME: cluster0
-      # Listen on all container interfaces. The port is published only on the host's loopback address.
+      # Listen on all container interfaces. The port is published only on the host's loopback address, and needs a token.
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: /ip4/0.0.0.0/tcp/9094
       # On this address, the gateway serves only pinned content. See docs/how-to/gateway.md.
       CLUSTER_IPFSNODE_GATEWAYMULTIADDRESS: /ip4/0.0.0.0/tcp/8080

@@ -49,7 +49,12 @@ describe('npm start --once', () => {
 
     const second = begin('--peers', '1', join(odd, '100%'))
     await second.waitFor(/until you press Ctrl-C/, LIMIT)
-    const pins = await (await fetch(`${placesOf(second)[0]?.rest}/allocations`)).text()
+    expect((await fetch(`${placesOf(second)[0]?.rest}/allocations`)).status).toBe(401)
+    const [, program = '', host = ''] = /^Web console: (\S+) --host (\S+) console$/m.exec(second.stdout) ?? []
+    const ctl = (...words: string[]): Promise<Outcome> =>
+      runProgram(join(root, program), ['--host', host, ...words], { env })
+    expect((await ctl('console', '--print-only')).stderr).toContain(`${placesOf(second)[0]?.rest}/console/#ticket=`)
+    const { stdout: pins } = await ctl('pin', 'ls')
     for (const run of [first, second]) expect(pins).toContain(cidOf(run))
     expect(await second.stop('SIGINT')).toBe(0)
     expect(second.stdout).toMatch(/Stopping \.\.\.\nStopped\.\n$/)

@@ -20,6 +20,9 @@ const LONG_DEADLINES = {
   CLUSTER_IPFSPROXY_READHEADERTIMEOUT: '4m0s'
 }
 
+/** Most tests send their requests to the ports. The guides run with the default. */
+const OPEN_APIS = { CLUSTER_PROTECTAPIS: 'false' }
+
 /** Options of a {@link Peer}. */
 export interface PeerOptions {
   /** Home directory of the peer. */
@@ -33,6 +36,8 @@ export interface PeerOptions {
   namespace?: Namespace
   /** Listen address for other peers. Default: 127.0.0.1. */
   host?: string
+  /** True if the APIs require credentials as `init` decides. Default: they are open, except in production. */
+  hasDefaultAccess?: boolean
   /** Additional arguments for `init`. */
   init?: readonly string[]
 }
@@ -96,7 +101,7 @@ export class Peer {
       CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: tcp(proxy),
       CLUSTER_IPFSPROXY_NODEMULTIADDRESS: ipfs,
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: ipfs,
-      ...((options.bins ?? OUR_BINS) === OUR_BINS && SAFEGUARDS),
+      ...((options.bins ?? OUR_BINS) === OUR_BINS && { ...SAFEGUARDS, ...(!options.hasDefaultAccess && OPEN_APIS) }),
       ...(options.ipfsPort === undefined && {
         // Free space does not depend on the machine.
         CLUSTER_LIMITS_STORAGE: '10GB',

@@ -51,7 +51,7 @@ export class QuickstartCluster {
   /**
    * Creates missing peers, starts all, and waits until each has the metrics of all others.
    *
-   * @param withUsers - require credentials. A cluster that required them in an earlier run continues to do so
+   * @param withUsers - create an administrator. A cluster that had one in an earlier run keeps it
    * @throws Error with the name of the peer that does not start or join in time, or that has another consensus
    */
   async start(signal: AbortSignal, withUsers = false): Promise<void> {

@@ -10,7 +10,7 @@ const USAGE = `Usage: npm start -- [--peers N] [--consensus KIND] [--users] [--o
   PATH              file or directory to add (default: the docs directory)
   --peers N         number of peers, 1 to ${MAX_PEERS} (default: 3)
   --consensus KIND  crdt or raft (default: crdt)
-  --users           require credentials on all APIs, and create an administrator
+  --users           create an administrator with a password, and a token
   --once            exit after the content is replicated and verified
   --directory DIR   where to store the peer directories (default: .quickstart)
   --free-ports      listen on any free ports instead of 9194, 9294 and so on

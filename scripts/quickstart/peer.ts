@@ -1,3 +1,4 @@
+import { authorizationOf, LOCAL_SOCKET } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { nodeClient } from '@ipfs-cluster/client/node'
 import type { ChildProcess } from 'node:child_process'
@@ -19,6 +20,7 @@ export const ADMIN = 'admin'
 interface ServiceFile {
   consensus: Partial<Record<ConsensusKind, unknown>>
   api: { restapi: { basic_auth_credentials?: Record<string, string> | null } }
+  ipfs_connector: { ipfshttp: { auth_secret?: string } }
 }
 
 /** The other peers of a cluster. */
@@ -55,6 +57,7 @@ export class QuickstartPeer {
       CLUSTER_DISABLEREPINNING: 'false',
       CLUSTER_REPAIR_AFTER: '10m',
       CLUSTER_TRASHRETENTION: '24h',
+      CLUSTER_PROTECTAPIS: 'true',
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: this.#address('REST API'),
       CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS: this.#address('pinning API'),
       CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: this.#address('IPFS proxy'),
@@ -89,11 +92,12 @@ export class QuickstartPeer {
 
   /** A client with all permissions. Use it only after the start. */
   get client(): ClusterClient {
-    if (this.#client !== undefined) return this.#client
-    const { password } = this
-    const login = password === undefined ? {} : { auth: { username: ADMIN, password } }
-    this.#client = nodeClient({ hosts: [this.#address('REST API')], ...login })
-    return this.#client
+    return (this.#client ??= nodeClient({ hosts: [this.socketAddress] }))
+  }
+
+  /** Multiaddress of the local socket, at which this account needs no credentials. */
+  get socketAddress(): string {
+    return `/unix${join(this.directory, LOCAL_SOCKET)}`
   }
 
   get id(): string {
@@ -125,7 +129,7 @@ export class QuickstartPeer {
     await this.#configure(['init', '--embedded-ipfs', '--consensus', consensus], { env: { CLUSTER_SECRET: secret } })
   }
 
-  /** Makes all APIs require credentials. */
+  /** Gives all APIs an administrator with a password. */
   async initAccess(password: string): Promise<void> {
     await this.#configure(['access', 'init', '--password-file', '-'], { input: password })
   }
@@ -183,8 +187,9 @@ export class QuickstartPeer {
   /** Bytes that the IPFS node has received from others over Bitswap since its start. */
   async fetchedBytes(signal: AbortSignal): Promise<number> {
     const url = `http://127.0.0.1:${this.ports['IPFS RPC']}/api/v0/bitswap/stat`
+    const authorization = authorizationOf(this.#config.ipfs_connector.ipfshttp.auth_secret ?? '') ?? ''
     try {
-      const answer = await fetch(url, { method: 'POST', signal })
+      const answer = await fetch(url, { method: 'POST', headers: { authorization }, signal })
       return ((await answer.json()) as { DataReceived: number }).DataReceived
     } catch (err) {
       throw new Error(`the IPFS node of ${this.name} does not respond: see ${this.logFile}`, { cause: err })
@@ -221,7 +226,7 @@ function addressesOf(peers: readonly QuickstartPeer[]): string {
 }
 
 /** Removes variables that configure a peer of the user, such as its identity. */
-function withoutClusterSettings(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+export function withoutClusterSettings(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('CLUSTER_')))
 }
 

@@ -44,7 +44,7 @@ needs('podman', 'curl').describe('three peers with embedded IPFS nodes', () => {
 
   it('run from a compose file', async () => {
     await using containers = await Containers.open()
-    await work(containers, file, { IPFS_CLUSTER_IMAGE: IMAGE })
+    await work(containers, file, { IPFS_CLUSTER_IMAGE: IMAGE }, 401)
   })
 
   it('are not started without a secret', async () => {
@@ -55,8 +55,12 @@ needs('podman', 'curl').describe('three peers with embedded IPFS nodes', () => {
   })
 })
 
-/** The peers see each other, hold what is added, and stop at once. */
-async function work(containers: Containers, file: string, env: Record<string, string>): Promise<void> {
+/**
+ * The peers see each other, hold what is added, and stop at once.
+ *
+ * @param status - the response of the published port to a request without credentials
+ */
+async function work(containers: Containers, file: string, env: Record<string, string>, status = 200): Promise<void> {
   const secret = randomBytes(32).toString('hex')
   await using compose = await Compose.up(containers, file, { ...env, CLUSTER_SECRET: secret })
   const peers = await Promise.all(PEERS.map(async (name) => compose.container(name)))
@@ -69,7 +73,8 @@ async function work(containers: Containers, file: string, env: Record<string, st
   const added = await ctlInContainer('add', '--quieter', '/etc/os-release')
   await until(async () => (await ctlInContainer('status', added.trim())).split(' PINNED ').length === 4)
   // The port that is published on this machine.
-  expect(JSON.parse(await containers.check('curl', ['-fsS', 'http://127.0.0.1:9094/id']))).toHaveProperty('id')
+  const request = ['-sS', '-o', '/dev/null', '-w', '%{http_code}', 'http://127.0.0.1:9094/id']
+  expect(Number(await containers.check('curl', request))).toBe(status)
 
   for (const peer of peers) {
     const { code, seconds } = await peer.stop()

@@ -8,6 +8,7 @@ const CLUSTER_OPTIONS = [
   'disableRepinning',
   'repair',
   'trashRetention',
+  'protectApis',
   'ipnsLifetime',
   'pinOnlyOnTrustedPeers',
   'pinOnlyOnUntrustedPeers',

@@ -1,14 +1,11 @@
 import { chmodSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { LOCAL_SOCKET } from '@ipfs-cluster/api'
+import { LOCAL_SOCKET, MAX_SOCKET_PATH } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import type { PeerDirectory } from '@ipfs-cluster/config'
 import type { Cluster } from '@ipfs-cluster/core'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger, Startable } from '@ipfs-cluster/runtime'
-
-/** Longest path of a Unix socket on Linux, in bytes. */
-const MAX_PATH = 107
 
 export interface LocalSocketComponents {
   directory: PeerDirectory
@@ -46,7 +43,10 @@ export class LocalSocket implements Startable {
     const { facts, log } = this.#components
     if (!facts.requiresCredentials && facts.unsupported?.concernsAccess !== true) return
     this.#api ??= this.#listen().catch((err: unknown) => {
-      log.warn(`local clients need credentials, because the local socket is unavailable: ${messageOf(err)}`)
+      log.warn(
+        `local clients need credentials, because the local socket is unavailable: ${messageOf(err)}. ` +
+          'To get a password, run "ipfs-cluster-service access init"'
+      )
       return undefined
     })
   }
@@ -54,7 +54,7 @@ export class LocalSocket implements Startable {
   async #listen(): Promise<Startable> {
     const { directory } = this.#components
     const path = join(directory.path, LOCAL_SOCKET)
-    if (Buffer.byteLength(path) > MAX_PATH) throw new Error(`${path} is too long. Use a shorter peer directory`)
+    if (Buffer.byteLength(path) > MAX_SOCKET_PATH) throw new Error(`${path} is too long. Use a shorter peer directory`)
     // The file system calls are synchronous, because scripts expect the APIs to listen once the peer has logged READY.
     mkdirSync(directory.run, { recursive: true, mode: 0o700 })
     chmodSync(directory.run, 0o700)

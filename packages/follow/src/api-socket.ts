@@ -1,13 +1,11 @@
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { connect } from 'node:net'
+import { MAX_SOCKET_PATH } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Environment } from '@ipfs-cluster/config'
 import { exists } from './files.ts'
 import type { FollowerDirectory } from './directory.ts'
-
-/** Longest path of a Unix socket on Linux, in bytes. */
-const MAX_PATH = 107
 
 /**
  * Removes the socket of the REST API if a killed peer has left it behind. The directory must be locked.
@@ -17,9 +15,9 @@ const MAX_PATH = 107
 export async function clearSocket({ socket }: FollowerDirectory, env: Environment): Promise<void> {
   if (env['CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS'] !== undefined) return
   const length = Buffer.byteLength(socket)
-  if (length > MAX_PATH) {
+  if (length > MAX_SOCKET_PATH) {
     throw new ExitError(
-      `error : the API socket path ${socket} is too long (${length} bytes, maximum ${MAX_PATH}): choose a shorter ` +
+      `error : the API socket path ${socket} is too long (${length} bytes, maximum ${MAX_SOCKET_PATH}): choose a shorter ` +
         'directory with --config, or set CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS'
     )
   }

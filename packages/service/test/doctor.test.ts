@@ -288,12 +288,10 @@ describe('doctor', () => {
 })
 
 describe('the repair check', () => {
-  const on = { CLUSTER_DISABLEREPINNING: 'false' }
-
   it.each<[Record<string, string>, string[]]>([
-    [{}, ['repair is off: the replicas of a peer that is down are not replaced']],
-    [on, ['starts as soon as a peer goes down']],
-    [{ ...on, CLUSTER_REPAIR_AFTER: '10m' }, ['starts 10m0s after a peer goes down']],
+    [{ CLUSTER_DISABLEREPINNING: 'true' }, ['repair is off: the replicas of a peer that is down are not replaced']],
+    [{ CLUSTER_REPAIR_AFTER: '0s' }, ['starts as soon as a peer goes down']],
+    [{}, ['starts 10m0s after a peer goes down']],
     [{ CLUSTER_FOLLOWERMODE: 'true' }, []]
   ])('with %j reports %j, which is no failure', async (change, texts) => {
     const { findings } = await examine(change)

@@ -29,12 +29,17 @@ function expected(transcript: Transcript): Transcript {
   return { ...transcript, stdout }
 }
 
-/** docs/differences.md: `init` selects the LevelDB datastore. */
-function expectedContent(transcript: Transcript, text: string): string {
-  const document = JSON.parse(text) as { datastore?: Record<string, unknown> }
-  if (document.datastore?.['pebble'] === undefined || transcript.argv.includes('--datastore')) return text
+/** docs/differences.md: unless it configures a Go peer, `init` selects LevelDB, repairs, and refuses other origins. */
+function expectedContent({ argv, env }: Transcript, text: string): string {
+  const { datastore, source } = JSON.parse(text) as { datastore?: Record<string, unknown>; source?: string }
+  if (source !== undefined || /--datastore (badger|pebble)/.test(argv.join(' '))) return text
+  let ours = text.replaceAll(/("cors_allowed_origins": \[\s+)"\*"/g, '$1"none"')
+  if (env['CLUSTER_DISABLEREPINNING'] === undefined)
+    ours = ours.replace('"disable_repinning": true', '"disable_repinning": false, "repair": { "after": "10m0s" }')
+  const document = JSON.parse(ours) as object
   const leveldb = transcripts.find(({ name }) => name === 'init-leveldb')?.content_after?.['service.json'] ?? '{}'
-  return JSON.stringify({ ...document, datastore: (JSON.parse(leveldb) as typeof document).datastore }, null, 2)
+  const engine = datastore?.['pebble'] && { datastore: (JSON.parse(leveldb) as { datastore: unknown }).datastore }
+  return JSON.stringify({ ...document, ...(engine as object | undefined) }, null, 2)
 }
 
 function toPattern(text: string): RegExp {
@@ -121,7 +126,9 @@ async function initialized(flags: string[], env: Record<string, string> = {}): P
 
 describe('init', () => {
   it.each<[string[], Record<string, string>, boolean, number | undefined]>([
-    [[], {}, true, undefined],
+    [[], {}, false, 600_000],
+    [[], { CLUSTER_DISABLEREPINNING: 'false' }, false, undefined],
+    [['--datastore', 'pebble'], {}, true, undefined],
     [['--embedded-ipfs'], {}, false, 600_000],
     [['--embedded-ipfs'], { CLUSTER_DISABLEREPINNING: 'true', CLUSTER_REPAIR_AFTER: '0s' }, true, 0]
   ])('with %j and %j sets disable_repinning to %s and repair.after to %s', async (flags, env, isDisabled, after) => {
@@ -136,6 +143,29 @@ describe('init', () => {
     [['--embedded-ipfs'], { CLUSTER_TRASHRETENTION: '0s' }, 0]
   ])('with %j and %j keeps trash for %i ms', async (flags, env, retention) => {
     expect((await initialized(flags, env)).cluster.trashRetention ?? 0).toBe(retention)
+  })
+
+  it.each<[string[], Record<string, string>, boolean, boolean, string]>([
+    [[], {}, false, false, 'none'],
+    [['--datastore', 'badger3'], {}, false, false, '*'],
+    [['--embedded-ipfs'], {}, true, true, 'none'],
+    [['--embedded-ipfs'], { CLUSTER_PROTECTAPIS: 'false' }, false, false, 'none'],
+    [['--embedded-ipfs', '--production'], {}, false, true, 'none']
+  ])('with %j and %j protects the APIs: %s, the node: %s, and allows the origin %s', async (flags, env, ...wanted) => {
+    const { cluster, ipfsConnector, api } = await initialized(flags, env)
+    expect([cluster.protectApis, ipfsConnector.ipfshttp.authSecret !== '', ...api.restapi!.corsAllowedOrigins]).toEqual(
+      wanted
+    )
+    expect(api.pinsvcapi?.corsAllowedOrigins).toEqual(api.restapi?.corsAllowedOrigins)
+  })
+
+  it('refuses a directory in which the owner could not reach the peer', async () => {
+    const directory = join(root, 'long'.repeat(25))
+    const init = ['-c', directory, 'init', '--embedded-ipfs']
+    const run = await runHere(init, { HOME: home })
+    expect(run).toMatchObject({ status: 1, stderr: expect.stringContaining('too long for the local socket') })
+    expect(existsSync(directory)).toBe(false)
+    expect((await runHere(init, { HOME: home, CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: 'a:b' })).status).toBe(0)
   })
 
   it('takes the storage limit from --storage, or else from the environment', async () => {

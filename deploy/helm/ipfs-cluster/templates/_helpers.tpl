@@ -134,6 +134,7 @@ resources:
 {{- $_ := set $env "CLUSTER_IPFSPROXY_LISTENMULTIADDRESS" (printf "/ip4/%s/tcp/9095" (ternary "0.0.0.0" "127.0.0.1" .Values.ipfsProxy)) -}}
 {{- $_ := set $env "CLUSTER_PINSVCAPI_HTTPLISTENMULTIADDRESS" (printf "/ip4/%s/tcp/9097" (ternary "0.0.0.0" "127.0.0.1" .Values.pinningService)) -}}
 {{- if .Values.ipfs.embedded -}}
+{{- $_ := set $env "CLUSTER_PROTECTAPIS" .Values.api.auth -}}
 {{- with .Values.gateway -}}
 {{- $hosts := list -}}
 {{- range $host, $target := .hosts -}}

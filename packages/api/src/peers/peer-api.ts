@@ -6,6 +6,9 @@ import type { Infer } from '../json/struct.ts'
 /** Path of the Unix socket in the peer directory at which the REST API needs no credentials. */
 export const LOCAL_SOCKET = 'run/api.sock'
 
+/** Longest path of a Unix socket on Linux, in bytes. */
+export const MAX_SOCKET_PATH = 107
+
 /** The REST API that a peer advertises to clients. */
 export interface PeerApi extends Infer<typeof PeerApi> {}
 export const PeerApi = struct('PeerApi', {

@@ -235,7 +235,7 @@ export const clusterSection = section({
       absent: 'zero',
       doc:
         'Disables automatic repair. If true, pins stay allocated to a peer that is down. If false, they are ' +
-        'reallocated to other peers. `init --embedded-ipfs` sets this option to false.'
+        'reallocated to other peers. `init` sets this option to false, unless it configures a Go peer.'
     }),
     repair: group({
       after: option(optionalDuration, {
@@ -244,7 +244,7 @@ export const clusterSection = section({
         ...unsetOrNotBelow0('cluster.repair.after is invalid'),
         doc:
           'How long a peer or its IPFS node must be down before its pins are reallocated. Applies only if ' +
-          '`disable_repinning` is false. By default there is no delay, but `init --embedded-ipfs` sets 10 minutes.'
+          '`disable_repinning` is false. By default there is no delay, but `init` sets 10 minutes.'
       }),
       rebuild_shards_after: option(optionalDuration, {
         default: undefined,
@@ -295,6 +295,13 @@ export const clusterSection = section({
       doc:
         'How long the peer keeps the content of a removed pin, so that `trash restore` can bring it back. Only the ' +
         'time in which the peer runs counts. `init --embedded-ipfs` sets 24 hours. Followers have no trash.'
+    }),
+    protect_apis: option(bool, {
+      default: false,
+      written: 'changed',
+      doc:
+        'If true, the APIs of this peer require credentials, except through its local socket. Invited peers inherit ' +
+        'the option, but unlike `access.require_credentials` it changes no other peer. `init --embedded-ipfs` sets it.'
     }),
     ipns_lifetime: option(duration, {
       default: 48 * 60 * 60_000,

@@ -110,7 +110,7 @@ function httpApi(key: string, listen: string, doc: string) {
             : undefined,
         doc:
           'Map of usernames to passwords for HTTP basic authentication. If null, the API requires no ' +
-          'authentication.'
+          'authentication, unless `cluster.protect_apis` or `access.require_credentials` applies.'
       }),
       http_log_file: option(path, {
         default: '',

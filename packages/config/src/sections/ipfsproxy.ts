@@ -88,7 +88,8 @@ export const ipfsproxySection = section({
           : undefined,
       doc:
         'Map of usernames to passwords for HTTP basic authentication. If null, the proxy requires no ' +
-        'authentication. The Go release ignores this option.'
+        'authentication, unless `cluster.protect_apis` or `access.require_credentials` applies. The Go release ' +
+        'ignores this option.'
     }),
     cors_allowed_origins: option(list, {
       default: [],

@@ -63,6 +63,7 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
     facts: {
       path: peerDirectory(place.directory).facts,
       configured: factsOf(config, place.identity.id),
+      protectsApis: config.cluster.protectApis,
       raiseFormat: (format) => raiseFormat(peerDirectory(place.directory), format)
     },
     ipfsNetwork: place.ipfsNetwork,

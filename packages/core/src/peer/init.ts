@@ -47,7 +47,7 @@ export interface PeerInit {
    *
    * @default none, stored in the datastore
    */
-  facts?: Pick<FactsInit, 'path' | 'configured' | 'raiseFormat'>
+  facts?: Pick<FactsInit, 'path' | 'configured' | 'protectsApis' | 'raiseFormat'>
   /** Network of the embedded IPFS node. If absent, the network is unknown, as for Kubo. */
   ipfsNetwork?: NodeNetwork | undefined
   /** The channel to the embedded IPFS node. If absent, all calls use HTTP. */

@@ -53,7 +53,7 @@ export function followerConfig(template: ServiceConfig, local: LocalSettings): S
     limits
   } = baseConfig()
   const own = restapi && { ...restapi, httpListenMultiaddress: [`/unix${directory.socket}`] }
-  const cluster = { ...template.cluster, listenMultiaddress: [...listenMultiaddress] }
+  const cluster = { ...template.cluster, listenMultiaddress: [...listenMultiaddress], protectApis: false }
   const api = { ...(own && { restapi: own }) }
   const { crdt } = template.consensus
   // The history `all` makes the publisher an archive for Go peers. They do not depend on followers, so a follower uses

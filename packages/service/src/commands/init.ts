@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { INVITATION_PREFIX, isLocalAddress } from '@ipfs-cluster/api'
-import { arg, bool, ExitError, Prompt, string } from '@ipfs-cluster/cli-kit'
+import { arg, bool, ExitError, Prompt, shellWord, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import {
   checkFormat,
@@ -17,14 +17,16 @@ import {
   writeFileAtomic
 } from '@ipfs-cluster/config'
 import type { Identity, ServiceConfig, ServiceConfigInit } from '@ipfs-cluster/config'
-import { chooseConsensus, describeProfile, during, failure } from '@ipfs-cluster/daemon'
+import { chooseConsensus, describeProfile, during, failure, GO_ENGINES } from '@ipfs-cluster/daemon'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../command.ts'
 import { readConsensus } from '../consensus-flag.ts'
 import { join } from '../init/join.ts'
 import { configureMachine, machineFlags } from '../init/machine-flags.ts'
 import {
-  enableRepairAndTrash,
+  checkLocalSocket,
+  enableRepair,
+  enableTrash,
   listenOnIpv6,
   protectNode,
   refuseOtherOrigins,
@@ -73,6 +75,10 @@ Creates a configuration file (service.json) with default settings, and
 generates the peer's identity (identity.json). Settings from environment
 variables, such as CLUSTER_PEERNAME, are saved in service.json.
 
+Unlike in the Go release, web pages of other origins cannot use the APIs, and
+repair reallocates the pins of any peer that has been down for 10 minutes. To
+get the defaults of the Go release, select one of its engines with --datastore.
+
 Use --production for the first peer of a cluster that keeps real data. The
 peer trusts only the peers that you invite with "ipfs-cluster-ctl peers
 invite". Its APIs require credentials, except through a local socket that
@@ -98,9 +104,9 @@ Each address must end in /p2p/PEER_ID. With CRDT consensus, the new peer
 trusts these peers. With Raft, they are the initial members of the cluster.
 
 Use --embedded-ipfs to run the embedded IPFS node instead of Kubo. This flag
-also enables automatic repair, which reallocates the pins of any peer that has
-been down for 10 minutes, and the trash, which keeps the content of removed
-pins for 24 hours. Web pages of other origins cannot use the APIs.
+also enables the trash, which keeps the content of removed pins for 24 hours.
+The APIs of the peer and of its node then require credentials, except through
+the local socket. To leave them open, set CLUSTER_PROTECTAPIS=false.
 
 The embedded node can use nearly all of the free disk space unless you set a
 limit with --storage.
@@ -196,17 +202,23 @@ generate a new identity, delete identity.json first.
 
   async #configure(kind: ServiceConfigInit, flags: Flags, source: string, prompt: Prompt): Promise<ServiceConfig> {
     const defaults = defaultServiceConfig(kind)
-    if (flags['embedded-ipfs'] || flags.production) {
-      enableRepairAndTrash(defaults)
-      refuseOtherOrigins(defaults)
-    }
+    const hasPreset = flags['embedded-ipfs'] || flags.production
+    // A file for a Go peer gets the defaults of the Go release.
+    const isForGo = !hasPreset && GO_ENGINES.some((engine) => engine === kind.datastore)
+    if (!isForGo) refuseOtherOrigins(defaults)
+    // A script that turns repair on with Go's variable expects no grace period.
+    if (hasPreset || !(isForGo || this.context.env['CLUSTER_DISABLEREPINNING'])) enableRepair(defaults)
+    if (hasPreset) enableTrash(defaults)
+    // A production cluster requires credentials through a fact, which also binds the other peers.
+    defaults.cluster.protectApis = flags['embedded-ipfs'] && !flags.production
     if (flags.production && defaults.ipfsNode !== undefined) defaults.ipfsNode.profile = 'private'
     if (flags.production) listenOnIpv6(defaults)
     const config = await configureMachine(defaults, flags, {
       env: this.context.env,
       requiresCredentials: flags.production
     })
-    if (flags.production) protectNode(config)
+    if (flags.production || config.cluster.protectApis) protectNode(config)
+    if (source === '') checkLocalSocket(config, this.directory)
     if (flags['custom-secret'] && source === '') {
       const text = await prompt.ask('Enter cluster secret (32-byte hex string): ')
       config.cluster.secret = await during('parsing user-provided secret', () => decodeSecret(text))
@@ -219,17 +231,24 @@ generate a new identity, delete identity.json first.
   }
 
   /** Prints who can reach the content and the REST API. */
-  #describe({ ipfsNode, api: { restapi } }: ServiceConfig, flags: Flags, requiresCredentials: boolean): void {
+  #describe({ cluster, ipfsNode, api: { restapi } }: ServiceConfig, flags: Flags, requiresCredentials: boolean): void {
     if (ipfsNode?.enabled === true) {
       this.#print(describeProfile(ipfsNode.profile))
       if (ipfsNode.profile === 'online')
         this.#print('to keep content within the cluster, set ipfs_node.profile to "private".')
     } else if (requiresCredentials) this.#print('Kubo publishes the content, unless it has a swarm.key.')
+    if (cluster.protectApis) this.#print(this.#describeOwner())
     if (flags['api-address'] === '' || restapi === undefined || restapi.httpListenMultiaddress.every(isLocalAddress))
       return
-    if (!requiresCredentials && restapi.basicAuthCredentials === null)
+    if (!requiresCredentials && !cluster.protectApis && restapi.basicAuthCredentials === null)
       this.#print('warning: anyone who can reach the REST API can change the pinset. Run "access init".')
     if (restapi.sslCertFile === '') this.#print('warning: without --tls-cert, the REST API is not encrypted.')
+  }
+
+  #describeOwner(): string {
+    const { directory, context } = this
+    const setting = context.given.has('config') ? ` with IPFS_CLUSTER_PATH=${shellWord(directory.path)}` : ''
+    return `this account can run ipfs-cluster-ctl${setting} without a login. All other clients need a token.`
   }
 
   async #saveConfig(config: ServiceConfig, source: string, log: ComponentLogger): Promise<void> {

@@ -55,12 +55,12 @@ export async function join(
   const { config: shared, facts, addresses } = await invitation.redeem(directory)
   if (isEmbedded !== undefined) shared.ipfsNode = isEmbedded ? (shared.ipfsNode ?? local().ipfsNode) : undefined
   if (shared.consensus.raft !== undefined) shared.consensus.raft.join = true
-  if (facts.requiresCredentials) {
-    shared.access ??= defaultAccess()
-    protectNode(shared)
-  }
+  const { requiresCredentials } = facts
+  if (requiresCredentials) shared.access ??= defaultAccess()
+  else shared.cluster.protectApis ||= shared.ipfsNode !== undefined
   refuseOtherOrigins(shared)
   listenOnIpv6(shared)
-  const { requiresCredentials } = facts
-  return { config: await configure(shared, requiresCredentials), addresses, requiresCredentials }
+  const config = await configure(shared, requiresCredentials)
+  if (requiresCredentials || config.cluster.protectApis) protectNode(config)
+  return { config, addresses, requiresCredentials }
 }

@@ -70,6 +70,8 @@ export interface FactsInit {
   raiseFormat?: ((format: number) => Promise<void>) | undefined
   /** The facts that the configuration adds. */
   configured?: Partial<ClusterFacts> | undefined
+  /** True if this peer requires credentials whatever the facts say. Other peers do not learn it. */
+  protectsApis?: boolean | undefined
   /** `trusted_peers` of the configuration. */
   trustedPeers: readonly PeerId[]
   /** Milliseconds between two periodic exchanges. */
@@ -157,9 +159,9 @@ export class Facts implements Startable {
     return this.#current
   }
 
-  /** True if the APIs of this peer refuse anonymous clients. A follower has no users, and accepts no changes. */
+  /** True if the APIs of this peer refuse anonymous clients. The fact skips a follower, which has no users. */
   get requiresCredentials(): boolean {
-    return this.#current.requiresCredentials && !this.#init.isFollower
+    return this.#init.protectsApis === true || (this.#current.requiresCredentials && !this.#init.isFollower)
   }
 
   /**
