@@ -78,7 +78,9 @@ export class HostileSite implements AsyncDisposable {
     } else {
       const { method, url, headers } = request
       const onward = forward({ host: '127.0.0.1', port: upstream, method, path: url, headers }, (answer) => {
-        response.writeHead(answer.statusCode ?? 502, answer.rawHeaders)
+        // A password dialog would block the page until its visitor cancels it.
+        const { 'www-authenticate': _challenge, ...kept } = answer.headers
+        response.writeHead(answer.statusCode ?? 502, kept)
         answer.pipe(response)
       })
       onward.on('error', () => response.destroy())
