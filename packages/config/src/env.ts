@@ -49,7 +49,10 @@ interface MutableObject {
 }
 
 function readVariable(name: string, text: string, path: readonly string[], option: Option): JsonValue {
-  const { go, allowed } = option.kind
+  const { go, allowed, isChoice = false } = option.kind
+  // The default would replace the choice in the file, which would put a private node on the public network.
+  if (text === '' && isChoice && option.absent !== 'zero')
+    throw new ConfigError(`${name} is empty. Give it a value, or unset it`, { path: [name], allowed })
   try {
     return go.fromEnv(text)
   } catch (err) {

@@ -8,6 +8,13 @@ function parse(gateway: object): unknown {
   return parseServiceConfig(JSON.stringify(document), 'service.json')
 }
 
+it.each(['PROFILE', 'ANNOUNCESTRATEGY', 'GATEWAY_SERVE'])(
+  'refuses an empty CLUSTER_IPFSNODE_%s, whose default may expose more than the file',
+  (name) => {
+    expect(() => applyEnvironment(defaults, { [`CLUSTER_IPFSNODE_${name}`]: '' })).toThrow(`${name} is empty`)
+  }
+)
+
 describe('ipfs_node.gateway', () => {
   it('is not written by default', () => {
     expect(formatServiceConfig(defaults)).not.toContain('"gateway"')

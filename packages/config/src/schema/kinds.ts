@@ -14,6 +14,8 @@ import type { GoType } from './go-type.ts'
 
 /** Type of an option: its JSON type, and the conversion from and to JSON. */
 export interface Kind<T> {
+  /** True if the value is one of several words. @default false */
+  readonly isChoice?: boolean
   readonly go: GoType
   /** Description of the allowed values, for documentation and errors. */
   readonly allowed: string
@@ -154,7 +156,7 @@ export const secret: Kind<Uint8Array | undefined> = kind(
 
 /** One of several strings. */
 export function choice<W extends string>(words: readonly W[], failure: string): Kind<W> {
-  return kind(
+  const text = kind<W>(
     goString,
     words.map((word) => JSON.stringify(word)).join(' or '),
     (json) => {
@@ -164,6 +166,7 @@ export function choice<W extends string>(words: readonly W[], failure: string): 
     },
     (value) => value
   )
+  return { ...text, isChoice: true }
 }
 
 function kind<T>(go: GoType, allowed: string, read: (json: JsonValue) => T, write: (value: T) => JsonValue): Kind<T> {
