@@ -1,11 +1,14 @@
 import manifest from '../package.json' with { type: 'json' }
 
+/** The name by which embedded nodes recognize each other. */
+export const AGENT_NAME = 'ipfs-cluster-node'
+
 /** Version of Kubo whose RPC API is implemented. Clients use it to detect features. */
 export const KUBO_VERSION = '0.40.0'
 /** Version of Kubo's repo format that the RPC API reports. */
 export const REPO_VERSION = '18'
 /** Agent version, as reported by identify and the RPC API. */
-export const AGENT_VERSION = `ipfs-cluster-node/${manifest.version}`
+export const AGENT_VERSION = `${AGENT_NAME}/${manifest.version}`
 
 /** Default address of the RPC API. It is on loopback, because the API gives full control of the node. */
 export const DEFAULT_API = '/ip4/127.0.0.1/tcp/5001'

@@ -1,4 +1,5 @@
 import type { S3Init, SettledPins } from './bucket/interface.ts'
+import type { RefusedNodes } from './network/audience.ts'
 import type { Handlers, StoreCalls } from './channel.ts'
 import type { RebuildBlock } from './exchange/recovery.ts'
 import type { GatewayStats, HostingInit } from './hosting/interface.ts'
@@ -63,6 +64,13 @@ export interface IpfsNodeInit {
    * @default `Bootstrap` in the configuration; for a new repo with the profile `online`, nodes of the public network
    */
   bootstrap?: readonly string[] | undefined
+  /**
+   * The connected nodes that get no blocks, even if they are members: embedded nodes with the profile `online`
+   * (`public`), or also other implementations (`unverified`). Has no effect with that profile, or with a swarm key.
+   *
+   * @default none
+   */
+  refusedNodes?: RefusedNodes | undefined
   /**
    * URLs of delegated routers, which are asked for providers besides the DHT, and so learn the CIDs that this node
    * fetches. Used with the profile `online` only.

@@ -278,6 +278,7 @@ async function startSwarm(
     {
       profile: swarmKey !== undefined && profile === 'online' ? 'private' : profile,
       swarmKey,
+      refusedNodes: swarmKey === undefined && profile !== 'online' ? init.refusedNodes : undefined,
       listen: init.swarm ?? config.Addresses.Swarm,
       announce: init.announce ?? [],
       bootstrap: init.bootstrap ?? config.Bootstrap ?? [],

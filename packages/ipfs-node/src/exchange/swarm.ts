@@ -8,6 +8,8 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { CID } from 'multiformats/cid'
 import { ignoreStorageError, KuboError, messageOf, StartError } from '../errors.ts'
+import { Audience } from '../network/audience.ts'
+import type { RefusedNodes } from '../network/audience.ts'
 import { Bootstrapper } from '../network/bootstrapper.ts'
 import { enforceQuotas } from '../network/connection-quotas.ts'
 import { CHECK_INTERVAL, PUBLIC_BOOTSTRAP, WATERMARKS } from '../network/defaults.ts'
@@ -36,6 +38,8 @@ export interface SwarmInit extends HostAddresses {
   profile: Exclude<Profile, 'offline'>
   /** Pre-shared key of a private swarm. Not for the profile `online`. */
   swarmKey: Uint8Array | undefined
+  /** The nodes that get no blocks. Not for the profile `online`, or with a swarm key. */
+  refusedNodes: RefusedNodes | undefined
   /** Multiaddrs, or `auto` for those of the public network. */
   bootstrap: readonly string[]
   /** URLs of delegated routers. */
@@ -81,6 +85,8 @@ export class Swarm {
   readonly exchange: BitswapExchange
   readonly transfers: Transfers
   readonly #members: Members
+  /** True if the node connects only to members. */
+  readonly #isMembersOnly: boolean
   /** The client of the public network; absent unless the profile is `online`. */
   readonly publicNetwork: PublicNetwork | undefined
   readonly #libp2p: Libp2p
@@ -94,6 +100,7 @@ export class Swarm {
     const { libp2p, members, reputation, logLimit, publicNetwork } = host
     this.#libp2p = libp2p
     this.#members = members
+    this.#isMembersOnly = init.profile === 'private' && init.swarmKey === undefined
     this.publicNetwork = publicNetwork
     libp2p.addEventListener('connection:open', ({ detail }) =>
       enforceQuotas(detail, libp2p.getConnections(), { members, log: logLimit })
@@ -108,7 +115,16 @@ export class Swarm {
       ...served,
       ...servable(store, { deniesMultihash: (hash) => denylist.deniesLocally(hash) }, onSent)
     }
-    const direct = new DirectExchange({ libp2p, store: served, trustedStore, reputation, log: logLimit, upload })
+    const audience = init.refusedNodes && new Audience(libp2p, init.refusedNodes)
+    const direct = new DirectExchange({
+      libp2p,
+      store: served,
+      trustedStore,
+      audience,
+      reputation,
+      log: logLimit,
+      upload
+    })
     const fetchFirst: FetchFirst = (cid, signal, onSlow) => direct.fetch(cid, signal, onSlow)
     const recovery = new Recovery({
       coded: { find: async (multihash) => (denylist.deniesMultihash(multihash) ? undefined : coded.find(multihash)) },
@@ -131,6 +147,7 @@ export class Swarm {
       fetchFirst,
       providers,
       isMember,
+      audience,
       upload,
       download,
       // A node repeats its slow requests by Bitswap. Sending those blocks twice would waste the limited rate, so
@@ -146,7 +163,7 @@ export class Swarm {
     const connections = new RepeatingTask({
       name: 'connection-trimming',
       interval: CHECK_INTERVAL,
-      run: async () => this.#closeSurplus(init.profile === 'private' && init.swarmKey === undefined),
+      run: async () => this.#closeSurplus(),
       onError: (err) => log(`cannot close connections: ${messageOf(err)}`)
     })
     this.#services = [
@@ -181,6 +198,12 @@ export class Swarm {
     this.exchange.introduce(id)
   }
 
+  /** Ends the admission of a node at once. */
+  removeMember(id: string): void {
+    this.#members.delete(id)
+    this.#closeNonMembers()
+  }
+
   /**
    * Fetches a block that may be foreign, without Bitswap or routing. Only embedded nodes of trusted peers are asked,
    * because a follower can store anything.
@@ -203,11 +226,15 @@ export class Swarm {
     return this.publicNetwork?.search.explain(cid) ?? `no provider found among the connected nodes (${length})`
   }
 
-  /** @param isMembersOnly - also closes the connections to nodes that are no longer members */
-  #closeSurplus(isMembersOnly: boolean): void {
+  #closeSurplus(): void {
     const isProtected = (peer: string): boolean => this.#members.has(peer) || this.publicNetwork?.isRelay(peer) === true
     new Trimmer({ marks: WATERMARKS, isProtected }).trim(this.#libp2p)
-    for (const connection of isMembersOnly ? this.connections() : []) {
+    this.#closeNonMembers()
+  }
+
+  /** Closes the connections of a private node to nodes that are no longer members. */
+  #closeNonMembers(): void {
+    for (const connection of this.#isMembersOnly ? this.connections() : []) {
       if (!this.#members.has(connection.remotePeer.toString())) connection.abort(new Error('not a member'))
     }
   }
@@ -325,7 +352,12 @@ async function openHost(
 /** Bootstrap peers, which count as members outside of the public network. */
 function admittedPeers(init: SwarmInit, log: SwarmComponents['log']): Set<string> {
   const admitted = new Set(init.bootstrap.map((address) => parseAddress(address).id))
-  if (init.profile === 'private' && init.swarmKey === undefined && admitted.size > 0) {
+  if (
+    init.profile === 'private' &&
+    init.swarmKey === undefined &&
+    init.refusedNodes === undefined &&
+    admitted.size > 0
+  ) {
     log(
       `bootstrap peers can fetch all content of this private node: ${[...admitted].join(', ')}. Remove any ` +
         "untrusted peers from ipfs_node.bootstrap in service.json and from Bootstrap in the node's config file"

@@ -26,6 +26,11 @@ export class Members {
     expiries.set(id, performance.now() + MEMBER_TTL)
   }
 
+  delete(id: string): void {
+    this.#members.delete(id)
+    this.#trusted.delete(id)
+  }
+
   has(id: string): boolean {
     return this.rankOf(id) !== Rank.STRANGER
   }

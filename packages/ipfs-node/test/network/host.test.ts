@@ -96,6 +96,37 @@ describe('a private node', () => {
     expect((await b.client.pin.add(cid)).toString()).toBe(cid.toString())
   })
 
+  it('closes the connection to a member that is removed', async () => {
+    const a = await startNode({ profile: 'private' })
+    const b = await startNode({ profile: 'loopback' })
+    await a.post(`cluster/members?arg=${b.node.peerId}`)
+    expect(await connect(a, b)).toBe(true)
+    await a.post(`cluster/members?arg=${b.node.peerId}&remove=true`)
+    await until(async () => (await a.client.swarm.peers()).length === 0)
+    expect(await connect(a, b)).toBe(false)
+  })
+
+  it.each(['private', 'loopback'] as const)(
+    'with the profile %s fetches from a member that has restarted as public, but serves it no more',
+    async (profile) => {
+      const repo = await temporaryDirectory()
+      const own = await startNode({ profile, refusedNodes: profile === 'private' ? 'unverified' : 'public' })
+      const before = await startNode({ repo, profile: 'loopback' })
+      await own.post(`cluster/members?arg=${before.node.peerId}`)
+      expect(await connect(before, own)).toBe(true)
+      const earlier = await own.client.add('for a private member')
+      expect(await (await before.post(`cat?arg=${earlier.path}`)).text()).toBe('for a private member')
+      await before.node.stop()
+
+      const member = await startNode({ repo, profile: 'online', bootstrap: [], routers: [] })
+      expect(await connect(member, own)).toBe(true)
+      const published = await member.client.add('public')
+      expect(await (await own.post(`cat?arg=${published.path}`)).text()).toBe('public')
+      const secret = await own.client.add('private')
+      expect(await (await member.post(`block/get?arg=${secret.path}&timeout=2s`)).text()).toContain('deadline exceeded')
+    }
+  )
+
   it('logs that it admits its bootstrap peers', async () => {
     const { node } = await startNode({ profile: 'loopback' })
     const lines: string[] = []

@@ -3,6 +3,7 @@ import type { BlockBroker } from '@helia/interface'
 import type { AbortOptions, Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
 import { CID } from 'multiformats/cid'
 import { digest } from '../../store/hashes.ts'
+import type { Audience } from '../../network/audience.ts'
 import type { LimitLog } from '../../network/limit-log.ts'
 import { Rank } from '../../network/members.ts'
 import type { ProviderSearch } from '../../network/provider-search.ts'
@@ -47,6 +48,8 @@ export interface BitswapComponents {
   providers?: Pick<ProviderSearch, 'search'> | undefined
   /** True for a peer that should ask this node for blocks, see {@link BitswapExchange.introduce}. */
   isMember?: (id: string) => boolean
+  /** The nodes that may fetch blocks. If absent, all nodes may. */
+  audience?: Pick<Audience, 'includes'> | undefined
   /** Faster way to fetch a block, which is tried first. */
   fetchFirst?: FetchFirst
   /** Limits the rate at which blocks are served. If absent, the rate is unlimited. */
@@ -196,9 +199,10 @@ export class BitswapExchange implements BlockBroker {
   }
 
   #responderComponents(id: string): ResponderComponents {
-    const { store, recovery, reputation, log, isDeferred } = this.#components
+    const { store, recovery, reputation, log, isDeferred, audience } = this.#components
     return {
       store,
+      isAllowed: audience && (() => audience.includes(id)),
       onSent: (block) => this.countSent(block),
       isDeferred: () => isDeferred?.(id) === true,
       recovery: recovery && {

@@ -14,6 +14,8 @@ import type { PeerRecovery } from './recovery-offers.ts'
 
 export interface ResponderComponents {
   store: ServedStore
+  /** Returns false if all blocks must appear to be missing to the peer. @default always true */
+  isAllowed?: (() => Promise<boolean>) | undefined
   /** Recovers missing blocks of erasure-coded pins. */
   recovery?: PeerRecovery | undefined
   /** Called for each want that is dropped because the peer has too many. */
@@ -38,6 +40,7 @@ interface QueuedWant {
  */
 export class Responder {
   readonly #store: ServedStore
+  readonly #isAllowed: ResponderComponents['isAllowed']
   readonly #onOverflow: ResponderComponents['onOverflow']
   readonly #onSent: ResponderComponents['onSent']
   readonly #isDeferred: ResponderComponents['isDeferred']
@@ -49,10 +52,11 @@ export class Responder {
   #isResponding = false
 
   constructor(
-    { store, recovery, onOverflow, onSent, isDeferred }: ResponderComponents,
+    { store, isAllowed, recovery, onOverflow, onSent, isDeferred }: ResponderComponents,
     sender: Pick<MessageSender, 'send'>
   ) {
     this.#store = store
+    this.#isAllowed = isAllowed
     this.#onOverflow = onOverflow
     this.#onSent = onSent
     this.#isDeferred = isDeferred
@@ -137,7 +141,8 @@ export class Responder {
     // may be stored.
     this.#unmet.set(key, want)
     const isCurrent = (): boolean => this.#unmet.get(key) === want
-    const found = await this.#find(multihash, want.kind)
+    const isAllowed = this.#isAllowed === undefined || (await this.#isAllowed())
+    const found = isAllowed ? await this.#find(multihash, want.kind) : undefined
     if (!isCurrent()) return
     if (found !== undefined) {
       this.#unmet.delete(key)
@@ -147,7 +152,7 @@ export class Responder {
       return
     }
     this.#limitUnmet()
-    const offer = (await this.#offers?.offer(key, cid, want.kind)) ?? 'dont-have'
+    const offer = (isAllowed ? await this.#offers?.offer(key, cid, want.kind) : undefined) ?? 'dont-have'
     if (!isCurrent()) return this.#offers?.cancel(key)
     if (offer === 'have') this.#unmet.delete(key)
     if (offer === 'have' || (offer === 'dont-have' && want.sendDontHave)) {

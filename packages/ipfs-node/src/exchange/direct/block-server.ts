@@ -3,6 +3,7 @@ import type { Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { MAX_BLOCK_SIZE } from '../../defaults.ts'
+import type { Audience } from '../../network/audience.ts'
 import type { LimitLog } from '../../network/limit-log.ts'
 import { Rank } from '../../network/members.ts'
 import type { Members } from '../../network/members.ts'
@@ -29,11 +30,15 @@ export interface BlockServerComponents {
   store: ServedStore
   /** Blocks for the nodes of trusted peers. @default store */
   trustedStore?: ServedStore | undefined
+  /** The nodes that may fetch blocks. All blocks appear to be missing to other nodes. @default all nodes */
+  audience?: Pick<Audience, 'includes'> | undefined
   members: Pick<Members, 'rankOf'>
   log: LimitLog
   /** Limits the rate at which blocks are served. If absent, the rate is unlimited. */
   upload?: BandwidthLimiter | undefined
 }
+
+const NO_BLOCKS: ServedStore = { size: async () => undefined, get: async () => undefined, locate: () => undefined }
 
 export interface BlockServerInit {
   /**
@@ -65,10 +70,14 @@ export class BlockServer {
    * @param id - peer ID of the connection
    */
   async serve(stream: Stream, id: string): Promise<void> {
+    const { members, audience, upload, store, trustedStore = store } = this.#components
+    const isRefused = audience !== undefined && !(await audience.includes(id))
     const isAdmitted = this.#freeSlot(id)
-    const { members, upload, store, trustedStore = store } = this.#components
     // The rank can change while the stream is open, so the store is selected on each use.
-    const currentStore = (): ServedStore => (members.rankOf(id) === Rank.TRUSTED ? trustedStore : store)
+    const currentStore = (): ServedStore => {
+      if (isRefused) return NO_BLOCKS
+      return members.rankOf(id) === Rank.TRUSTED ? trustedStore : store
+    }
     const slot = { id, stream, session: new Session(stream, currentStore, upload, !isAdmitted) }
     if (isAdmitted) this.#slots.add(slot)
     try {

@@ -2,6 +2,7 @@ import { expectBulk } from '@ipfs-cluster/p2p/muxer'
 import type { Libp2p, PeerId, Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import { isKnownHash } from '../../store/hashes.ts'
+import type { Audience } from '../../network/audience.ts'
 import type { LimitLog } from '../../network/limit-log.ts'
 import { Rank } from '../../network/members.ts'
 import { HEDGE_DELAY } from '../../network/hedging.ts'
@@ -26,6 +27,8 @@ export interface DirectComponents {
   store: ServedStore
   /** Blocks for the nodes of trusted peers. @default store */
   trustedStore?: ServedStore | undefined
+  /** The nodes that may fetch blocks. If absent, all nodes may. */
+  audience?: Pick<Audience, 'includes'> | undefined
   reputation: Reputation
   log: LimitLog
   /** Limits the rate at which blocks are served. If absent, the rate is unlimited. */
@@ -54,11 +57,14 @@ export class DirectExchange {
   #trial: { source: Source; endsAt: number } | undefined
   #topology: string | undefined
 
-  constructor({ libp2p, store, trustedStore, reputation, log, upload }: DirectComponents, init: DirectInit = {}) {
+  constructor(
+    { libp2p, store, trustedStore, audience, reputation, log, upload }: DirectComponents,
+    init: DirectInit = {}
+  ) {
     this.#libp2p = libp2p
     this.#reputation = reputation
     this.#hedgeDelay = init.hedgeDelay ?? HEDGE_DELAY
-    this.#server = new BlockServer({ store, trustedStore, members: reputation, log, upload })
+    this.#server = new BlockServer({ store, trustedStore, audience, members: reputation, log, upload })
     this.#unread = new StreamMemory(MAX_UNREAD, { members: reputation, log })
   }
 

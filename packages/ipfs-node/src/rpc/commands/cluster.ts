@@ -16,13 +16,17 @@ const MAX_LOSS_LIST = 32 << 20
 
 /**
  * `cluster/members` (not in Kubo): registers IPFS nodes of the cluster. They count as members for 30 minutes. With
- * `trusted`, they are asked for blocks first, and are served first when capacity is scarce.
+ * `trusted`, they are asked for blocks first, and are served first when capacity is scarce. With `remove`, they no
+ * longer count as members.
  */
 export const clusterMembers: Command = {
   args: { name: 'peerid', min: 1 },
-  options: { trusted: 'bool' },
+  options: { trusted: 'bool', remove: 'bool' },
   async run({ node, args, options, reply }) {
-    for (const id of args.map(canonicalId)) node.swarm?.addMember(id, options.bool('trusted') === true)
+    for (const id of args.map(canonicalId)) {
+      if (options.bool('remove') === true) node.swarm?.removeMember(id)
+      else node.swarm?.addMember(id, options.bool('trusted') === true)
+    }
     await reply.end()
   }
 }
