@@ -1,3 +1,4 @@
+import { ClusterFacts } from '@ipfs-cluster/api'
 import type { Metric, PeerId } from '@ipfs-cluster/api'
 import { nullLogger } from '@ipfs-cluster/runtime'
 import type { ComponentLogger } from '@ipfs-cluster/runtime'
@@ -7,6 +8,8 @@ import { PeerTable } from '../../packages/core/src/members/peer-table.ts'
 import type { PeerTableComponents } from '../../packages/core/src/members/peer-table.ts'
 import { SchedulingStates } from '../../packages/core/src/members/scheduling-states.ts'
 import { Facts } from '../../packages/core/src/members/trust/facts.ts'
+import { Recipients } from '../../packages/core/src/members/trust/recipients.ts'
+import type { RecipientsComponents, RecipientsInit } from '../../packages/core/src/members/trust/recipients.ts'
 import { PEER } from './tracker/fakes.ts'
 import { scratchDatastore } from './datastore.ts'
 
@@ -49,5 +52,30 @@ export function testPeerTable(
       ...overrides
     },
     { interval: 1000, pingTtl: 30_000, declaration }
+  )
+}
+
+/** The rule for recipients on a list of metrics. By default, it is that of a Raft peer with Kubo. */
+export function testRecipients(
+  latest: (name: string) => Metric[],
+  {
+    connected = () => [],
+    ...components
+  }: Partial<RecipientsComponents> & Pick<RecipientsComponents, 'peerId'> & { connected?: () => PeerId[] },
+  init: Partial<RecipientsInit> = {}
+): Recipients {
+  const history = (name: string, peer: PeerId): Metric[] => latest(name).filter((each) => each.peer === peer)
+  return new Recipients(
+    {
+      log: nullLogger.forComponent('cluster'),
+      metrics: { latest, history, names: () => ['ping', 'freespace'], subscribers: connected },
+      facts: { current: ClusterFacts.zero() },
+      ipfs: { swarmPeers: async () => [] },
+      isNodeConnected: () => false,
+      connectionId: () => undefined,
+      queryNode: async () => undefined,
+      ...components
+    },
+    { declaration: WRITER, ...init }
   )
 }

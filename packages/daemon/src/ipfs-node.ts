@@ -17,7 +17,7 @@ import type { Handlers, NodeCalls, PeerCalls } from '@ipfs-cluster/ipfs-node/cha
 import { REFUSAL, UNSUPPORTED_FORMAT, WARNING } from '@ipfs-cluster/ipfs-node/refusal'
 import { abortable, backoff, isDiskFullMessage } from '@ipfs-cluster/runtime'
 import type { AbortOptions, ComponentLogger, Logger, Startable } from '@ipfs-cluster/runtime'
-import type { NodeNetwork } from '@ipfs-cluster/core'
+import type { NodeNetwork, RefusedNodes } from '@ipfs-cluster/core'
 import { describeHolder, hasVariable, portHolder } from './port-holder.ts'
 
 export interface IpfsNodeProcessInit {
@@ -26,6 +26,8 @@ export interface IpfsNodeProcessInit {
   env: Readonly<Record<string, string | undefined>>
   /** Who can fetch the content of the node. @default unknown */
   network?: NodeNetwork
+  /** The members that get no content from the node. */
+  refusedNodes?: RefusedNodes | undefined
   /**
    * Milliseconds until the process is restarted after it ended. The delay grows with each failure.
    *
@@ -88,6 +90,10 @@ export class IpfsNodeProcess implements Startable {
 
   get network(): NodeNetwork | undefined {
     return this.#init.network
+  }
+
+  get refusedNodes(): RefusedNodes | undefined {
+    return this.#init.refusedNodes
   }
 
   /** PID of the child process; undefined if it is not running. */
@@ -261,6 +267,7 @@ export function ipfsNodeProcess(
   const repo = resolve(directory.path, config.repo)
   const withoutKey = config.profile === 'online' ? 'public' : 'private'
   const network = existsSync(resolve(repo, 'swarm.key')) ? 'swarm-key' : withoutKey
+  const refusedNodes = refusedNodesOf(config, network)
   const flags = {
     '--repo': repo,
     '--owner': owner,
@@ -270,6 +277,7 @@ export function ipfsNodeProcess(
     '--profile': config.profile,
     '--announce': config.announceMultiaddress.join(','),
     ...(config.bootstrap.length > 0 && { '--bootstrap': config.bootstrap.join(',') }),
+    ...(refusedNodes !== undefined && { '--refuse': refusedNodes }),
     '--routers': config.routers.join(','),
     '--strategy': config.announceStrategy,
     '--storage': String(limits.storage),
@@ -289,8 +297,18 @@ export function ipfsNodeProcess(
     // IPFS_NODE_REPO identifies it.
     env: { ...env, IPFS_NODE_AUTH_SECRET: authSecret, IPFS_NODE_REPO: repo },
     network,
+    refusedNodes,
     explainFailure: (lastLine) => addressInUse(lastLine, repo)
   })
+}
+
+/** A loopback node serves any Kubo on its machine, so that profile refuses only the nodes that are known to be public. */
+function refusedNodesOf(
+  { refusePublicNodes, profile }: IpfsNodeConfig,
+  network: NodeNetwork
+): RefusedNodes | undefined {
+  if (!refusePublicNodes || network === 'public') return undefined
+  return profile === 'private' || network === 'swarm-key' ? 'unverified' : 'public'
 }
 
 function s3Flags({ bucket, prefix, endpoint, region, cacheSize, takeOver }: IpfsNodeConfig['s3']): string[] {

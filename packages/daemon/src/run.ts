@@ -135,6 +135,7 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
         env: io.env,
         bootstrap: init.bootstrap ?? [],
         ipfsNetwork: node?.network,
+        refusedNodes: node?.refusedNodes,
         awaitPinset: datastore.missing?.message,
         losses
       }),

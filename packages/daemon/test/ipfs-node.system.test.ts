@@ -20,6 +20,7 @@ const NO_NETWORK = {
     crossOrigin: false,
     allowedHosts: []
   },
+  refusePublicNodes: true,
   uploadRate: 0,
   downloadRate: 0,
   announceMultiaddress: [],

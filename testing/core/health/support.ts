@@ -49,6 +49,8 @@ export const NO_FACTS: Pick<
   | 'otherEpochs'
   | 'foreignMembers'
   | 'networks'
+  | 'refusing'
+  | 'refused'
   | 'settings'
   | 'writeFailures'
   | 'possiblyUnavailable'
@@ -61,6 +63,8 @@ export const NO_FACTS: Pick<
   otherEpochs: new Map(),
   foreignMembers: new Map(),
   networks: new Map(),
+  refusing: new Set(),
+  refused: new Map(),
   settings: new Map(),
   possiblyUnavailable: 0,
   inconclusive: [],

@@ -1,5 +1,5 @@
 import { openGate } from '../controllers.ts'
-import { FOLLOWER, testPeerTable, WRITER } from '../members.ts'
+import { FOLLOWER, testPeerTable, testRecipients, WRITER } from '../members.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, PeerId, Pin } from '@ipfs-cluster/api'
@@ -277,9 +277,11 @@ export class TestPeer {
       { facts, isTrusted: (peer) => peer === PEER || shared.consensus.isTrusted(peer) },
       init.followerMode === true ? FOLLOWER : WRITER
     )
+    const recipients = testRecipients((name) => metrics.latest(name), { peerId: PEER, facts })
     const components = {
       ...shared,
       records,
+      recipients,
       facts,
       logger,
       writer: new PinWriter(consensus),

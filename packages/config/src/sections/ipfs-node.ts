@@ -91,6 +91,15 @@ export const ipfsNodeSection = section({
         '`swarm.key`. With `loopback`, it connects only to nodes on this machine. With `offline`, it makes no ' +
         'connections.'
     }),
+    refuse_public_nodes: option(bool, {
+      default: true,
+      absent: 'zero',
+      doc:
+        'If true, a peer whose node is not on the public network sends no content to members whose embedded node ' +
+        'is. With the `private` profile or a `swarm.key`, that includes members with Kubo, unless it has the same ' +
+        'key. The setting binds only this peer. Set it to false to let public members store and publish its content. ' +
+        'An absent key counts as false.'
+    }),
     s3: s3Group,
     gc_watermark: option(int, {
       default: 90,

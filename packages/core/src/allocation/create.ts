@@ -4,7 +4,7 @@ import type { Records } from '../consensus/records/index.ts'
 import { pinKey } from '../state/codec/index.ts'
 import { applyPolicies } from './allocator/apply-policies.ts'
 import { SpaceGuard } from './allocator/index.ts'
-import type { Allocator } from './allocator/index.ts'
+import type { AllocationRequest, Allocator } from './allocator/index.ts'
 import { keepHolders } from './allocator/keep-holders.ts'
 import { skipPeers } from './allocator/skip-peers.ts'
 import type { SkipRule } from './allocator/skip-peers.ts'
@@ -20,6 +20,11 @@ export interface AllocationDependencies {
   allocator: Allocator
   /** `allocator.balanced.reserve`. @default false */
   reservesSpace?: boolean | undefined
+  recipients: {
+    /** The peers that must not be allocated a pin that has the given allocations, each with its reason. */
+    excludedFor(allocations: readonly PeerId[]): ReadonlyMap<PeerId, string>
+    isRefusedBy(peer: PeerId): boolean
+  }
   peerTable: {
     tags(): ReadonlyMap<PeerId, Readonly<Record<string, string>>>
     members(): readonly { id: PeerId; liveness: string }[]
@@ -31,7 +36,6 @@ export interface AllocationPeers {
   peers: {
     nameOf: (peer: PeerId) => string
     isTrusted: (peer: PeerId) => boolean
-    isExposed: (peer: PeerId) => boolean
     livePeers: () => PeerId[]
     hasEmbeddedNode: (peer: PeerId) => boolean
   }
@@ -54,10 +58,10 @@ export interface AllocationParts {
 }
 
 export function createAllocation(
-  { records, metrics, allocator: ranking, reservesSpace, peerTable }: AllocationDependencies,
+  { records, metrics, allocator: ranking, reservesSpace, peerTable, recipients }: AllocationDependencies,
   { peers, holdings }: AllocationPeers
 ): AllocationParts {
-  const { nameOf, isTrusted, isExposed, livePeers, hasEmbeddedNode } = peers
+  const { nameOf, isTrusted, livePeers, hasEmbeddedNode } = peers
   const fullPeers = (): readonly PeerId[] => holdings.fullPeers()
   const policies = new Policies(records, () => {
     const down = new Set(peerTable.members().flatMap((row) => (isDown(row) ? row.id : [])))
@@ -80,9 +84,15 @@ export function createAllocation(
     },
     reservesSpace
   )
-  const exposedPeers = (): PeerId[] => livePeers().filter(isExposed)
+  const exposedPeers = ({ existing, previous }: AllocationRequest): ReadonlyMap<PeerId, string> =>
+    recipients.excludedFor(previous ?? existing?.allocations ?? [])
   const skipRules: SkipRule[] = [
     { peers: () => holdings.peersThatAre('collecting'), because: 'waiting for a garbage collection' },
+    {
+      peers: ({ userAllocations }) =>
+        livePeers().filter((peer) => recipients.isRefusedBy(peer) && userAllocations?.includes(peer) !== true),
+      because: 'private, and would not serve its replica to public IPFS nodes'
+    },
     { peers: fullPeers, because: 'out of disk space', heading: 'Peers without disk space' },
     {
       peers: () => holdings.peersThatAre('failing'),
@@ -98,7 +108,7 @@ export function createAllocation(
   ]
   const skipping = skipRules.reduce(
     (inner, rule) => skipPeers(inner, rule, nameOf),
-    space.wrap(skipExposedPeers(ranking, exposedPeers))
+    space.wrap(skipExposedPeers(ranking, exposedPeers, nameOf))
   )
   const allocator = keepHolders(applyPolicies(skipping, policies), (pin) => {
     const { held, presumed } = holdings.latest().replicasOf(pin, pinKey(pin.cid))

@@ -3,6 +3,7 @@ import type { PeerOverview } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { epochAdvice } from '../members/trust/epochs.ts'
 import { isFull } from '../members/trust/merge-facts.ts'
+import { refusalAdvice } from '../members/trust/recipients.ts'
 import type { ClusterCheck, ClusterState, Problem } from './interface.ts'
 import { nameOf, namesOf } from './names.ts'
 import { isGoPeer } from './open-apis.ts'
@@ -12,15 +13,31 @@ export const privacyCheck: ClusterCheck = {
   severity: 'warning',
   ok: 'no public IPFS node exposes the content of private ones',
   isDisabled: ({ networks, facts }) => !facts.isPrivate && networks.values().every((each) => each === undefined),
-  find({ peers, followers, networks, facts }) {
-    const up = [...peers, ...followers].filter(({ state, trust }) => state === 'up' && trust !== 'revoked')
+  find({ peer: self, peers, followers, networks, facts, refusing, refused }) {
+    const members = [...peers, ...followers].filter(({ state, trust }) => state === 'up' && trust !== 'revoked')
+    const up = members.filter(({ id }) => refused.get(id) !== 'foreign')
     const on = (network: string | undefined): PeerOverview[] => up.filter(({ id }) => networks.get(id) === network)
-    const closed = [...on('private'), ...on('swarm-key')].filter(({ trust }) => trust === 'trusted')
     const open = on('public')
-    if (open.length > 0 && (facts.isPrivate || closed.length > 0)) {
-      const effect = facts.isPrivate ? 'gets no content' : `publishes the content that is private on ${namesOf(closed)}`
-      const advice = `set ipfs_node.profile to "private" on ${namesOf(open)}, then restart the daemon`
-      return warning(open, `the IPFS node on ${namesOf(open)} is public, so it ${effect}`, advice)
+    if (open.length > 0 && facts.isPrivate) {
+      const text = `the IPFS node on ${namesOf(open)} is public, so it gets no content`
+      return warning(open, text, refusalAdvice('public', namesOf(open)))
+    }
+    // A peer that refuses public nodes leaks nothing, so only that peer reports them.
+    const closed = [...on('private'), ...on('swarm-key')].filter(({ trust }) => trust === 'trusted')
+    const leaking = closed.filter(({ id }) => !refusing.has(id))
+    if (open.length > 0 && leaking.length > 0) {
+      const text = `the IPFS node on ${namesOf(open)} is public, so it publishes the content that is private on ${namesOf(leaking)}`
+      const otherwise = `Or set ipfs_node.refuse_public_nodes to true on ${namesOf(leaking)}`
+      return warning(open, text, `${refusalAdvice('public', namesOf(open))}. ${otherwise}`)
+    }
+    for (const refusal of ['public', 'unverified'] as const) {
+      const others = up.filter(({ id }) => refused.get(id) === refusal)
+      if (others.length === 0) continue
+      const names = namesOf(others)
+      const own = namesOf(peers.filter(({ id }) => id === self))
+      const text = `the IPFS node on ${names} is ${refusal === 'public' ? 'public' : 'not known to be private'}, so it gets no content from ${own}`
+      const otherwise = `To publish the content of ${own} instead, set ipfs_node.refuse_public_nodes to false there`
+      return warning(others, text, `${refusalAdvice(refusal, names)}. ${otherwise}`)
     }
     // If the embedded nodes have a key, a Kubo without it cannot connect, which the `swarm` check reports.
     const unverified = facts.isPrivate && on('private').length > 0 ? on(undefined) : []

@@ -3,6 +3,7 @@ import type { PolicyReport } from '../allocation/policies/index.ts'
 import type { RepairProgress } from '../controllers/placement/index.ts'
 import type { IpfsNetworkProblems, NodePinning } from '../ipfs/index.ts'
 import type { NodeNetwork } from '../members/metrics.ts'
+import type { Refusal } from '../members/trust/recipients.ts'
 
 /** A kind of new pin that the cluster would refuse. */
 export interface WriteFailure {
@@ -27,6 +28,10 @@ export interface ClusterState extends Omit<Overview, 'next'> {
   readonly foreignMembers: ReadonlyMap<PeerId, string | undefined>
   /** The network of each embedded IPFS node, by peer. */
   readonly networks: ReadonlyMap<PeerId, NodeNetwork | undefined>
+  /** The peers that send no content to public nodes, because of `ipfs_node.refuse_public_nodes`. */
+  readonly refusing: ReadonlySet<PeerId>
+  /** See `Recipients.refused`. */
+  readonly refused: ReadonlyMap<PeerId, Refusal>
   /** See `PeerReport.settings`. */
   readonly settings: ReadonlyMap<PeerId, Readonly<Record<string, string>> | undefined>
   readonly writeFailures: readonly WriteFailure[]

@@ -37,6 +37,7 @@ import { assessReplicas } from './safety.ts'
 import type { SafetyComponents } from './safety.ts'
 import type { PeerDirectory } from '../members/directory.ts'
 import type { Facts } from '../members/trust/facts.ts'
+import type { Recipients } from '../members/trust/recipients.ts'
 import type { WriteTrialOptions } from './writes.ts'
 import type { WriteFailure } from './interface.ts'
 
@@ -57,6 +58,7 @@ export interface OverviewComponents {
   policySurvey: Pick<PolicySurvey, 'report'>
   health: Pick<HealthRegistry, 'checks' | 'known'>
   peerTable: Pick<PeerTable, 'get' | 'up' | 'members' | 'foreignMembers'>
+  recipients: Pick<Recipients, 'refused'>
   erasure: SafetyComponents['erasure'] & Pick<ClusterErasure, 'shardsPerPeer'>
   holdings: Pick<ClusterHoldings, 'latest' | 'lastReport' | 'lastMissing' | 'lastFailed'>
   repair: Pick<ClusterRepair, 'progress'>
@@ -158,6 +160,8 @@ export async function readState(
     otherEpochs: components.facts.otherEpochs,
     foreignMembers: peerTable.foreignMembers(),
     networks: new Map(members.map((peer) => [peer, pingOf(metrics, peer).ipfsNetwork])),
+    refusing: new Set(members.filter((peer) => pingOf(metrics, peer).refusedNodes !== undefined)),
+    refused: components.recipients.refused(),
     settings: new Map(replies.map(({ peer, settings }) => [peer.id, settings])),
     writeFailures,
     peer: peerId,
@@ -193,6 +197,8 @@ export function overviewOf(state: ClusterState): Overview {
     otherEpochs: _otherEpochs,
     foreignMembers: _foreignMembers,
     networks: _networks,
+    refusing: _refusing,
+    refused: _refused,
     settings: _settings,
     writeFailures: _writeFailures,
     policies: _policies,

@@ -445,9 +445,17 @@ export class IpfsHttp implements IpfsConnector {
     nodes: readonly PeerId[],
     { isTrusted = false, ...options }: AbortOptions & { isTrusted?: boolean } = {}
   ): Promise<void> {
+    await this.#changeMembers(nodes, `trusted=${isTrusted}`, options)
+  }
+
+  async removeMembers(nodes: readonly PeerId[], options: AbortOptions = {}): Promise<void> {
+    await this.#changeMembers(nodes, 'remove=true', options)
+  }
+
+  async #changeMembers(nodes: readonly PeerId[], change: string, options: AbortOptions): Promise<void> {
     if (nodes.length === 0 || !(await this.isEmbedded(options))) return
     const args = nodes.map((id) => `arg=${encodeURIComponent(id)}`).join('&')
-    await this.#rpc.bytes(`cluster/members?${args}&trusted=${isTrusted}`, options)
+    await this.#rpc.bytes(`cluster/members?${args}&${change}`, options)
   }
 
   async hasSwarmKey(options: AbortOptions = {}): Promise<boolean> {

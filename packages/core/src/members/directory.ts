@@ -8,19 +8,20 @@ import { reportedShares } from '../tracker/volunteer/index.ts'
 import { RELIED_ON_LIMITS, UNTRUSTED_LIMITS } from './defaults.ts'
 import type { UntrustedLimits } from './defaults.ts'
 import type { ClusterNetwork, Member } from './member.ts'
-import { isExposed, pingOf } from './metrics.ts'
+import { pingOf } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import type { PeerTrust } from './peer-row.ts'
 import type { PeerTable } from './peer-table.ts'
 import { limitUntrusted } from './untrusted-member.ts'
 import type { Facts } from './trust/facts.ts'
+import type { Recipients } from './trust/recipients.ts'
 
 /** The peers of the cluster as this peer sees them. The functions are bound, so they can be passed on separately. */
 export interface PeerDirectory {
   readonly peerId: PeerId
   /** This peer or another member. Calls to untrusted members have {@link limits}. */
   readonly member: (peer: PeerId) => Member
-  /** Peers that are online, this peer first. */
+  /** The peers of this cluster that are online, this peer first. */
   readonly livePeers: () => PeerId[]
   readonly volunteers: () => PeerId[]
   readonly isTrusted: (peer: PeerId) => boolean
@@ -31,8 +32,12 @@ export interface PeerDirectory {
   readonly supplementary: () => PeerId[]
   /** The trust of this peer in another peer, or in itself. */
   readonly trustOf: (peer: PeerId) => PeerTrust
-  /** True if a peer must not get content, because the cluster is private and its IPFS node is public. */
+  /** True if a peer must not get content from this peer. See `Recipients.refusalOf`. */
   readonly isExposed: (peer: PeerId) => boolean
+  /** See `Recipients.confirm`. */
+  readonly confirmRecipient: Recipients['confirm']
+  /** See `Recipients.isRefusedBy`. */
+  readonly isRefusedBy: (peer: PeerId) => boolean
   /** False for a peer that uses Kubo or is down. */
   readonly hasEmbeddedNode: (peer: PeerId) => boolean
   /** True for a trusted peer that can rebuild shards. */
@@ -56,11 +61,12 @@ export interface DirectoryComponents {
   metrics: ClusterMetrics
   facts: Pick<Facts, 'current'>
   peerTable: Pick<PeerTable, 'get' | 'up' | 'peername'>
+  recipients: Recipients
 }
 
 /** @param local - returns this peer, which is created last */
 export function peerDirectory(
-  { peerId, logger, network, consensus, metrics, facts, peerTable }: DirectoryComponents,
+  { peerId, logger, network, consensus, metrics, facts, peerTable, recipients }: DirectoryComponents,
   local: () => Member,
   init: { pinOnlyOnUntrustedPeers?: boolean | undefined }
 ): PeerDirectory {
@@ -76,9 +82,14 @@ export function peerDirectory(
     peerId,
     hasEmbeddedNode: (peer) => pingOf(metrics, peer).ipfsNetwork !== undefined,
     trustOf: (peer) => peerTable.get(peer).trust,
-    isExposed: (peer) => isExposed({ metrics, facts }, peer),
+    isExposed: (peer) => recipients.refusalOf(peer) !== undefined,
+    confirmRecipient: (peer, options) => recipients.confirm(peer, options),
+    isRefusedBy: (peer) => recipients.isRefusedBy(peer),
     member: (peer) => (peer === peerId ? local() : remote(peer)),
-    livePeers: () => peerTable.up(),
+    livePeers: () => {
+      const foreign = recipients.foreign()
+      return peerTable.up().filter((peer) => !foreign.has(peer))
+    },
     volunteers: () => [...reportedShares(metrics).keys()],
     isTrusted,
     isTrustedToStore,

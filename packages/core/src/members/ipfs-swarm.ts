@@ -14,6 +14,7 @@ import {
 import type { Member } from './member.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import { parsePing } from './metrics.ts'
+import type { Recipients } from './trust/recipients.ts'
 
 /** Times in milliseconds. */
 export interface IpfsSwarmInit {
@@ -32,10 +33,9 @@ export interface IpfsSwarmComponents {
   log: Logger
   peerId: PeerId
   metrics: Pick<ClusterMetrics, 'latest'>
-  ipfs: Pick<IpfsConnector, 'swarmPeers' | 'swarmConnect' | 'addMembers'>
+  ipfs: Pick<IpfsConnector, 'swarmPeers' | 'swarmConnect' | 'addMembers' | 'removeMembers'>
   isTrusted: (peer: PeerId) => boolean
-  /** True if the cluster keeps its content from public IPFS nodes. @default false */
-  isPrivate?: () => boolean
+  recipients: Pick<Recipients, 'admits' | 'logRefusals'>
   /** Remote addresses of the direct connections to a cluster peer. */
   connectedAddresses: (peer: PeerId) => readonly Multiaddr[]
   member: (peer: PeerId) => Pick<Member, 'id'>
@@ -69,6 +69,12 @@ export class IpfsSwarm implements Startable {
   #hasBegun = false
   /** The link to each member that is online. */
   #links = new Map<PeerId, Link>()
+  /** The peers that are online, and whose nodes are not admitted. */
+  #refused = new Set<PeerId>()
+  /** The nodes that have lost their admission, until the IPFS node has confirmed that. */
+  readonly #expelled = new Set<PeerId>()
+  /** The nodes with a direct connection at the last check. */
+  #connected = new Set<PeerId>()
 
   constructor(components: IpfsSwarmComponents, { delay, interval, hasRelay = false }: IpfsSwarmInit) {
     this.#hasRelay = hasRelay
@@ -106,11 +112,18 @@ export class IpfsSwarm implements Startable {
     await Promise.all(await this.#startDials(options))
   }
 
+  /** True if the IPFS node was connected to another node at the last check. */
+  isConnectedTo(node: PeerId): boolean {
+    return this.#connected.has(node)
+  }
+
   /** Admits the nodes that are due, and starts to dial them. No round waits for the dials of an earlier one. */
   async #startDials(options: AbortOptions): Promise<Promise<void>[]> {
     this.#hasBegun = true
+    const { ipfs, isTrusted, recipients } = this.#components
+    recipients.logRefusals()
     this.#links = this.#updateLinks()
-    const { ipfs, isTrusted } = this.#components
+    await this.#expel(options)
     const links = [...this.#links.values()]
     const due = links.filter(({ dueAt, isDialing }) => dueAt <= this.#now() && !isDialing)
     // Failing links are checked too: the other node may have dialed meanwhile, which ends the problem.
@@ -122,6 +135,7 @@ export class IpfsSwarm implements Startable {
       await ipfs.addMembers?.(nodes.filter(isPeerId), { ...options, isTrusted: trusted })
     }
     const connected = new Set(await ipfs.swarmPeers({ ...options, isDirect: true }))
+    this.#connected = connected
     for (const link of [...due, ...failing]) if (connected.has(link.ipfsId)) this.#onConnected(link)
     // Trusted peers have their own limit, because any number of followers can be due or silent.
     return groups.flatMap(({ isIn }) => {
@@ -157,12 +171,18 @@ export class IpfsSwarm implements Startable {
   /** Returns the links for the current pings. A member with a new IPFS node counts as a new member. */
   #updateLinks(): Map<PeerId, Link> {
     const links = new Map<PeerId, Link>()
+    const refused = new Set<PeerId>()
     for (const { peer, value } of this.#components.metrics.latest('ping')) {
-      const { ipfsId, ipfsNetwork } = parsePing(value)
-      // Only the first real ping shows whether a node is public, so a node without an ID counts as public.
-      const mayPublish = ipfsNetwork === 'public' || ipfsId === ''
-      if (peer === this.#components.peerId || (mayPublish && this.#components.isPrivate?.() === true)) continue
+      if (peer === this.#components.peerId) continue
+      const { ipfsId } = parsePing(value)
       const known = this.#links.get(peer)
+      if (!this.#components.recipients.admits(peer)) {
+        // An admission outlasts the link, so the node may be admitted even if its peer has been down for a while.
+        if (isPeerId(ipfsId) && !this.#refused.has(peer)) this.#expelled.add(ipfsId)
+        if (known !== undefined && isPeerId(known.ipfsId)) this.#expelled.add(known.ipfsId)
+        refused.add(peer)
+        continue
+      }
       links.set(
         peer,
         known?.ipfsId === ipfsId
@@ -170,7 +190,17 @@ export class IpfsSwarm implements Startable {
           : { peer, ipfsId, dueAt: -Infinity, attempts: 0, failures: 0, isDialing: false }
       )
     }
+    this.#refused = refused
     return links
+  }
+
+  async #expel(options: AbortOptions): Promise<void> {
+    // Any peer can claim the node of a member as its own, which must not end the admission of that node.
+    for (const { ipfsId } of this.#links.values()) this.#expelled.delete(ipfsId)
+    if (this.#expelled.size === 0) return
+    const nodes = [...this.#expelled]
+    await this.#components.ipfs.removeMembers?.(nodes, options)
+    for (const node of nodes) this.#expelled.delete(node)
   }
 
   #onConnected(link: Link): void {
@@ -199,6 +229,7 @@ export class IpfsSwarm implements Startable {
       if (await this.#isRelayedOnly(node.id, { signal }))
         throw new Error('the only connection is through a relay, which does not transfer blocks')
       link.failures = 0
+      this.#connected.add(node.id)
       log.debug(`requested a connection to the IPFS node of ${link.peer}`)
     } catch (err) {
       if (signal?.aborted === true) return

@@ -1,5 +1,5 @@
 import { isPeerId, UPGRADE_FEATURES } from '@ipfs-cluster/api'
-import type { Alert, ClusterFacts, Metric, Multiaddr, PeerId } from '@ipfs-cluster/api'
+import type { Alert, Metric, Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { multiaddrToBytes } from '@ipfs-cluster/p2p/multiaddr'
 import { clip } from './member-claims.ts'
 import type { SchedulingStates } from './scheduling-states.ts'
@@ -20,6 +20,19 @@ const NODE_NETWORKS = ['public', 'private', 'swarm-key'] as const
  * `swarm.key`.
  */
 export type NodeNetwork = (typeof NODE_NETWORKS)[number]
+
+const REFUSED_NODES = ['public', 'unverified'] as const
+
+/**
+ * The members that `ipfs_node.refuse_public_nodes` refuses: those whose embedded node is `public`, or also those whose
+ * node is `unverified`, such as Kubo.
+ */
+export type RefusedNodes = (typeof REFUSED_NODES)[number]
+
+/** Reads the network of a node. A value from a later version is unknown. */
+export function readNetwork(value: unknown): NodeNetwork | undefined {
+  return NODE_NETWORKS.find((each) => each === value)
+}
 
 /** `go` is a peer that declares no role. Nothing reveals whether a Go peer is a follower. */
 export type PeerRole = (typeof ROLES)[number]
@@ -59,6 +72,8 @@ export interface PingValue {
   ipfsNetwork?: NodeNetwork | undefined
   /** True if the IPFS node is Kubo, and has proven that it has a swarm key. */
   hasSwarmKey?: boolean | undefined
+  /** The members to which the peer sends no content. */
+  refusedNodes?: RefusedNodes | undefined
   /** See `PeerHoldings.incarnation`. Go peers send none. */
   incarnation?: string | undefined
   /** Undefined if the value is malformed. */
@@ -75,13 +90,14 @@ const UNKNOWN: PingValue = { peername: '', ipfsId: '', ipfsAddresses: [] }
 
 /** Encodes a ping, without empty fields (docs/dev/spec/wire.md#5-metrics). */
 export function formatPing(ping: PingValue): string {
-  const { peername, ipfsId, ipfsAddresses, ipfsNetwork, incarnation, declaration } = ping
+  const { peername, ipfsId, ipfsAddresses, ipfsNetwork, refusedNodes, incarnation, declaration } = ping
   return JSON.stringify({
     ...(peername !== '' && { peer_name: peername }),
     ...(ipfsId !== '' && { ipfs_id: ipfsId }),
     ...(ipfsAddresses.length > 0 && { ipfs_addresses: ipfsAddresses }),
     ipfs_network: ipfsNetwork,
     ...(ping.hasSwarmKey === true && { ipfs_swarm_key: true }),
+    refused_nodes: refusedNodes,
     incarnation,
     ...declaration
   })
@@ -100,8 +116,9 @@ export function parsePing(text: string): PingValue {
       peername: typeof peername === 'string' ? clip(peername) : '',
       ipfsId: typeof ipfsId === 'string' && isPeerId(ipfsId) ? ipfsId : '',
       ipfsAddresses: Array.isArray(addresses) ? addresses.slice(0, MAX_PING_ADDRESSES).filter(isMultiaddr) : [],
-      ipfsNetwork: NODE_NETWORKS.find((each) => each === value['ipfs_network']),
       ...(value['ipfs_swarm_key'] === true && { hasSwarmKey: true }),
+      ipfsNetwork: readNetwork(value['ipfs_network']),
+      refusedNodes: REFUSED_NODES.find((each) => each === value['refused_nodes']),
       incarnation: typeof incarnation === 'string' && INCARNATION.test(incarnation) ? incarnation : undefined,
       declaration: readDeclaration(value)
     }
@@ -141,14 +158,6 @@ export function valueOfPing(metric: Metric): PingValue {
 export function isForeign(declared: Declaration | undefined, own: Declaration): boolean {
   const isOurs = declared?.role === 'writer' || declared?.role === 'follower'
   return isOurs && declared.cluster !== (own.cluster && clip(own.cluster))
-}
-
-/** True if a peer would publish the content of a private cluster, and so must not get any. */
-export function isExposed(
-  { metrics, facts }: { metrics: ClusterMetrics; facts: { current: Pick<ClusterFacts, 'isPrivate'> } },
-  peer: PeerId
-): boolean {
-  return facts.current.isPrivate && pingOf(metrics, peer).ipfsNetwork === 'public'
 }
 
 /** Hides alerts about peers that were drained and removed on purpose. */

@@ -60,6 +60,8 @@ export interface InvitationsInit {
   clusterName: string
   /** True if the IPFS node of this peer has a `swarm.key`. */
   hasSwarmKey: boolean
+  /** True if this peer would send no content to an invited peer, unless that has the `private` profile. */
+  isPrivate: boolean
 }
 
 interface StoredInvitation extends Pick<InvitationSettings, 'tags' | 'follower'> {
@@ -105,7 +107,8 @@ export class Invitations {
     const expires = Math.min(Date.now() + 1000 * expiresIn, origin.notAfter ?? Infinity)
     const name = `invitation of a ${follower ? 'follower' : 'peer'} by ${peers.nameOf(peers.peerId)}`
     const id = await tokens.addInvitation(name, expires, origin)
-    const { epoch, isPrivate } = facts.current
+    const { epoch } = facts.current
+    const isPrivate = facts.current.isPrivate || this.#init?.isPrivate === true
     await this.#put(keyOf(code), { id, epoch, tags, follower, expires })
     const token = formatInvitation({ peer: peers.peerId, addresses, secret, code, isFollower: follower, isPrivate })
     return {

@@ -22,6 +22,7 @@ import type { SchedulingStates } from '../members/scheduling-states.ts'
 import type { PinTracker } from '../tracker/index.ts'
 import type { LocalTrash } from '../tracker/trash/local-trash.ts'
 import type { Facts } from '../members/trust/facts.ts'
+import type { Recipients } from '../members/trust/recipients.ts'
 
 /** The components that the use cases of a peer are built on. */
 export interface PeerComponents {
@@ -48,6 +49,7 @@ export interface PeerComponents {
   network: ClusterNetwork
   schedulingStates: SchedulingStates
   peerTable: PeerTable
+  recipients: Recipients
   /** The peers that the configuration or the peerstore names. */
   configuredPeers: () => Promise<PeerId[]>
   localTrash: LocalTrash

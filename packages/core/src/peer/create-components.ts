@@ -31,6 +31,7 @@ import { FEATURES, formatPing, isForeign, valueOfPing } from '../members/metrics
 import type { Declaration, PingValue } from '../members/metrics.ts'
 import { openConnections } from '../members/rpc/connections.ts'
 import type { Connections } from '../members/rpc/connections.ts'
+import { queryNode } from '../members/rpc/query-node.ts'
 import { SchedulingStates } from '../members/scheduling-states.ts'
 import { parsePeerstore } from '../network/index.ts'
 import type { KnownPeer, NetworkInit } from '../network/index.ts'
@@ -50,6 +51,7 @@ import { recordsSetup } from './records-setup.ts'
 import type { UseCases } from './use-cases.ts'
 import { reads } from './views/bound-methods.ts'
 import { Facts } from '../members/trust/facts.ts'
+import { Recipients } from '../members/trust/recipients.ts'
 
 /** Components that are created after a component that calls them. They are usable once the peer starts. */
 export interface LaterParts {
@@ -73,7 +75,10 @@ interface Tracking extends ConnectorChain, Pick<PeerComponents, 'tracker' | 'blo
   share: Share | undefined
 }
 
-interface Monitoring extends Pick<PeerComponents, 'schedulingStates' | 'peerTable' | 'clocks' | 'configuredPeers'> {
+interface Monitoring extends Pick<
+  PeerComponents,
+  'schedulingStates' | 'peerTable' | 'recipients' | 'clocks' | 'configuredPeers'
+> {
   metrics: Monitor
   allocator: StartupAllocator
   swarm: IpfsSwarm
@@ -237,7 +242,7 @@ export function createMonitoring(
   { ipfs, nodeWatch, capacity, identity, tracker, share }: Tracking,
   later: LaterParts
 ): Monitoring {
-  const { peerId, logger = nullLogger, overrides = {} } = init
+  const { peerId, logger = nullLogger, overrides = {}, ipfsNetwork, refusedNodes } = init
   const { peername, followerMode = false, monitorPingInterval: pingInterval = DEFAULT_PING_INTERVAL } = init.cluster
   const { peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init.cluster
   const log = logger.forComponent('cluster')
@@ -251,7 +256,7 @@ export function createMonitoring(
   }
   const assignedTags = (): Readonly<Record<string, string>> => facts.tagsOf(peerId)
   // Kubo does not report its network, so an unknown network counts as public.
-  const mayBePublic = (init.ipfsNetwork ?? 'public') === 'public'
+  const mayBePublic = (ipfsNetwork ?? 'public') === 'public'
   const features = [...FEATURES.filter((feature) => feature !== 'public-ipns' || mayBePublic), ...UPGRADE_FEATURES]
   const cluster = protocolScope(connections?.cluster)
   const declaration: Declaration = followerMode
@@ -267,7 +272,7 @@ export function createMonitoring(
     pubsub: connections?.network.pubsub,
     ping: (options) => {
       const { incarnation } = later.useCases().accepted
-      const labels = { peername, ipfsNetwork: init.ipfsNetwork, incarnation, declaration }
+      const labels = { peername, ipfsNetwork, refusedNodes, incarnation, declaration }
       return readPing(labels, identity, pingInterval / 2, options)
     },
     informers: [
@@ -297,9 +302,22 @@ export function createMonitoring(
   const isNeighbor = ({ peer }: Metric): boolean =>
     peerset?.().includes(peer) !== false || facts.isRevoked(peer) || facts.current.trusted.includes(peer)
   const pings = { latest: (name: string) => metrics.latestOfAll(name).filter(isNeighbor) }
-  const isPrivate = (): boolean => facts.current.isPrivate
-  const swarm = new IpfsSwarm(
-    { log, peerId, metrics: pings, ipfs, isTrusted, isPrivate, member, connectedAddresses },
+  const recipients = new Recipients(
+    {
+      log,
+      peerId,
+      metrics,
+      facts,
+      ipfs,
+      subscribers,
+      isNodeConnected: (node) => swarm.isConnectedTo(node),
+      connectionId: (peer) => connections?.network.connectionId(peer),
+      queryNode: async (peer, options) => connections && queryNode(connections.extensions, peer, options)
+    },
+    { declaration, ipfsNetwork, refusedNodes }
+  )
+  const swarm: IpfsSwarm = new IpfsSwarm(
+    { log, peerId, metrics: pings, ipfs, isTrusted, recipients, member, connectedAddresses },
     { delay, interval, hasRelay: init.connections?.relayPeer !== undefined }
   )
   const neighbors =
@@ -322,6 +340,7 @@ export function createMonitoring(
     allocator,
     schedulingStates,
     peerTable,
+    recipients,
     swarm,
     neighbors,
     clocks: () => metrics.clockWarnings(),
@@ -418,7 +437,7 @@ function defaultConsensus(
  * @param timeout - milliseconds to wait for the IPFS node
  */
 async function readPing(
-  labels: Pick<PingValue, 'peername' | 'ipfsNetwork' | 'incarnation' | 'declaration'>,
+  labels: Pick<PingValue, 'peername' | 'ipfsNetwork' | 'refusedNodes' | 'incarnation' | 'declaration'>,
   identity: IpfsIdentity,
   timeout: number,
   options: AbortOptions

@@ -29,6 +29,8 @@ export interface PeerPlace {
   awaitPinset?: string | undefined
   /** See {@link PeerInit.ipfsNetwork}. */
   ipfsNetwork?: PeerInit['ipfsNetwork']
+  /** See {@link PeerInit.refusedNodes}. */
+  refusedNodes?: PeerInit['refusedNodes']
   /** The directories that are missing or older than at the last run. @default none */
   losses?: { datastore: boolean; raft: boolean }
 }
@@ -57,7 +59,8 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
         secret: config.cluster.secret,
         sharedConfig: () => formatServiceConfig(sharedConfig(config)),
         clusterName: config.consensus.crdt?.clusterName ?? DEFAULT_CLUSTER_NAME,
-        hasSwarmKey: place.ipfsNetwork === 'swarm-key'
+        hasSwarmKey: place.ipfsNetwork === 'swarm-key',
+        isPrivate: place.ipfsNetwork === 'private' && place.refusedNodes === 'unverified'
       }
     },
     facts: {
@@ -67,6 +70,7 @@ export function peerInitFromConfig(config: ServiceConfig, place: PeerPlace): Pee
       raiseFormat: (format) => raiseFormat(peerDirectory(place.directory), format)
     },
     ipfsNetwork: place.ipfsNetwork,
+    refusedNodes: place.refusedNodes,
     recordsLocation: resolve(place.directory, RECORDS_DIRECTORY),
     recordsHistory: config.consensus.raft?.recordsHistory,
     datastore: { location: place.location },

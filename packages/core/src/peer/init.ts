@@ -17,7 +17,7 @@ import type { VolunteerInit } from '../tracker/volunteer/index.ts'
 import type { ConsensusComponents, ConsensusSetup } from './consensus-setup.ts'
 import type { ClusterInit } from './defaults.ts'
 import type { FactsInit } from '../members/trust/facts.ts'
-import type { NodeNetwork } from '../members/metrics.ts'
+import type { NodeNetwork, RefusedNodes } from '../members/metrics.ts'
 
 /** Settings of the components of a peer, named like the sections of service.json. */
 export interface PeerInit {
@@ -50,6 +50,8 @@ export interface PeerInit {
   facts?: Pick<FactsInit, 'path' | 'configured' | 'protectsApis' | 'raiseFormat'>
   /** Network of the embedded IPFS node. If absent, the network is unknown, as for Kubo. */
   ipfsNetwork?: NodeNetwork | undefined
+  /** The members that get no content from this peer. The embedded node must refuse the same nodes. @default none */
+  refusedNodes?: RefusedNodes | undefined
   /** The channel to the embedded IPFS node. If absent, all calls use HTTP. */
   nodeChannel?: NodeChannel | undefined
   /** The audit log. If absent, changes and refusals are not audited. */

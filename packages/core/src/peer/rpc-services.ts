@@ -13,7 +13,6 @@ import { encodeListing } from '../members/rpc/listing-messages.ts'
 import { SERVICES } from '../network/rpc/services.ts'
 import type { msgpack } from '../state/codec/index.ts'
 import type { ClusterMembers } from './members/interface.ts'
-import { exposedNode } from '../members/trust/exclusion.ts'
 import { parseFacts } from '../members/trust/facts.ts'
 import type { UseCases } from './use-cases.ts'
 import type { LocalMember } from './members/local-member.ts'
@@ -60,12 +59,12 @@ export function extensionServices({
   facts,
   invitations,
   edits,
-  peers
-}: Pick<UseCases, 'local' | 'removalGate' | 'facts' | 'invitations' | 'edits' | 'peers'> & {
+  recipients
+}: Pick<UseCases, 'local' | 'removalGate' | 'facts' | 'invitations' | 'edits' | 'recipients'> & {
   consensus: Pick<Consensus, 'syncFrom'>
 }): ServedService[] {
-  const forPrivateNode = (caller: PeerId): LocalMember => {
-    if (peers.isExposed(caller)) throw exposedNode()
+  const forPrivateNode = async ({ caller, signal }: RpcContext): Promise<LocalMember> => {
+    await recipients.confirm(caller, { signal })
     return local
   }
   const stored = (): StoredBlocks => {
@@ -90,6 +89,7 @@ export function extensionServices({
       Logs: (_, { signal }) => local.logs({ signal })
     }),
     serve(EXTENSIONS.IPFSConnector, {
+      Network: () => recipients.ownNetwork ?? '',
       async *Receive(args, { signal }) {
         const transfers = args[Symbol.asyncIterator]()
         const transfer = await transfers.next()
@@ -106,8 +106,8 @@ export function extensionServices({
         const root = await first(roots)
         if (root !== undefined) yield* stored().refs(root, { signal })
       },
-      LocalBlock: (cid, { caller, signal }) => forPrivateNode(caller).getBlock(cid, { signal }),
-      FetchBlock: (cid, { caller, signal }) => forPrivateNode(caller).fetchBlock(cid, { signal })
+      LocalBlock: async (cid, call) => (await forPrivateNode(call)).getBlock(cid, { signal: call.signal }),
+      FetchBlock: async (cid, call) => (await forPrivateNode(call)).fetchBlock(cid, { signal: call.signal })
     }),
     serve(EXTENSIONS.PinTracker, {
       Holdings: async (heads, { caller, signal }) => {

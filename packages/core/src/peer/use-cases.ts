@@ -53,6 +53,7 @@ export interface UseCases
       | 'records'
       | 'facts'
       | 'peerTable'
+      | 'recipients'
       | 'localTrash'
     >,
     AllocationParts,
@@ -114,6 +115,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     records,
     facts: components.facts,
     peerTable: components.peerTable,
+    recipients: components.recipients,
     localTrash: components.localTrash,
     peers,
     local,

@@ -471,3 +471,33 @@ it.each([
     peers: [node2.id]
   })
 })
+
+describe('the privacy check, with a private and a public member', () => {
+  const networks = new Map([
+    [node1.id, 'private'],
+    [node2.id, 'public']
+  ] as const)
+  const privacy = (change: Partial<ClusterState>): unknown =>
+    healthChecks({ ...state([node1, node2]), networks, ...change }).find(({ name }) => name === 'privacy')
+
+  it('reports the leak of a peer that does not refuse public nodes', () => {
+    expect(privacy({})).toMatchObject({
+      state: 'warning',
+      text: expect.stringContaining('publishes the content that is private on node1')
+    })
+  })
+
+  it('names the refused member only on the peer that refuses it', () => {
+    const refusing = new Set([node1.id])
+    expect(privacy({ refusing, refused: new Map([[node2.id, 'public']]) })).toMatchObject({
+      state: 'warning',
+      text: expect.stringContaining('the IPFS node on node2 is public, so it gets no content from node1'),
+      advice: expect.stringMatching(/^set ipfs_node.profile to "private" on node2/)
+    })
+    expect(privacy({ refusing, peer: node2.id })).toMatchObject({ state: 'ok' })
+  })
+
+  it('ignores a peer of another cluster', () => {
+    expect(privacy({ refused: new Map([[node2.id, 'foreign']]) })).toMatchObject({ state: 'ok' })
+  })
+})

@@ -55,6 +55,7 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
         return report
       }
     }),
+    recipients: { refused: () => new Map() },
     peerTable: Object.assign(table, { members: () => rows }),
     erasure: { refresh: async () => holders, counts: async () => undefined, shardsPerPeer: () => new Map() },
     holdings: {

@@ -26,6 +26,9 @@ class TestSwarm {
   readonly admitted: PeerId[] = []
   readonly trusted: PeerId[] = []
   readonly groups = new Map<PeerId, string>()
+  /** Members whose nodes are not admitted. */
+  readonly refused = new Set<PeerId>()
+  readonly removed: PeerId[] = []
   isDown = false
   isFirewalled = false
   now = 0
@@ -44,6 +47,10 @@ class TestSwarm {
           this.admitted.push(...nodes)
           if (isTrusted) this.trusted.push(...nodes)
         },
+        removeMembers: async (nodes) => {
+          if (this.isDown) throw new ClusterError('ERR_IPFS_UNAVAILABLE', 'down')
+          this.removed.push(...nodes)
+        },
         swarmPeers: async ({ isDirect = false } = {}) => {
           if (this.isDown) throw new ClusterError('ERR_IPFS_UNAVAILABLE', 'down')
           return [...this.connected].filter((id) => !isDirect || !this.relayed.has(id))
@@ -58,6 +65,7 @@ class TestSwarm {
       },
       member: (peer) => ({ id: async () => this.#idOf(peer) }),
       isTrusted: (peer) => !peer.startsWith('follower'),
+      recipients: { admits: (peer) => !this.refused.has(peer), logRefusals: () => {} },
       connectedAddresses: () => [],
       now: () => this.now
     },
@@ -109,6 +117,27 @@ describe('IpfsSwarm', () => {
     test.unpublished.add('b')
     expect(await test.after(0)).toEqual([addressOf(node)])
     expect(test.admitted).toEqual([node])
+  })
+
+  it('ends the admission of a refused peer once, even if the own node is down at first', async () => {
+    const test = new TestSwarm()
+    test.nodes.set('b', nodeId('b'))
+    await test.after(0)
+    test.refused.add('b')
+    test.isDown = true
+    await expect(test.after(MINUTE)).rejects.toThrow('down')
+    test.isDown = false
+    test.connected.clear()
+    expect([await test.after(MINUTE), await test.after(MINUTE)]).toEqual([[], []])
+    expect([test.admitted, test.removed]).toEqual([[nodeId('b')], [nodeId('b')]])
+  })
+
+  it('keeps the node of a member that a refused peer claims as its own', async () => {
+    const test = new TestSwarm()
+    test.nodes.set('b', nodeId('b')).set('follower', nodeId('b'))
+    test.refused.add('follower')
+    await test.after(0)
+    expect([test.admitted, test.removed]).toEqual([[nodeId('b')], []])
   })
 
   it('connects to the node of a trusted peer while followers never respond', async () => {

@@ -15,6 +15,8 @@ export interface AllocationRequest {
    * the spread.
    */
   staying?: readonly PeerId[]
+  /** The allocations that the pin has before a repair. */
+  previous?: readonly PeerId[]
   /**
    * Subtract reserved bytes from the free space of each peer, and skip peers where the pin does not fit. The allocation
    * itself reserves nothing.

@@ -22,6 +22,8 @@ export interface Monitor extends Startable, EventSource<MonitorEvents> {
   /** Like {@link latest}, including the peers that are revoked or not in the peerset. */
   latestOfAll(name: string): Metric[]
   names(): string[]
+  /** The connected peers that subscribe to metrics. All clusters with the same secret share that topic. */
+  subscribers(): PeerId[]
   /** The last metrics of one name and peer, newest first, including expired ones. */
   history(name: string, peer: PeerId): Metric[]
   /** Expired metrics and other alerts, newest first. */

@@ -139,6 +139,10 @@ export class MetricsMonitor implements Monitor {
     return this.#store.history(name, peer)
   }
 
+  subscribers(): PeerId[] {
+    return this.#topic?.subscribers() ?? []
+  }
+
   alerts(): Alert[] {
     return [...this.#alerts].reverse()
   }

@@ -35,6 +35,7 @@ const TREATMENTS = {
   findPins: 'corrected',
   pins: 'corrected',
   addMembers: 'unaffected',
+  removeMembers: 'unaffected',
   agentVersion: 'unaffected',
   bucketStat: 'unaffected',
   checkPinning: 'unaffected',

@@ -180,7 +180,7 @@ export class PeerFinder {
     ]
     if (!states.hasOthers(exclude)) return []
     const request = { ...pin, allocations: [], replicationFactorMin: 1, replicationFactorMax: wanted }
-    return orNone(allocator.allocate({ pin: request, exclude, staying }, options))
+    return orNone(allocator.allocate({ pin: request, exclude, staying, previous: pin.allocations ?? [] }, options))
   }
 }
 

@@ -23,6 +23,8 @@ const MAX_LOGS_REPLY = 8 * 1024 * 1024
 /** Maximum bytes of a facts reply: enough for the largest facts, with a configuration and addresses. */
 const MAX_FACTS_REPLY = 8 * 1024 * 1024
 
+const MAX_NETWORK_REPLY = 1024
+
 const logLineMsgpack: msgpack.MsgpackCodec<LogLine> = msgpack.struct<LogLine>({
   level: msgpack.optional('l', msgpack.text),
   time: msgpack.optional('t', msgpack.text),
@@ -74,6 +76,8 @@ export const EXTENSIONS = {
     Logs: unary(msgpack.empty, msgpack.list(logLineMsgpack), 'trusted', { maxReplyBytes: MAX_LOGS_REPLY })
   }),
   IPFSConnector: defineService('IPFSConnector', {
+    /** The reply is the `ipfs_network` of a ping, or empty. */
+    Network: unary(msgpack.empty, msgpack.text, 'open', { maxReplyBytes: MAX_NETWORK_REPLY }),
     /** The caller sends one argument. The blocks stay protected until the caller closes its direction. */
     Receive: streaming(transferMsgpack, transferStateMsgpack, 'trusted'),
     /** The next five are the methods of `StoredBlocks`. */

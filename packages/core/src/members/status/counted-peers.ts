@@ -5,7 +5,7 @@ import type { PeerDirectory } from '../directory.ts'
 
 export interface CountedPeersComponents {
   state: Pick<PinState, 'lookup'>
-  peers: Pick<PeerDirectory, 'peerId' | 'trustOf' | 'volunteers' | 'isSupplementary'>
+  peers: Pick<PeerDirectory, 'peerId' | 'trustOf' | 'volunteers' | 'isSupplementary' | 'isExposed'>
 }
 
 /** The peers of a status whose replicas count toward the minimum of its pin. Clients wait only for these peers. */
@@ -22,8 +22,9 @@ export async function countedPeers(
   const allocations = pin?.allocations ?? []
   if (allocations.length > 0)
     return listed.filter((peer) => allocations.includes(peer) && !peers.isSupplementary(peer, pin))
-  // Followers come and go, and a volunteer stores only a share of the pins for every peer.
+  // Followers come and go, and a volunteer stores only a share of the pins for every peer. A peer that gets no
+  // content would never finish.
   const volunteers = peers.volunteers()
   const isWriter = (peer: PeerId): boolean => peers.trustOf(peer) === 'trusted' && !volunteers.includes(peer)
-  return listed.filter((peer) => peer === peers.peerId || isWriter(peer))
+  return listed.filter((peer) => peer === peers.peerId || (isWriter(peer) && !peers.isExposed(peer)))
 }

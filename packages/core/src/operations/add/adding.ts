@@ -29,6 +29,8 @@ export interface AddingComponents {
   isTrustedToStore: StorageTrust
   /** True if a peer must not get content. */
   isExposed: (peer: PeerId) => boolean
+  /** Fails if a peer must not get content. Unlike `isExposed`, it detects a peer that has just changed its node. */
+  confirmRecipient: (peer: PeerId, options?: AbortOptions) => Promise<void>
   /** False if the IPFS node of a peer is known to be unable to change pins now. */
   canPin: (peer: PeerId) => boolean
   log: Logger
@@ -176,8 +178,11 @@ function sinkTo(components: AddingComponents, peers: readonly PeerId[], allocati
   const { peerId, ipfs, log, isTrustedToStore, onCutOff } = components
   const open = (peer: PeerId): BlockSink => {
     const holder = components.member(peer)
-    const putBlocks: Member['putBlocks'] = (blocks, options) =>
-      peer === peerId ? holder.putBlocks(blocks, options) : deliver({ ipfs, holder }, blocks, options)
+    const putBlocks: Member['putBlocks'] = async (blocks, options) => {
+      if (peer === peerId) return holder.putBlocks(blocks, options)
+      await components.confirmRecipient(peer, options)
+      return deliver({ ipfs, holder }, blocks, options)
+    }
     const sink = ipfsSink({ allocations, isAllocated: allocations.includes(peer) })({ ipfs: { putBlocks } })
     sink.failed.addEventListener(
       'abort',

@@ -52,7 +52,7 @@ import type { Version } from './version.ts'
 const MAX_ATTEMPTS = 10
 
 export interface AliasEditsComponents {
-  peers: Pick<PeerDirectory, 'peerId' | 'member' | 'livePeers' | 'nameOf'>
+  peers: Pick<PeerDirectory, 'peerId' | 'member' | 'livePeers' | 'nameOf' | 'isExposed' | 'isRefusedBy'>
   coordination: Pick<Coordination, 'ranking'>
   removalGate: Pick<RemovalGate, 'sync'>
   content: Pick<ClusterContent, 'open'>
@@ -117,6 +117,8 @@ export class AliasEdits {
     const { peers, coordination, removalGate } = this.#components
     for (const coordinator of coordination.ranking(Buffer.from(edit.alias))) {
       if (coordinator === peers.peerId) break
+      // The coordinator has to read the new blocks, and to store the edited directories on their holders.
+      if (peers.isExposed(coordinator) || peers.isRefusedBy(coordinator)) continue
       const reply = await this.#forward(coordinator, edit, abort)
       if (reply === undefined) continue
       // The sync also follows a conflict, so that the client reads the version that has won.

@@ -114,7 +114,10 @@ export class Members implements ClusterMembers, Startable {
   }
 
   rows(): readonly PeerRow[] {
-    return this.#components.peerTable.members()
+    const { peerTable, recipients } = this.#components
+    const refused = recipients.refused()
+    // Clients of the Pinning Service API offer their content at these addresses.
+    return peerTable.members().map((row) => (refused.has(row.id) ? { ...row, ipfsAddresses: [] } : row))
   }
 
   listed(): readonly PeerId[] {

@@ -3,7 +3,7 @@ import { expect, it } from '@jest/globals'
 import { GlobalPinInfo, PinInfoShort } from '@ipfs-cluster/api'
 import { countedPeers } from '../../../src/members/status/counted-peers.ts'
 
-const PEERS = ['self', 'writer', 'follower', 'volunteer']
+const PEERS = ['public', 'self', 'writer', 'follower', 'volunteer']
 
 it.each([
   ['for every peer', [], 'pinning', ['self', 'writer']],
@@ -15,6 +15,7 @@ it.each([
   const peers = {
     peerId: 'self',
     trustOf: (peer: string) => (peer === 'follower' ? ('follower' as const) : ('trusted' as const)),
+    isExposed: (peer: string) => peer === 'public',
     volunteers: () => ['volunteer'],
     isSupplementary: (peer: string) => peer === 'volunteer'
   }

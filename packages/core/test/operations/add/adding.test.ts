@@ -43,6 +43,7 @@ function cluster(
     },
     canRebuild: (peer) => !old.has(peer),
     isExposed: () => false,
+    confirmRecipient: async () => {},
     isTrustedToStore: (peer) => !untrusted.has(peer),
     onCutOff: () => {},
     member: (peer) => ({

@@ -61,6 +61,7 @@ function cluster(): AddingComponents {
     member,
     canRebuild: () => true,
     isExposed: () => false,
+    confirmRecipient: async () => {},
     log,
     isTrustedToStore: () => true,
     onCutOff: () => {}

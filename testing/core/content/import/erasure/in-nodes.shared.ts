@@ -58,6 +58,7 @@ async function addCoded(holders: ReadonlyMap<PeerId, Holder>): Promise<Manifest>
     pinning: { allocate: async () => [...holders.keys()] },
     canRebuild: () => true,
     isExposed: () => false,
+    confirmRecipient: async () => {},
     isTrustedToStore: () => true,
     onCutOff: () => {},
     member: (peer) => ({
