@@ -196,7 +196,7 @@ describe('the key', () => {
       [privateKeyToProtobuf(await generateKeyPair('secp256k1')), 'its type is secp256k1'],
       [ecdsa, 'its type is ec,'],
       ['text', 'it is malformed'],
-      ['', 'it is malformed']
+      ['', 'key is empty']
     ] as const)
       expect(await alias.import(base64(key))).toMatchObject({ status: 400, text: expect.stringContaining(problem) })
     expect((await alias.export()).status).toBe(404)
