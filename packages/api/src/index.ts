@@ -26,6 +26,7 @@ export { cidBytesToText, cidToText, isCidV0Text } from './identifiers/cid-text.t
 export * from './identifiers/cid.ts'
 export * from './content/alias.ts'
 export * from './content/alias-edit.ts'
+export * from './content/collapse.ts'
 export * from './content/content.ts'
 export * from './content/denial.ts'
 export * from './content/encrypted.ts'

@@ -9,7 +9,7 @@ import { formatOf, MAX_TEXT } from '../format/pages.ts'
 import { FORMAT_1 } from './format-1.ts'
 import { FORMAT_3 } from './format-3.ts'
 
-export { editBaseOf, hasKeptItsSize } from './continuation.ts'
+export { editBaseOf } from './continuation.ts'
 export { FORMAT_1 }
 export { openManifest } from './manifest.ts'
 export { WholeFileTree } from './whole-file-tree.ts'

@@ -1,7 +1,6 @@
 /** Decides on what an encrypted upload builds, and for whom it is encrypted. Import this module dynamically. */
 import { resolve } from 'node:path'
-import type { Index } from '../format/pages.ts'
-import { hasKeptItsSize, WholeFileTree } from '../legacy/index.ts'
+import { WholeFileTree } from '../legacy/index.ts'
 import { confirmedUsers } from '../legacy/records.ts'
 import { withIndex } from '../trust/record.ts'
 import type { TrustRecord } from '../trust/record.ts'
@@ -9,6 +8,7 @@ import { isUnauthenticatedFormat } from '../trust/versions.ts'
 import { checkSources, encryptedSource } from '../writer/encrypted-source.ts'
 import type { UploadSource } from '../writer/interface.ts'
 import { randomId } from '../writer/objects.ts'
+import type { WrittenDirectory } from '../writer/page-writer.ts'
 import type { SourceInit } from '../writer/source.ts'
 import { callerOf, ownerOf } from './alias.ts'
 import { checkContinuity } from './continuity.ts'
@@ -17,6 +17,7 @@ import { findPrevious } from './previous.ts'
 import { parseRecipients, resolveRecipients } from './recipients.ts'
 import type { AliasRecord } from './records.ts'
 import type { Session } from './session.ts'
+import { SizeGuard } from './size-guard.ts'
 
 const NO_HISTORY = '0'.repeat(32)
 
@@ -36,8 +37,8 @@ export interface EncryptedAddInit extends SourceInit {
 
 export interface EncryptedUpload {
   readonly source: UploadSource
-  /** True if the client has ruled out a collapse, because the stored sizes cannot be compared. */
-  readonly isSizeChecked: boolean
+  /** True if only the client can check for a collapse, because the stored sizes cannot be compared. */
+  readonly checksSizeAlone: boolean
 }
 
 /** @throws SnapshotError for a refusal, for a source that cannot be added, and if the newest version has a newer format */
@@ -67,20 +68,25 @@ export async function encryptedUpload(session: Session, init: EncryptedAddInit):
   // Without an alias, the cache only resumes an interrupted upload, so all runs share one history.
   const history = local === undefined ? NO_HISTORY : (record.history ?? (await startHistory(local, isDryRun)))
   const owner = local === undefined ? '' : ownerOf(name, caller)
-  const onAdded = async (index: Index): Promise<void> =>
-    local?.update((current) => ({ ...withIndex(current, index, 'written'), keyFile: keyFile && resolve(keyFile.path) }))
-  const uncompressed = search.tree instanceof WholeFileTree ? search.tree : undefined
-  const isSizeChecked = uncompressed !== undefined && (await hasKeptItsSize(uncompressed, init.sources, init.walk))
+  const isEnabled = init.params.alias?.refusesShrink === true
+  const guard = await SizeGuard.open(session, { described, record, search, isEnabled })
+  const onAdded = async ({ root, index, bytes }: WrittenDirectory): Promise<void> =>
+    local?.update((current) => ({
+      ...withIndex(current, index, 'written'),
+      sizes: guard.sizesWith(current, root.cid, bytes),
+      keyFile: keyFile && resolve(keyFile.path)
+    }))
   const source = await encryptedSource({
     ...init,
     cluster: session.store.hosts.join(' '),
     header: { alias: name, owner, history, counter: record.counter, recipients },
     keyFile,
-    previous: uncompressed === undefined ? previous : { reason: 'the previous version has an older format' },
+    previous: search.tree instanceof WholeFileTree ? { reason: 'the previous version has an older format' } : previous,
     warn: session.warn,
+    onWritten: ({ index, bytes }) => guard.check(bytes, index.isIncomplete),
     onAdded
   })
-  return { source, isSizeChecked }
+  return { source, checksSizeAlone: guard.replacesPeer }
 }
 
 /** Returns the users for whom an earlier release has encrypted the alias without `recipients`, and who still share it. */

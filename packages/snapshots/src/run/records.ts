@@ -102,6 +102,7 @@ function isRecord(value: unknown): value is TrustRecord {
     omitted,
     retired,
     inherited = [],
+    sizes = {},
     acceptsOtherKeys
   } = value as Partial<TrustRecord>
   const isState = (entry: unknown): boolean =>
@@ -115,6 +116,9 @@ function isRecord(value: unknown): value is TrustRecord {
     Array.isArray(omitted) &&
     Array.isArray(retired) &&
     Array.isArray(inherited) &&
+    typeof sizes === 'object' &&
+    sizes !== null &&
+    Object.values(sizes).every(Number.isSafeInteger) &&
     Array.isArray(typed) &&
     typed.every(isState)
   )

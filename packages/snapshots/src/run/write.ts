@@ -191,10 +191,10 @@ async function startRun(session: Session, init: WriteSnapshotInit, isDryRun: boo
       force,
       hasSourceName: sourceName !== undefined
     }
-    const { source, isSizeChecked } = encrypt
+    const { source, checksSizeAlone } = encrypt
       ? await (await import('./encrypted-add.ts')).encryptedUpload(session, { ...common, ...encryption })
-      : { source: await plainSource(common), isSizeChecked: false }
-    if (isSizeChecked && target !== undefined) target.refusesShrink = false
+      : { source: await plainSource(common), checksSizeAlone: false }
+    if (checksSizeAlone && target !== undefined) target.refusesShrink = false
     return {
       ...common,
       source,

@@ -123,7 +123,7 @@ export class EncryptedDirectory {
   }
 
   /** Yields all entries below a directory, one page at a time, and prefetches the next pages. */
-  scan(top: EntryRow): AsyncIterable<PagedRow<EntryRow>[] | Loss> {
+  scan(top: Pick<EntryRow, 'path'>): AsyncIterable<PagedRow<EntryRow>[] | Loss> {
     const start = top.path === '' ? '' : `${top.path}/`
     const read = (page: PageRange): Promise<PagedRow<EntryRow>[] | Loss> =>
       this.#read(page).then(

@@ -36,6 +36,8 @@ export interface TrustRecord {
   readonly retired: readonly string[]
   /** The keys that a record of format 1 has kept as recipients without typed input, until the next upload types them. */
   readonly inherited?: readonly string[] | undefined
+  /** The bytes of plaintext of recent versions, by their CIDs. */
+  readonly sizes?: Readonly<Record<string, number>> | undefined
   /** The path of the key file that has last written or authenticated a version. */
   readonly keyFile?: string | undefined
   /** True if the user reads the alias of another user, and has permanently accepted the versions of other keys. */

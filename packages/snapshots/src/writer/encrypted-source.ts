@@ -49,8 +49,10 @@ export interface EncryptionInit extends SourceInit {
   readonly keyFile: KeyFile | undefined
   readonly previous: Previous
   readonly warn: (text: string) => void
+  /** Called before the upload of an encrypted directory ends. If it throws, the peer pins nothing. */
+  readonly onWritten?: (written: WrittenDirectory) => void
   /** Called once the peer has acknowledged the upload of an encrypted directory. */
-  readonly onAdded?: (index: Index) => Promise<void>
+  readonly onAdded?: (written: WrittenDirectory) => Promise<void>
 }
 
 /** @throws SnapshotError for a source that cannot be added */
@@ -149,7 +151,7 @@ class DirectorySource implements UploadSource, IncrementalSource {
         'ERR_FAILED',
         `the peer has pinned ${cidToText(root)}, which is not the uploaded directory. Use another peer.`
       )
-    await this.#init.onAdded?.(this.#written.index)
+    await this.#init.onAdded?.(this.#written)
   }
 
   [Symbol.dispose](): void {
@@ -167,6 +169,7 @@ class DirectorySource implements UploadSource, IncrementalSource {
     const written = await writer.write(await filesOf(this.#init, unchanged), this.#init.walk.live)
     // Writing the last piece may have read files after the end of the walk, so the check is repeated.
     this.#init.walk.live?.check()
+    this.#init.onWritten?.(written)
     this.#written = written
     return written
   }

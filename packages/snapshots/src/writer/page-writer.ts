@@ -41,6 +41,8 @@ export interface PageWriterInit {
 export interface WrittenDirectory {
   readonly root: Link
   readonly index: Index
+  /** Bytes of plaintext of the files, without those in the pages that an edit has linked. */
+  readonly bytes: number
 }
 
 export interface FinishOptions {
@@ -70,6 +72,7 @@ export class PageWriter {
   readonly #pages: Page[] = []
   readonly #order = new PageOrder()
   #open: OpenPage | undefined
+  #bytes = 0
 
   constructor(init: PageWriterInit) {
     this.#init = init
@@ -136,7 +139,7 @@ export class PageWriter {
     const { index, link } = repeated ?? (await this.#storeIndex(unchanged))
     const entries = new Map<string, Link>(this.#pages.map((page) => [page.name, page]))
     entries.set(INDEX_NAME, link)
-    return { root: await store.directory(entries), index }
+    return { root: await store.directory(entries), index, bytes: this.#bytes }
   }
 
   get #current(): OpenPage {
@@ -169,7 +172,11 @@ export class PageWriter {
       if (known === undefined) checkPage(text, place)
       const { cid, size } = known ?? (await this.#storePage(name, text, rows))
       this.#pages.push({ name, first: place, cid, size, sha256: hash('sha256', text) })
-      for (const { row } of rows) if (row.type !== 'part') this.#init.manifest?.add(manifestEntryOf(row))
+      for (const { row } of rows) {
+        if (row.type === 'part') continue
+        this.#bytes += row.size
+        this.#init.manifest?.add(manifestEntryOf(row))
+      }
     }
     this.#open = undefined
   }

@@ -3,7 +3,7 @@ import {
   cidToText,
   ClusterError,
   defaultPinOptions,
-  readableSize,
+  describeCollapse,
   MAX_KEEP,
   quote,
   RETENTION_OPTIONS,
@@ -45,9 +45,6 @@ const MAX_AGE = 3650 * 86_400
  * version, so an alias reaches it only while it cannot be pruned.
  */
 const MAX_VERSIONS = 8500
-
-/** A version has *collapsed* if it is under this fraction of a current version that has at least this many bytes. */
-const COLLAPSE = { fraction: 0.1, minBytes: 100_000 }
 
 /** The settings of a new version. */
 export interface Deployment {
@@ -229,11 +226,8 @@ export function checkOtherWork(history: History, deployment: Deployment, isShare
  * @throws ClusterError `ERR_SHRUNKEN`
  */
 export function checkNotCollapsed(replaced: Version, bytes: { added: number; replaced: number }): void {
-  if (bytes.replaced < COLLAPSE.minBytes || bytes.added >= COLLAPSE.fraction * bytes.replaced) return
-  throw new ClusterError(
-    'ERR_SHRUNKEN',
-    `the content has ${readableSize(bytes.added)}, under a tenth of the ${readableSize(bytes.replaced)} of version ${versionId(replaced)}, so the alias is unchanged`
-  )
+  const problem = describeCollapse(versionId(replaced), bytes)
+  if (problem !== undefined) throw new ClusterError('ERR_SHRUNKEN', problem)
 }
 
 /** Returns the version from which a new one inherits its import options and its mark as incomplete. */
