@@ -231,7 +231,7 @@ async function useCtl(env: Env, stack: AsyncDisposableStack): Promise<void> {
   expect((await run('ls --encrypt @alice:tree')).stderr).toContain('is plaintext')
   await viaLauncher('add -r --encrypt --alias alice:secret --wait tree')
   await viaLauncher('user add bob')
-  for (const flag of ['--write', '--cancel']) await viaLauncher(`alias share alice:secret bob ${flag}`)
+  for (const flag of ['--write=false', '--cancel']) await viaLauncher(`alias share alice:secret bob ${flag}`)
   expect(await viaLauncher('ls @alice:secret')).toContain('ignored')
   await viaLauncher('get --output secret @alice:secret')
   await viaLauncher('get --output plain @alice:tree')

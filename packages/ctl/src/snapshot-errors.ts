@@ -50,6 +50,7 @@ const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
   ERR_ENCRYPTED_ALIAS: { status: EXIT.failed },
   ERR_PUBLIC_CLUSTER: { status: EXIT.failed },
   ERR_OTHER_KEY: { status: EXIT.failed },
+  ERR_EXCLUDED_KEY: { status: EXIT.failed },
   ERR_OTHER_HISTORY: { status: EXIT.failed },
   ERR_UNKNOWN_HISTORY: { status: EXIT.failed },
   ERR_OTHER_OWNER: { status: EXIT.failed },

@@ -18,6 +18,8 @@ export const REFUSALS = [
   'ERR_PUBLIC_CLUSTER',
   /** The key of the writer has not written the newest version. */
   'ERR_OTHER_KEY',
+  /** A user whose write access has ended has the key of the writer, or that of a recipient. */
+  'ERR_EXCLUDED_KEY',
   /** The newest version does not continue the recorded history, as after a rollback. */
   'ERR_OTHER_HISTORY',
   /** The writer has no record of the alias, and cannot read its versions. */

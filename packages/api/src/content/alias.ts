@@ -9,6 +9,9 @@ export const ALIAS_NAME = /^(?!.*\.\.)[a-z0-9][a-z0-9._-]{0,62}$/
 /** Number of versions that a new alias keeps, including the current one. */
 export const DEFAULT_KEEP = 5
 
+/** Maximum number of key IDs of one version. See `AliasTarget.keyIds`. */
+export const MAX_KEY_IDS = 16
+
 /** Highest number in a retention rule, which is enough to keep a daily version for a year. */
 export const MAX_KEEP = 400
 
@@ -176,6 +179,8 @@ export const AliasTag = storedStruct('AliasTag', {
   isIncomplete: optional('incomplete', boolean),
   /** See `AliasTarget.source`. A run with unchanged content replaces this value. */
   source: optional('source', text),
+  /** See `AliasTarget.keyIds`. */
+  keyIds: optional('key_ids', list(text)),
   /** IDs of the pin requests of the versions that this version has edited or replaced. */
   parents: optional('parents', list(text)),
   /** True if this version was the parent of a version that is no longer stored. */
@@ -282,6 +287,19 @@ export const AliasAccess = struct('AliasAccess', {
   write: optional('write', boolean)
 })
 
+/** A user whose write access has ended, and who may still have the key file of the alias. */
+export interface FormerWriter extends Infer<typeof FormerWriter> {}
+export const FormerWriter = storedStruct('FormerWriter', {
+  /** Name of the user. */
+  name: field('name', text),
+  /** The version that was the newest when the access ended. */
+  version: optional('version', text),
+  /** IDs of the keys that the user has. See the parameter `key-ids` of `POST /add`. */
+  keyIds: optional('key_ids', list(text)),
+  /** Public keys that the user had published. */
+  publicKeys: optional('public_keys', list(text))
+})
+
 /** The record that shares an alias with a user, or revokes the share. */
 export interface ShareRecord extends Infer<typeof ShareRecord> {}
 export const ShareRecord = storedStruct('ShareRecord', {
@@ -289,7 +307,9 @@ export const ShareRecord = storedStruct('ShareRecord', {
   /**
    * Generation of the record. A share applies if its generation is higher than the generation of the last revocation.
    */
-  generation: field('generation', unsigned)
+  generation: field('generation', unsigned),
+  /** Set once the user has lost the write access. */
+  formerWriter: optional('former_writer', absentable(FormerWriter))
 })
 
 /** The IPNS name under which an alias is published. */
@@ -330,6 +350,8 @@ export const Alias = struct('Alias', {
   readers: optional('readers', list(text)),
   /** Other users who can read and add versions. Omitted if there are none. */
   writers: optional('writers', list(text)),
+  /** Users who can no longer add versions. Encrypt nothing for their keys. Omitted if there are none. */
+  formerWriters: optional('former_writers', absentable(list(FormerWriter))),
   /** CID of the version that the request has added. Set only in the response to a change. */
   requested: optional('requested', absentable(cid)),
   /** How the result differs from the request. Set only in the response to a change. */
@@ -420,6 +442,13 @@ export interface AliasTarget extends RetentionChanges, Pick<NewAliasVersion, 'if
    * @default false
    */
   isEdit?: boolean | undefined
+  /**
+   * Identifies the keys that write an encrypted version, each by 32 hex digits. The upload fails if a former writer has
+   * one of them.
+   *
+   * @default none
+   */
+  keyIds?: readonly string[] | undefined
   /** True if the content lacks paths that the client could not read. An edit inherits the mark. @default false */
   isIncomplete?: boolean | undefined
   /**

@@ -73,6 +73,7 @@ function readAlias(query: QueryParams): Pick<AddParams, 'alias'> {
   if (ifCid === undefined && optional('if-cid') !== undefined) throw invalidParameter('if-cid')
   const retention = retentionChanges((rule) => count(RETENTION_OPTIONS[rule]))
   const marks = {
+    ...(optional('key-ids') !== undefined && { keyIds: optional('key-ids')?.split(',') }),
     ...(getBoolean(query, 'edit', false) && { isEdit: true }),
     ...(getBoolean(query, 'incomplete', false) && { isIncomplete: true }),
     ...(getBoolean(query, 'refuse-shrink', false) && { refusesShrink: true })

@@ -53,6 +53,7 @@ function aliasToParams(alias: AliasTarget): (readonly [name: string, value: stri
     ['source', alias.source],
     ['take-over', alias.takeOver],
     ['run', alias.run],
+    ['key-ids', alias.keyIds?.join(',') || undefined],
     ['edit', alias.isEdit === true ? 'true' : undefined],
     ['incomplete', alias.isIncomplete === true ? 'true' : undefined],
     ['refuse-shrink', alias.refusesShrink === true ? 'true' : undefined],

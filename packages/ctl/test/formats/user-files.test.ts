@@ -7,6 +7,7 @@ import { NO_RECORD, RECIPIENT_STATES } from '@ipfs-cluster/snapshots/trust'
 import type { TrustRecord } from '@ipfs-cluster/snapshots/trust'
 import { testReleaseFixtures } from '@ipfs-cluster/testing/release-fixtures'
 import { describe, expect, it } from '@jest/globals'
+import { ExcludedKeys } from '../../../snapshots/src/run/excluded-keys.ts'
 import { resolveRecipients } from '../../../snapshots/src/run/recipients.ts'
 import { Session } from '../../../snapshots/src/run/session.ts'
 import { WorkingCopy } from '../../../snapshots/src/run/working-copy.ts'
@@ -97,7 +98,10 @@ function machineAt(HOME: string) {
     login: new SavedLogin(io, [{ address: HOST }]),
     findSeen: () => copy.find(ALIAS),
     recordSeen: () => copy.record(ALIAS, SEEN),
-    encryptForBob: (key: string) => resolveRecipients(sessionWith(key), upload),
+    async encryptForBob(key: string) {
+      const excluded = await ExcludedKeys.open(session, { ...upload, authenticated: undefined })
+      return resolveRecipients(sessionWith(key), { ...upload, excluded })
+    },
     async ctl(line: string): Promise<string> {
       const { status, stdout, stderr } = await run(line.split(' '), { HOME })
       if (status !== 0) throw new Error(stderr)

@@ -240,10 +240,11 @@ export class LibraryDriver extends Driver {
 
   async share(user: string, access: 'read' | 'write' | 'none'): Promise<void> {
     await using client = connect(this.served, this.login)
+    const wasWriter = (await client.aliases.get(this.alias)).writers.includes(user)
     const { name } = await (access === 'none'
       ? client.aliases.unshare(this.alias, user)
       : client.aliases.share(this.alias, user, { write: access === 'write' }))
-    await new AliasRecord(this.#records, this.alias, () => {}).share(user, access, name)
+    await new AliasRecord(this.#records, this.alias, () => {}).share(user, access, name, wasWriter)
   }
 
   async #call(verb: Job['verb'], options: Options): Promise<Result> {

@@ -46,6 +46,8 @@ const OWN_ALIAS = 'To give this source an alias of its own'
 const DOWNLOAD = 'To receive that version and keep your changes'
 const KEEP_RESTORED = 'To upload the restored files as the next version'
 const HAND_OVER = 'To switch the alias to this key'
+const NEW_KEY = 'To move to a new key'
+const EXCLUDED = 'is no longer a writer of'
 const OVERRIDE = 'The peer could have forged this version'
 const OTHER_KEY = 'your key has not written the newest version'
 
@@ -484,6 +486,66 @@ export const SCENARIOS: Record<RefusalCode, readonly Scenario[]> = {
         await start(world.laptop)
         await world.point(await start(world.desktop(), { alias: 'public', encrypt: false }))
         return adding(world.laptop)
+      }
+    }
+  ],
+  ERR_EXCLUDED_KEY: [
+    ...(['none', 'read'] as const).map((access): Scenario => ({
+      name: `the job after the access of a writer has changed to ${access}`,
+      problem: EXCLUDED,
+      hint: NEW_KEY,
+      async arrange(world) {
+        const { mate, keyFile } = await team(world)
+        await world.laptop.share(mate.login.name, access)
+        return adding(world.laptop, { keyFile })
+      }
+    })),
+    {
+      name: 'the job lacks the last version of the former writer',
+      problem: EXCLUDED,
+      hint: NEW_KEY,
+      nextHint: 'To receive that version with the old key',
+      async arrange(world) {
+        const { mate, keyFile } = await team(world)
+        await contribute(mate, { keyFile })
+        await world.desktop().share(mate.login.name, 'none')
+        return { ...adding(world.laptop, { keyFile }), receives: THEIRS }
+      }
+    },
+    {
+      name: 'the job still has the former key file',
+      problem: EXCLUDED,
+      hint: RECORDED_KEY,
+      async arrange(world) {
+        const { mate, keyFile } = await team(world)
+        await world.laptop.share(mate.login.name, 'none')
+        await world.laptop.add({ keyFile: (await world.key()).path })
+        return adding(world.laptop, { keyFile })
+      }
+    },
+    {
+      name: 'a remaining writer',
+      problem: EXCLUDED,
+      hint: 'Get a new key file from the owner',
+      nextHint: DOWNLOAD,
+      async arrange(world) {
+        const { mate, keyFile } = await team(world)
+        const former = await world.person()
+        for (const access of ['write', 'none'] as const) await world.laptop.share(former.login.name, access)
+        const { path } = await world.key()
+        await world.laptop.add({ keyFile: path })
+        return { ...adding(mate, { keyFile }), placeholder: path }
+      }
+    },
+    {
+      name: 'the former key is named as a recipient',
+      problem: EXCLUDED,
+      hint: 'To go on without that key',
+      async arrange(world) {
+        const { mate, keyFile } = await team(world)
+        await world.laptop.share(mate.login.name, 'none')
+        const recipients = [await mate.succeed(`key show --key-file ${keyFile}`)]
+        return adding(world.laptop, { keyFile: (await world.key()).path, recipients })
       }
     }
   ],

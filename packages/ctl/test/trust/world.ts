@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { cpSync, existsSync } from 'node:fs'
+import { cpSync, existsSync, globSync } from 'node:fs'
 import { parseCid } from '@ipfs-cluster/api'
 import { until } from '@ipfs-cluster/testing/until'
 import { createKeyFile, readKeyFile, restoreSnapshot, SnapshotError } from '../../../snapshots/src/index.ts'
@@ -102,7 +102,9 @@ export class World {
    * @returns the files of a directory, or undefined if no key decrypts it
    */
   async read(root: string, ...keyFiles: string[]): Promise<Record<string, string> | undefined> {
-    const paths = keyFiles.length > 0 ? keyFiles : this.#keyFiles.filter((path) => existsSync(path))
+    // A hint can have created further key files beside those of `key`.
+    const known = [...this.#keyFiles, ...globSync(this.served.at(`${this.alias}-*.key`))]
+    const paths = keyFiles.length > 0 ? keyFiles : known.filter((path) => existsSync(path))
     const all = await Promise.all(paths.map(readKeyFile))
     const keyFile: KeyFile = {
       path: 'all keys',

@@ -271,6 +271,12 @@ export const addParams: QueryGroup<AddParams> = {
       doc: 'Mark the version as lacking paths that the client could not read'
     },
     {
+      name: 'key-ids',
+      type: 'string',
+      requires: 'alias',
+      doc: 'Comma-separated IDs of the keys that write an encrypted version. Fail if a former writer has one of them'
+    },
+    {
       name: 'refuse-shrink',
       type: 'boolean',
       requires: 'alias',

@@ -24,11 +24,13 @@ export interface Continuity extends Search {
   readonly record: TrustRecord
   readonly keyFile: KeyFile | undefined
   readonly caller: WhoAmI | undefined
-  readonly copy: Pick<CopyUpload, 'seen' | 'ownAlias' | 'defaultSource'>
+  readonly copy: Pick<CopyUpload, 'seen' | 'ownAlias' | 'defaultSource' | 'restore'>
   readonly force: boolean
   readonly hasSourceName: boolean
   /** The users that an earlier release has made recipients, and who must now be named. */
   readonly formerReaders: readonly string[]
+  /** True if a former writer has the key that this machine has last used, so that the owner must replace it. */
+  readonly isRecordedKeyExcluded: boolean
 }
 
 /**
@@ -162,10 +164,12 @@ function checkHandover(continuity: Continuity, doubt: Doubt | 'wrong-key'): stri
   const isMistake = isFormer || (keyFile?.isPersonal === true && isShared)
   // After an upgrade, the only writer of an alias keeps their key.
   if (isOwner && force && !isShared && isUnauthenticatedFormat(doubt)) return undefined
-  if (isOwner && (force || (hasNewest && seen?.isDownload === true && !isMistake)))
+  const mustReplace = continuity.isRecordedKeyExcluded && isOtherKey
+  const isMerged = mustReplace ? seen?.version === newest?.version : hasNewest && seen?.isDownload === true
+  if (isOwner && (force || (isMerged && !isMistake)))
     return `${keyFile?.path} takes over the alias ${name}. Each other writer now needs that key`
 
-  const useKey = isOtherKey && aliasKey(record, keyFile)
+  const useKey = isOtherKey && aliasKey(mustReplace ? { ...record, keyFile: undefined } : record, keyFile)
   if (!isOwner) throw otherKey(name, doubt, useKey, { text: 'Only its owner can hand the alias over to another key.' })
   // A machine that has recorded a later format is being shown a rollback or a forgery, and not the result of an upgrade.
   if (isUnauthenticatedFormat(doubt) && (record.history === undefined || record.counter === 0))
@@ -181,7 +185,13 @@ function checkHandover(continuity: Continuity, doubt: Doubt | 'wrong-key'): stri
     name,
     doubt,
     seen === undefined && copy.ownAlias,
-    ...(isNewKey || isForged ? [handOver, useKey] : [useKey, handOver]),
+    mustReplace &&
+      seen?.root !== undefined &&
+      !isMerged && {
+        text: 'To receive that version with the old key',
+        restore: { ...copy.restore, keyFile: record.keyFile }
+      },
+    ...(isNewKey || isForged || (mustReplace && !isMistake) ? [handOver, useKey] : [useKey, handOver]),
     doubt === 'other-key' && { text: 'If that version is an import or your key is a recovery key, download it first.' }
   )
 }

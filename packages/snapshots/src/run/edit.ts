@@ -14,6 +14,7 @@ import { isSnapshotError, SnapshotError } from '../errors.ts'
 import { ENCRYPTION_FORMAT } from '../format/pages.ts'
 import type { Recipient } from '../format/pages.ts'
 import { editBaseOf } from '../legacy/index.ts'
+import { keyIdsOf } from '../trust/exclusion.ts'
 import { withIndex } from '../trust/record.ts'
 import type { TrustRecord } from '../trust/record.ts'
 import { acceptVersion, evidenceOf } from '../trust/versions.ts'
@@ -21,8 +22,9 @@ import { EncryptedEdit } from '../writer/encrypted-edit.ts'
 import type { EditBase } from '../writer/encrypted-edit.ts'
 import type { Edit, TransferProgress } from '../writer/interface.ts'
 import { randomId } from '../writer/objects.ts'
-import { callerOf, findAlias, liveVersions, ownerOf } from './alias.ts'
+import { callerOf, findAlias, isOfOtherUser, liveVersions, ownerOf } from './alias.ts'
 import { aliasKey, otherHistory, otherKey } from './continuity.ts'
+import { ExcludedKeys } from './excluded-keys.ts'
 import { inspect } from './previous.ts'
 import { parseRecipients, resolveRecipients } from './recipients.ts'
 import type { ResolvedRecipients } from './recipients.ts'
@@ -91,7 +93,7 @@ class EditAttempts {
   async run(caller: WhoAmI | undefined): Promise<AddedOutput> {
     const tried: (string | undefined)[] = []
     for (;;) {
-      const newest = await this.#read()
+      const newest = await this.#read(caller)
       const root = newest.base && cidToText(newest.base.root)
       tried.push(root)
       try {
@@ -105,7 +107,7 @@ class EditAttempts {
     }
   }
 
-  async #read(): Promise<Newest> {
+  async #read(caller: WhoAmI | undefined): Promise<Newest> {
     const { alias, ifCid, force } = this.#init
     // The record is read before the alias. Afterwards, it could contain the counter of a later edit from this machine.
     const recorded = await this.#local.read()
@@ -122,7 +124,7 @@ class EditAttempts {
     if (root === undefined && recorded.counter > 0 && !force) throw otherHistory(alias, 'older')
     if (root === undefined) return { described, record: recorded, base: undefined }
 
-    const { tree, protection } = await this.#open(root, recorded)
+    const { tree, protection } = await this.#open(root, { described, record: recorded }, caller)
     const typed = {
       alias,
       isOfOtherUser: false,
@@ -151,22 +153,37 @@ class EditAttempts {
     return { described, record, base: { root, directory, index, ...older } }
   }
 
-  async #open(root: CID, record: TrustRecord): ReturnType<typeof inspect> {
+  async #open(root: CID, newest: Omit<Newest, 'base'>, caller: WhoAmI | undefined): ReturnType<typeof inspect> {
     const session = this.#session
     try {
       return await inspect(session, root, () => session.requireKeys(cidToText(root)))
     } catch (error) {
       if (!isSnapshotError(error, 'ERR_WRONG_KEY')) throw error
-      throw otherKey(this.#init.alias, 'wrong-key', aliasKey(record, await session.keys()))
+      await this.#checkKeyFile({ ...newest, base: undefined }, caller, true)
+      throw otherKey(this.#init.alias, 'wrong-key', aliasKey(newest.record, await session.keys()))
     }
+  }
+
+  /** @param isReplaced - true if another key has written the newest version */
+  async #checkKeyFile(
+    { base, record, described }: Newest,
+    caller: WhoAmI | undefined,
+    isReplaced = false
+  ): Promise<ExcludedKeys> {
+    const [newest] = liveVersions(described)
+    const authenticated = base && newest && { version: newest.version, recipients: base.index.recipients }
+    const excluded = await ExcludedKeys.open(this.#session, { local: this.#local, described, record, authenticated })
+    excluded.checkKeyFile({ isOwner: !isOfOtherUser(this.#init.alias, caller), isReplaced, isEdit: base !== undefined })
+    return excluded
   }
 
   async #attempt({ base, record, described }: Newest, caller: WhoAmI | undefined): Promise<AddedOutput> {
     const { alias, recipients: to, onProgress } = this.#init
     const session = this.#session
     const local = this.#local
+    const excluded = await this.#checkKeyFile({ base, record, described }, caller)
     const upload = await this.#edit.applyTo(base)
-    this.#resolved ??= await resolveRecipients(session, { to, drop: [], local, described, record, caller })
+    this.#resolved ??= await resolveRecipients(session, { to, drop: [], local, described, record, caller, excluded })
     const { recipients } = this.#resolved
     if (base !== undefined) checkRecipients(base.index.recipients, recipients)
     await this.#resolved.save()
@@ -174,7 +191,8 @@ class EditAttempts {
     const header = { alias, owner: ownerOf(alias, caller), history, counter: record.counter, recipients }
     const keyFile = await session.keys()
     const identities = keyFile?.privateKeys ?? []
-    const attempt = { header, identities, onProgress, warn: session.warn, signal: session.signal }
+    const keyIds = keyIdsOf(alias, keyFile?.publicKeys)
+    const attempt = { header, identities, keyIds, onProgress, warn: session.warn, signal: session.signal }
     const { output, index } = await upload(attempt).catch(explainMissingBlocks)
     await local.update((current) => ({
       ...withIndex(current, index, 'written'),

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import { WholeFileTree } from '../legacy/index.ts'
 import { confirmedUsers } from '../legacy/records.ts'
+import type { ExclusionInputs } from '../trust/exclusion.ts'
 import { withIndex } from '../trust/record.ts'
 import type { TrustRecord } from '../trust/record.ts'
 import { isUnauthenticatedFormat } from '../trust/versions.ts'
@@ -10,10 +11,12 @@ import type { UploadSource } from '../writer/interface.ts'
 import { randomId } from '../writer/objects.ts'
 import type { WrittenDirectory } from '../writer/page-writer.ts'
 import type { SourceInit } from '../writer/source.ts'
-import { callerOf, ownerOf } from './alias.ts'
+import { callerOf, isOfOtherUser, liveVersions, ownerOf } from './alias.ts'
 import { checkContinuity } from './continuity.ts'
 import type { CopyUpload } from './copy-upload.ts'
+import { ExcludedKeys } from './excluded-keys.ts'
 import { findPrevious } from './previous.ts'
+import type { Search } from './previous.ts'
 import { parseRecipients, resolveRecipients } from './recipients.ts'
 import type { AliasRecord } from './records.ts'
 import type { Session } from './session.ts'
@@ -53,14 +56,27 @@ export async function encryptedUpload(session: Session, init: EncryptedAddInit):
   const [caller, search] = await Promise.all([callerOf(session.client, session.signal), findPrevious(session, known)])
   const { previous } = search
   const formerReaders = isUnauthenticatedFormat(search.newest) ? await formerReadersOf(session, init) : []
-  const warning = copy && checkContinuity({ ...init, ...known, ...search, copy, caller, formerReaders })
   const withPrevious = (record: TrustRecord): TrustRecord =>
     previous.index ? withIndex(record, previous.index, 'read') : record
+  const authenticated = lastOwnVersion(search, init)
+  const excluded = await ExcludedKeys.open(session, { local, described, record: init.record, authenticated })
+  const isReplaced = search.newest === 'wrong-key' || search.newest === 'other-key'
+  excluded.checkKeyFile({ isOwner: !isOfOtherUser(name, caller), isReplaced, isEdit: false })
+  const { hasRecordedKey: isRecordedKeyExcluded } = excluded
+  const warning =
+    copy && checkContinuity({ ...init, ...known, ...search, copy, caller, formerReaders, isRecordedKeyExcluded })
   // The version is recorded first. Otherwise, the peer could hide it after the upload is refused because of its
   // recipients.
   await local?.update(withPrevious)
   const record = withPrevious(init.record)
-  const { recipients, save } = await resolveRecipients(session, { ...typed, local, described, record, caller })
+  const { recipients, save } = await resolveRecipients(session, {
+    ...typed,
+    local,
+    described,
+    record,
+    caller,
+    excluded
+  })
   if (warning !== undefined) session.warn(warning)
   if (search.newest === 'wrong-key' && record.counter === 0 && typed.to.length === 0)
     session.warn('your key cannot read the previous version, so you must name each of its further recipients again')
@@ -87,6 +103,17 @@ export async function encryptedUpload(session: Session, init: EncryptedAddInit):
     onAdded
   })
   return { source, checksSizeAlone: guard.replacesPeer }
+}
+
+/** A writer that cannot read the newest version relies on its record, as it does for the continuity. */
+function lastOwnVersion(
+  { previous, version, newest }: Search,
+  { alias, record }: EncryptedAddInit
+): ExclusionInputs['authenticated'] {
+  if (previous.index !== undefined)
+    return version && { version: version.version, recipients: previous.index.recipients }
+  const [unreadable] = newest === 'unreadable' ? liveVersions(alias?.described) : []
+  return unreadable?.isEncrypted === true ? { version: unreadable.version, recipients: record.recipients } : undefined
 }
 
 /** Returns the users for whom an earlier release has encrypted the alias without `recipients`, and who still share it. */

@@ -9,6 +9,7 @@ import { chooseRecipients, isKey, usersToLookUp } from '../trust/recipients.ts'
 import { ROLES, splitAliasName, withStates } from '../trust/record.ts'
 import type { TrustRecord } from '../trust/record.ts'
 import { liveVersions, requireExtended } from './alias.ts'
+import type { ExcludedKeys } from './excluded-keys.ts'
 import type { RecordStore } from './record-store.ts'
 import type { AliasRecord } from './records.ts'
 import type { Session } from './session.ts'
@@ -24,6 +25,7 @@ export interface RecipientsInit {
   /** The trust record, including the newest version that a key of the user has written. */
   readonly record: TrustRecord
   readonly caller: WhoAmI | undefined
+  readonly excluded: ExcludedKeys
 }
 
 export interface ResolvedRecipients {
@@ -60,15 +62,20 @@ export async function resolveRecipients(session: Session, init: RecipientsInit):
   checkOwner(init)
   if (keyFile === undefined && omitsKeyFile(init)) throw noKey(init)
   const users = usersToLookUp(typed, record.typed)
-  const userKeys = await trustedKeys(session.store, users)
+  const formerWriters = described?.formerWriters?.map(({ name }) => name) ?? []
+  const userKeys = await trustedKeys(session.store, [...users, ...formerWriters])
+  // A former writer may have been removed, and then gets the refusal of an ended share.
+  const required = to.filter((name) => !formerWriters.includes(name))
   const inherited = inheritedStates(record, userKeys)
   const choice = chooseRecipients({
     typed,
     recorded: { ...withStates(record, inherited), userKeys },
     authenticated: record.recipients,
-    reported: { caller: caller?.name, shares: described, userKeys: await publishedKeys(session, users, to) }
+    reported: { caller: caller?.name, shares: described, userKeys: await publishedKeys(session, users, required) }
   })
   if (choice.recipients.length === 0) throw noKey(init)
+  const chosen = choice.recipients.map(({ key }) => key)
+  init.excluded.checkRecipients(chosen, to)
   for (const [user, keys] of choice.firstUses) {
     await trustKeys(session.store, user, keys)
     for (const key of keys) session.notify(`trusting the public key of ${user} on first use: ${key}`)

@@ -1,7 +1,8 @@
 import { reasonOf, SnapshotError } from '../errors.ts'
 import { upgradeRecord } from '../legacy/records.ts'
-import { NO_RECORD, RECIPIENT_STATES, splitAliasName, withStates } from '../trust/record.ts'
-import type { RecipientState, TrustRecord } from '../trust/record.ts'
+import { withExclusions } from '../trust/exclusion.ts'
+import { NO_RECORD, RECIPIENT_STATES, splitAliasName, withStates, writerKeys } from '../trust/record.ts'
+import type { Exclusion, RecipientState, TrustRecord } from '../trust/record.ts'
 import type { Entries, RecordStore } from './record-store.ts'
 
 /**
@@ -60,16 +61,30 @@ export class AliasRecord {
 
   /**
    * Records that the user has shared the alias, or has canceled a share. A writer gets the key file of the alias, and
-   * so does not become a recipient.
+   * so does not become a recipient. When their write access ends, that key is excluded.
    *
    * @param reportedName - the full name of the alias, as the peer has reported it
+   * @param wasWriter - true if the peer has listed the user as a writer before the change
    */
-  async share(user: string, access: 'read' | 'write' | 'none', reportedName: string): Promise<void> {
-    if (access === 'read') return this.update((record) => withStates(record, [[user, 'reader']]))
-    if (access === 'write') return this.update(({ typed }) => ({ typed: typed.map(withoutCancellation(user)) }))
+  async share(user: string, access: 'read' | 'write' | 'none', reportedName: string, wasWriter = false): Promise<void> {
     // A job can use either form of the name. The reported name is untrusted, so it can only lose a recipient.
-    for (const name of new Set([this.name, splitAliasName(this.name).name, reportedName]))
-      await new AliasRecord(this.#store, name, this.#warn).update((record) => withStates(record, [[user, 'canceled']]))
+    const forms = (...names: string[]): AliasRecord[] =>
+      Array.from(new Set(names), (name) => new AliasRecord(this.#store, name, this.#warn))
+    const { name: shortName } = splitAliasName(this.name)
+    const records = forms(this.name, shortName, reportedName)
+    if (access === 'write') {
+      for (const each of records.filter(({ name }) => splitAliasName(name).name === shortName))
+        await each.update(({ excluded }) => ({ excluded: excluded?.filter((entry) => entry.user !== user) }))
+      return this.update(({ typed, writers = [] }) => ({
+        typed: typed.map(withoutCancellation(user)),
+        writers: [...new Set([...writers, user])]
+      }))
+    }
+    const all = await Promise.all(records.map((each) => each.read()))
+    if (wasWriter || all.some(({ writers }) => writers?.includes(user)))
+      for (const each of records) await each.update((record) => withoutWriter(record, user))
+    if (access === 'read') return this.update((record) => withStates(record, [[user, 'reader']]))
+    for (const each of records) await each.update((record) => withStates(record, [[user, 'canceled']]))
   }
 
   #recordIn(entries: Entries): TrustRecord {
@@ -84,6 +99,26 @@ export class AliasRecord {
     )
     return { ...newest, isEncrypted: records.some(({ isEncrypted }) => isEncrypted) }
   }
+}
+
+/** Returns the excluded keys of all aliases and hosts, because a key file can serve several. */
+export async function recordedExclusions(store: RecordStore): Promise<(Exclusion & { alias: string })[]> {
+  return Object.entries(await store.read('aliases')).flatMap(([id, entry]) => {
+    // A damaged record stops only the job of its own alias.
+    const { excluded } = (entry ?? {}) as { excluded?: unknown }
+    const alias = id.slice(id.lastIndexOf(' ') + 1)
+    return Array.isArray(excluded) ? excluded.filter(isExclusion).map((each) => ({ ...each, alias })) : []
+  })
+}
+
+function withoutWriter({ recipients, writers, excluded }: TrustRecord, user: string): Partial<TrustRecord> {
+  const added = Array.from(writerKeys(recipients), (key) => ({ user, key, isTyped: true }))
+  return { writers: writers?.filter((name) => name !== user), excluded: withExclusions(excluded, added) }
+}
+
+function isExclusion(value: unknown): value is Exclusion {
+  const { user, key, isTyped } = (value ?? {}) as Partial<Exclusion>
+  return typeof user === 'string' && typeof key === 'string' && typeof isTyped === 'boolean'
 }
 
 type Typed = TrustRecord['typed'][number]
@@ -102,6 +137,8 @@ function isRecord(value: unknown): value is TrustRecord {
     omitted,
     retired,
     inherited = [],
+    writers = [],
+    excluded = [],
     sizes = {},
     acceptsOtherKeys
   } = value as Partial<TrustRecord>
@@ -116,6 +153,9 @@ function isRecord(value: unknown): value is TrustRecord {
     Array.isArray(omitted) &&
     Array.isArray(retired) &&
     Array.isArray(inherited) &&
+    Array.isArray(writers) &&
+    Array.isArray(excluded) &&
+    excluded.every(isExclusion) &&
     typeof sizes === 'object' &&
     sizes !== null &&
     Object.values(sizes).every(Number.isSafeInteger) &&

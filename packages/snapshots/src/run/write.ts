@@ -10,6 +10,7 @@ import { LiveFiles } from '../files/live-files.ts'
 import { surveyOf } from '../files/survey.ts'
 import { ARCHIVE_WALK, checkNoLinks, followedPath, isDirectoryPath } from '../files/walk.ts'
 import type { WalkOptions } from '../files/walk.ts'
+import { keyIdsOf } from '../trust/exclusion.ts'
 import { NO_RECORD, splitAliasName } from '../trust/record.ts'
 import type { TrustRecord } from '../trust/record.ts'
 import type { ChangedFile, TransferProgress, UploadSource } from '../writer/interface.ts'
@@ -179,7 +180,8 @@ async function startRun(session: Session, init: WriteSnapshotInit, isDryRun: boo
   const copy = local && (await CopyUpload.open(session, { ...settings, name: local.name, described: alias?.described }))
   try {
     await copy?.check()
-    const target = params.alias && { ...params.alias, ...copy?.conditions }
+    const keyIds = local && keyFile && keyIdsOf(local.name, keyFile.publicKeys)
+    const target = params.alias && { ...params.alias, ...copy?.conditions, keyIds }
     const common = { ...prepared, params: { ...params, alias: target }, manifest: isDryRun ? undefined : copy?.draft }
     const encryption = {
       local,

@@ -1,4 +1,5 @@
 import { compareText } from '@ipfs-cluster/api'
+import type { Alias } from '@ipfs-cluster/api'
 import { refusal, SnapshotError } from '../errors.ts'
 import type { Remedy } from '../errors.ts'
 import type { Recipient } from '../format/pages.ts'
@@ -43,7 +44,9 @@ export interface RecipientInputs {
   readonly reported: {
     readonly caller: string | undefined
     /** The users that the alias is shared with. Undefined if the alias does not exist. */
-    readonly shares: { readonly readers: readonly string[]; readonly writers: readonly string[] } | undefined
+    readonly shares:
+      | ({ readonly readers: readonly string[]; readonly writers: readonly string[] } & Pick<Alias, 'formerWriters'>)
+      | undefined
     /** The valid public keys that the {@link usersToLookUp} have published. */
     readonly userKeys: ReadonlyMap<string, readonly string[]>
   }
@@ -128,10 +131,10 @@ function checkTyped(inputs: RecipientInputs): void {
       'ERR_FAILED',
       `cannot drop ${contradicted}: you have also named it as a recipient, or it is in your key file`
     )
-  for (const [name, state] of recorded.typed) {
-    const hasEnded = state === 'canceled' || (SHARED.includes(state) && isMember(name, inputs) === false)
-    if (hasEnded && typed.to.includes(name)) throw shareEnded(name, typed.alias, { omit: { recipients: [name] } })
-  }
+  const hasEnded = ([name, state]: TrustRecord['typed'][number]): boolean =>
+    state === 'canceled' || (SHARED.includes(state) && isMember(name, inputs) === false)
+  for (const name of [...recorded.typed.filter(hasEnded).map(([user]) => user), ...canceledWriters(inputs).keys()])
+    if (typed.to.includes(name)) throw shareEnded(name, typed.alias, { omit: { recipients: [name] } })
 }
 
 function statesAfter(inputs: RecipientInputs, warnings: Warning[]): States {
@@ -154,7 +157,8 @@ function statesAfter(inputs: RecipientInputs, warnings: Warning[]): States {
   for (const [name, state] of states) {
     const isShared = isMember(name, inputs) === true
     if (state === 'named' && isShared && !isKey(name) && name !== owner) states.set(name, 'member')
-    if (!SHARED.includes(state) || isShared) continue
+    const isCanceled = state === 'named' && name !== owner && canceledWriters(inputs).has(name)
+    if (!isCanceled && (!SHARED.includes(state) || isShared)) continue
     states.set(name, typed.to.includes(name) ? 'named' : 'dropped')
     if (!typed.to.includes(name))
       warnings.push({ name, text: `${NOT_FOR} ${name}, because the peer reports no share with them` })
@@ -206,13 +210,11 @@ function keysOfUser(
 }
 
 /** The peer could claim any key for a canceled user, so such a key causes a refusal instead of being dropped. */
-function checkCanceledKeys(
-  namedKeys: readonly string[],
-  states: States,
-  { typed, recorded, reported }: RecipientInputs
-): void {
-  for (const [name, state] of states) {
-    const ofUser = state === 'canceled' ? (recorded.userKeys.get(name) ?? reported.userKeys.get(name) ?? []) : []
+function checkCanceledKeys(namedKeys: readonly string[], states: States, inputs: RecipientInputs): void {
+  const { typed, recorded, reported } = inputs
+  const writers = canceledWriters(inputs)
+  for (const name of [...states.keys().filter((each) => states.get(each) === 'canceled'), ...writers.keys()]) {
+    const ofUser = [...(recorded.userKeys.get(name) ?? reported.userKeys.get(name) ?? []), ...(writers.get(name) ?? [])]
     const keys = namedKeys.filter((key) => ofUser.includes(key) && !typed.ownKeys.includes(key))
     const omit = { recipients: keys.filter((key) => typed.to.includes(key)) }
     if (keys.length > 0) throw shareEnded(name, typed.alias, { omit, add: { droppedRecipients: keys } })
@@ -288,6 +290,12 @@ function shareEnded(user: string, alias: string, change: Omit<Remedy, 'text'>): 
 /** @returns undefined if the alias does not exist */
 function isMember(name: string, { reported: { shares } }: RecipientInputs): boolean | undefined {
   return shares && [...shares.readers, ...shares.writers].includes(name)
+}
+
+/** Returns the published keys of the former writers who are no readers either. Any machine may have canceled them. */
+function canceledWriters(inputs: RecipientInputs): Map<string, readonly string[]> {
+  const canceled = inputs.reported.shares?.formerWriters?.filter(({ name }) => !isMember(name, inputs) && !isKey(name))
+  return new Map(canceled?.map(({ name, publicKeys }) => [name, publicKeys.map((key) => key.toLowerCase())]))
 }
 
 function ownerIn({ alias }: RecipientInputs['typed']): string | undefined {

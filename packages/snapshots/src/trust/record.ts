@@ -17,6 +17,14 @@ export type RecipientState = (typeof RECIPIENT_STATES)[number]
 /** The values of `Recipient.role`. The role of a user is `user:` followed by the name. */
 export const ROLES = { writer: 'writer', named: 'named', user: 'user:' }
 
+/** A public key whose private key a former writer has. */
+export interface Exclusion {
+  readonly user: string
+  readonly key: string
+  /** True if this machine has ended the write access, and false if the peer has reported it. */
+  readonly isTyped: boolean
+}
+
 /** The data that a machine saves about one alias. */
 export interface TrustRecord {
   readonly isEncrypted: boolean
@@ -34,6 +42,10 @@ export interface TrustRecord {
   readonly omitted: readonly string[]
   /** The public keys that have written an earlier version, but not the one with that counter. */
   readonly retired: readonly string[]
+  /** The users to whom this machine has given write access. */
+  readonly writers?: readonly string[] | undefined
+  /** The keys for which nothing is encrypted any more. */
+  readonly excluded?: readonly Exclusion[] | undefined
   /** The keys that a record of format 1 has kept as recipients without typed input, until the next upload types them. */
   readonly inherited?: readonly string[] | undefined
   /** The bytes of plaintext of recent versions, by their CIDs. */
@@ -100,7 +112,8 @@ export function withIndex(
   }
 }
 
-function writerKeys(recipients: readonly Recipient[]): Set<string> {
+/** Returns the keys that have written a version. */
+export function writerKeys(recipients: readonly Recipient[]): Set<string> {
   return new Set(recipients.filter(({ role }) => role === ROLES.writer).map(({ key }) => key))
 }
 

@@ -34,6 +34,8 @@ export interface EditAttempt extends UploadListeners {
   readonly header: Pick<Index, 'alias' | 'owner' | 'history' | 'counter' | 'recipients'>
   /** The private keys that authenticate the new version. */
   readonly identities: readonly string[]
+  /** See `AliasTarget.keyIds`. */
+  readonly keyIds: readonly string[]
 }
 
 /**
@@ -105,7 +107,10 @@ export class EncryptedEdit implements AsyncDisposable {
       base: base?.directory.pieces
     }
     const live = this.#edit.action === 'put' ? this.#edit.source.walk.live : undefined
-    const params = { ...paramsOf(options), alias: { name: header.alias, isEdit: true, ifCid: base?.root } }
+    const params = {
+      ...paramsOf(options),
+      alias: { name: header.alias, isEdit: true, ifCid: base?.root, keyIds: attempt.keyIds }
+    }
     let written: WrittenDirectory | undefined
     const source: IncrementalSource = {
       cache,

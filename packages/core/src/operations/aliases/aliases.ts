@@ -9,7 +9,16 @@ import {
   RETENTION_RULES,
   Time
 } from '@ipfs-cluster/api'
-import type { Alias, AliasAccess, AliasRules, AliasSettings, PeerId, PinOptions, RunOrder } from '@ipfs-cluster/api'
+import type {
+  Alias,
+  AliasAccess,
+  AliasRules,
+  AliasSettings,
+  FormerWriter,
+  PeerId,
+  PinOptions,
+  RunOrder
+} from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { KeyedQueue, messageOf, withDeadline, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -62,6 +71,7 @@ import {
   withoutRules
 } from './deployment.ts'
 import type { Deployment } from './deployment.ts'
+import { checkKeyIds, formerWriterOf } from './former-writers.ts'
 import { parentsFor } from './forks.ts'
 import type { History } from './history.ts'
 import { merge } from './merge.ts'
@@ -81,7 +91,7 @@ const MAX_EXPLAINED = 12
 export interface AliasesComponents extends VersionCostsComponents, ActivationComponents {
   peerId: PeerId
   holdings: Pick<ClusterHoldings, 'latest' | 'refresh'>
-  users: Pick<Users, 'get' | 'find'>
+  users: Pick<Users, 'get' | 'find' | 'publicKeys'>
   requests: Pick<PinRequests, 'put' | 'update' | 'remove'>
   pinning: Pick<Pinning, 'checkWritable' | 'withFactors'>
   policies: Pick<Policies, 'select'>
@@ -176,7 +186,9 @@ export class Aliases {
     checkSettings(alias, deployment)
     const history = await this.#latest(alias, abort)
     checkConditions(alias, history, deployment)
-    checkOtherWork(history, deployment, table.shares.describe(fullName(alias)).writers.length > 0)
+    const { writers, formerWriters = [] } = table.shares.describe(fullName(alias))
+    checkKeyIds(formerWriters, deployment.keyIds)
+    checkOtherWork(history, deployment, writers.length > 0)
     checkKept(history, deployment)
     checkCapacity(alias, history, deployment)
     if (history.newest === undefined) checkAliasCount(alias, table.names(alias.owner).length)
@@ -351,14 +363,35 @@ export class Aliases {
         throw new ClusterError('ERR_BAD_REQUEST', 'only the alias of a user can be shared, and only with another user')
       const isNew = table.shares.accessOf(name, user) === undefined
       if (isNew) await users.get(user)
-      if (access === undefined) return records.change([table.shares.revoke(name, user)])
-      if (isNew && Object.values(table.shares.describe(name)).flat().length >= MAX_SHARES)
+      if (access === undefined) return records.change([await this.#revoke(name, user)])
+      if (isNew && table.shares.usersOf(name).length >= MAX_SHARES)
         throw new ClusterError(
           'ERR_QUOTA',
           `the alias is shared with the maximum of ${MAX_SHARES} users. Unshare it with one`
         )
-      await records.change([table.shares.grant(name, user, access)])
+      const ended = access.write ? undefined : await this.#asFormerWriter(name, user)
+      await records.change([table.shares.grant(name, user, access, ended)])
     })
+  }
+
+  /** Cancels each share that lets a user write. Call it before the user is removed, with their public keys. */
+  async cancelWriter(user: string): Promise<void> {
+    const { records, table } = this.#components
+    await table.loaded()
+    const names = table.shares.aliasesOf(user).filter((name) => table.shares.isWriter(name, user))
+    if (names.length > 0) await records.change(await Promise.all(names.map((name) => this.#revoke(name, user))))
+  }
+
+  async #revoke(name: string, user: string): Promise<Change> {
+    return this.#components.table.shares.revoke(name, user, await this.#asFormerWriter(name, user))
+  }
+
+  /** @returns undefined unless the user is a writer of the alias now */
+  async #asFormerWriter(name: string, user: string): Promise<FormerWriter | undefined> {
+    const { table, users } = this.#components
+    if (!table.shares.isWriter(name, user)) return undefined
+    const publicKeys = (await users.find(user)) === undefined ? [] : await users.publicKeys(user)
+    return formerWriterOf(user, table.history(name), publicKeys)
   }
 
   /**
@@ -573,14 +606,15 @@ export class Aliases {
   ): Promise<string | undefined> {
     const { peerId: peer, table, requests, records } = this.#components
     const name = fullName(alias)
-    const { options, retention, follow, start, source } = deployment
+    const { options, retention, follow, start, source, keyIds } = deployment
     const history = table.history(name)
     const next = history.nextOrder(Date.now())
     const order = start !== undefined && compareRuns(start, next) < 0 ? start : next
     const winner = history.versions.find((each) => isLive(each) && compareRuns(each.alias.order, order) > 0)
     const lowered = loweredBy(history, retention)
     const { replicationFactorMin, replicationFactorMax } = options
-    const run = { peer, follow, replicationFactorMin, replicationFactorMax, ...(source !== undefined && { source }) }
+    const origin = { ...(source !== undefined && { source }), ...(keyIds !== undefined && { keyIds: [...keyIds] }) }
+    const run = { peer, follow, replicationFactorMin, replicationFactorMax, ...origin }
     // The rules of a later run must not be lowered by an earlier one, so they are lowered only if this run wins.
     const due = winner === undefined ? lowered : undefined
     const added = { ...(await this.#newTag(alias, content, deployment)), ...run, order, lowered: due }
@@ -648,6 +682,7 @@ export class Aliases {
       isEdit,
       isIncomplete: isIncompleteIn(history, cid, deployment),
       importOptions,
+      keyIds: versions.find((version) => version.cid.equals(cid))?.alias.keyIds ?? [],
       base: hasBase ? base : undefined
     }
   }
@@ -681,7 +716,7 @@ export class Aliases {
 
   async #remove(name: string): Promise<void> {
     const { records, table } = this.#components
-    await records.change(table.shares.revokeAll(name))
+    await records.change(await Promise.all(table.shares.usersOf(name).map((user) => this.#revoke(name, user))))
     await table.ipns.onRemoval(name)
     await this.#pruning.removeAll(name)
     await records.change([FOLLOW_FAILURES.delete(name)])

@@ -5,6 +5,7 @@ import {
   defaultPinOptions,
   describeCollapse,
   MAX_KEEP,
+  MAX_KEY_IDS,
   quote,
   RETENTION_OPTIONS,
   RETENTION_RULES,
@@ -33,6 +34,8 @@ const MAX_INTERVAL = 7 * 86_400
 const MAX_LABELS_SIZE = 1024
 
 const SOURCE = /^[\w.-]{1,64}$/
+
+const KEY_ID = /^[0-9a-f]{32}$/
 
 /** The maximum number of versions of one alias that can wait for their replicas. */
 export const MAX_PENDING = 10
@@ -77,6 +80,8 @@ export interface Deployment {
   readonly isEdit?: boolean | undefined
   /** See `AliasTarget.isIncomplete`. @default the mark of a version with the same content, or of the edited version */
   readonly isIncomplete?: boolean | undefined
+  /** See `AliasTarget.keyIds`. @default those of a version with the same content */
+  readonly keyIds?: readonly string[] | undefined
   /** See `AliasTarget.refusesShrink`. @default false */
   readonly refusesShrink?: boolean | undefined
   /** See `AliasTag.importOptions`. @default the options of a version with the same content, or of the edited version */
@@ -171,11 +176,13 @@ export function checkMaxAge(seconds = 0): void {
  *
  * @throws ClusterError `ERR_BAD_REQUEST` if a setting is invalid
  */
-export function checkSettings(alias: AliasName, { options, retention, follow, source }: Deployment): void {
+export function checkSettings(alias: AliasName, { options, retention, follow, source, keyIds = [] }: Deployment): void {
   const { interval: minInterval } = limitsOf(alias)
   checkRetention(retention)
   if (source !== undefined && !SOURCE.test(source))
     throw invalid('the source is invalid. Use up to 64 letters, digits, dots, hyphens and underscores')
+  if (keyIds.length > MAX_KEY_IDS || !keyIds.every((id) => KEY_ID.test(id)))
+    throw invalid(`the key IDs are invalid. Use up to ${MAX_KEY_IDS}, each of 32 hex digits`)
   if (follow?.path.startsWith('/ipns/') === false)
     throw invalid('cannot follow a CID, because it never changes. Use a target of the form /ipns/NAME')
   if (

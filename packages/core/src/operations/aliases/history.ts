@@ -126,7 +126,7 @@ export class History {
     return this.versions.filter((version) => text === versionId(version) || text === String(version.alias.number))
   }
 
-  describe(): Omit<Alias, 'name' | 'followError' | 'readers' | 'writers'> {
+  describe(): Omit<Alias, 'name' | 'followError' | 'readers' | 'writers' | 'formerWriters'> {
     const { current, newest, rules } = this
     const successes = this.versions.map(({ alias }) => alias.succeededAt).filter((time) => !time.isZero)
     const forks = new Set(findForks(this.versions))

@@ -1,8 +1,9 @@
 import { unknownRestrictionsOf } from '@ipfs-cluster/api'
-import type { Alias, AliasAccess, ShareRecord } from '@ipfs-cluster/api'
+import type { Alias, AliasAccess, FormerWriter, ShareRecord } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import { REVOKED_SHARES, SHARES } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
+import { joinFormerWriters } from './former-writers.ts'
 
 interface ShareState {
   share?: ShareRecord | undefined
@@ -43,10 +44,14 @@ export class Shares {
     return unknownRestrictionsOf(share).length === 0 ? share : undefined
   }
 
-  /** Ends all shares of an alias, including shares with a restriction from a newer release. */
-  revokeAll(alias: string): Change[] {
-    const users = [...(this.#states.get(alias)?.keys() ?? [])]
-    return users.filter((user) => this.#inForce(alias, user) !== undefined).map((user) => this.revoke(alias, user))
+  /** The users who share an alias, including those with a restriction from a newer release. */
+  usersOf(alias: string): string[] {
+    return [...(this.#states.get(alias)?.keys() ?? [])].filter((user) => this.#inForce(alias, user) !== undefined)
+  }
+
+  /** True for a share with write access, even with a restriction from a newer release. */
+  isWriter(alias: string, user: string): boolean {
+    return this.#inForce(alias, user)?.write === true
   }
 
   #inForce(alias: string, user: string): ShareRecord | undefined {
@@ -59,20 +64,40 @@ export class Shares {
     return [...this.#states.keys().filter((alias) => this.accessOf(alias, user) !== undefined)]
   }
 
-  describe(alias: string): Pick<Alias, 'readers' | 'writers'> {
+  describe(alias: string): Pick<Alias, 'readers' | 'writers' | 'formerWriters'> {
     const users = [...(this.#states.get(alias)?.keys() ?? [])].sort()
     const having = (write: boolean): string[] => users.filter((user) => this.accessOf(alias, user)?.write === write)
-    return { readers: having(false), writers: having(true) }
+    const formerWriters = users.flatMap((user) =>
+      this.isWriter(alias, user) ? [] : (this.#asFormer(alias, user) ?? [])
+    )
+    return { readers: having(false), writers: having(true), ...(formerWriters.length > 0 && { formerWriters }) }
   }
 
-  grant(alias: string, user: string, { write }: AliasAccess): Change {
+  /** @param ended - set if the change takes the write access away */
+  grant(alias: string, user: string, { write }: AliasAccess, ended?: FormerWriter): Change {
     const { share } = this.#states.get(alias)?.get(user) ?? {}
-    return SHARES.put(`${alias}:${user}`, { ...share, write, generation: this.#generation(alias, user) })
+    const formerWriter = this.#asFormer(alias, user, ended)
+    return SHARES.put(`${alias}:${user}`, { ...share, write, generation: this.#generation(alias, user), formerWriter })
   }
 
-  /** Returns the change that revokes a share, even a share that has not reached this peer yet. */
-  revoke(alias: string, user: string): Change {
-    return REVOKED_SHARES.put(`${alias}:${user}`, { write: false, generation: this.#generation(alias, user) })
+  /**
+   * Returns the change that revokes a share, even a share that has not reached this peer yet.
+   *
+   * @param ended - set if the change takes the write access away
+   */
+  revoke(alias: string, user: string, ended?: FormerWriter): Change {
+    const formerWriter = this.#asFormer(alias, user, ended)
+    return REVOKED_SHARES.put(`${alias}:${user}`, {
+      write: false,
+      generation: this.#generation(alias, user),
+      formerWriter
+    })
+  }
+
+  #asFormer(alias: string, user: string, ended?: FormerWriter): FormerWriter | undefined {
+    const { share, revocation } = this.#states.get(alias)?.get(user) ?? {}
+    const [later, earlier] = this.#inForce(alias, user) === undefined ? [revocation, share] : [share, revocation]
+    return joinFormerWriters(ended, later?.formerWriter, earlier?.formerWriter)
   }
 
   /** Returns the generation of the share in force, or else of the next share. */

@@ -47,6 +47,7 @@ export function accessView(useCases: UseCases, gate: Gate): ClusterAccess {
     removeUser: (user, { unpin = false, revoke = false, ...options } = {}) =>
       call({ kind: 'remove-user', user }, options, async () => {
         if (unpin) useCases.facts.checkSupported()
+        await aliases.cancelWriter(user)
         await users.remove(user)
         if (unpin) await aliases.removeAllOf(user)
         if (unpin) for await (const batch of requests.byCreation(user)) await requests.remove(batch)

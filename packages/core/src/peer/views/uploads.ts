@@ -120,7 +120,7 @@ export async function prepareUpload(
   const start = run === undefined ? await aliases.start(alias, abort) : parseRun(run)
   const retention = retentionChanges((rule) => target[rule])
   const settings = { options: params, retention, importOptions: formatImportOptions(params) }
-  const conditions = { ifCid, ifSeen, takeOver, refusesShrink }
+  const conditions = { ifCid, ifSeen, takeOver, refusesShrink, keyIds: target.keyIds }
   const deployment = { ...settings, ...conditions, source, start, isEdit, isIncomplete, ...callerOf(gate, alias) }
   const options = await aliases.prepare(alias, deployment, abort)
   const placed = withPolicyName({ ...params, ...options }, await requests.policyFor(alias.owner, options))

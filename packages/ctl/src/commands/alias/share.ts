@@ -21,8 +21,9 @@ key from now on. They cannot decrypt earlier versions, so add a new one. A chang
 of recipients uploads all files again, which needs quota for their full size.
 
 The writers of an encrypted alias share a key file instead, which is made for
-that alias alone. Never give away your personal key. To exclude a writer, cancel
-the share, and move to a new key file.
+that alias alone. Never give away your personal key. Once you cancel a writer or
+make them a reader, "add" and edits refuse that key on every machine. Move to a
+new key file, as the refusal describes.
 
 After --cancel, new versions are not encrypted for a reader, even if you have
 named them with --to. They can still pin and decrypt the earlier versions whose
@@ -48,10 +49,10 @@ CIDs they have.
         : await client.aliases.share(name, user, { write: flags.write })
       const access = flags.write ? 'write' : 'read'
       const record = aliasRecord(this.context, hosts, name)
-      await record.share(user, flags.cancel ? 'none' : access, alias.name)
+      const wasWriter = before?.writers.includes(user) === true
+      await record.share(user, flags.cancel ? 'none' : access, alias.name, wasWriter)
       output.print(aliasPrinter, alias)
       output.end()
-      const wasWriter = before?.writers.includes(user) === true
       if (alias.encrypt !== true || !(flags.write || wasWriter)) return
       const { keyFile } = await record.read()
       if (flags.write && keyFile !== undefined && !isPersonalKey(this.context, keyFile))
@@ -63,7 +64,7 @@ CIDs they have.
       this.context.stderr.write(
         flags.write
           ? `${user} needs a key file that is made for this alias, never your personal one. ${steps} Give that file to ${user}.\n`
-          : `${user} can decrypt new versions until you move to a new key file. ${steps} Give that file to the other writers.\n`
+          : `${user} has the key of this alias, so "add" is refused until you move to a new key file. Run "ipfs-cluster-ctl key add --key-file ${file}". Then run "add" with "--key-file ${file}" from now on. Give that file to the other writers.\n`
       )
     })
   }

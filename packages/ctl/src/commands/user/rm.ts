@@ -8,7 +8,8 @@ export class UserRmCommand extends CtlCommand {
   static override summary = 'Remove a user'
   static override description = `
 Removes a user and invalidates all of their tokens. You cannot undo the
-removal or reuse the name.
+removal or reuse the name. If the user was a writer of an encrypted alias, its
+owner must move to a new key file.
 
 The command lists the tokens, users, public keys and webhooks that the user has
 created for others, directly or with a token that they issued. An administrator
