@@ -13,6 +13,9 @@ import { until } from '../harness/until.ts'
 
 const EMBEDDED = { ipfsPort: undefined }
 
+/** A peer with a loopback node, which would serve a public member. */
+const LENIENT = { ...EMBEDDED, env: { CLUSTER_IPFSNODE_REFUSEPUBLICNODES: 'false' } }
+
 /** Waits until a dry run of a plain snapshot is refused for a reason, or else is accepted. */
 async function untilSnapshot(peer: Peer, reason?: string): Promise<void> {
   const source = join(peer.directory, 'notes.txt')
@@ -27,7 +30,7 @@ needs('kubo', 'namespaces').describe('a plain snapshot', () => {
   it('is refused while a member is public or down', async () => {
     await using namespace = await Namespace.open()
     await using cluster = new TestCluster({ namespace })
-    const first = await cluster.add(undefined, EMBEDDED)
+    const first = await cluster.add(undefined, LENIENT)
     await untilSnapshot(first)
     const second = await cluster.add(undefined, { ...EMBEDDED, env: { CLUSTER_IPFSNODE_PROFILE: 'online' } })
     await untilSnapshot(first, 'the IPFS node of peer1 is public')
@@ -36,6 +39,25 @@ needs('kubo', 'namespaces').describe('a plain snapshot', () => {
     second.env['CLUSTER_IPFSNODE_PROFILE'] = 'offline'
     await cluster.join(second)
     await untilSnapshot(first)
+  })
+
+  it('is accepted beside a public member only while all others refuse it', async () => {
+    await using namespace = await Namespace.open()
+    await using cluster = new TestCluster({ namespace })
+    const add = (profile: string): Promise<Peer> =>
+      cluster.add(undefined, {
+        ...EMBEDDED,
+        init: ['--ipfs-profile', profile],
+        env: { CLUSTER_IPFSNODE_PROFILE: profile }
+      })
+    const first = await add('private')
+    const second = await add('online')
+    await cluster.settled()
+    await untilSnapshot(first)
+    await untilSnapshot(second, 'the IPFS node of peer1 is public')
+    await cluster.add(undefined, LENIENT)
+    await cluster.settled()
+    await untilSnapshot(first, 'the IPFS node of peer1 is public')
   })
 
   it('is accepted once Kubo runs with a swarm key', async () => {

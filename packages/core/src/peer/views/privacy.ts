@@ -5,22 +5,24 @@ import type { UseCases } from '../use-cases.ts'
 
 /** See `Cluster.privacy`. Each doubt counts as public, because published content cannot be recalled. */
 export async function privacyOf(useCases: UseCases, options?: AbortOptions): Promise<Privacy> {
-  const { peerTable, removalGate } = useCases
+  const { peerId, metrics, facts, peerTable, recipients, removalGate } = useCases
   // A peer that has never synced does not have the list of members.
   const unsynced = await removalGate.whyNeverSynced(options)
-  const members = [...peerTable.members().map(({ id }) => id), ...peerTable.silent()]
-  const reason = members.map((peer) => whyPublic(useCases, peer)).find(Boolean) ?? unsynced
+  const foreign = recipients.foreign()
+  const members = [...peerTable.members().map(({ id }) => id), ...peerTable.silent()].filter((id) => !foreign.has(id))
+  const others = members.filter((peer) => peer === peerId || pingOf(metrics, peer).ipfsNetwork !== 'public')
+  // A public member could fetch the content from any member that does not refuse it.
+  const refusesPublic =
+    facts.current.isPrivate || others.every((peer) => pingOf(metrics, peer).refusedNodes !== undefined)
+  const reason = (refusesPublic ? others : members).map((peer) => whyPublic(useCases, peer)).find(Boolean) ?? unsynced
   return { isPrivate: reason === undefined, reason }
 }
 
-/** @returns undefined if a member cannot publish new content */
-function whyPublic({ metrics, facts, peers, peerTable }: UseCases, peer: PeerId): string | undefined {
+/** @returns undefined if the IPFS node of a member is known to be private */
+function whyPublic({ metrics, peers, peerTable }: UseCases, peer: PeerId): string | undefined {
   const { ipfsNetwork, hasSwarmKey } = pingOf(metrics, peer)
   const name = peers.nameOf(peer)
-  if (ipfsNetwork === 'public') {
-    const isRefused = peer !== peers.peerId && facts.current.isPrivate
-    return isRefused ? undefined : `the IPFS node of ${name} is public`
-  }
+  if (ipfsNetwork === 'public') return `the IPFS node of ${name} is public`
   if (ipfsNetwork !== undefined || hasSwarmKey === true) return undefined
   return peerTable.get(peer).liveness === 'up'
     ? `the IPFS node of ${name} is not known to have a swarm key`
