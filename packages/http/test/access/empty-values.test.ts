@@ -5,13 +5,20 @@ import { ServedPeer } from '@ipfs-cluster/testing/http/access/served-peer'
 import { FakeCluster, PEER } from '@ipfs-cluster/testing/http/fake-cluster'
 import { serve } from '@ipfs-cluster/testing/http/serve'
 import { describe, expect, it } from '@jest/globals'
+import { ConsoleLogins } from '../../src/auth/console-logins.ts'
 import { EventFeed, restRoutes } from '../../src/rest/index.ts'
 import { restOpenApi } from '../../src/rest/routes/openapi.ts'
 import { tokenRoute } from '../../src/server/common-routes.ts'
+import { ticketRoutes } from '../../src/server/ticket-routes.ts'
 
 const served = new ServedPeer()
 
-const ROUTES = [...restRoutes(new EventFeed(new FakeCluster())), tokenRoute({ tokenFor: async () => undefined })]
+const auth = { tokenFor: async () => undefined, sessionFor: async () => undefined }
+const ROUTES = [
+  ...restRoutes(new EventFeed(new FakeCluster())),
+  ...ticketRoutes(auth, new ConsoleLogins()),
+  tokenRoute(auth)
+]
 const PATH_VALUES: Record<string, string> = { namespace: 'ipfs', peer: PEER, name: 'some', user: 'dana' }
 const BLANKS = ['', '%20', '%09%0A']
 

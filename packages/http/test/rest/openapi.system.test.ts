@@ -48,7 +48,9 @@ describe('the OpenAPI document', () => {
 
   it('has every route', () => {
     const routes = restRoutes(new EventFeed(served.cluster)).map(({ name }) => name)
-    expect(operations.map(({ operationId }) => operationId).sort()).toEqual([...routes, 'health', 'token'].sort())
+    expect(operations.map(({ operationId }) => operationId).sort()).toEqual(
+      [...routes, 'health', 'token', 'issueTicket', 'redeemTicket'].sort()
+    )
   })
 
   it.each([
