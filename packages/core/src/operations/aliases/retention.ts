@@ -5,6 +5,7 @@
  * take up a period, and a restored one must be confirmed again. Any other version is kept for as long as it would be if
  * it were the only one to become ready. Seeing fewer versions therefore never makes a peer remove more. The rules apply
  * to each *kind* of version separately, so that neither edits nor incomplete versions push out a complete snapshot.
+ * Complete versions also take up the periods of incomplete ones, which would otherwise never leave.
  *
  * While a calendar rule has unused periods, the oldest version of a kind is kept too, as in restic. Otherwise, the runs
  * of one month would remove everything that a new alias has from before a mishap.
@@ -38,17 +39,31 @@ export function retain(versions: readonly Version[], rules: RetentionRules, now:
   const reasons = new Map(versions.map((version) => [version, [] as KeepReason[]]))
   const published = versions.find(wasReady)
   if (published !== undefined) reasons.get(published)?.push('current')
-  const kinds = [...Map.groupBy(versions, ({ alias }) => `${alias.isEdit} ${alias.isIncomplete}`).values()]
-  for (const group of kinds)
-    for (const rule of RETENTION_RULES)
-      for (const version of keptBy(rule, rules[rule], group)) reasons.get(version)?.push(RULE_REASONS[rule])
+  const kinds = [...new Map(versions.map((version) => [kindOf(version), version])).values()]
+  const selectByKind = (select: (rivals: readonly Version[]) => Version[]): Version[] =>
+    kinds.flatMap((model) =>
+      select(versions.filter((each) => canPushOut(each, model))).filter((each) => kindOf(each) === kindOf(model))
+    )
+  for (const rule of RETENTION_RULES)
+    for (const version of selectByKind((rivals) => keptBy(rule, rules[rule], rivals)))
+      reasons.get(version)?.push(RULE_REASONS[rule])
   for (const version of findForks(versions)) reasons.get(version)?.push('fork')
-  for (const version of kinds.flatMap((group) => oldestOf(group, rules)))
+  for (const version of selectByKind((rivals) => oldestOf(rivals, rules)))
     if (reasons.get(version)?.length === 0) reasons.get(version)?.push('oldest')
   for (const [{ alias }, list] of reasons)
     if (list.length === 0 && !alias.sparedUntil.isZero && now < alias.sparedUntil.toMilliseconds())
       list.push('restored')
   return reasons
+}
+
+function kindOf({ alias }: Version): string {
+  return `${alias.isEdit} ${alias.isIncomplete}`
+}
+
+/** True if a version takes up the periods of the kind of another one. No edit pushes out a snapshot. */
+function canPushOut(rival: Version, version: Version): boolean {
+  if (kindOf(rival) === kindOf(version)) return true
+  return version.alias.isIncomplete && !rival.alias.isIncomplete && (version.alias.isEdit || !rival.alias.isEdit)
 }
 
 function keptBy(rule: RetentionRule, count: number, versions: readonly Version[]): Version[] {

@@ -115,6 +115,30 @@ it('lets no incomplete version push out a complete one', async () => {
   )
 })
 
+it('ages an incomplete version out as if it were complete', async () => {
+  await fc.assert(
+    fc.property(
+      anyVersions,
+      anyRules,
+      fc.iterator(fc.boolean(), { minLength: Infinity }),
+      (versions, settings, marks) => {
+        const all = versions.map((each) => withTag(each, { isIncomplete: marks.next().value }))
+        const isIncomplete = (id: string): boolean => all.some((each) => each.id === id && each.alias.isIncomplete)
+        expect(kept(all, settings).filter(isIncomplete)).toEqual(model(versions, settings).filter(isIncomplete))
+      }
+    )
+  )
+})
+
+it('ages incomplete edits out with any complete version, and incomplete snapshots with no edit', () => {
+  const incomplete = [
+    version('1', DAY, { isIncomplete: true }),
+    version('2', DAY, { isIncomplete: true, isEdit: true })
+  ]
+  expect(kept([...incomplete, version('3', DAY, { isEdit: true })], rules({}))).toEqual(['3', '1'])
+  expect(kept([...incomplete, version('3')], rules({}))).toEqual(['3'])
+})
+
 it('keeps what the model keeps, at any time', async () => {
   await fc.assert(
     fc.property(anyVersions, anyRules, wrongTime, (all, settings, now) => {
