@@ -60,6 +60,7 @@ export function storedTypes(): StoredType[] {
     declared('node:config', 'ipfs-node/src/repo/config', 'NodeConfig', REPO_FORMAT),
     declared('aliases.json', 'snapshots/src/trust/record', 'TrustRecord', USER_FILE_FORMAT),
     declared('seen-versions.json', 'snapshots/src/run/working-copy', 'Seen', USER_FILE_FORMAT),
+    declared('seen-versions.json:unfinished', 'snapshots/src/run/unfinished', 'Unfinished', USER_FILE_FORMAT),
     declared('contexts.json', 'ctl/src/connection/contexts', 'SavedContext', USER_FILE_FORMAT),
     ...['Index', 'Page', 'Recipient', 'Metadata', 'EntryRow', 'PartRow', 'Piece'].map((type) =>
       declared(`encrypted:${type}`, 'snapshots/src/format/pages', type, ENCRYPTION_FORMAT)

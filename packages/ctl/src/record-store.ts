@@ -1,6 +1,7 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { SnapshotError } from '@ipfs-cluster/snapshots/errors'
+import { withRecordLock } from '@ipfs-cluster/snapshots/run'
 import type { Entries, RecordStore } from '@ipfs-cluster/snapshots/run'
 import { NewerFormatError } from './newer-format.ts'
 import { explain } from './snapshot-errors.ts'
@@ -17,7 +18,7 @@ export function userRecords(io: Pick<Io, 'env'>, hosts: readonly string[]): Reco
     async read(kind) {
       const path = userFile(io, `${kind}.json`)
       if (path === undefined || !mayExist(path)) return {}
-      // A missing record of a working copy causes only refusals, so damage need not stop the command.
+      // A missing record of a working copy usually causes only refusals, so damage need not stop the command.
       const onError = kind === 'seen-versions' ? ignoreDamage : undefined
       return withUserFile(path, () => readEntries(path).catch(onError))
     },
@@ -30,9 +31,11 @@ export function userRecords(io: Pick<Io, 'env'>, hosts: readonly string[]): Reco
       if (path === undefined && kind !== 'trusted-keys') return
       await withUserFile(path, async (file) => {
         const saved = await openDefaults<unknown>(file)
-        const changed = change(saved.store)
-        if (FORMAT_KEY in changed) throw new ExitError(`error : ${FORMAT_KEY} is not a user name`)
-        if (Object.keys(changed).length > 0) saved.set(changed)
+        await withRecordLock(file, () => {
+          const changed = change(saved.store)
+          if (FORMAT_KEY in changed) throw new ExitError(`error : ${FORMAT_KEY} is not a user name`)
+          if (Object.keys(changed).length > 0) saved.set(changed)
+        })
       }).catch((error: unknown) => {
         throw new SnapshotError('ERR_FAILED', explain(error))
       })

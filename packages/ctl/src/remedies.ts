@@ -57,15 +57,18 @@ function flagsOf(options: RemedyOptions): string {
   return Object.entries(FLAGS).flatMap(wordsOf).join(' ')
 }
 
-function getCommand({ alias, version, target, archive, encrypt, keyFile }: RemedyRestore): string[] {
+function getCommand(restore: RemedyRestore): string[] {
+  const { alias, version, cid, path = [], target, archive, encrypt, isRaw, keyFile } = restore
+  const name = version === undefined ? `@${alias}` : `@${alias}@${version}`
   const flags = [...(archive ? ['--archive'] : []), ...(encrypt ? ['--encrypt'] : [])]
   return [
     'get',
     ...flags,
+    ...(isRaw === true ? ['--no-decrypt'] : []),
     ...(keyFile === undefined ? [] : ['--key-file', keyFile]),
     '--output',
     target,
-    version === undefined ? `@${alias}` : `@${alias}@${version}`
+    [cid === undefined ? name : cidToText(cid), ...path].join('/')
   ]
 }
 

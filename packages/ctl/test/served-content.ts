@@ -22,6 +22,8 @@ export class ServedContent {
   hold: (url: string) => unknown = () => {}
   /** True for a request that gets the response of a peer that is at the user's limit. */
   isLimited: (url: string) => boolean | Promise<boolean> = () => false
+  /** True for a request that gets the response of a reverse proxy without its peer. */
+  isDown: (url: string) => boolean = () => false
   /** Of the last command. */
   traffic = { up: 0, down: 0, requests: [] as string[] }
   readonly #relay = createServer((incoming, response) => {
@@ -30,6 +32,7 @@ export class ServedContent {
     const upstream = request(this.peer.root.url('rest') + url, { method, headers }, (reply) => {
       const relay = async (original: Buffer): Promise<unknown> => {
         await this.hold(url)
+        if (this.isDown(url)) return response.writeHead(502, { 'content-type': 'text/html' }).end('Bad Gateway')
         if (await this.isLimited(url)) {
           const headers = { 'content-type': 'application/json', [ERROR_CODE_HEADER]: 'ERR_RATE_LIMIT' }
           return response.writeHead(429, headers).end('{"code":429,"message":"your requests exceed the limit"}')
@@ -66,6 +69,7 @@ export class ServedContent {
       this.tamper = (body) => body
       this.hold = () => {}
       this.isLimited = () => false
+      this.isDown = () => false
     })
     afterEach(() => removeDirectory(this.home))
   }

@@ -36,7 +36,7 @@ export const REFUSALS = [
   'ERR_UNSEEN_VERSION',
   /** The snapshots of the alias come from another machine or directory. */
   'ERR_OTHER_SOURCE',
-  /** The last download into the working copy is unfinished, or has left a conflict or paths that the alias has removed. */
+  /** A restore of the source is unfinished, or has left a conflict or paths that the alias has removed. */
   'ERR_UNMERGED',
   /** The content has under a tenth of the size of the current version. */
   'ERR_SHRUNKEN'
@@ -61,14 +61,20 @@ export interface RemedyOptions {
   readonly isRaw?: true
 }
 
-/** The call of `restoreSnapshot` that updates a working copy. */
+/** The call of `restoreSnapshot` that updates a working copy, or finishes a restore. */
 export interface RemedyRestore {
-  readonly alias: string
+  /** Absent only to finish a restore by `cid`. */
+  readonly alias?: string | undefined
+  readonly cid?: CID | undefined
+  /** The names of the path below the root. Absent for the root. */
+  readonly path?: readonly string[] | undefined
   /** Absent for the current version. */
   readonly version?: string | undefined
   readonly target: string
   readonly archive: boolean
   readonly encrypt: boolean
+  /** @default false */
+  readonly isRaw?: boolean | undefined
   /** The path of the key file. Absent for the personal one. */
   readonly keyFile?: string | undefined
 }

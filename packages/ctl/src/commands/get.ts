@@ -15,7 +15,8 @@ or "--output -" to write a file to standard output.
 The command writes into an existing directory, and keeps its owner, its mode and
 its other files. It deletes nothing. If a file differs or cannot be restored,
 the command prints its path, goes on with the others, and exits with status 5.
-Run it again to download only what is missing.
+Run it again to download only what is missing. Until it has written every path
+of a complete version, "add --alias" refuses the directory.
 
 If you have added an alias from the directory or downloaded it there, a newer
 version updates the files that have changed only in the alias. The command keeps

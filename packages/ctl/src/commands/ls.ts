@@ -28,7 +28,8 @@ export class LsCommand extends CtlCommand {
   static override description = `
 Lists the entries of a directory with their modes, sizes and times, or describes
 a single file. It decrypts the names in an encrypted directory with your key.
-To include CIDs, use "--enc wide". To list pins, use "pin ls".
+It warns if the version is incomplete. To include CIDs, use "--enc wide".
+To list pins, use "pin ls".
 `
   static override usage = '<CID>[/path]'
   static override flags = readerFlags

@@ -131,6 +131,7 @@ export class AllVersions implements Served {
 }
 
 /** Returns the directory name of a version. It contains no colon, which some file systems refuse. */
-function directoryOf({ created, version }: AliasVersion): string {
-  return `${new Date(created.toMilliseconds()).toISOString().replaceAll(/:|\.\d+/g, '')}_${version}`
+function directoryOf({ created, version, isIncomplete }: AliasVersion): string {
+  const date = new Date(created.toMilliseconds()).toISOString().replaceAll(/:|\.\d+/g, '')
+  return `${date}_${version}${isIncomplete === true ? '_incomplete' : ''}`
 }

@@ -96,6 +96,8 @@ describe.each([
     expect((await described()).lastSuccess).toEqual(lastSuccess)
     expect(await succeed('alias show NAME')).toContain('incomplete')
     expect(await run(`alias diff NAME ${version}`)).toMatchObject(outcome(0, 'is incomplete'))
+    expect(await run('ls @NAME')).toMatchObject(outcome(0, 'is incomplete'))
+    expect((await run(`ls @NAME@${version}`)).stderr).toBe('')
 
     const result = await run('get -o ~/copy @NAME')
     expect(result).toMatchObject(outcome(5, `@${alias}@${version}`))
@@ -106,12 +108,41 @@ describe.each([
     await succeed('get -o ~/z @NAME/z')
     expect(await run('get -o ~/bad @NAME/bad')).toMatchObject(outcome(2, `@${alias}@${version}`))
 
-    // The download counts, so its directory can continue the history.
+    // The download counts, so its directory can continue the history once its gaps are filled.
     jest.restoreAllMocks()
-    await succeed(job.replace('tree', 'copy'))
+    expect(await run(job.replace('tree', 'copy'))).toMatchObject(outcome(2, `@${alias}@${version}`))
+    await succeed(`get -o ~/copy @NAME@${version}`)
+    await succeed(job.replace('~/tree', '~/copy').replace('--keep 1', '--keep 2'))
     expect((await marks())[0]).toBe(false)
     await succeed(`alias rollback --wait NAME ${(await described()).versions[1]?.version}`)
     expect((await marks())[0]).toBe(true)
+  })
+
+  it('refuses the job of a restored version until its gaps are filled, or given up', async () => {
+    write({ bad: 'one', log: 'one', z: randomBytes(size) })
+    await succeed(job)
+    breakFile('bad')
+    write({ bad: 'two', log: 'two' })
+    expect(await run(job)).toMatchObject({ status: 5 })
+    jest.restoreAllMocks()
+    const restore = async (): Promise<string> => {
+      rmSync(at('tree'), { recursive: true })
+      expect(await run('get --archive -o ~/tree @NAME')).toMatchObject({ status: 5 })
+      const refused = await run(job)
+      expect(refused).toMatchObject(outcome(2, 'was restored from an incomplete version'))
+      expect(await marks()).toEqual([true, false])
+      return /"ipfs-cluster-ctl (get .*? @\S+) /.exec(refused.stderr)![1]!
+    }
+    // The file that has changed since stays, and is reported.
+    expect(await run(await restore())).toMatchObject(outcome(5, 'failed: log'))
+    expect(['bad', 'log'].map((name) => readFileSync(at(`tree/${name}`), 'utf8'))).toEqual(['one', 'two'])
+    await succeed(job.replace('--wait', '--dry-run'))
+
+    await restore()
+    await succeed(job.replace('add', 'add --force'))
+    await succeed(job)
+    // The complete version has pushed the incomplete one out.
+    expect(await marks()).toEqual([false])
   })
 
   it('is complete once the path of the warning is ignored', async () => {
@@ -119,7 +150,7 @@ describe.each([
     breakFile('b[a]d')
     const [, path] = /warning: read (.*): /.exec((await run(job)).stderr) ?? []
     expect(await run(job.replace('add', `add --ignore ${path}`))).toMatchObject({ status: 0, stderr: '' })
-    expect(await marks()).toEqual([false, true])
+    expect(await marks()).toEqual([false])
     await succeed('get -o ~/out @NAME')
     expect(readdirSync(at('out'))).toEqual(['bad', 'z'])
   })

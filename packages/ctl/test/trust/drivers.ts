@@ -215,9 +215,11 @@ export class LibraryDriver extends Driver {
         const { add = {}, omit, restore, command } = error!.remedies[position]!
         if (command !== undefined) await this.succeed(filled(command, placeholder).join(' '))
         if (restore !== undefined) {
-          const { alias, target, encrypt, keyFile } = restore
+          const { alias, version, cid, target, encrypt, keyFile } = restore
           const result = await this.#call('get', {
             alias,
+            version,
+            cid: cid?.toString(),
             encrypt,
             keyFile,
             paths: [target.slice(this.home.length + 1)]

@@ -798,7 +798,7 @@ export const SCENARIOS: Record<RefusalCode, readonly Scenario[]> = {
   ERR_UNMERGED: [
     {
       name: 'an interrupted restore',
-      problem: 'was interrupted',
+      problem: 'is unfinished',
       hint: 'To finish it',
       async arrange({ laptop, served }) {
         laptop.write(THEIRS)

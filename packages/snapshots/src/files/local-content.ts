@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { closeSync, constants, existsSync, lstatSync, openSync, readSync } from 'node:fs'
 import type { BigIntStats } from 'node:fs'
+import { lstat, opendir } from 'node:fs/promises'
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import { CONTENT } from '../cache/manifest.ts'
 import type { ManifestDraft, ManifestEntry } from '../cache/manifest.ts'
@@ -116,5 +117,16 @@ function hashFile(path: string, size: number): string {
     return hasher.digest('hex')
   } finally {
     closeSync(descriptor)
+  }
+}
+
+/** True if a path does not exist, or is a directory that contains at most `lost+found`. */
+export async function isEmpty(path: string): Promise<boolean> {
+  try {
+    if (!(await lstat(path)).isDirectory()) return false
+    for await (const { name } of await opendir(path)) if (name !== 'lost+found') return false
+    return true
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ENOENT'
   }
 }

@@ -1,12 +1,12 @@
 import { createReadStream, lstatSync } from 'node:fs'
 import type { BigIntStats } from 'node:fs'
 import { lstat, realpath } from 'node:fs/promises'
-import { basename, normalize } from 'node:path'
+import { basename, join, normalize } from 'node:path'
 import { explainSystemError } from '@ipfs-cluster/api'
 import { isRacy, stampOf } from '../cache/stamp.ts'
 import type { UploadCache } from '../cache/upload-cache.ts'
 import { SnapshotError } from '../errors.ts'
-import { absolutePath, systemPath } from '../system-path.ts'
+import { absolutePath, parentOf, systemPath } from '../system-path.ts'
 import type { FileOrigin, LocalEntry, Source } from './interface.ts'
 import { statMetadata } from './live-files.ts'
 import type { LiveFiles } from './live-files.ts'
@@ -169,6 +169,15 @@ export function* childrenOf(
     if (ignores?.(isDirectory ? `${below}/` : below, source) === true) continue
     if (!isDirectory || prefix + below !== omitted) yield { below, stats }
   }
+}
+
+/** True if the walk of a source enters a directory. @param below - its path relative to the source */
+export function includesDirectory(path: string, below: string, { hidden, ignores, omitted }: Filters): boolean {
+  if (below === '') return true
+  const source = absolutePath(path)
+  const isHidden = !hidden && basename(below).startsWith('.')
+  const isExcluded = isHidden || ignores?.(`${below}/`, source) === true || join(source, below) === omitted
+  return !isExcluded && includesDirectory(path, parentOf(below), { hidden, ignores, omitted })
 }
 
 /** Walks one source with synchronous calls, because the thread pool takes longer than a call for a cached inode. */

@@ -62,6 +62,35 @@ export function upgradeSeen<T>(entry: T | string): T | { version: string; isDown
   return typeof entry === 'string' ? { version: entry, isDownload: false } : entry
 }
 
+/** A mark that an earlier release has stored in the entry of a working copy. */
+interface EarlierUnfinished {
+  readonly target: string
+  readonly alias: string
+  readonly version: string | undefined
+}
+
+/**
+ * Takes the unfinished restores out of the working copies in `seen-versions.json`, whose keys are `HOST ALIAS`.
+ *
+ * @returns those, and the entries that had any, without them
+ */
+export function splitUnfinished(entries: Readonly<Record<string, unknown>>): {
+  unfinished: EarlierUnfinished[]
+  upgraded: Record<string, object>
+} {
+  const unfinished: EarlierUnfinished[] = []
+  const upgraded: Record<string, object> = {}
+  for (const [key, value] of Object.entries(entries)) {
+    const copies = (value ?? {}) as Record<string, { unfinished?: { version?: string } } | undefined>
+    for (const [target, entry] of Object.entries(copies)) {
+      if (!entry?.unfinished) continue
+      unfinished.push({ target, alias: key.slice(key.lastIndexOf(' ') + 1), version: entry.unfinished.version })
+      upgraded[key] = { ...(upgraded[key] ?? copies), [target]: { ...entry, unfinished: undefined } }
+    }
+  }
+  return { unfinished, upgraded }
+}
+
 /** True for a working copy whose record can prove neither its content nor that it is the same directory. */
 export function isEarlierSeen({ root, identity }: { root?: unknown; identity?: unknown }): boolean {
   return root === undefined && identity === undefined

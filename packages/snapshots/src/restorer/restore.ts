@@ -44,6 +44,8 @@ export interface RestoreOptions {
   readonly onBytes?: ((path: string, bytes: number) => void) | undefined
   /** Receives the path of a partial file that the next run can resume. */
   readonly onKept?: ((path: string) => void) | undefined
+  /** Is called once the root directory exists. Its entries wait for the result. */
+  readonly onRoot?: (() => Promise<void>) | undefined
 }
 
 /**
@@ -91,8 +93,8 @@ async function writeAll(
     options.onFailure?.(path, error)
   }
   const journal = new Journal(store, archive)
-  const { preserved, onPreserved = () => {} } = options
-  const reports = { onFailure, onBytes, onKept, onPreserved, onUnset: unset.add }
+  const { preserved, onPreserved = () => {}, onRoot } = options
+  const reports = { onFailure, onBytes, onKept, onPreserved, onRoot, onUnset: unset.add }
   const target = new Target({ root, force, archive, preserved, directories, journal, merge, ...reports })
   await selection.restore(target)
   target.finish()

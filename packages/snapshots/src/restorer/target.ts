@@ -48,6 +48,8 @@ export interface TargetInit {
   readonly onBytes: (path: string, bytes: number) => void
   /** Receives the path of a partial file that the next run can resume. */
   readonly onKept: (path: string) => void
+  /** See `RestoreOptions.onRoot`. */
+  readonly onRoot: (() => Promise<void>) | undefined
 }
 
 /** An entry of the download, compared with the local entry at its path. */
@@ -87,7 +89,12 @@ export class Target implements Sink {
     }
   }
 
-  directory(item: Item): void {
+  directory(item: Item): void | Promise<void> {
+    this.#addDirectory(item)
+    return item.path === '' ? this.#init.onRoot?.() : undefined
+  }
+
+  #addDirectory(item: Item): void {
     try {
       const comparison = this.#compare(entryOf(item, CONTENT.directory))
       const { action, existing } = comparison
@@ -385,7 +392,7 @@ export class Target implements Sink {
     const parent = parentOf(path)
     if (path !== '' && !this.#directories.has(parent) && !this.#deleted.has(parent)) {
       if (this.#failed.has(parent)) throw new ParentFailure()
-      this.directory({ path: parent, mode: OWNER_ALL })
+      this.#addDirectory({ path: parent, mode: OWNER_ALL })
       // An existing directory keeps its mode, and a new one stays private.
       const stats = this.#directories.has(parent) ? this.#statsOf(parent) : undefined
       if (stats !== undefined && !isUnfinished(stats)) this.#directories.set(parent, { path: parent })

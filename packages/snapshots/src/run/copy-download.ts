@@ -1,22 +1,23 @@
 /** Downloads a version into a working copy (docs/reference/aliases.md#working-copies). */
 import { createHash } from 'node:crypto'
-import { lstat, opendir } from 'node:fs/promises'
 import { cidToText, tryParseCid } from '@ipfs-cluster/api'
 import type { Alias, AliasVersion } from '@ipfs-cluster/api'
 import { CONTENT } from '../cache/manifest.ts'
 import type { Manifest, ManifestDraft, Manifests } from '../cache/manifest.ts'
 import { isFatal, isSnapshotError } from '../errors.ts'
 import type { SnapshotError } from '../errors.ts'
+import { isEmpty } from '../files/local-content.ts'
 import { identityOf, isSameIdentity, sourceIdOf } from '../files/source-id.ts'
 import { isEarlierSeen } from '../legacy/records.ts'
 import type { Change } from '../restorer/merge.ts'
-import { isConflict, restore } from '../restorer/restore.ts'
+import { isConflict } from '../restorer/restore.ts'
 import type { RestoreOptions } from '../restorer/restore.ts'
 import type { Selection } from '../tree/interface.ts'
 import type { Item, Sink } from '../tree/sink.ts'
 import { liveVersions, versionNumber, versionWith } from './alias.ts'
 import { openTree } from './open-tree.ts'
 import type { Opened } from './open.ts'
+import type { RestoreMark, RestoreMode } from './restore-mark.ts'
 import type { Session } from './session.ts'
 import { WorkingCopy } from './working-copy.ts'
 import type { Seen } from './working-copy.ts'
@@ -30,6 +31,7 @@ export interface CopyDownload extends Opened {
   readonly described: Alias | undefined
   /** True if the version lacks paths that its snapshot could not read. */
   readonly isIncomplete: boolean
+  readonly mark: RestoreMark
   readonly onChange: ((path: string, change: Change) => void) | undefined
 }
 
@@ -40,9 +42,11 @@ export async function downloadCopy(
   content: Selection,
   options: RestoreOptions
 ): Promise<void> {
-  const { described: alias, tree, isCurrent, isIncomplete, doubt } = download
+  const { described: alias, tree, isCurrent, isIncomplete, doubt, mark } = download
+  const restore = (chosen: RestoreOptions, mode?: RestoreMode): Promise<void> =>
+    mark.restore(content, chosen, { root: tree.root, described: alias, isCurrent, isIncomplete }, mode)
   const version = versionWith(alias, tree.root)
-  if (alias === undefined || version === undefined) return restore(content, options)
+  if (alias === undefined || version === undefined) return restore(options)
 
   const copy = new WorkingCopy(session, options.root)
   using manifests = await copy.openManifests(download.name)
@@ -50,21 +54,17 @@ export async function downloadCopy(
   const hasFiles = !(await isEmpty(copy.path))
   if (!hasFiles) manifests.clear()
   // A program that saves a single file can replace its inode, so only a directory has a lasting identity.
-  const isReplaced =
-    !hasFiles || (content.type === 'directory' && !isSameIdentity(seen?.identity, identityOf(copy.path)))
+  const isDirectory = content.type === 'directory'
+  const isCopy = hasFiles && (!isDirectory || isSameIdentity(seen?.identity, identityOf(copy.path)))
+  // The files that an unfinished restore has yet to write are no local deletions.
+  const isReplaced = !isCopy || (isDirectory && (await mark.hasGaps(copy.path)))
   const isReplay = doubt === 'older' || doubt === 'other-history'
   const isNewer = seen !== undefined && hasFiles && !isReplay && supersedes(version, seen.version, alias)
   const [newest] = liveVersions(alias)
   const isOlder = !isCurrent && version !== newest
   // The files of an earlier version count as local changes, so that the next upload needs no further download.
-  if (isOlder && !isReplaced && seen?.version === newest?.version) return await restore(content, options)
+  if (isOlder && !isReplaced && seen?.version === newest?.version) return await restore(options, { isCopy })
 
-  // A replaced directory has no identity until the restore succeeds. Otherwise, a retry would treat the missing files as
-  // local deletions.
-  const isTracked = isReplaced && content.type === 'directory'
-  const interim = { ...seen, identity: undefined, unfinished: undefined }
-  if (isTracked)
-    await copy.record(alias, { ...interim, unfinished: { version: isOlder ? version.version : undefined } })
   const cached = seen && manifests.find(seen.version)
   const manifest = isNewer ? (cached ?? (await rebuildManifest(session, manifests, alias, seen))) : cached
   const isUpdate = isNewer && manifest !== undefined
@@ -78,7 +78,7 @@ export async function downloadCopy(
   let hasLeftovers = false
   let unsetAttributes: SnapshotError | undefined
   try {
-    await restore(content, {
+    const merging: RestoreOptions = {
       ...options,
       onFailure(path, error) {
         if (isConflict(error)) conflict ??= path
@@ -95,7 +95,8 @@ export async function downloadCopy(
           download.onChange?.(path || copy.path, change)
         }
       }
-    }).catch((error: unknown) => {
+    }
+    await restore(merging, { isCopy, keepsDeletions: isUpdate && !isReplaced }).catch((error: unknown) => {
       // All content is restored, so this counts as a download.
       if (!isSnapshotError(error, 'ERR_ATTRIBUTES')) throw error
       unsetAttributes = error
@@ -103,8 +104,6 @@ export async function downloadCopy(
   } catch (error) {
     if (isConflict(error)) conflict = copy.path
     const isDamaged = isSnapshotError(error, 'ERR_INCOMPLETE_RESTORE')
-    // The restore has written all that it can, and has reported the rest, so the next upload can go on.
-    if (isTracked && (isDamaged || isSnapshotError(error, 'ERR_CONFLICT'))) await copy.record(alias, interim)
     if (!isDamaged) conflict ??= manifest?.conflict
     if (isUpdate) draft.commit({ version: manifest.version, conflict }, manifest.version)
     throw error
@@ -183,15 +182,4 @@ function supersedes(version: AliasVersion, baseId: string, { versions }: Alias):
   // not supersede it.
   const hasLost = base.isFork === true || later.some((each) => versionNumber(each.version) <= baseNumber)
   return later.includes(version) && !hasLost && base.state !== 'failed'
-}
-
-/** True if a path does not exist, or is a directory that contains at most `lost+found`. */
-async function isEmpty(path: string): Promise<boolean> {
-  try {
-    if (!(await lstat(path)).isDirectory()) return false
-    for await (const { name } of await opendir(path)) if (name !== 'lost+found') return false
-    return true
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'ENOENT'
-  }
 }

@@ -15,10 +15,13 @@ import type { Source } from '../files/interface.ts'
 import { findLeftovers, Omissions } from '../files/local-content.ts'
 import { identityOf, isSameIdentity, sourceIdOf } from '../files/source-id.ts'
 import type { Identity } from '../files/source-id.ts'
+import type { Filters } from '../files/walk.ts'
 import type { KeyFile } from '../format/key-file.ts'
 import { splitAliasName } from '../trust/record.ts'
 import { findAlias, liveVersions, versionWith } from './alias.ts'
 import type { Session } from './session.ts'
+import { checkFinished, giveUpUnfinished } from './unfinished-source.ts'
+import type { Job } from './unfinished-source.ts'
 import { WorkingCopy } from './working-copy.ts'
 import type { Seen } from './working-copy.ts'
 
@@ -34,6 +37,8 @@ export interface CopyUploadInit {
   /** The alias as the peer reports it. Undefined before the first version. */
   readonly described: Alias | undefined
   readonly sources: readonly Source[]
+  /** Selects the entries of the sources. @default all */
+  readonly filters?: Filters | undefined
   /** False if the version is not a copy of local files, as with a stream or a CAR file. */
   readonly isLocal: boolean
   /** True if the version wraps the sources in an additional directory. */
@@ -123,17 +128,10 @@ export class CopyUpload implements Disposable {
     return { text: 'To give this source an alias of its own', add: { alias } }
   }
 
-  /** @throws SnapshotError if the last download is unfinished, or has left a conflict or paths that the alias has removed */
+  /** @throws SnapshotError if a restore is unfinished, or has left a conflict or paths that the alias has removed */
   async check(): Promise<void> {
     const { force, ifCid, described } = this.#init
-    const unfinished = force ? undefined : await this.#copy.findUnfinished(described)
-    if (unfinished !== undefined)
-      throw refusal(
-        'ERR_UNMERGED',
-        `the restore to ${this.#copy.path} was interrupted, so this upload would lack files`,
-        { text: 'To finish it', restore: { ...this.restore, ...unfinished } },
-        { text: 'To upload the directory as it is', add: { force: true } }
-      )
+    if (!force) await checkFinished(this.#session.restores, this.#job)
     const manifest = this.seen && this.#manifests?.find(this.seen.version)
     if (manifest === undefined || force) return
     const { path: root } = this.#copy
@@ -194,7 +192,9 @@ export class CopyUpload implements Disposable {
 
   /** Records that the copy matches a new version. Never rejects: the upload has succeeded. */
   async commit(root: CID): Promise<void> {
-    const { client, notify } = this.#session
+    const { client, notify, restores } = this.#session
+    // If that fails, the next upload is only refused again.
+    if (this.#init.force) await giveUpUnfinished(restores, this.#job).catch(() => {})
     const alias = await findAlias(client, this.#init.name).catch(() => undefined)
     const version = versionWith(alias, root)?.version
     if (alias === undefined || version === undefined) return
@@ -208,6 +208,11 @@ export class CopyUpload implements Disposable {
 
   [Symbol.dispose](): void {
     this.#manifests?.[Symbol.dispose]()
+  }
+
+  get #job(): Job {
+    const { described, sources, filters = { hidden: true } } = this.#init
+    return { restore: this.restore, described, paths: sources.filter((each) => typeof each === 'string'), filters }
   }
 
   /** The source ID of a snapshot. Undefined for a deployment, which can come from anywhere. */

@@ -2,6 +2,7 @@
 export { findAlias, versionNumber } from './alias.ts'
 export { openSnapshot } from './open.ts'
 export type { OpenSnapshotInit } from './open.ts'
+export { withRecordLock } from './record-lock.ts'
 export type { Entries, RecordKind, RecordStore } from './record-store.ts'
 export { AliasRecord } from './records.ts'
 export { restoreSnapshot } from './restore.ts'

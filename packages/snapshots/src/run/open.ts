@@ -5,6 +5,7 @@ import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { invalid, isSnapshotError, refusal, RESTORE_KEY, SnapshotError } from '../errors.ts'
 import type { Remedy } from '../errors.ts'
+import { incompleteVersion } from '../tree/incomplete.ts'
 import type { Tree } from '../tree/interface.ts'
 import { splitAliasName } from '../trust/record.ts'
 import type { TrustRecord } from '../trust/record.ts'
@@ -53,12 +54,21 @@ type OpenInit = OpenSnapshotInit & { readonly path?: readonly string[] | undefin
 type Evidence = Pick<VersionInputs, 'authenticated' | 'reported'>
 
 /**
- * Opens a version of an alias that a key of the reader has written, or any content by its CID.
+ * Opens a version of an alias that a key of the reader has written, or any content by its CID. An incomplete version
+ * causes a warning.
  *
  * @throws SnapshotError with `remedies` for a refusal; and the errors of the client
  */
 export async function openSnapshot(client: ClusterClient, init: OpenSnapshotInit): Promise<Tree> {
-  return (await open(new Session(client, init), init)).tree
+  const session = new Session(client, init)
+  const { alias, onWarning } = init
+  const [{ tree, isCurrent }, described] = await Promise.all([
+    open(session, init),
+    alias === undefined || onWarning === undefined ? undefined : listVersions(client, alias, session.signal)
+  ])
+  const incomplete = incompleteVersion(described, tree, isCurrent)
+  if (incomplete !== undefined) session.warn(`${incomplete.message}. ${incomplete.advice ?? ''}`.trim())
+  return tree
 }
 
 /** @param target - the local path that the content is meant for, if that is known */

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { explainSystemError } from '@ipfs-cluster/api'
 import { messageOf, replaceFile } from '@ipfs-cluster/runtime'
 import { SnapshotError } from '../errors.ts'
+import { withRecordLock } from './record-lock.ts'
 
 /** The kinds of records: the trust in each alias, its working copies, and the public keys of users. */
 export type RecordKind = 'aliases' | 'seen-versions' | 'trusted-keys'
@@ -46,13 +47,15 @@ export function fileRecords(directory: string): RecordStore {
     }
   }
   async function update(kind: RecordKind, change: (entries: Entries) => Entries): Promise<void> {
-    const entries = await read(kind)
-    const text = JSON.stringify({ ...entries, ...change(entries) })
     try {
       await mkdir(directory, { recursive: true, mode: 0o700 })
-      await replaceFile(pathOf(kind), (file) => file.writeFile(text), { mode: 0o600 })
+      await withRecordLock(pathOf(kind), async () => {
+        const entries = await read(kind)
+        const text = JSON.stringify({ ...entries, ...change(entries) })
+        await replaceFile(pathOf(kind), (file) => file.writeFile(text), { mode: 0o600 })
+      })
     } catch (error) {
-      throw failure(kind, error)
+      throw (error as NodeJS.ErrnoException).syscall === undefined ? error : failure(kind, error)
     }
   }
   return { hosts: ['cluster'], read, update }

@@ -1,18 +1,19 @@
 import { basename, dirname, join, resolve } from 'node:path'
+import { cidToText } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import { SnapshotError } from '../errors.ts'
 import { resolveLinks } from '../files/directories.ts'
 import type { Change } from '../restorer/merge.ts'
-import { asArchive, restore } from '../restorer/restore.ts'
+import { asArchive } from '../restorer/restore.ts'
 import type { RestoreOptions } from '../restorer/restore.ts'
 import { incompleteVersion } from '../tree/incomplete.ts'
-import type { Selection, Tree } from '../tree/interface.ts'
+import type { Selection } from '../tree/interface.ts'
 import type { Sink } from '../tree/sink.ts'
 import type { TransferProgress } from '../writer/interface.ts'
 import { listVersions } from './alias.ts'
 import { downloadCopy } from './copy-download.ts'
 import { open } from './open.ts'
 import type { OpenSnapshotInit } from './open.ts'
+import { RestoreMark } from './restore-mark.ts'
 import { Session } from './session.ts'
 
 export interface RestoreSnapshotInit
@@ -34,7 +35,8 @@ export interface RestoreSnapshotInit
 
 /**
  * Restores a version that a key of the reader has written for the alias, or any content by its CID. It deletes nothing,
- * and keeps the changes in a working copy.
+ * and keeps the changes in a working copy. Until it has written every path of a complete version, `writeSnapshot` with
+ * the same records refuses the directory.
  *
  * @throws SnapshotError with `remedies` for a refusal; `ERR_CONFLICT` if local files are in the way;
  *   `ERR_INCOMPLETE_RESTORE` if other entries have failed; `ERR_ATTRIBUTES` if only modes, owners or times are missing;
@@ -42,33 +44,50 @@ export interface RestoreSnapshotInit
  */
 export async function restoreSnapshot(client: ClusterClient, init: RestoreSnapshotInit): Promise<void> {
   const session = new Session(client, init)
+  const { alias, version, cid, target, path = [], tarName, archive = false, encrypt = true, isRaw } = init
+  const request = { target, alias, version, cid: cid && cidToText(cid), path: path.join('/'), archive, encrypt }
+  const mark = new RestoreMark(session, { ...request, isRaw })
+  if (tarName === undefined) await mark.request()
+  try {
+    await download(session, init, mark)
+  } catch (error) {
+    await mark.onError(error)
+    throw error
+  }
+}
+
+async function download(session: Session, init: RestoreSnapshotInit, mark: RestoreMark): Promise<void> {
   const { alias, path = [], tarName, archive = false } = init
   const isRaw = init.isRaw === true || tarName !== undefined
   // A part of a version or its ciphertext is not a working copy, so it cannot be the base of the next version.
   const isWhole = path.length === 0 && !isRaw
   const [opened, described] = await Promise.all([
     open(session, { ...init, isRaw }, isWhole ? resolve(init.target) : undefined),
-    alias === undefined ? undefined : listVersions(client, alias, session.signal)
+    alias === undefined ? undefined : listVersions(session.client, alias, session.signal)
   ])
   const { tree, isCurrent } = opened
-  const incomplete = incompleteVersion(described, tree.root, isCurrent) ?? incompleteIndex(tree)
+  const incomplete = incompleteVersion(described, tree, isCurrent)
+  const isIncomplete = incomplete !== undefined
   let type: Selection['type']
   try {
     const selection = await tree.select(path, { archive })
     type = selection.type
     const content = tarName === undefined ? selection : await asArchive(selection, tarName)
-    const destination = (await init.redirect?.(content)) ?? withoutLinks(init.target)
-    if (typeof destination !== 'string') await content.restore(destination)
-    else if (alias === undefined || !isWhole) await restore(content, optionsOf(session, init, destination, content))
-    else {
-      const download = {
-        ...opened,
-        name: alias,
-        described,
-        isIncomplete: incomplete !== undefined,
-        onChange: init.onChange
+    const destination = await destinationOf(init, content).catch(async (error: unknown) => {
+      await mark.withdraw()
+      throw error
+    })
+    if (typeof destination !== 'string') {
+      await mark.withdraw()
+      await content.restore(destination)
+    } else {
+      const options = optionsOf(session, init, destination, content)
+      if (alias === undefined || !isWhole)
+        await mark.restore(content, options, { root: tree.root, described, isCurrent, isIncomplete })
+      else {
+        const copy = { ...opened, name: alias, described, isIncomplete, mark, onChange: init.onChange }
+        await downloadCopy(session, copy, content, options)
       }
-      await downloadCopy(session, download, content, optionsOf(session, init, destination, content))
     }
   } catch (error) {
     session.signal?.throwIfAborted()
@@ -94,13 +113,8 @@ function optionsOf(
   return { ...init, root, cacheDirectory, onCacheFailure, onBytes }
 }
 
-/** Returns the error for an index that declares its tree incomplete. Unlike the list of versions, no peer can edit it. */
-function incompleteIndex(tree: Tree): SnapshotError | undefined {
-  if (tree.isIncomplete !== true) return undefined
-  return new SnapshotError(
-    'ERR_INCOMPLETE_VERSION',
-    'the snapshot is incomplete: it lacks the paths that its writer could not read'
-  )
+async function destinationOf({ redirect, target }: RestoreSnapshotInit, content: Selection): Promise<string | Sink> {
+  return (await redirect?.(content)) ?? withoutLinks(target)
 }
 
 function withoutLinks(path: string): string {

@@ -9,6 +9,9 @@ import { fileRecords, memoryRecords } from './record-store.ts'
 import type { RecordStore } from './record-store.ts'
 import { AliasRecord } from './records.ts'
 
+/** Has the unfinished restores of the calls without records, because those leave their directories behind too. */
+const PROCESS_RECORDS = memoryRecords()
+
 /** The options that all operations share. */
 export interface SessionInit {
   /** The keys that decrypt and authenticate, or a function that loads them once they are needed. @default none */
@@ -33,6 +36,8 @@ export interface SessionInit {
 export class Session {
   readonly client: ClusterClient
   readonly store: RecordStore
+  /** The store of the unfinished restores. */
+  readonly restores: RecordStore
   readonly cacheDirectory: string | undefined
   readonly signal: AbortSignal | undefined
   readonly warn: (text: string, remedy?: Remedy) => void
@@ -44,7 +49,9 @@ export class Session {
   constructor(client: ClusterClient, init: SessionInit) {
     const cacheDirectory = init.cacheDirectory && resolve(init.cacheDirectory)
     this.client = client
-    this.store = init.records ?? (cacheDirectory ? fileRecords(join(cacheDirectory, 'records')) : memoryRecords())
+    const records = init.records ?? (cacheDirectory ? fileRecords(join(cacheDirectory, 'records')) : undefined)
+    this.store = records ?? memoryRecords()
+    this.restores = records ?? PROCESS_RECORDS
     this.cacheDirectory = cacheDirectory
     this.signal = init.signal
     this.warn = init.onWarning ?? (() => {})

@@ -34,13 +34,7 @@ export interface Seen {
   readonly isOlder?: boolean | undefined
 }
 
-/** A restore into a new or replaced directory that has not ended. Until it has, missing files are no deletions. */
-export interface Unfinished {
-  /** The ID of the version, unless that was the newest one. */
-  readonly version?: string | undefined
-}
-
-type Entry = Partial<Seen> & { readonly unfinished?: Unfinished | undefined }
+type Entry = Partial<Seen>
 
 /** The seen versions of one alias by local path, most recent last. */
 type Copies = Record<string, Entry | undefined>
@@ -70,14 +64,6 @@ export class WorkingCopy {
       .flatMap(({ key, path, seen }) => (isSeen(seen) && (keys.includes(key) || isListed(seen)) ? { path, seen } : []))
       .sort((a, b) => versionNumber(b.seen.version) - versionNumber(a.seen.version))
     return (found.find(({ seen }) => this.isProvenBy(seen)) ?? found.find(({ path }) => path === this.path))?.seen
-  }
-
-  async findUnfinished(alias: Alias | undefined): Promise<Unfinished | undefined> {
-    if (alias === undefined) return undefined
-    const entries = await this.#session.store.read('seen-versions')
-    return this.#keysOf(alias)
-      .map((key) => (entries[key] as Copies | undefined)?.[this.path]?.unfinished)
-      .find(Boolean)
   }
 
   /** True if the path is the very directory or file of a record. Without a creation time, an inode proves nothing. */

@@ -12,4 +12,3 @@ export type {
   Tree
 } from './interface.ts'
 export type { Sink } from './sink.ts'
-export { incompleteVersion } from './incomplete.ts'

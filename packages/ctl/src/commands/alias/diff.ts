@@ -2,7 +2,6 @@ import { escapeBytes, escapeControls } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
 import { arg, ExitError } from '@ipfs-cluster/cli-kit'
 import { openSnapshot } from '@ipfs-cluster/snapshots/run'
-import { incompleteVersion } from '@ipfs-cluster/snapshots/tree'
 import type { Difference, Tree } from '@ipfs-cluster/snapshots/tree'
 import { aliasArg, readAliasName } from '../../alias/arguments.ts'
 import { readerFlags } from '../../arguments/content.ts'
@@ -37,18 +36,13 @@ default, the command compares the current version with the one before it.
     const { args, flags } = this.input(AliasDiffCommand)
     const name = readAliasName(args.alias)
     return this.ask(async (client, output, hosts) => {
-      const alias = await client.aliases.get(name)
-      const from = args.from ?? previousOf(alias)
+      const from = args.from ?? previousOf(await client.aliases.get(name))
       const session = sessionOf(this.context, hosts)
       const open = (version: string | undefined): Promise<Tree> =>
         openSnapshot(client, { ...session, ...locateVersion(this.context, flags, name, version) })
       const before = await open(from)
       const after = await open(args.to)
       await output.printEach(differencePrinter, after.changesSince(before))
-      for (const tree of [before, after]) {
-        const incomplete = incompleteVersion(alias, tree.root, tree === after && args.to === undefined)
-        if (incomplete !== undefined) session.onWarning(incomplete.message)
-      }
     })
   }
 }

@@ -34,7 +34,8 @@ press Ctrl-C. Each run prints a new port and a new password. By default, it
 serves the version that is current when it starts.
 
 With --all-versions, each version is a directory with its date in UTC and its
-ID. Pending and failed versions are omitted.
+ID. The name of an incomplete version ends with "_incomplete". Pending and
+failed versions are omitted.
 
 The command decrypts, verifies and refuses content as "get" does. For a damaged
 file, it aborts the response and prints a warning. An entry without a stored
