@@ -81,6 +81,7 @@ const PREREQUISITES = {
         packages: ['chromium']
       }
   },
+  acl: { ...debian('acl', 'getfacl', 'setfacl'), isPossible: isLinux },
   age: debian('age'),
   zstd: debian('zstd'),
   rsync: debian('rsync'),

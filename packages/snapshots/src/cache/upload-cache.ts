@@ -5,11 +5,9 @@
  * acknowledged. A link is *unconfirmed* from its write until such a proof, and a later run queries the holders before
  * it uses it.
  */
-import type { BigIntStats } from 'node:fs'
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import { CID } from 'multiformats/cid'
 import { absolutePath } from '../system-path.ts'
-import { stampOf } from './stamp.ts'
 import { CacheStore, storedKey } from './store.ts'
 import type { CacheFailureListener } from './warning.ts'
 
@@ -99,10 +97,10 @@ export class UploadCache implements Disposable {
     this.#write(this.#key('setting', name), SETTING + value, false)
   }
 
-  /** @param stats - undefined to get the link even if the file may have changed */
-  file(path: string, stats?: BigIntStats): CachedLink | undefined {
+  /** @param expected - the present stamp; undefined to get the link even if the file may have changed */
+  file(path: string, expected?: string): CachedLink | undefined {
     const [stamp, link] = parse(this.#read(this.#key('file', absolutePath(path))))
-    return stats === undefined || stamp === stampOf(stats) ? link : undefined
+    return expected === undefined || stamp === expected ? link : undefined
   }
 
   /** @param stamp - undefined if no stamp can prove that the file is unchanged */

@@ -32,6 +32,9 @@ const PATH_ONLY = 0o10000000
 /** Opens a directory only to address its entries, which needs no permission to list it. Requires Linux. */
 export const DIRECTORY_HANDLE: number = PATH_ONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW
 
+/** Opens an entry of any type, only to address it. Requires Linux. */
+export const ENTRY_HANDLE: number = PATH_ONLY | constants.O_NOFOLLOW
+
 /** True if a path can lead through a descriptor. */
 export function hasDescriptors(): boolean {
   return process.platform === 'linux' && existsSync(DESCRIPTORS)
@@ -93,7 +96,7 @@ export class Directories implements Disposable {
    * @returns an address that refers to the same link even after a rename
    */
   holdLink(path: string): { readonly address: string; readonly descriptor: number } & Disposable {
-    const descriptor = openSync(systemPath(this.addressOf(path)), PATH_ONLY | constants.O_NOFOLLOW)
+    const descriptor = openSync(systemPath(this.addressOf(path)), ENTRY_HANDLE)
     return { address: `${DESCRIPTORS}/${descriptor}`, descriptor, [Symbol.dispose]: () => release(descriptor) }
   }
 

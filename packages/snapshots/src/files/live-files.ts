@@ -119,7 +119,7 @@ export class LiveFiles {
     }
     const content = size > CHUNK_SIZE ? chunksOf(file, path, onError) : readPart(file, path, 0, size)
     yield { type: 'file', name, ...statMetadata(stats), content }
-    if (!this.hasFailed(path) && hasChanged(file)) this.#warn(`${path} changed while it was read`)
+    if (!this.hasFailed(path) && hasChanged(file)) this.warn(`${path} changed while it was read`)
   }
 
   /** Records that the start of an entry was passed on, but not its end. */
@@ -134,8 +134,14 @@ export class LiveFiles {
     // An open file cannot vanish, whatever the code of its error.
     const hasVanished = isNoLongerLink || (VANISHED.includes(code) && syscall !== 'read' && syscall !== 'fstat')
     this.#hasLostSource ||= error instanceof SourceGoneError
-    if (hasVanished) this.#warn(`skipping ${path}: it has vanished`)
+    if (hasVanished) this.warn(`skipping ${path}: it has vanished`)
     else this.#onUnreadable(path, error)
+  }
+
+  /** Prints a warning once, however often the sources are read. */
+  warn(text: string): void {
+    if (!this.#warnings.has(text)) this.#onWarning(text)
+    this.#warnings.add(text)
   }
 
   get #hasTruncated(): boolean {
@@ -149,13 +155,7 @@ export class LiveFiles {
 
   #onUnreadable(path: string, error: unknown): void {
     this.#unreadable.add(path)
-    this.#warn(messageOf(error))
-  }
-
-  /** Prints a warning once, however often the sources are read. */
-  #warn(text: string): void {
-    if (!this.#warnings.has(text)) this.#onWarning(text)
-    this.#warnings.add(text)
+    this.warn(messageOf(error))
   }
 }
 

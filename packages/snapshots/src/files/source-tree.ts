@@ -15,6 +15,7 @@ import { absolutePath, parentOf, readNames, readTarget, systemPath } from '../sy
 import {
   DESCRIPTORS,
   DIRECTORY_HANDLE,
+  ENTRY_HANDLE,
   hasDescriptors,
   isSuperuser,
   MAX_OPEN,
@@ -129,6 +130,12 @@ export class SourceTree implements Disposable {
       release(descriptor)
       throw error
     }
+  }
+
+  /** Opens an entry of any type without reading it. Requires Linux. @returns a descriptor to release */
+  hold(below: string): number {
+    const open = (address: string): number => openSync(systemPath(address), ENTRY_HANDLE)
+    return this.#call('open', below, () => this.#read(below, open, release))
   }
 
   /**

@@ -1,7 +1,8 @@
+import type { Child } from './acls.ts'
 import type { Source } from './interface.ts'
 import { SourceTree } from './source-tree.ts'
 import { childrenOf } from './walk.ts'
-import type { Child, Filters } from './walk.ts'
+import type { Filters } from './walk.ts'
 
 /** Bytes below which neither a size hint nor an incremental upload saves time. */
 const MIN_LARGE = 1 << 20

@@ -7,6 +7,8 @@ import { isRacy, stampOf } from '../cache/stamp.ts'
 import type { UploadCache } from '../cache/upload-cache.ts'
 import { SnapshotError } from '../errors.ts'
 import { absolutePath, parentOf, systemPath } from '../system-path.ts'
+import { Acls, HAS_ACL_MASKS } from './acls.ts'
+import type { Child } from './acls.ts'
 import type { FileOrigin, LocalEntry, Source } from './interface.ts'
 import { statMetadata } from './live-files.ts'
 import type { LiveFiles } from './live-files.ts'
@@ -31,7 +33,7 @@ export interface WalkOptions {
   /** Tolerates changes in a directory that is in use. If absent, any entry that cannot be added fails the upload. */
   readonly live?: LiveFiles | undefined
   /** The cache of the files that need not be read. A source that is itself a file is always read. @default none */
-  readonly cache?: Pick<UploadCache, 'file'> | undefined
+  readonly cache?: Pick<UploadCache, 'file' | 'setting' | 'saveSetting'> | undefined
   /** Fails the upload of an empty stream, and of a live source without a readable file. @default false */
   readonly needsContent?: boolean
   /** Yields all entries of a directory before those of its subdirectories. @default false */
@@ -43,13 +45,6 @@ export const ARCHIVE_WALK = { recursive: true, hidden: true, preserveMode: true,
 
 /** The options that select the entries of a source. */
 export type Filters = Pick<WalkOptions, 'hidden' | 'ignores' | 'omitted' | 'live'>
-
-/** An entry below a source. */
-export interface Child {
-  /** The path relative to the source. Empty for the source itself. */
-  readonly below: string
-  readonly stats: BigIntStats
-}
 
 const UNREAD: AsyncIterable<Uint8Array> = {
   [Symbol.asyncIterator]() {
@@ -74,8 +69,7 @@ export async function localEntries(path: string, options: WalkOptions): Promise<
     using _ = tree
     // The path of a snapshot is absolute, which gives "./" and ".." their real names.
     const walk = new Walk(tree, tree.path.slice(tree.path.lastIndexOf('/') + 1) || basename(cleaned), options)
-    yield* walk.entry({ below: '', stats })
-    if (stats.isDirectory()) yield* walk.directory('')
+    yield* walk.all()
     if (live === undefined) return
     tree.checkPresent()
     // The source was not empty at the start, but it may have been emptied since, or have only unreadable files.
@@ -188,62 +182,82 @@ class Walk {
   readonly #root: string
   readonly #options: WalkOptions
   readonly #smallFiles = new SmallFiles()
+  /** Absent unless modes are stored. */
+  readonly #acls: Acls | undefined
 
   /** @param root - name of the source in the entries */
   constructor(tree: SourceTree, root: string, options: WalkOptions) {
     this.#tree = tree
     this.#root = root
     this.#options = options
+    const { preserveMode = false, cache, live } = options
+    this.#acls = preserveMode && HAS_ACL_MASKS ? new Acls(tree, { cache, warn: (text) => live?.warn(text) }) : undefined
   }
 
-  *entry({ below, stats }: Child, { usesCache = true } = {}): Generator<LocalEntry, void, void> {
+  /** Yields the source and all entries below it. */
+  *all(): Generator<LocalEntry, void, void> {
+    for (const child of this.#acls?.withModes(this.#children()) ?? this.#children())
+      yield* child.below === '' ? this.entry(child) : this.#guarded(child.below, this.entry(child))
+  }
+
+  *entry(child: Child, { usesCache = true } = {}): Generator<LocalEntry, void, void> {
+    const { below, stats } = child
     const { live, preserveMode = false, preserveMtime = false } = this.#options
     const path = this.#tree.pathOf(below)
     const name = this.#nameOf(below)
     const metadata = preserveMode || preserveMtime ? statMetadata(stats) : {}
+    if (child.mode !== undefined) Object.assign(metadata, { mode: child.mode })
     if (stats.isDirectory()) return yield { type: 'directory', name, ...metadata }
     if (live?.hasFailed(path) === true) return
     if (stats.isSymbolicLink())
       yield this.#counted({ type: 'symlink', name, ...metadata, target: this.#tree.target(below) })
     else if (stats.isFile()) {
       const cache = below === '' ? undefined : this.#options.cache
-      const cached = usesCache ? cache?.file(path, stats) : undefined
+      const cached = usesCache ? cache?.file(path, stampWithMode(child)) : undefined
       if (cached !== undefined) {
         const reopen: LocalEntry['reopen'] = (options) => this.#reopened(below, options)
         return yield this.#counted({ type: 'file', name, ...metadata, cached, content: UNREAD, reopen })
       }
-      const origin = cache && this.#originOf(below, stats)
+      const origin = cache && this.#originOf(child)
       if (live !== undefined)
-        for (const entry of live.file(this.#tree, below, name)) yield this.#counted({ ...entry, origin })
+        for (const entry of live.file(this.#tree, below, name))
+          yield this.#counted({ ...entry, mode: this.#modeOf(child, entry), origin })
       else yield { type: 'file', name, ...metadata, origin, content: this.#contentOf(below) }
     } else if (live === undefined)
       throw new Error(`unrecognized file type for ${path}: it is not a file, directory or symbolic link`)
   }
 
+  *#children(): Generator<Child, void, void> {
+    const stats = this.#tree.rootStats
+    yield { below: '', stats }
+    if (stats.isDirectory()) yield* this.#directory('')
+  }
+
   /** Yields all entries below a directory. */
-  *directory(directory: string): Generator<LocalEntry, void, void> {
+  *#directory(directory: string): Generator<Child, void, void> {
     if (this.#options.live?.hasFailed(this.#tree.pathOf(directory)) === true) return
     const postponed: string[] = []
     for (const child of childrenOf(this.#tree, directory, this.#options, (below, error) => this.#skip(below, error))) {
       const { below, stats } = child
-      yield* this.#guarded(below, this.entry(child))
+      yield child
       if (!stats.isDirectory()) continue
       if (this.#options.isByParent === true) postponed.push(below)
-      else yield* this.#guarded(below, this.directory(below))
+      else yield* this.#guarded(below, this.#directory(below))
     }
-    for (const below of postponed) yield* this.#guarded(below, this.directory(below))
+    for (const below of postponed) yield* this.#guarded(below, this.#directory(below))
   }
 
   *#reopened(below: string, { isStarted = false } = {}): Generator<LocalEntry, void, void> {
     try {
-      yield* this.entry({ below, stats: this.#tree.stats(below) }, { usesCache: false })
+      const children = [{ below, stats: this.#tree.stats(below) }]
+      for (const child of this.#acls?.withModes(children) ?? children) yield* this.entry(child, { usesCache: false })
     } catch (error) {
       if (isStarted) this.#options.live?.onTruncated(this.#nameOf(below))
       this.#skip(below, error)
     }
   }
 
-  *#guarded(below: string, entries: Iterable<LocalEntry>): Generator<LocalEntry, void, void> {
+  *#guarded<T>(below: string, entries: Iterable<T>): Generator<T, void, void> {
     try {
       yield* entries
     } catch (error) {
@@ -265,14 +279,20 @@ class Walk {
     return below === '' ? this.#root : `${this.#root}/${below}`
   }
 
-  #originOf(below: string, before: BigIntStats): FileOrigin {
+  /** Returns the mode to store for an open file, which may have changed since it was listed. */
+  #modeOf(child: Child, { mode = 0 }: LocalEntry): number {
+    return mode === Number(child.stats.mode) ? (child.mode ?? mode) : (this.#acls?.modeOf(child.below, mode) ?? mode)
+  }
+
+  #originOf(child: Child): FileOrigin {
+    const { below, stats: before } = child
     const path = this.#tree.pathOf(below)
     const readAt = Date.now()
     const stamp = (): string | undefined => {
       // After a read error, the content of a snapshot ends early, so the file gets no stamp.
       if (this.#options.live?.hasFailed(path) === true || isRacy(before, readAt)) return undefined
       try {
-        return stampOf(this.#tree.stats(below)) === stampOf(before) ? stampOf(before) : undefined
+        return stampOf(this.#tree.stats(below)) === stampOf(before) ? stampWithMode(child) : undefined
       } catch {
         return undefined
       }
@@ -295,6 +315,11 @@ class Walk {
       throw explainSystemError(error, 'open', this.#tree.pathOf(below))
     }
   }
+}
+
+/** The cached DAG of a plain file includes its mode, which an earlier release has taken from the mask of its ACL. */
+function stampWithMode({ stats, mode }: Child): string {
+  return mode === undefined ? stampOf(stats) : `${stampOf(stats)}:${mode}`
 }
 
 /** Removes `.` and `..` steps, double slashes and a trailing slash. */

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
+import { closeSync, mkdirSync, readdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { removeDirectory, temporaryDirectory } from '@ipfs-cluster/testing/temp-directory'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
@@ -27,6 +27,14 @@ const READS = {
   open(tree: SourceTree) {
     using file = tree.open('a/b/file')
     return Buffer.from(file.read(new Uint8Array(100), 0)).toString()
+  },
+  // Only Linux can hold an entry.
+  hold(tree: SourceTree) {
+    if (!hasDescriptors()) return tree.target('a/b/link')
+    const descriptor = tree.hold('a/b/file')
+    const content = readFileSync(`/proc/self/fd/${descriptor}`, 'utf8')
+    closeSync(descriptor)
+    return content
   }
 }
 
