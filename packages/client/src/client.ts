@@ -362,7 +362,9 @@ export class ClusterClient {
   ): Promise<MissingBlocks> {
     const { addPath } = await import('./add/index.ts')
     const content = BlockQuery.toJSON({ cids, recursive })
-    const path = addPath(params, '/add/missing')
+    // Earlier releases refuse an unknown parameter on this route, and ignore it in the add.
+    const alias = params.alias && { ...params.alias, keyIds: undefined }
+    const path = addPath({ ...params, alias }, '/add/missing')
     return this.#requester.document('POST', path, MissingBlocks, { ...options, content, isRead: true })
   }
 

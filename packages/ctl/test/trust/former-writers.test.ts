@@ -76,6 +76,11 @@ it.each(['none', 'removed'] as const)('refuses the own key of a writer whose acc
   expect(await world.read(await laptop.succeed(job('', next)), carol.keyFile)).toBeUndefined()
 })
 
+it('declares the key only in the add, where an earlier release ignores the parameter', () => {
+  const routes = served.traffic.requests.filter((url) => url.includes('key-ids=')).map((url) => url.split('?')[0])
+  expect(routes).toEqual(['/add'])
+})
+
 it('finds the key of a version that has declared no IDs', async () => {
   await share('write')
   await share('none')
