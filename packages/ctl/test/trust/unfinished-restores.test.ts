@@ -108,6 +108,13 @@ describe('an unfinished restore', () => {
     await laptop.succeed(job)
   })
 
+  it('refuses no job that excludes its directory', async () => {
+    laptop.write({ a: 'a' })
+    await fail('-o ~/tree/downloads/copy @NAME')
+    expect(await laptop.run(job)).toMatchObject(REFUSED)
+    await laptop.succeed(`${job} --ignore downloads`)
+  })
+
   it('is given up with --force, for that source only', async () => {
     await fail()
     const inner = `${JOB}-inner --encrypt=false ~/tree/d`

@@ -37,8 +37,8 @@ export interface CopyUploadInit {
   /** The alias as the peer reports it. Undefined before the first version. */
   readonly described: Alias | undefined
   readonly sources: readonly Source[]
-  /** Selects the entries of the sources. @default all */
-  readonly filters?: Filters | undefined
+  /** Selects the entries of the sources. */
+  readonly filters: Filters
   /** False if the version is not a copy of local files, as with a stream or a CAR file. */
   readonly isLocal: boolean
   /** True if the version wraps the sources in an additional directory. */
@@ -211,7 +211,7 @@ export class CopyUpload implements Disposable {
   }
 
   get #job(): Job {
-    const { described, sources, filters = { hidden: true } } = this.#init
+    const { described, sources, filters } = this.#init
     return { restore: this.restore, described, paths: sources.filter((each) => typeof each === 'string'), filters }
   }
 

@@ -176,7 +176,18 @@ async function startRun(session: Session, init: WriteSnapshotInit, isDryRun: boo
   const { sources, params, alias } = prepared
   const keyFile = encrypt ? await session.keys() : undefined
   const isLocal = params.format === 'unixfs' && !sources.some(isStream)
-  const settings = { sources, isLocal, wrap, archive, encrypt, keyFile, force, sourceName, ifCid }
+  const settings = {
+    sources,
+    filters: prepared.walk,
+    isLocal,
+    wrap,
+    archive,
+    encrypt,
+    keyFile,
+    force,
+    sourceName,
+    ifCid
+  }
   const copy = local && (await CopyUpload.open(session, { ...settings, name: local.name, described: alias?.described }))
   try {
     await copy?.check()
