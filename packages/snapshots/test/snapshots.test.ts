@@ -77,6 +77,12 @@ it('drops a recipient, and changes the source, only on request', async () => {
   })
 })
 
+it('takes no empty path for the working directory', async () => {
+  const init = { alias: 'empty-path', keyFile }
+  await expect(writeSnapshot(client, { ...init, source: '' })).rejects.toThrow('the path of a source is empty')
+  await expect(restoreSnapshot(client, { ...init, target: '' })).rejects.toThrow('the path of the target is empty')
+})
+
 it('gives the errors of its source their codes', async () => {
   mkdirSync(at('empty'))
   const stream = { name: 'dump', content: ReadableStream.from<Uint8Array>([]) }

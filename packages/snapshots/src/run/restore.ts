@@ -1,6 +1,7 @@
 import { basename, dirname, join, resolve } from 'node:path'
 import { cidToText } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { SnapshotError } from '../errors.ts'
 import { resolveLinks } from '../files/directories.ts'
 import type { Change } from '../restorer/merge.ts'
 import { asArchive } from '../restorer/restore.ts'
@@ -45,6 +46,8 @@ export interface RestoreSnapshotInit
 export async function restoreSnapshot(client: ClusterClient, init: RestoreSnapshotInit): Promise<void> {
   const session = new Session(client, init)
   const { alias, version, cid, target, path = [], tarName, archive = false, encrypt = true, isRaw } = init
+  // An empty path would select the working directory.
+  if (target === '') throw new SnapshotError('ERR_FAILED', 'the path of the target is empty')
   const request = { target, alias, version, cid: cid && cidToText(cid), path: path.join('/'), archive, encrypt }
   const mark = new RestoreMark(session, { ...request, isRaw })
   if (tarName === undefined) await mark.request()

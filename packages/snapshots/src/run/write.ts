@@ -236,6 +236,8 @@ async function prepare(
   const encrypt = encrypts(init)
   const isSnapshot = archive || encrypt
   const given = [init.source].flat()
+  // An empty path would select the working directory.
+  if (isSnapshot && given.includes('')) throw new SnapshotError('ERR_FAILED', 'the path of a source is empty')
   const sources = await Promise.all(
     given.map(async (each) => (isSnapshot && !isStream(each) ? followedPath(each) : each))
   )
