@@ -17,7 +17,7 @@ RUN --mount=type=cache,target=/root/.npm --mount=type=cache,target=/source/node_
 
 FROM ${BASE}
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates gosu libatomic1 libstdc++6 tini wget \
+    && apt-get install -y --no-install-recommends acl ca-certificates gosu libatomic1 libstdc++6 tini wget \
     && rm -rf /var/lib/apt/lists/* \
     && ln -s /usr/sbin/gosu /sbin/su-exec \
     && ln -s /usr/bin/tini /sbin/tini \
