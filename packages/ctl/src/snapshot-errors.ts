@@ -72,6 +72,13 @@ const PRESENTATIONS: Readonly<Record<SnapshotErrorCode, Presentation>> = {
   ERR_NO_EDITED_PATH: { status: EXIT.refused, ending: 'Check the path with "ls"' },
   ERR_BAD_EDIT: { status: EXIT.refused },
   ERR_FILE_DIFFERS: { status: EXIT.failed, ending: 'Rename it, and repeat the command' },
+  ERR_KEPT_NEWER: {
+    status: EXIT.incomplete,
+    hints: [
+      'The restore is finished, and the job can run. Files that you had deleted between the two versions are back.',
+      'To get exactly this version instead, restore it into a new directory.'
+    ]
+  },
   ERR_CONFLICT: {
     status: EXIT.incomplete,
     hints: [

@@ -137,6 +137,8 @@ export type SnapshotErrorCode =
   | 'ERR_BAD_EDIT'
   /** A restore would replace a file whose content differs. */
   | 'ERR_FILE_DIFFERS'
+  /** A restore has filled the gaps of an incomplete version, and has kept the files in which that version differs. */
+  | 'ERR_KEPT_NEWER'
   /** A restore saved all paths except those where a local entry differs, and reported the conflicts. */
   | 'ERR_CONFLICT'
   /** The superuser would have to follow a path that another account can change. */

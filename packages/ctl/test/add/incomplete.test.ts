@@ -134,7 +134,10 @@ describe.each([
       return /"ipfs-cluster-ctl (get .*? @\S+) /.exec(refused.stderr)![1]!
     }
     // The file that has changed since stays, and is reported.
-    expect(await run(await restore())).toMatchObject(outcome(5, 'failed: log'))
+    const filled = await run(await restore())
+    expect(filled).toMatchObject(outcome(5, 'log: the file from the incomplete version is kept'))
+    expect(filled.stderr).toContain('The restore is finished')
+    expect(filled.stderr).not.toMatch(/rename/i)
     expect(['bad', 'log'].map((name) => readFileSync(at(`tree/${name}`), 'utf8'))).toEqual(['one', 'two'])
     await succeed(job.replace('--wait', '--dry-run'))
 

@@ -7,7 +7,7 @@ import type { CID } from 'multiformats/cid'
 import { isOtherFormat, isSnapshotError, reasonOf, REFUSALS, SnapshotError } from '../errors.ts'
 import { isEmpty } from '../files/local-content.ts'
 import { identityOf } from '../files/source-id.ts'
-import { restore } from '../restorer/restore.ts'
+import { isConflict, restore } from '../restorer/restore.ts'
 import type { RestoreOptions } from '../restorer/restore.ts'
 import { newestComplete } from '../tree/incomplete.ts'
 import type { Selection } from '../tree/interface.ts'
@@ -26,6 +26,9 @@ import type { Unfinished } from './unfinished.ts'
 
 /** The statuses below 500 with which a proxy or a peer reports a passing failure. */
 const PASSING_STATUSES = [408, 429]
+
+const KEPT_FILE = 'the file from the incomplete version is kept'
+const KEPT_FILES = 'the gaps are filled, but the listed files differ from this version'
 
 export type RestoreRequest = Omit<Unfinished, 'identity' | 'stage' | 'complete' | 'waivedFor'>
 
@@ -121,11 +124,17 @@ export class RestoreMark {
       mark = { ...mark, identity: identityOf(mark.target) }
       await save()
     }
+    const isCovered = (other: Unfinished): boolean => covers(mark, resolved, other)
+    const marks = isFresh ? [] : await readUnfinished(this.#session.restores).catch(() => [])
+    // The files of an incomplete version are newer than those that fill its gaps, so they are expected to differ.
+    const fillsGaps = marks.some((each) => each.stage === 'incomplete' && isCovered(each))
+    const keepsNewer = fillsGaps && !isIncomplete && !isCurrent
+    const onFailure = (path: string, error: unknown): void =>
+      options.onFailure?.(
+        path,
+        keepsNewer && isConflict(error) ? new SnapshotError('ERR_KEPT_NEWER', KEPT_FILE) : error
+      )
     const finish = async (hasConflicts: boolean): Promise<void> => {
-      const isCovered = (other: Unfinished): boolean => covers(mark, resolved, other)
-      const marks = hasConflicts ? await readUnfinished(this.#session.restores).catch(() => []) : []
-      // The files of an incomplete version are newer than those that fill its gaps, so they are expected to differ.
-      const fillsGaps = marks.some((each) => each.stage === 'incomplete' && isCovered(each))
       if (hasConflicts && mode.isCopy !== true && !fillsGaps) return this.#warnUnless(await save(), mark)
       const complete = newestComplete(described)?.version
       const left: Unfinished[] = isIncomplete ? [{ ...mark, stage: 'incomplete', complete }] : []
@@ -133,14 +142,14 @@ export class RestoreMark {
       if (isIncomplete) this.#warnUnless(failure, mark)
     }
     try {
-      await restore(content, { ...options, onRoot })
+      await restore(content, { ...options, onRoot, onFailure })
     } catch (error) {
       const hasConflicts = isSnapshotError(error, 'ERR_CONFLICT')
       if (hasConflicts || isSnapshotError(error, 'ERR_ATTRIBUTES')) await finish(hasConflicts)
       // A forced upload may have removed the mark meanwhile.
       else if (isDirectory(mark.target)) this.#warnUnless(await save(), mark)
       else await this.#save(others)
-      throw error
+      throw hasConflicts && keepsNewer ? new SnapshotError('ERR_KEPT_NEWER', KEPT_FILES) : error
     }
     await finish(false)
   }

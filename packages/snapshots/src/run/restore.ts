@@ -40,7 +40,8 @@ export interface RestoreSnapshotInit
  * the same records refuses the directory.
  *
  * @throws SnapshotError with `remedies` for a refusal; `ERR_CONFLICT` if local files are in the way;
- *   `ERR_INCOMPLETE_RESTORE` if other entries have failed; `ERR_ATTRIBUTES` if only modes, owners or times are missing;
+ *   `ERR_INCOMPLETE_RESTORE` if other entries have failed; `ERR_KEPT_NEWER` after filling the gaps of an incomplete
+ *   version whose files differ; `ERR_ATTRIBUTES` if only modes, owners or times are missing;
  *   `ERR_INCOMPLETE_VERSION` after restoring a directory of an incomplete version; and the errors of the client
  */
 export async function restoreSnapshot(client: ClusterClient, init: RestoreSnapshotInit): Promise<void> {
