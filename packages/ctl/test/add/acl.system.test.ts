@@ -18,6 +18,7 @@ const ENTRIES: Record<string, [mode: number, acl: string, restored: number]> = {
   private: [0o600, 'u:1:rw', 0o600],
   readable: [0o640, 'u:1:rw', 0o640],
   masked: [0o660, 'u:1:r,m::r', 0o640],
+  denied: [0o644, 'u:1:-', 0o640],
   shared: [0o664, '', 0o664],
   'directory/': [0o750, 'g:1:rwx', 0o750],
   'directory/line\nbreak': [0o600, 'u:1:r', 0o600],
@@ -97,7 +98,7 @@ needs('acl').describe('ACLs', () => {
       const { status, stderr } = await laptop.run(job)
       expect([status, stderr]).toEqual([0, expect.stringMatching(/^warning: .*Install getfacl.*\n$/)])
       const cleared = modes((path) => ENTRIES[path]![2] & (ENTRIES[path]![1] === '' ? 0o777 : 0o707))
-      expect(await restoredModes()).toEqual(cleared)
+      expect(await restoredModes()).toEqual({ ...cleared, denied: '604' })
       process.env.PATH = PATH
       await laptop.succeed(job)
       expect(await restoredModes()).toEqual(expected)

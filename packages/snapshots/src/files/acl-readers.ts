@@ -6,10 +6,18 @@ import { nameToBytes } from '@ipfs-cluster/api'
 /** The bits of a mode that have the permissions of the group. With an ACL, they have its mask instead. */
 export const GROUP_BITS = 0o070
 
+const OTHER_BITS = 0o007
+
+/** The limit of an entry without an ACL. */
+export const UNLIMITED: number = GROUP_BITS | OTHER_BITS
+
+/** The limit of an entry whose ACL is unknown. */
+export const NO_GROUP: number = OTHER_BITS
+
 /** The path under which a program finds the descriptor that it gets as its standard input. */
 const INPUT = '/proc/self/fd/0'
 
-/** For each path, the {@link GROUP_BITS} that its group can have. Undefined unless all paths were read. */
+/** For each path, the bits that its group and others can have. Undefined unless all paths were read. */
 type Limits = number[] | undefined
 
 export interface AclReader {
@@ -58,18 +66,26 @@ export function findAclReader(): AclReader | undefined {
   return found.get(PATH)
 }
 
+/** An empty line ends each ACL. */
 function parseAcls(output: string | undefined): Limits {
-  return output
-    ?.match(/(?<=^group::).../gm)
-    ?.map(
-      ([read, write, execute]) =>
-        (read === 'r' ? 0o040 : 0) | (write === 'w' ? 0o020 : 0) | (execute === 'x' ? 0o010 : 0)
+  return output?.match(/(^.+\n)+/gm)?.map(limitOf)
+}
+
+/** Without the ACL, named users and groups count as others, who must therefore not get what it denies them. */
+function limitOf(acl: string): number {
+  const bitsOf = (entry: string): number[] =>
+    Array.from(acl.matchAll(new RegExp(`^${entry}:(...)`, 'gm')), ([, text = '']) =>
+      parseInt(text.replaceAll(/[rwx]/g, '1').replaceAll('-', '0'), 2)
     )
+  const [group = 0] = bitsOf('group:')
+  const named = bitsOf(String.raw`\w+:\d+`)
+  const limits = named.length === 0 ? [] : [...named, ...bitsOf('mask:')]
+  return (group << 3) | limits.reduce((common, bits) => common & bits, OTHER_BITS)
 }
 
 /** `ls` prints a plus sign after the mode of an entry with an ACL. */
 function parseListing(output: string | undefined): Limits {
-  return output?.match(/^.{11}/gm)?.map((mode) => (mode.endsWith('+') ? 0 : GROUP_BITS))
+  return output?.match(/^.{11}/gm)?.map((mode) => (mode.endsWith('+') ? NO_GROUP : UNLIMITED))
 }
 
 /** @returns undefined if the program is missing, or fails */

@@ -10,7 +10,7 @@ import type { BigIntStats } from 'node:fs'
 import process from 'node:process'
 import { isRacy } from '../cache/stamp.ts'
 import type { UploadCache } from '../cache/upload-cache.ts'
-import { findAclReader, GROUP_BITS } from './acl-readers.ts'
+import { findAclReader, GROUP_BITS, NO_GROUP, UNLIMITED } from './acl-readers.ts'
 import type { AclReader } from './acl-readers.ts'
 import { release } from './directories.ts'
 import type { SourceTree } from './source-tree.ts'
@@ -95,7 +95,7 @@ export class Acls {
         }
         // A guess is not kept, so that the installation of getfacl ends it.
         const isSure = (child: Child): boolean =>
-          !mayHaveMask(child) || (reader?.isExact === true ? limits.has(child) : limits.get(child) === GROUP_BITS)
+          !mayHaveMask(child) || (reader?.isExact === true ? limits.has(child) : limits.get(child) === UNLIMITED)
         if (children.every((child) => isSure(child) && !isRacy(child.stats, readAt)))
           this.#init.cache?.saveSetting(key, JSON.stringify(modes))
       }
@@ -109,7 +109,7 @@ export class Acls {
     if (children.length === 0) return
     const limits = reader.read(children.map(({ below }) => (below === '' ? root : `${root}/${below}`)))
     if (limits?.length === children.length)
-      return yield* children.map((child, i): [Child, number] => [child, limits[i] ?? 0])
+      return yield* children.map((child, i): [Child, number] => [child, limits[i] ?? NO_GROUP])
     const [first] = children
     if (children.length === 1 && first !== undefined) {
       const limit = this.#readOpen(reader, first.below)
@@ -154,9 +154,9 @@ export class Acls {
       if (exceedsOthers !== 0) warn(`cannot detect ACLs, whose masks become the permissions of the group. ${INSTALL}`)
       return mode
     }
-    if (limit === 0 && !reader.isExact)
+    if (limit === NO_GROUP && !reader.isExact)
       warn(`entries with an ACL are stored without permissions for the group. ${INSTALL}`)
-    return mode & (~GROUP_BITS | (limit ?? 0))
+    return mode & (~UNLIMITED | (limit ?? NO_GROUP))
   }
 }
 
