@@ -18,6 +18,8 @@ export class ServedContent {
   readonly peer: ServedPeer
   home = ''
   tamper: Tamper = (body) => body
+  /** Changes the target of a request before the peer gets it. */
+  rewrite: (url: string) => string = (url) => url
   /** A response waits for the result of this function. */
   hold: (url: string) => unknown = () => {}
   /** True for a request that gets the response of a peer that is at the user's limit. */
@@ -29,7 +31,7 @@ export class ServedContent {
   readonly #relay = createServer((incoming, response) => {
     const { url = '', method, headers } = incoming
     this.traffic.requests.push(url)
-    const upstream = request(this.peer.root.url('rest') + url, { method, headers }, (reply) => {
+    const upstream = request(this.peer.root.url('rest') + this.rewrite(url), { method, headers }, (reply) => {
       const relay = async (original: Buffer): Promise<unknown> => {
         await this.hold(url)
         if (this.isDown(url)) return response.writeHead(502, { 'content-type': 'text/html' }).end('Bad Gateway')
@@ -67,6 +69,7 @@ export class ServedContent {
     beforeEach(async () => {
       this.home = await temporaryDirectory()
       this.tamper = (body) => body
+      this.rewrite = (url) => url
       this.hold = () => {}
       this.isLimited = () => false
       this.isDown = () => false

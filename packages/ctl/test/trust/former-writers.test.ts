@@ -1,4 +1,5 @@
 /** After the write access of a user has ended, nothing is encrypted for a key that they have. */
+import { until } from '@ipfs-cluster/testing/until'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { ServedContent } from '../served-content.ts'
 import { CtlDriver } from './drivers.ts'
@@ -86,6 +87,26 @@ it('finds the key of a version that has declared no IDs', async () => {
   await share('none')
   served.tamper = (body) => Buffer.from(body.toString('latin1').replace(/,"key_ids":\[[^\]]*\]/, ''), 'latin1')
   expect(await laptop.run(job())).toMatchObject(outcome(1, 'could decrypt this content'))
+})
+
+it('finds the key after an earlier release has added a version since the cancellation', async () => {
+  // Such a release declares no key IDs, and does not read the former writers.
+  const asEarlierRelease = async (text: string): Promise<void> => {
+    served.rewrite = (url) => url.replace(/&key-ids=[^&]*/, '')
+    served.tamper = (body) =>
+      Buffer.from(body.toString('latin1').replace('"former_writers"', '"unknown_member"'), 'latin1')
+    laptop.write({ todo: text })
+    await laptop.succeed(job('--keep 1'))
+    served.rewrite = (url) => url
+    served.tamper = (body) => body
+  }
+  await asEarlierRelease('bread')
+  await until(async () => (await world.roots()).length === 1)
+  await share('write')
+  await share('none')
+  await asEarlierRelease('butter')
+  expect(await laptop.run(job())).toMatchObject(refused)
+  await laptop.succeed(job('', await world.key()))
 })
 
 it('a peer cannot undo a cancellation on this machine', async () => {

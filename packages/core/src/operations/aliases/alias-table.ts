@@ -6,6 +6,7 @@ import { FOLLOW_FAILURES, requestKey, REQUESTS } from '../../consensus/records/i
 import type { Records } from '../../consensus/records/index.ts'
 import type { ClusterEvents } from '../../members/events.ts'
 import { pinKey } from '../../state/codec/index.ts'
+import { withUndeclaredKeys } from './former-writers.ts'
 import { History } from './history.ts'
 import { IpnsTable } from './ipns/table.ts'
 import { fullName } from './names.ts'
@@ -131,7 +132,9 @@ export class AliasTable {
     if (history.newest === undefined) return undefined
     const followError = failure?.version === versionId(history.newest) ? failure.error : ''
     const ipns = this.ipns.describe(name, history.current)
-    return { name, ...history.describe(), ...this.shares.describe(name), followError, ipns }
+    const shares = this.shares.describe(name)
+    const formerWriters = shares.formerWriters && withUndeclaredKeys(shares.formerWriters, history)
+    return { name, ...history.describe(), ...shares, ...(formerWriters && { formerWriters }), followError, ipns }
   }
 
   /** @returns the full name of the alias */

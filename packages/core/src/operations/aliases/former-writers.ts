@@ -31,6 +31,16 @@ export function joinFormerWriters(...all: (FormerWriter | undefined)[]): FormerW
 }
 
 /**
+ * Earlier releases declare no key IDs, and keep the key of a former writer. Until a version declares IDs, clients must
+ * therefore look for that key in the newest version.
+ */
+export function withUndeclaredKeys(formerWriters: readonly FormerWriter[], { versions }: History): FormerWriter[] {
+  const newest = versions.find(isLive)
+  if (newest === undefined || versions.some(({ alias }) => alias.keyIds.length > 0)) return [...formerWriters]
+  return formerWriters.map((each) => (each.keyIds.length > 0 ? each : { ...each, version: versionId(newest) }))
+}
+
+/**
  * Refuses what a client cannot: a run that began before the share ended, and the first version of an alias that is
  * created again.
  *

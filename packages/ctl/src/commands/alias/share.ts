@@ -59,6 +59,10 @@ CIDs they have.
         return void this.context.stderr.write(
           `Give ${user} a copy of ${keyFile}, if you use it only for this alias. They pass it to --key-file.\n`
         )
+      if (!flags.write && alias.formerWriters?.some((each) => each.name === user) !== true)
+        this.context.stderr.write(
+          'warning: the peer is too old to record that, so only this machine refuses the key.\n'
+        )
       const file = `${splitAliasName(name).name}-${flags.write ? 'shared' : 'new'}.key`
       const steps = `After a successful "add", run "ipfs-cluster-ctl key add --key-file ${file}". Then run "add" with "--key-file ${file}" from now on, and once with --force.`
       this.context.stderr.write(
