@@ -1,7 +1,7 @@
 /** A plain snapshot needs no flag only while each member is known to keep it private. */
 import { expect, it } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
-import { writeFile } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { needs, pathOf } from '../../scripts/jest/needs.ts'
 import { TestCluster } from '../harness/cluster.ts'
@@ -78,5 +78,9 @@ needs('kubo', 'namespaces').describe('a plain snapshot', () => {
     await kubo.start()
     await untilSnapshot(peer)
     await untilSnapshot(await cluster.add(undefined, EMBEDDED))
+    await kubo.stop()
+    await rm(join(directory.path, 'ipfs/swarm.key'))
+    await kubo.start()
+    expect(await peer.ctl('add', '--archive', directory.path)).toMatchObject({ code: 1, stderr: refused.stderr })
   })
 })

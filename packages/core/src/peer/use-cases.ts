@@ -54,6 +54,7 @@ export interface UseCases
       | 'facts'
       | 'peerTable'
       | 'recipients'
+      | 'ipfs'
       | 'localTrash'
     >,
     AllocationParts,
@@ -116,6 +117,7 @@ export function createUseCases(components: PeerComponents, init: ClusterInit): U
     facts: components.facts,
     peerTable: components.peerTable,
     recipients: components.recipients,
+    ipfs: components.ipfs,
     localTrash: components.localTrash,
     peers,
     local,

@@ -5,7 +5,7 @@ import type { UseCases } from '../use-cases.ts'
 
 /** See `Cluster.privacy`. Each doubt counts as public, because published content cannot be recalled. */
 export async function privacyOf(useCases: UseCases, options?: AbortOptions): Promise<Privacy> {
-  const { peerId, metrics, facts, peerTable, recipients, removalGate } = useCases
+  const { peerId, ipfs, metrics, facts, peerTable, recipients, removalGate } = useCases
   // A peer that has never synced does not have the list of members.
   const unsynced = await removalGate.whyNeverSynced(options)
   const foreign = recipients.foreign()
@@ -14,16 +14,21 @@ export async function privacyOf(useCases: UseCases, options?: AbortOptions): Pro
   // A public member could fetch the content from any member that does not refuse it.
   const refusesPublic =
     facts.current.isPrivate || others.every((peer) => pingOf(metrics, peer).refusedNodes !== undefined)
-  const reason = (refusesPublic ? others : members).map((peer) => whyPublic(useCases, peer)).find(Boolean) ?? unsynced
+  // Kubo may have restarted without its swarm key since the last ping.
+  const isOwnKeyed =
+    recipients.ownNetwork === undefined && (await ipfs.hasSwarmKey?.(options).catch(() => false)) === true
+  const isKeyed = (peer: PeerId): boolean => (peer === peerId ? isOwnKeyed : pingOf(metrics, peer).hasSwarmKey === true)
+  const doubted = (refusesPublic ? others : members).map((peer) => whyPublic(useCases, peer, isKeyed(peer)))
+  const reason = doubted.find(Boolean) ?? unsynced
   return { isPrivate: reason === undefined, reason }
 }
 
 /** @returns undefined if the IPFS node of a member is known to be private */
-function whyPublic({ metrics, peers, peerTable }: UseCases, peer: PeerId): string | undefined {
-  const { ipfsNetwork, hasSwarmKey } = pingOf(metrics, peer)
+function whyPublic({ metrics, peers, peerTable }: UseCases, peer: PeerId, hasSwarmKey: boolean): string | undefined {
+  const { ipfsNetwork } = pingOf(metrics, peer)
   const name = peers.nameOf(peer)
   if (ipfsNetwork === 'public') return `the IPFS node of ${name} is public`
-  if (ipfsNetwork !== undefined || hasSwarmKey === true) return undefined
+  if (ipfsNetwork !== undefined || hasSwarmKey) return undefined
   return peerTable.get(peer).liveness === 'up'
     ? `the IPFS node of ${name} is not known to have a swarm key`
     : `${name} is down or has sent no metrics, so its IPFS node may be public`
