@@ -1,6 +1,7 @@
 /** Checks that the peers are configured alike, and that each enforces the cluster facts. */
 import type { PeerOverview } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
+import type { RefusedNodes } from '../members/metrics.ts'
 import { epochAdvice } from '../members/trust/epochs.ts'
 import { isFull } from '../members/trust/merge-facts.ts'
 import { refusalAdvice } from '../members/trust/recipients.ts'
@@ -30,14 +31,24 @@ export const privacyCheck: ClusterCheck = {
       const otherwise = `Or set ipfs_node.refuse_public_nodes to true on ${namesOf(leaking)}`
       return warning(open, text, `${refusalAdvice('public', namesOf(open))}. ${otherwise}`)
     }
-    for (const refusal of ['public', 'unverified'] as const) {
-      const others = up.filter(({ id }) => refused.get(id) === refusal)
-      if (others.length === 0) continue
-      const names = namesOf(others)
+    const refusedAs = (refusal: RefusedNodes): PeerOverview[] => up.filter(({ id }) => refused.get(id) === refusal)
+    const relaying = leaking.filter(({ id }) => networks.get(id) === 'private')
+    if (refusedAs('unverified').length > 0 && relaying.length > 0) {
+      const text = `${namesOf(relaying)} passes private content on to ${namesOf(refusedAs('unverified'))}, whose IPFS node may publish it`
+      return warning(
+        relaying,
+        text,
+        `set ipfs_node.refuse_public_nodes to true on ${namesOf(relaying)}, then restart the daemon`
+      )
+    }
+    const groups = (['public', 'unverified'] as const).filter((refusal) => refusedAs(refusal).length > 0)
+    if (groups.length > 0) {
       const own = namesOf(peers.filter(({ id }) => id === self))
-      const text = `the IPFS node on ${names} is ${refusal === 'public' ? 'public' : 'not known to be private'}, so it gets no content from ${own}`
+      const describe = (refusal: RefusedNodes): string =>
+        `the IPFS node on ${namesOf(refusedAs(refusal))} is ${refusal === 'public' ? 'public' : 'not known to be private'}, so it gets no content from ${own}`
+      const fixes = groups.map((refusal) => refusalAdvice(refusal, namesOf(refusedAs(refusal))))
       const otherwise = `To publish the content of ${own} instead, set ipfs_node.refuse_public_nodes to false there`
-      return warning(others, text, `${refusalAdvice(refusal, names)}. ${otherwise}`)
+      return warning(groups.flatMap(refusedAs), groups.map(describe).join('; '), `${fixes.join('; ')}. ${otherwise}`)
     }
     // If the embedded nodes have a key, a Kubo without it cannot connect, which the `swarm` check reports.
     const unverified = facts.isPrivate && on('private').length > 0 ? on(undefined) : []

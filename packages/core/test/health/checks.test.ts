@@ -492,9 +492,25 @@ describe('the privacy check, with a private and a public member', () => {
     expect(privacy({ refusing, refused: new Map([[node2.id, 'public']]) })).toMatchObject({
       state: 'warning',
       text: expect.stringContaining('the IPFS node on node2 is public, so it gets no content from node1'),
-      advice: expect.stringMatching(/^set ipfs_node.profile to "private" on node2/)
+      advice: expect.stringMatching(/^set ipfs_node.profile to "private", and \S+ to true, on node2/)
     })
     expect(privacy({ refusing, peer: node2.id })).toMatchObject({ state: 'ok' })
+  })
+
+  it('names each refused member, and a private one that passes content on', () => {
+    const node3 = { ...node2, id: `${node2.id}3`, peername: 'node3' }
+    const members = state([node1, node2, node3])
+    const refusing = new Set([node1.id])
+    const refused = new Map([[node3.id, 'unverified']] as const)
+    expect(
+      privacy({ ...members, networks, refusing, refused: new Map([...refused, [node2.id, 'public']]) })
+    ).toMatchObject({
+      text: expect.stringMatching(/on node2 is public.*; the IPFS node on node3 is not known to be private/)
+    })
+    const bothPrivate = new Map([node1, node2].map(({ id }) => [id, 'private'] as const))
+    expect(privacy({ ...members, networks: bothPrivate, refusing, refused })).toMatchObject({
+      text: expect.stringContaining('node2 passes private content on to node3')
+    })
   })
 
   it('ignores a peer of another cluster', () => {

@@ -24,7 +24,7 @@ const REFUSALS: Readonly<Record<Refusal, string>> = {
 }
 
 const REMEDIES: Readonly<Record<RefusedNodes, string>> = {
-  public: 'set ipfs_node.profile to "private" on',
+  public: 'set ipfs_node.profile to "private", and ipfs_node.refuse_public_nodes to true, on',
   unverified: 'install the same swarm.key on all IPFS nodes, or use the embedded node on'
 }
 
