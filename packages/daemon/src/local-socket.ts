@@ -29,6 +29,7 @@ export class LocalSocket implements Startable {
   }
 
   async start(): Promise<void> {
+    this.#clear()
     this.#unsubscribe = this.#components.facts.events.on('change', () => this.#update())
     this.#update()
     await this.#api
@@ -43,12 +44,25 @@ export class LocalSocket implements Startable {
     const { facts, log } = this.#components
     if (!facts.requiresCredentials && facts.unsupported?.concernsAccess !== true) return
     this.#api ??= this.#listen().catch((err: unknown) => {
+      this.#clear()
       log.warn(
         `local clients need credentials, because the local socket is unavailable: ${messageOf(err)}. ` +
           'To get a password, run "ipfs-cluster-service access init"'
       )
       return undefined
     })
+  }
+
+  /**
+   * Removes what an earlier run has left, because clients use no port while the directory of the socket exists. The lock
+   * on the peer directory rules out a running peer.
+   */
+  #clear(): void {
+    try {
+      rmSync(this.#components.directory.run, { recursive: true, force: true })
+    } catch {
+      // A peer must start without its socket, as after a run as root. The attempt to listen reports the cause.
+    }
   }
 
   async #listen(): Promise<Startable> {
@@ -58,8 +72,6 @@ export class LocalSocket implements Startable {
     // The file system calls are synchronous, because scripts expect the APIs to listen once the peer has logged READY.
     mkdirSync(directory.run, { recursive: true, mode: 0o700 })
     chmodSync(directory.run, 0o700)
-    // A killed peer may have left a socket. The lock on the directory rules out a running peer.
-    rmSync(path, { force: true })
     const api = this.#components.createApi(`/unix${path}`)
     await api.start()
     return api

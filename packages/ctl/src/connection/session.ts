@@ -16,7 +16,7 @@ import { ENCODINGS } from '../output/form.ts'
 import type { Encoding } from '../output/form.ts'
 import { SavedContexts } from './contexts.ts'
 import type { SavedContext } from './contexts.ts'
-import { findLocalSocket } from './local-socket.ts'
+import { findFormerSocket, findLocalSocket } from './local-socket.ts'
 
 /** Address of a peer: an HTTP endpoint or a libp2p address. */
 export type Host = Endpoint | PeerHost
@@ -73,7 +73,8 @@ export async function readSettings(context: CommandContext<Globals>): Promise<Se
   // The local socket verifies the tokens of users, but would ignore other credentials, even wrong ones, so it is not
   // used with those.
   if (!isDefault || (auth !== undefined && (!('token' in auth) || JWT.test(auth.token)))) return settings
-  const socket = await findLocalSocket(context)
+  // While the own peer is down, another cluster or account can have the default port, and must not get the content.
+  const socket = (await findLocalSocket(context)) ?? (auth === undefined ? findFormerSocket(context) : undefined)
   if (socket === undefined || (auth === undefined && (await new SavedLogin(context, hosts).read()))) return settings
   if (auth !== undefined && !auth.token.startsWith(TOKEN_PREFIX)) {
     throw new ExitError(`error : the token is malformed: the token of a user starts with ${TOKEN_PREFIX}`, 1, {

@@ -18,6 +18,14 @@ it('refuses a malformed token instead of trying another address', async () => {
   expect(result).toMatchObject({ status: 1, stderr: expect.stringContaining('the token is malformed') })
 })
 
+it('does not turn to the default port while the own peer is down', async () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'socket-'))
+  const path = join(directory.path, LOCAL_SOCKET)
+  mkdirSync(dirname(path))
+  const result = await run(['id'], { IPFS_CLUSTER_PATH: directory.path })
+  expect(result).toMatchObject({ status: 1, stderr: expect.stringContaining(path) })
+})
+
 it('does not take the socket in the home directory for that of an empty IPFS_CLUSTER_PATH', async () => {
   using home = mkdtempDisposableSync(join(tmpdir(), 'socket-'))
   const path = join(home.path, '.ipfs-cluster', LOCAL_SOCKET)
