@@ -421,7 +421,7 @@ export const ERRORS = {
   /** The API credentials are missing or invalid. */
   ERR_UNAUTHORIZED: {
     status: 401,
-    next: 'Pass the API credentials with `--basic-auth user:password` or `--token`, or run `ipfs-cluster-ctl login`. On the machine of the peer, its own account needs none: omit `--host`, and set `IPFS_CLUSTER_PATH` if the peer has another directory than `~/.ipfs-cluster`.'
+    next: 'Pass the API credentials with `--basic-auth user:password` or `--token`, or run `ipfs-cluster-ctl login`. On the machine of the peer, its own account needs none: omit `--host`, and set `IPFS_CLUSTER_PATH` if the peer has another directory than `~/.ipfs-cluster`. That account creates tokens with `user add` and `token add`.'
   },
   /** The specified peer is not a member of the cluster. */
   ERR_UNKNOWN_PEER: { status: 404, next: 'List the peers with `ipfs-cluster-ctl peers ls`.' },

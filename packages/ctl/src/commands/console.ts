@@ -6,6 +6,7 @@ import { CtlCommand } from '../command.ts'
 import { requireExtended } from '../connection/extended.ts'
 import { openClient, readSettings } from '../connection/session.ts'
 import type { Host } from '../connection/session.ts'
+import { explain } from '../snapshot-errors.ts'
 import { userFile } from '../user-defaults.ts'
 
 export class ConsoleCommand extends CtlCommand {
@@ -44,7 +45,11 @@ also prints a link to standard error that logs in once, within five minutes.
     const page = opensBrowser ? userFile(this.context, 'console-login.html') : undefined
     const purpose = page === undefined ? 'To log in' : 'If no browser shows the console'
     this.context.stderr.write(`${purpose}, open this link within five minutes. It works once:\n${link.href}\n`)
-    if (page !== undefined) await openPrivately(link, page)
+    if (page === undefined) return
+    // The link is printed, so a home directory that is not writable fails nothing.
+    await openPrivately(link, page).catch((error: unknown) => {
+      this.context.stderr.write(`warning: cannot open a browser: ${explain(error)}\n`)
+    })
   }
 }
 

@@ -130,7 +130,7 @@ export const whoamiPrinter: Printer<WhoAmI> = {
   view({ name, role, permissions, user, token }) {
     const { size, pins, fetching, failed } = usageOf(user)
     const fields = {
-      User: name || 'anonymous (this connection requires no credentials)',
+      User: name || 'none (the local socket, or an API without credentials)',
       Role: role,
       ...(token && {
         Token: token.id,

@@ -10,6 +10,12 @@ describe('console', () => {
     expect(stderr).toContain(`\nhttp://127.0.0.1:${peer.port}/console/#ticket=abc\n`)
   })
 
+  it('prints the link if the home directory is not writable', async () => {
+    await using peer = await cannedPeer(() => ({ document: { version: '1.1.6+ts.0.1.0', ticket: 'abc' } }))
+    const result = await run(['--host', peer.host, 'console'], { XDG_CONFIG_HOME: '/dev/null' })
+    expect(result).toMatchObject({ status: 0, stderr: expect.stringMatching(/#ticket=abc\nwarning: cannot open/) })
+  })
+
   it('has none for a Go peer', async () => {
     await using peer = await cannedPeer(() => ({ document: { version: '1.1.6' } }))
     const { status, stderr } = await run(['--host', peer.host, 'console', '--print-only'])
