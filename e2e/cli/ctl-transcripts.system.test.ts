@@ -19,7 +19,7 @@ const EXPIRING = rawCid('expires in a day').toString()
 
 /** A peer declares its incarnation, role and features. With the embedded node, it also reports its network. */
 const ADDED_TO_PING =
-  '"ipfs_network":"private","incarnation":"0123abcd","role":"writer","features":["rebuild-shards","safe-release","trash","webhooks","accepted-loss"]'
+  '"ipfs_network":"private","refused_nodes":"public","incarnation":"0123abcd","role":"writer","features":["rebuild-shards","safe-release","trash","webhooks","accepted-loss"]'
 
 const CHANGED: ReplayOptions['changed'] = {
   'host-refused-status-cid': withoutEmptyStatus,
