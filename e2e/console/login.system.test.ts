@@ -138,9 +138,10 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     // The console ignores the code, because it did not start this login.
     await page.getByLabel('Password or token').waitFor()
     const login = { ...started, url: page.url() }
-    for (const wrong of [{ state: 'other' }, { codeVerifier: 'x'.repeat(43) }, { codeVerifier: '' }]) {
+    for (const wrong of [{ state: 'other' }, { codeVerifier: 'x'.repeat(43) }]) {
       await expect(root.access.oidcRedeem({ ...login, ...wrong })).rejects.toMatchObject({ status: 401 })
     }
+    await expect(root.access.oidcRedeem({ ...login, codeVerifier: '' })).rejects.toMatchObject({ status: 400 })
     expect((await root.access.oidcRedeem(login)).user).toMatch(/^bob\+/)
     await expect(root.access.oidcRedeem(login)).rejects.toMatchObject({ status: 401 })
   })
