@@ -43,7 +43,12 @@ export const selection: QueryGroup<Selection | undefined> = {
       range: [1, MAX_LIMIT],
       doc: `Number of pins per page, from 1 to ${MAX_LIMIT}. By default, the response includes all matching pins`
     },
-    { name: 'cursor', type: 'string', doc: 'Value of the `X-Next-Cursor` header from the previous page' },
+    {
+      name: 'cursor',
+      type: 'string',
+      doc: 'Value of the `X-Next-Cursor` header from the previous page',
+      empty: 'The first page'
+    },
     {
       name: 'name',
       type: 'string',
