@@ -154,6 +154,7 @@ describe('a daemon', () => {
   })
 
   it('reports that repair and the trash are off', async () => {
+    env['CLUSTER_DISABLEREPINNING'] = 'true'
     await init()
     await using daemon = start()
     await daemon.logged(/repair is off/)
@@ -195,7 +196,7 @@ describe('a daemon with an embedded IPFS node', () => {
     await daemon.ready()
     const [, port] = await daemon.logged(/embedded IPFS node \S+ listening at \/ip4\/127\.0\.0\.1\/tcp\/(\d+)/)
     const rpc = `http://127.0.0.1:${port}/api/v0/id`
-    expect((await fetch(rpc, { method: 'POST' })).status).toBe(200)
+    expect((await fetch(rpc, { method: 'POST' })).status).toBe(403)
     await daemon.end('SIGKILL')
     await eventually(async () => {
       await expect(fetch(rpc, { method: 'POST' })).rejects.toThrow()
