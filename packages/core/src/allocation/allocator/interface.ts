@@ -31,6 +31,8 @@ export interface AllocationRequest {
 }
 
 export interface AllocatorOptions extends AbortOptions {
+  /** Returns the request with its current exclusions, for an allocator that waits and tries again. @default the same */
+  renew?: () => AllocationRequest
   /** Set if the result is only reported: the allocator neither waits for metrics nor logs a shortage. @default false */
   isTrial?: boolean
 }

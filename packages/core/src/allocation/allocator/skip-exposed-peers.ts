@@ -25,7 +25,8 @@ export function skipExposedPeers(
   return wrapAllocator(allocator, {
     async allocate(request, options) {
       try {
-        return await allocator.allocate(restrict(request), options)
+        // The first ping of a peer can admit or refuse it.
+        return await allocator.allocate(restrict(request), { ...options, renew: () => restrict(request) })
       } catch (cause) {
         const reasons = Array.from(exposedPeers(request), ([peer, reason]) => `${nameOf(peer)} (${reason})`)
         if (!isShortage(cause) || reasons.length === 0) throw cause

@@ -33,10 +33,10 @@ export class StartupAllocator implements Allocator, Startable {
     this.#endsAt = performance.now() + STARTUP_TIME
   }
 
-  async allocate(request: AllocationRequest, options: AllocatorOptions = {}): Promise<PeerId[]> {
-    for (;;) {
+  async allocate(request: AllocationRequest, { renew, ...options }: AllocatorOptions = {}): Promise<PeerId[]> {
+    for (let current = request; ; current = renew?.() ?? request) {
       try {
-        return await this.#allocator.allocate(request, options)
+        return await this.#allocator.allocate(current, options)
       } catch (err) {
         if (!isShortage(err) || options.isTrial === true || performance.now() >= this.#endsAt) throw err
         this.#hasOthers ??= this.#findOthers()

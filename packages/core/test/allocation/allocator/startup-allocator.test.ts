@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { ClusterError, defaultPinOptions, pinWithOptions } from '@ipfs-cluster/api'
 import { CID } from 'multiformats/cid'
+import { skipExposedPeers } from '../../../src/allocation/allocator/skip-exposed-peers.ts'
 import { StartupAllocator } from '../../../src/allocation/allocator/startup-allocator.ts'
 
 const pin = pinWithOptions(
@@ -26,6 +27,23 @@ describe('StartupAllocator', () => {
     allocator.afterStart()
     await expect(allocator.allocate({ pin })).resolves.toEqual(['peer'])
     expect(late.calls()).toBe(3)
+  })
+
+  it('admits and refuses the peers whose pings arrive while it waits', async () => {
+    let refused = 'unknown at first'
+    const startup = new StartupAllocator(
+      {
+        async allocate({ exclude = [] }) {
+          refused = 'public'
+          if (exclude.includes('unknown at first')) throw new ClusterError('ERR_NOT_ENOUGH_PEERS', 'not enough peers')
+          return ['unknown at first', 'public'].filter((peer) => !exclude.includes(peer))
+        }
+      },
+      async () => true
+    )
+    startup.afterStart()
+    const allocator = skipExposedPeers(startup, () => new Map([[refused, 'a reason']]), String)
+    await expect(allocator.allocate({ pin })).resolves.toEqual(['unknown at first'])
   })
 
   it('does not wait if there are no other peers, or after an abort', async () => {
