@@ -1,4 +1,4 @@
-/** Finds out what somebody can do to one pin of a peer. */
+/** Determines what a visitor can do to one pin of a peer. */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Browser } from '../harness/browser.ts'

@@ -13,7 +13,7 @@ import type { Entries, RecordStore } from './record-store.ts'
 /** The key in `seen-versions`. Every other key has a space, so earlier releases ignore this one. */
 const KEY = 'unfinished'
 
-/** Maximum number of marks whose path is gone. Such a directory may have moved, or be unmounted. */
+/** Maximum number of unfinished restores whose directory is missing. It may have moved, or be unmounted. */
 const MAX_ABSENT = 100
 
 export interface Unfinished {
