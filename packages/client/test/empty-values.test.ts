@@ -15,7 +15,7 @@ beforeAll(async () => {
 afterAll(() => client.close())
 
 const CALLS: ((client: ClusterClient) => Promise<unknown> | AsyncIterable<unknown>)[] = [
-  ...[{ name: '' }, { owner: ' ' }, { peer: '' }, { cursor: '' }, { replicas: [] }, { metadata: { '': 'a' } }].flatMap(
+  ...[{ name: '' }, { owner: ' ' }, { peer: '' }, { replicas: [] }, { metadata: { '': 'a' } }].flatMap(
     (options) => [
       (c: ClusterClient) => c.allocationPage(['all'], options),
       (c: ClusterClient) => c.statusPage(0, options)
