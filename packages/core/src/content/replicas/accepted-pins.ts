@@ -21,8 +21,9 @@ import { isPinnedEverywhere, Ledger, LedgerMap } from '../../state/index.ts'
 import type { LedgerStore, PinState } from '../../state/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
 import { replicationStateOf } from './holders.ts'
-import type { Holders, PastHolders } from './holders.ts'
+import type { Holders } from './holders.ts'
 import type { AcceptedGroup, ClusterHoldings } from './interface.ts'
+import type { PastHolders } from './never-stored.ts'
 
 export interface AcceptedPinsComponents {
   log: Logger

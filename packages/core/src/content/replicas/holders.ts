@@ -2,6 +2,8 @@ import type { ReplicationState, PeerId, Pin } from '@ipfs-cluster/api'
 import type { StorageTrust } from '../../allocation/allocator/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
 import type { Placement } from '../../state/index.ts'
+import { wasNeverStored } from './never-stored.ts'
+import type { PastHolders } from './never-stored.ts'
 
 /** The last known state of the IPFS node of a peer that is online. Pins are given by their keys in the pinset. */
 export type HolderState =
@@ -34,13 +36,6 @@ export type HolderState =
       /** The size of the local pinset minus the size of the reporting peer's pinset, at the time of the report. */
       readonly lag: number
     }
-
-/** The peers that an accepted pin has been allocated to. */
-export interface PastHolders {
-  peers: PeerId[]
-  /** The incarnation that each of those peers had then, or an empty string. See `PeerHoldings.incarnation`. */
-  incarnations: string[]
-}
 
 /** The peers that hold a pin, or may hold it. */
 export interface Replicas {
@@ -203,27 +198,11 @@ export class Holders {
     }
     const { held, presumed, unknown } = found
     const isNeverStored =
-      key !== undefined && held.length + presumed.length + unknown.length === 0 && this.#isNeverStored(key, allocated)
+      key !== undefined &&
+      held.length + presumed.length + unknown.length === 0 &&
+      wasNeverStored(this.#init, key, allocated)
     const min = Math.max(1, pin.replicationFactorMin)
     return { held, presumed, unknown, claimed, wanted: allocated.length, min, isNeverStored }
-  }
-
-  /** True if the reports show that no peer ever stored a pin. Reports of peers that only count as lost are included. */
-  #isNeverStored(key: string, allocated: readonly PeerId[]): boolean {
-    const { peers } = this.#init
-    const accepted = [...peers.values()].flatMap((state) => (state.node === 'up' && state.accepted?.get(key)) || [])
-    const hasNeverCompleted = (peer: PeerId, incarnation = ''): boolean => {
-      const state = peers.get(peer)
-      if (state?.node !== 'up' || state.unfetched?.has(key) !== true) return false
-      return incarnation === '' || incarnation === state.incarnation
-    }
-    const isConfirmed = ({ peers: past, incarnations }: PastHolders): boolean =>
-      past.every((peer, i) => hasNeverCompleted(peer, incarnations[i]))
-    const wasStored = peers
-      .values()
-      .some((state) => state.node === 'up' && (state.damaged?.has(key) || state.lost?.has(key)))
-    if (wasStored || accepted.length === 0) return false
-    return accepted.every(isConfirmed) && allocated.every((peer) => hasNeverCompleted(peer))
   }
 }
 

@@ -4,7 +4,8 @@ import type { CID } from 'multiformats/cid'
 import type { NodePinning } from '../../ipfs/index.ts'
 import type { Block } from '../../ipfs/interface.ts'
 import type { Holdings, MemberEntry } from '../../tracker/index.ts'
-import type { Holders, PastHolders } from './holders.ts'
+import type { Holders } from './holders.ts'
+import type { PastHolders } from './never-stored.ts'
 
 /** A peer's report about its IPFS node. The lists are empty unless the node is `up`. */
 export interface PeerHoldings extends Holdings {
