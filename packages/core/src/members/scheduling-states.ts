@@ -48,16 +48,20 @@ export class SchedulingStates {
    * @throws ClusterError `ERR_SCHEDULING_LIMIT` if too many peers have a scheduling state
    */
   async set({ peer, ...state }: Omit<SchedulingState, 'at'>): Promise<SchedulingState> {
+    this.check({ peer, ...state })
     const fact = replacementOf(this.#facts.current.scheduling[peer], state)
-    if (!this.#facts.accepts(peer, fact)) {
-      throw new ClusterError(
-        'ERR_SCHEDULING_LIMIT',
-        'too many peers are cordoned, draining or in maintenance. ' +
-          'List them with "ipfs-cluster-ctl peers maintenance", and end a state with --cancel of the command that started it'
-      )
-    }
     await this.#facts.add({ scheduling: { [peer]: fact } })
     return { ...fact, kind: state.kind, peer }
+  }
+
+  /** Throws the same errors as {@link set}, but changes nothing. */
+  check({ peer, ...state }: Omit<SchedulingState, 'at'>): void {
+    if (this.#facts.accepts(peer, replacementOf(this.#facts.current.scheduling[peer], state))) return
+    throw new ClusterError(
+      'ERR_SCHEDULING_LIMIT',
+      'too many peers are cordoned, draining or in maintenance. ' +
+        'List them with "ipfs-cluster-ctl peers maintenance", and end a state with --cancel of the command that started it'
+    )
   }
 }
 

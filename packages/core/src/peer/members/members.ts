@@ -200,12 +200,15 @@ export class Members implements ClusterMembers, Startable {
     const isDown = !this.#isUp(peer)
     // A peer that was lost before this one saw it is known only by its allocations.
     const hasPins = isCrdt && isDown && (await consensus.state.pinsPerPeer(options)).has(peer)
-    await this.#components.pinning.reallocateFrom(peer, options)
-    if (hasPins) await this.#checkImportedPins(peer, options)
     const isListed = schedulingStates.kindOf(peer) !== 'none' || peerTable.get(peer).liveness !== 'gone'
     const isKnown = hasPins || isListed || (await removalGate.expects(peer))
-    if (isCrdt && isDown && isKnown) await schedulingStates.set({ peer, kind: 'left', until: 0, toMinimum: false })
-    else await consensus.removePeer(peer, options)
+    // The consensus refuses this request. The Go release has moved the pins by then.
+    if (isCrdt && !(isDown && isKnown)) return consensus.removePeer(peer, options)
+    const left = { peer, kind: 'left', until: 0, toMinimum: false } as const
+    if (isCrdt) schedulingStates.check(left)
+    await this.#components.pinning.reallocateFrom(peer, options)
+    if (hasPins) await this.#checkImportedPins(peer, options)
+    await (isCrdt ? schedulingStates.set(left) : consensus.removePeer(peer, options))
   }
 
   async #checkImportedPins(peer: PeerId, options: AbortOptions): Promise<void> {

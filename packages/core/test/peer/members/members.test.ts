@@ -305,6 +305,17 @@ describe('a cluster with three members', () => {
     expect((await cluster.pinGet(testCid(1))).allocations).toEqual([PEER])
   })
 
+  it('moves no pin of a peer whose removal the consensus refuses', async () => {
+    peer = await new TestPeer({ init: { disableRepinning: false } }).start()
+    const { cluster, consensus } = peer
+    await until('all metrics have arrived', () => cluster.metrics.names().length === 4)
+    const pin = testPin(testCid(1), { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [PEER] })
+    consensus.state.put(pin)
+    await expect(cluster.members.remove(PEER)).rejects.toThrow('cannot remove peers')
+    expect(await cluster.pinGet(testCid(1))).toEqual(pin)
+    expect(peer.lines.join('\n')).not.toContain('re-allocating')
+  })
+
   it('removes a peer that it has never seen only if pins are allocated to it', async () => {
     peer = await new TestPeer().start()
     const { cluster, consensus } = peer
