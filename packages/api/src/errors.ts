@@ -479,3 +479,21 @@ export class ClusterError extends Error {
     return ERRORS[this.code].next
   }
 }
+
+/** The codes whose messages give no next step, mostly because the Go release defines them. */
+export const HINTED_CODES: readonly ErrorCode[] = [
+  'ERR_NOT_PINNED',
+  'ERR_NOT_ENOUGH_PEERS',
+  'ERR_BAD_REPLICATION_FACTOR',
+  'ERR_PIN_CONFLICT',
+  'ERR_PIN_UNREADABLE',
+  'ERR_CONTENT_UNAVAILABLE',
+  'ERR_UNKNOWN_USER',
+  'ERR_UNKNOWN_TOKEN',
+  'ERR_NO_ROUTE',
+  'ERR_FOLLOWER_MODE',
+  'ERR_PEER_REMOVAL',
+  'ERR_IPFS_UNAVAILABLE',
+  'ERR_TLS_REQUIRED',
+  'ERR_UNAUTHORIZED'
+]

@@ -30,6 +30,11 @@ export function plainReason(message: string): string {
   return `${isIpfs ? 'the IPFS node' : 'the peer'} at ${place}: ${cause}`
 }
 
+/** Appends a hint to a message, for places that have a single line for both. */
+export function withHint(message: string, hint: string | undefined): string {
+  return hint === undefined ? message : `${message.trimEnd().replace(/\.$/, '')}. ${hint}`
+}
+
 function reasonFirst(message: string): string {
   const [, before, reason] = SYSTEM_REASON.exec(message) ?? []
   return reason === undefined ? message : `${reason} (${before})`

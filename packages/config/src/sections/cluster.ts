@@ -1,5 +1,5 @@
 import { hostname } from 'node:os'
-import { isPeerId } from '@ipfs-cluster/api'
+import { isPeerId, replicationFailure } from '@ipfs-cluster/api'
 import {
   addresses,
   addressList,
@@ -16,7 +16,6 @@ import {
 import { group, option, section } from '../schema/option.ts'
 import { randomSecret } from '../secret.ts'
 import { above0, notBelow0, unsetOrNotBelow0 } from './checks.ts'
-import { replicationFailure } from './replication.ts'
 
 export const clusterSection = section({
   key: 'cluster',

@@ -1,5 +1,14 @@
-import { ACTIONS, defaultPinOptions, emptyPin, InvitationSettings, withPinChanges } from '@ipfs-cluster/api'
+import {
+  ACTIONS,
+  defaultPinOptions,
+  emptyPin,
+  hasFactors,
+  InvitationSettings,
+  POLICY_KEY,
+  withPinChanges
+} from '@ipfs-cluster/api'
 import type { LostBlocks, Pin, PinOptions, PinResult } from '@ipfs-cluster/api'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { gateFor, refusalOf } from '../access/admission/gate.ts'
 import type { Admission, Gate } from '../access/admission/gate.ts'
@@ -106,7 +115,7 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
 type PinMethod = 'pin' | 'pinPath' | 'pinProvisionally' | 'changePin' | 'unpin' | 'unpinPath' | 'add' | 'convert'
 
 function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | 'pinGet' | 'resolve' | 'replacements'> {
-  const { consensus, pinning, placements, replacements, requests, adder, removals, owners } = useCases
+  const { consensus, pinning, placements, policies, replacements, requests, adder, removals, owners } = useCases
   const { call, stream } = gate
   const warningFor = async (pin: Pin | undefined): Promise<string | undefined> =>
     pin !== undefined && (await owners.exist(pinKey(pin.cid))) ? placements.warningForOperator(pin) : undefined
@@ -114,18 +123,25 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
     const warning = warnings.filter(Boolean).join('; ')
     return warning === '' ? pin : { ...pin, warning }
   }
+  /** The pin that a request overwrites, if it could lose the default policy. */
+  const pinWithDefault = async (cid: CID, options?: AbortOptions): Promise<Pin | undefined> =>
+    policies.defaultName === undefined ? undefined : consensus.state.get(cid, options)
   const upload = uploads(useCases, gate, async function* (entries, params, options) {
-    const shared: CID[] = []
+    const existing: [CID, Pin | undefined][] = []
     const beforePin = async (roots: readonly CID[]): Promise<void> => {
-      for (const root of params.noPin ? [] : roots) if (await owners.exist(pinKey(root))) shared.push(root)
+      for (const root of params.noPin ? [] : roots) {
+        const before = await pinWithDefault(root)
+        if (before !== undefined || (await owners.exist(pinKey(root)))) existing.push([root, before])
+      }
       await options?.beforePin?.(roots)
     }
     for await (const output of adder.add(entries, params, { ...options, beforePin })) {
-      if (shared.length === 0) yield output
-      else {
-        const pins = await Promise.all(shared.splice(0).map((root) => consensus.state.get(root)))
-        yield withWarnings(output, new Set(await Promise.all(pins.map(warningFor))))
+      const warnings = new Set<string | undefined>()
+      for (const [root, before] of existing.splice(0)) {
+        const after = await consensus.state.get(root)
+        warnings.add(placements.replacementWarning(before, after)).add(await warningFor(after))
       }
+      yield withWarnings(output, warnings)
     }
   })
   async function pin(
@@ -146,13 +162,14 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
       const isNewContent = isAdded && !(await consensus.state.has(cid, options))
       const hasPreference = (pinOptions.userAllocations ?? []).length > 0
       const mayIgnore = hasPreference && (await consensus.state.has(cid, options))
+      const before = hasFactors(pinOptions) ? await pinWithDefault(cid, options) : undefined
       const pinned = await (isNewContent
         ? adder.pinStored(cid, pinOptions, options)
         : pinning.pin(cid, pinOptions, { ...options, isByCid: !isAdded }))
       if (old !== undefined) await replacements.start(old.cid, cid)
       const sharingWarning = await warningFor(pinned)
       const ignored = mayIgnore ? preferenceWarning(pinned, pinOptions) : undefined
-      return withWarning(pinned, sharingWarning, ignored)
+      return withWarning(pinned, placements.replacementWarning(before, pinned), sharingWarning, ignored)
     }
     const effectiveOptions = source ? updatedPin(source, cid, pinOptions) : pinOptions
     return call({ kind: 'pin', cid, options: effectiveOptions }, options, pinAdmitted)
@@ -168,11 +185,13 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
       const change = async (): Promise<PinResult> => {
         const write = (): Promise<Pin> => pinning.change(cid, changes, options)
         const isNew = options?.create === true && !(await consensus.state.has(cid, options))
+        const mayReplace = hasFactors(changes) && changes.metadata?.[POLICY_KEY] === undefined
+        const before = mayReplace ? await pinWithDefault(cid, options) : undefined
         const changed = await (isNew ? useCases.accepted.accept(cid, write) : write())
         const ignored = isNew ? undefined : preferenceWarning(changed, changes)
         if (!changesPlacement(changes)) return withWarning(changed, ignored)
         if (options?.create !== true) await requests.dropDefaults(cid)
-        return withWarning(changed, await warningFor(changed), ignored)
+        return withWarning(changed, placements.replacementWarning(before, changed), await warningFor(changed), ignored)
       }
       if (options?.create !== true) return call({ kind: 'change-pin', cid, changes }, options, change)
       const changed = withPinChanges((await consensus.state.get(cid, options)) ?? emptyPin(cid), changes)

@@ -1,4 +1,4 @@
-import type { PeerId } from '@ipfs-cluster/api'
+import type { AddParams, PeerId } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 
 /** The properties of a peer that policies evaluate. */
@@ -12,6 +12,11 @@ export interface PeerProfile {
 
 /** The known peers, including those that are down. */
 export type PeerProfiles = ReadonlyMap<PeerId, PeerProfile>
+
+/** The options of a request that a policy determines. */
+export type PlacementOptions = Partial<
+  Pick<AddParams, 'replicationFactorMin' | 'replicationFactorMax' | 'userAllocations' | 'redundancy'>
+>
 
 export interface ChangePolicyOptions extends AbortOptions {
   /**

@@ -1,22 +1,32 @@
 import { hash } from 'node:crypto'
-import { badPolicy, checkPolicy, ClusterError, compareText, Policy, quote, VERSION } from '@ipfs-cluster/api'
-import type { AddParams, ControlledPin, Pin, PinOptions, PolicyInfo, StoredPolicy, User } from '@ipfs-cluster/api'
+import {
+  badPolicy,
+  checkPolicy,
+  cidToText,
+  ClusterError,
+  compareText,
+  differsFrom,
+  factorsOf,
+  hasFactors,
+  Policy,
+  quote,
+  replicationCommand,
+  VERSION
+} from '@ipfs-cluster/api'
+import type { ControlledPin, Pin, PinOptions, PolicyInfo, StoredPolicy, User } from '@ipfs-cluster/api'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { DEFAULT_POLICIES, POLICIES } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import { policyNameOf, withPolicyName } from '../../state/index.ts'
-import type { ChangePolicyOptions, PeerProfiles } from './interface.ts'
-import { eligiblePeers, factorsOf, raisedFor, unknownTags, whyUncoded, whyUnsatisfiable } from './rules.ts'
+import type { ChangePolicyOptions, PeerProfiles, PlacementOptions } from './interface.ts'
+import { eligiblePeers, raisedFor, unknownTags, whyUncoded, whyUnsatisfiable } from './rules.ts'
 
 /** The limit includes removed policies, whose records stay. */
 const MAX_POLICIES = 1000
 
 /** The ID of the single default-policy record, and the key that serializes changes. */
 const CLUSTER = 'cluster'
-
-/** The options of a pin or an add. */
-type PlacementOptions = PinOptions & Partial<Pick<AddParams, 'redundancy'>>
 
 /** The policies of the cluster, kept in memory. Does not check permissions. */
 export class Policies {
@@ -123,16 +133,40 @@ export class Policies {
    * @throws ClusterError `ERR_UNKNOWN_POLICY` if the policy does not exist, `ERR_POLICY_CONFLICT` if an option
    *   contradicts the policy
    */
-  async select<T extends PlacementOptions>(request: T, existing?: Pin, options?: AbortOptions): Promise<T> {
-    const implied =
-      this.#knownName(policyNameOf(existing)) ?? (findConflict(request) === undefined ? this.defaultName : undefined)
+  async select<T extends PinOptions & PlacementOptions>(
+    request: T,
+    existing?: Pin,
+    options?: AbortOptions
+  ): Promise<T> {
+    const kept =
+      existing && policyNameOf(request) === undefined ? this.keptFor(request, existing) : policyNameOf(existing)
+    const implied = this.#knownName(kept) ?? (findConflict(request) === undefined ? this.defaultName : undefined)
     const named = withPolicyName(request, policyNameOf(request) ?? implied)
     const policy = await this.of(named, options)
     if (policy === undefined) return request
     if (policy.name !== implied) this.get(policy.name)
     const conflict = findConflict(request, policy)
-    if (conflict !== undefined) throw policyConflict(policy, conflict)
-    return { ...named, ...factorsOf(policy) }
+    if (conflict === undefined) return { ...named, ...factorsOf(policy) }
+    throw new ClusterError(
+      'ERR_POLICY_CONFLICT',
+      `the policy ${quote(policy.name)} determines ${conflict}. Omit either the option or the policy`
+    )
+  }
+
+  /**
+   * Returns the name of the policy that a pin keeps after a request that names none. Other factors or another
+   * redundancy replace the default policy, as for a new pin: most pins have it only because nobody has chosen one.
+   *
+   * @throws ClusterError `ERR_POLICY_CONFLICT` if an option contradicts a policy that it does not replace
+   */
+  keptFor(request: PlacementOptions, existing: Pin): string | undefined {
+    const name = policyNameOf(existing)
+    const policy = this.find(name)
+    const conflict = policy && findConflict(request, policy)
+    if (policy === undefined || conflict === undefined) return name
+    const setsRedundancy = findConflict({ ...request, userAllocations: null }, policy) !== undefined
+    if (setsRedundancy && name === this.defaultName) return undefined
+    throw policyConflict(policy, conflict, existing, request)
   }
 
   /**
@@ -275,20 +309,26 @@ export class Policies {
   }
 }
 
-/** Error for an option that contradicts a policy. */
-export function policyConflict({ name }: Policy, option: string): ClusterError {
+/** Error for an option that contradicts the policy of a pin. */
+export function policyConflict(
+  { name }: Policy,
+  option: string,
+  pin: Pin,
+  request: PlacementOptions = {}
+): ClusterError {
+  const next = hasFactors(request)
+    ? `replace the policy with "${replicationCommand(pin, request)}"`
+    : `first remove the policy with "ipfs-cluster-ctl pin set --policy '' ${cidToText(pin.cid)}"`
   return new ClusterError(
     'ERR_POLICY_CONFLICT',
-    `the policy ${quote(name)} determines ${option}. Omit the option, or change the policy of the pin`
+    `the policy ${quote(name)} determines ${option}. Omit the option, or ${next}`
   )
 }
 
 /** Names an option that differs from a policy. Without a policy, names any option that is set. */
 function findConflict(request: PlacementOptions, policy?: Policy): string | undefined {
-  const factors = policy && factorsOf(policy)
-  const differs = (factor: 'replicationFactorMin' | 'replicationFactorMax'): boolean =>
-    request[factor] !== 0 && request[factor] !== factors?.[factor]
-  if (differs('replicationFactorMin') || differs('replicationFactorMax')) return 'the replication factors'
+  if (policy === undefined ? hasFactors(request) : differsFrom(request, factorsOf(policy)))
+    return 'the replication factors'
   if ((request.userAllocations ?? []).length > 0) return 'the allocations'
   const { redundancy = 'none' } = request
   return redundancy === 'none' || redundancy === policy?.redundancy ? undefined : 'the redundancy'

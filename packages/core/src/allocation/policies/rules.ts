@@ -1,11 +1,9 @@
-import { controlOf, quote, REDUNDANCY_CODES, stayingPeersOf } from '@ipfs-cluster/api'
-import type { ControlledPin, PeerId, Pin, Policy } from '@ipfs-cluster/api'
+import { controlOf, factorsOf, quote, stayingPeersOf } from '@ipfs-cluster/api'
+import type { ControlledPin, Factors, PeerId, Pin, Policy } from '@ipfs-cluster/api'
 import { planRedundancy, whyReplicas } from '@ipfs-cluster/erasure'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { isReplicated } from '../../state/index.ts'
 import type { PeerProfile, PeerProfiles } from './interface.ts'
-
-export type Factors = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax'>
 
 /** The fields of a pin that a policy constrains. */
 export type PlacedPin = Factors & ControlledPin & Pick<Pin, 'type' | 'allocations'>
@@ -42,15 +40,6 @@ export function eligiblePeers(
   candidates: Iterable<PeerId> = peers.keys()
 ): PeerId[] {
   return [...candidates].filter((peer) => exclusionOf(policy, peers.get(peer)) === undefined)
-}
-
-/**
- * Returns the replication factors of a policy. With `redundancy`, content that is not erasure-coded gets enough
- * replicas to tolerate the same losses.
- */
-export function factorsOf({ replicas, redundancy = 'standard' }: Policy): Factors {
-  const count = REDUNDANCY_CODES[redundancy].parity + 1
-  return { replicationFactorMin: replicas?.min ?? count, replicationFactorMax: replicas?.max ?? count }
 }
 
 /** Returns the policy with the given replication factors in place of its own factors or of erasure coding. */

@@ -86,10 +86,10 @@ class AddRun {
     const { session, target, counter } = this.#open
     // A CAR does not mark its roots.
     if (session.roots[0] !== undefined) counter.endDag(session.roots[0])
-    const { isConversion = false, isPolicyNamed = false, pinRoots } = this.#options
+    const { isConversion = false, requested, pinRoots } = this.#options
     await this.#options.beforePin?.(session.roots)
     const onStored = (): Promise<void> => this.#checkOmitted(session, counter)
-    await target.complete(session.roots, { signal: this.#signal, isConversion, isPolicyNamed, pinRoots, onStored })
+    await target.complete(session.roots, { signal: this.#signal, isConversion, requested, pinRoots, onStored })
     const outputs = [...(last === undefined ? [] : [last]), ...this.#takeAllocated(target)]
     const details = [this.#redundancy, target.details].filter((text) => text !== undefined)
     const final = outputs.at(-1)

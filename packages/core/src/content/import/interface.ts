@@ -89,8 +89,12 @@ export interface PinAddedOptions extends AbortOptions {
    * @default false
    */
   isConversion?: boolean
-  /** Set if the request names its policy, which then replaces the policy of an existing pin. @default false */
-  isPolicyNamed?: boolean
+  /**
+   * The parameters as the client has sent them. They decide whether an existing pin keeps its policy.
+   *
+   * @default no options, so that the pin keeps it
+   */
+  requested?: AddParams | undefined
   /**
    * Pins the roots of replicated content in place of the peer.
    *

@@ -1,4 +1,4 @@
-import { ClusterError, defaultAddParams, pinWithOptions, quote, UNDEFINED_CID } from '@ipfs-cluster/api'
+import { ClusterError, defaultAddParams, hasFactors, pinWithOptions, quote, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type {
   AddedOutput,
   AddParams,
@@ -145,7 +145,6 @@ export class ClusterAdder {
     // The IPFS nodes report the size of a replicated CAR when they pin it, which saves decoding its blocks here.
     const isCounted = !params.noPin && (params.format !== 'car' || params.shard || redundancy !== undefined)
     const onSize: AddOptions['onSize'] = isCounted ? collectSize : undefined
-    const isPolicyNamed = policyNameOf(requested) !== undefined
     const checkBlock: AddOptions['checkBlock'] = (cid) => this.#components.denials.check(cid)
     const checkStored = isIncremental ? this.#storedCheck(params, options) : undefined
     yield* this.#adder.add(entries, params, {
@@ -154,7 +153,7 @@ export class ClusterAdder {
       checkBlock,
       checkStored,
       redundancy,
-      isPolicyNamed
+      requested
     })
     for (const [root, bytes] of sizes) this.#components.recordSize(root, bytes)
   }
@@ -207,9 +206,10 @@ export class ClusterAdder {
   ): AsyncIterable<AddedOutput> {
     const { pinning, ipfs, finder, content, metrics, isTrustedToStore } = this.#components
     pinning.checkWritable()
-    const policy = next ?? (await this.#components.policies.of(await pinning.get(root, options), options))
+    const current = await pinning.get(root, options)
+    const policy = next ?? (await this.#components.policies.of(current, options))
     if (policy !== undefined && redundancy !== (policy.redundancy ?? 'none'))
-      throw policyConflict(policy, 'the redundancy')
+      throw policyConflict(policy, 'the redundancy', current)
     const components = {
       policy,
       pinning,
@@ -260,6 +260,11 @@ export class ClusterAdder {
     { isRequested, signal }: AbortOptions & { isRequested: boolean }
   ): Promise<AddParams> {
     const { policies, pinning, peerId } = this.#components
+    if (requested.redundancy !== 'none' && hasFactors(requested))
+      throw new ClusterError(
+        'ERR_BAD_REQUEST',
+        'erasure coding stores shards instead of replicas. Omit either the redundancy or the replication factors'
+      )
     const params = await policies.select(requested, undefined, { signal })
     const policy = policies.find(policyNameOf(params))
     if (policy === undefined) return params

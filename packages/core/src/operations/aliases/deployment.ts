@@ -4,6 +4,7 @@ import {
   ClusterError,
   defaultPinOptions,
   describeCollapse,
+  hasFactors,
   MAX_KEEP,
   MAX_KEY_IDS,
   quote,
@@ -105,8 +106,7 @@ export function optionsOf({
 }
 
 export function inheritPlacement(options: PinOptions, previous: Version | undefined): PinOptions {
-  const hasFactors = options.replicationFactorMin !== 0 || options.replicationFactorMax !== 0
-  if (previous === undefined || hasFactors || policyNameOf(options) !== undefined) return options
+  if (previous === undefined || hasFactors(options) || policyNameOf(options) !== undefined) return options
   const { replicationFactorMin, replicationFactorMax } = previous.alias
   return withPolicyName({ ...options, replicationFactorMin, replicationFactorMax }, policyNameOf(previous))
 }

@@ -1,5 +1,5 @@
-import type { Pin, PinChanges, PinOptions, Time } from '@ipfs-cluster/api'
-import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import type { GivenFactors, Pin, PinChanges, PinOptions, Time } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, hasFactors, replicationFailure, shardedRefusal } from '@ipfs-cluster/api'
 import { isBefore } from '../../state/index.ts'
 
 /** Replication factors of pins that do not specify them. */
@@ -16,27 +16,18 @@ export interface ReplicationDefaults {
 export function withReplicationFactors<T extends ReplicationDefaults>(pin: T, defaults: ReplicationDefaults): T {
   const min = pin.replicationFactorMin === 0 ? defaults.replicationFactorMin : pin.replicationFactorMin
   const max = pin.replicationFactorMax === 0 ? defaults.replicationFactorMax : pin.replicationFactorMax
-  checkReplicationFactors(min, max)
+  checkPair(min, max)
   return { ...pin, replicationFactorMin: min, replicationFactorMax: max }
 }
 
-/**
- * Checks the replication factors. The messages and the order of the checks match the Go release.
- *
- * @throws ClusterError `ERR_BAD_REPLICATION_FACTOR` if the factors are not a valid pair
- */
-export function checkReplicationFactors(min: number, max: number): void {
-  const error = findFactorError(min, max)
-  if (error !== undefined)
-    throw new ClusterError('ERR_BAD_REPLICATION_FACTOR', `cluster.replication_factor_min ${error}`)
+/** @throws ClusterError `ERR_BAD_REPLICATION_FACTOR` if a request gives both factors, and they are not a valid pair */
+export function checkFactors({ replicationFactorMin: min = 0, replicationFactorMax: max = 0 }: GivenFactors): void {
+  if (min !== 0 && max !== 0) checkPair(min, max)
 }
 
-function findFactorError(min: number, max: number): string | undefined {
-  if (min === 0 || max === 0) return 'and max must be set'
-  if (min > max) return 'is larger than max'
-  if (min < -1) return 'is wrong'
-  if ((min === -1) !== (max === -1)) return 'and max must be -1 when one of them is'
-  return undefined
+function checkPair(min: number, max: number): void {
+  const failure = replicationFailure(min, max)
+  if (failure !== undefined) throw new ClusterError('ERR_BAD_REPLICATION_FACTOR', failure)
 }
 
 /** @throws ClusterError `ERR_EXPIRED` if the pin has already expired */
@@ -72,14 +63,11 @@ export function checkRepin(pin: Pin, existing: Pin): void {
  *
  * @throws ClusterError `ERR_BAD_REQUEST` if the pin has replication options or is not recursive
  */
-export function checkCodedRepin({ cid, replicationFactorMin, replicationFactorMax, userAllocations, mode }: Pin): void {
-  const hasReplication = replicationFactorMin !== 0 || replicationFactorMax !== 0 || (userAllocations ?? []).length > 0
-  if (!hasReplication && mode === 'recursive') return
-  throw new ClusterError(
-    'ERR_BAD_REQUEST',
-    'this CID is erasure-coded, so replication options and the pin mode do not apply. Omit them, or ' +
-      `convert it to replicas with "ipfs-cluster-ctl ec convert --redundancy none ${cidToText(cid)}"`
-  )
+export function checkCodedRepin(desired: Pin, rootPin: Pin): void {
+  if (desired.mode !== 'recursive')
+    throw new ClusterError('ERR_BAD_REQUEST', 'this CID is erasure-coded, so the pin mode does not apply. Omit it')
+  if (hasFactors(desired) || (desired.userAllocations ?? []).length > 0)
+    throw new ClusterError('ERR_BAD_REQUEST', shardedRefusal(rootPin, desired))
 }
 
 type Preference = Pick<PinChanges, 'userAllocations'>
@@ -121,20 +109,16 @@ export function preferenceWarning(pin: Pin, preference: Preference): string | un
  *
  * @throws ClusterError `ERR_BAD_REQUEST` if the type of the pin does not allow the changes
  */
-export function checkChange({ cid, type }: Pin, changes: PinChanges): void {
+export function checkChange(pin: Pin, changes: PinChanges): void {
+  const { type } = pin
   if (type === 'shard-pin' || type === 'clusterdag-pin') {
     throw new ClusterError(
       'ERR_BAD_REQUEST',
       'this pin belongs to sharded content. Change the pin of the root CID instead'
     )
   }
-  if (type === 'meta-pin' && (changes.replicationFactorMin ?? changes.replicationFactorMax) !== undefined) {
-    throw new ClusterError(
-      'ERR_BAD_REQUEST',
-      'cannot change the replication of sharded content. Add it again, or convert it to ' +
-        `replicas with "ipfs-cluster-ctl ec convert --redundancy none ${cidToText(cid)}"`
-    )
-  }
+  if (type === 'meta-pin' && (changes.replicationFactorMin ?? changes.replicationFactorMax) !== undefined)
+    throw new ClusterError('ERR_BAD_REQUEST', shardedRefusal(pin, changes))
 }
 
 /**

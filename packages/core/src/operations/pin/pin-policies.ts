@@ -8,7 +8,7 @@ import {
   violationOf,
   whyUnsatisfiable
 } from '../../allocation/policies/index.ts'
-import type { Policies } from '../../allocation/policies/index.ts'
+import type { PlacementOptions, Policies } from '../../allocation/policies/index.ts'
 import {
   isPinnedEverywhere,
   isReplicated,
@@ -108,13 +108,14 @@ export class PinPolicies {
       throw new ClusterError('ERR_PIN_CONFLICT', 'the policy of the pin was changed during the transition')
     const { replicationFactorMin = 0, replicationFactorMax = 0, userAllocations = null } = changes
     const isNamed = changes.metadata?.[POLICY_KEY] !== undefined
-    if (name === undefined || (!isNamed && policies.find(name) === undefined)) return changed
+    if (name === undefined) return changed
+    if (!isNamed) return withPolicyName(changed, policies.keptFor(changes, withPolicyName(existing, name)))
     await policies.select(
       { ...changed, replicationFactorMin, replicationFactorMax, userAllocations },
       existing,
       options
     )
-    const policy = isNamed ? policies.find(name) : undefined
+    const policy = policies.find(name)
     if (policy === undefined) return changed
     const pin = name === policyNameOf(existing) ? changed : { ...changed, timestamp: Time.now() }
     // Selecting the same policy again corrects a violation.
@@ -151,6 +152,11 @@ export class PinPolicies {
     await childPins.changeShards(rootPin, change, options)
   }
 
+  /** Omits the metadata key `policy` if it names no policy, and so is ordinary metadata. */
+  withKnownPolicy(pin: Pin): Pin {
+    return withPolicyName(pin, this.#components.policies.find(policyNameOf(pin))?.name)
+  }
+
   /** True unless the allocations of a pin violate its policy. */
   complies(pin: Pin): boolean {
     const { policies } = this.#components
@@ -176,10 +182,13 @@ export class PinPolicies {
   /**
    * Keeps the existing policy of a CID in an add or an update that names no policy. The default policy does not replace
    * it.
+   *
+   * @param request - the options that the client has set
+   * @throws ClusterError `ERR_POLICY_CONFLICT` if they contradict a policy that they do not replace
    */
-  inherit(added: Pin, existing: Pin | undefined): Pin {
+  inherit(added: Pin, existing: Pin | undefined, request: PlacementOptions = {}): Pin {
     const { policies } = this.#components
-    const kept = policies.find(policyNameOf(existing))
+    const kept = existing && policies.find(policies.keptFor(request, existing))
     const isImplied = [undefined, policies.defaultName].includes(policyNameOf(added))
     return kept !== undefined && isImplied ? withPolicyName(added, kept.name) : added
   }

@@ -3,6 +3,7 @@ import {
   clientMetadata,
   ClusterError,
   controlOf,
+  defaultAddParams,
   defaultPinOptions,
   emptyPin,
   isReleased,
@@ -52,6 +53,7 @@ import {
   checkChange,
   checkCodedRepin,
   checkExpiry,
+  checkFactors,
   checkPinType,
   checkPreferenceApplied,
   checkRepin,
@@ -161,6 +163,7 @@ export class Pinning {
   async #pin(cid: CID, pinOptions: PinOptions, existing: Pin | undefined, options: ChangeOptions): Promise<Pin> {
     const { pinUpdate } = pinOptions
     if (pinUpdate !== null && !pinUpdate.equals(cid)) return this.#update(pinUpdate, cid, pinOptions, options)
+    checkFactors(pinOptions)
     const desired = pinWithOptions(cid, pinOptions)
     if (existing !== undefined && isCodedPin(existing)) return this.#repinCoded(existing, desired, options)
     const own = existing && this.#components.placements.unshared(existing)
@@ -170,8 +173,9 @@ export class Pinning {
 
   /** Pins an erasure-coded pin again: it gets the requested labels, and keeps its code. */
   async #repinCoded(rootPin: Pin, desired: Pin, options: ChangeOptions): Promise<Pin> {
-    checkCodedRepin(desired)
-    const policy = policyNameOf(desired) ?? this.#components.policies.find(policyNameOf(rootPin))?.name
+    const known = this.#pinPolicies.withKnownPolicy(rootPin)
+    checkCodedRepin(desired, known)
+    const policy = policyNameOf(desired) ?? policyNameOf(known)
     const labeled = withPolicyName({ ...rootPin, ...pickLabels(desired), timestamp: Time.now() }, policy)
     const changed = await this.#pinPolicies.change(labeled, rootPin, { metadata: desired.metadata }, options)
     const pin = await this.#prepare(changed, rootPin, options)
@@ -241,7 +245,8 @@ export class Pinning {
     { ignoresDefaults = false, ...options }: TransitionOptions & AllocateOptions & { ignoresDefaults?: boolean }
   ): Promise<Pin> {
     const { placements } = this.#components
-    checkChange(base, changes)
+    checkFactors(changes)
+    checkChange(this.#pinPolicies.withKnownPolicy(base), changes)
     const isPlaced = changesPlacement(changes) && base.type !== 'meta-pin'
     const isByOperator = isPlaced && options.transitionFrom === undefined
     const own = isByOperator ? placements.unshared(base) : base
@@ -527,7 +532,7 @@ export class Pinning {
    */
   async #putRootPins(
     rootPins: readonly Pin[],
-    { isConversion = false, isPolicyNamed = false, ...options }: PinAddedOptions
+    { isConversion = false, requested = defaultAddParams(), ...options }: PinAddedOptions
   ): Promise<void> {
     const { consensus, writer } = this.#components
     if (isConversion) {
@@ -540,7 +545,12 @@ export class Pinning {
         const existing = await consensus.state.get(rootPin.cid, options)
         const added = { ...rootPin, timestamp: Time.now() }
         const own = existing && this.#components.placements.unshared(existing)
-        const desired = await this.#share(isPolicyNamed ? added : this.#pinPolicies.inherit(added, own), existing)
+        // The peers of an add are only a preference, so they contradict no policy.
+        const selected =
+          policyNameOf(requested) === undefined
+            ? this.#pinPolicies.inherit(added, own, { ...requested, userAllocations: null })
+            : added
+        const desired = await this.#share(selected, existing)
         await this.#pinPolicies.updateShards(desired, rootPin, options)
         return { existing, pin: await this.#prepare(desired, existing, { ...options, isNewContent: true }) }
       })

@@ -1,4 +1,4 @@
-import { cidToText, ClusterError, compareText, controlOf, withControl } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, compareText, controlOf, quote, withControl } from '@ipfs-cluster/api'
 import type { Pin, PinRequest, Placement, Policy } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -169,6 +169,15 @@ export class Placements {
     if (!hasReplicasOf(own, pin)) return 'the pin keeps more replicas, because a user or an alias needs them'
     if (policyNameOf(own) === policyNameOf(pin)) return undefined
     return 'the pin has a stricter policy, because a user or an alias needs it'
+  }
+
+  /** Returns a warning if the options of an operator have taken the default policy from a pin. */
+  replacementWarning(before: Pin | undefined, after: Pin | undefined): string | undefined {
+    const name = before && policyNameOf(this.unshared(before))
+    if (name === undefined || name !== this.#policies.defaultName) return undefined
+    if (after === undefined || policyNameOf(after) !== undefined) return undefined
+    const undo = `ipfs-cluster-ctl pin set --policy ${name} ${cidToText(after.cid)}`
+    return `your replication options have replaced the default policy ${quote(name)}, so its rules no longer apply. To restore it, run "${undo}"`
   }
 
   #warningFor(demand: Demand, pin: Pin): string | undefined {

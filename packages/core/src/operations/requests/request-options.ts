@@ -1,4 +1,4 @@
-import { ClusterError, labelsSize, normalizeLabels, readableSize, Time } from '@ipfs-cluster/api'
+import { ClusterError, hasFactors, labelsSize, normalizeLabels, readableSize, Time } from '@ipfs-cluster/api'
 import type { AddParams, Multiaddr, PinOptions } from '@ipfs-cluster/api'
 import { multiaddr } from '@multiformats/multiaddr'
 import { publicIp } from '../../network/nat/addresses.ts'
@@ -26,8 +26,10 @@ const USE_POLICY =
  */
 export function labelsOf(options: PinOptions): RequestLabels {
   const labels = normalizeLabels(withoutControl(options))
-  const hasFactors = options.replicationFactorMin !== 0 || options.replicationFactorMax !== 0
-  refuseAny({ 'replication factors': hasFactors, allocations: (options.userAllocations ?? []).length > 0 }, USE_POLICY)
+  refuseAny(
+    { 'replication factors': hasFactors(options), allocations: (options.userAllocations ?? []).length > 0 },
+    USE_POLICY
+  )
   refuseAny({ 'the pin mode': options.mode !== 'recursive' })
   if (labelsSize(labels) > MAX_LABELS_SIZE) {
     throw new ClusterError(

@@ -192,3 +192,47 @@ describe('with policies', () => {
     await expect(cluster.policies.remove('us')).rejects.toThrow('the user "bob" has it')
   })
 })
+
+describe('explicit factors for a pin with a policy', () => {
+  const FACTORS = { replicationFactorMin: 2, replicationFactorMax: 3 }
+  const REPLACED = { ...FACTORS, warning: expect.stringContaining('replaced the default policy "eu"') }
+
+  beforeEach(async () => {
+    for (const policy of [EU, US]) await cluster.policies.set(policy)
+    await cluster.policies.setDefault('eu')
+  })
+
+  it.each<[string, () => Promise<Pin>]>([
+    ['a new pin request', () => pin(FACTORS)],
+    ['a change', () => cluster.changePin(cidOf(1), { replicationFactorMax: 3 })],
+    ['a change that may create the pin', () => cluster.changePin(cidOf(1), FACTORS, { create: true })]
+  ])('replace the default policy in %s, on the same peers', async (_, change) => {
+    await pin()
+    expect(await change()).toMatchObject({ ...REPLACED, allocations: [PARIS1, BERLIN] })
+    expect((await cluster.pinGet(cidOf(1))).metadata?.policy).toBeUndefined()
+    expect(await change()).not.toHaveProperty('warning')
+  })
+
+  it('keep the default policy if they are its own', async () => {
+    await pin()
+    const repinned = await pin({ replicationFactorMin: 2, replicationFactorMax: 2 })
+    expect(repinned).toMatchObject(IN_EU)
+    expect(repinned).not.toHaveProperty('warning')
+  })
+
+  it('leave the pin as it is if they cannot be applied', async () => {
+    const before = await pin()
+    await expect(pin({ replicationFactorMin: 9, replicationFactorMax: 9 })).rejects.toThrow('not enough peers')
+    await expect(cluster.changePin(cidOf(1), { replicationFactorMin: 3 })).rejects.toThrow('larger than max')
+    expect((await cluster.pinGet(cidOf(1))).metadata).toEqual(before.metadata)
+  })
+
+  it('do not replace a policy that the request names, or that is no longer the default', async () => {
+    await pin()
+    await expect(pin({ ...IN_EU, ...FACTORS })).rejects.toMatchObject({ code: 'ERR_POLICY_CONFLICT' })
+    await cluster.policies.setDefault('us')
+    await expect(pin({ replicationFactorMin: 3 })).rejects.toThrow(
+      `"ipfs-cluster-ctl pin set --policy '' --rmin 3 --rmax 3 ${String(cidOf(1))}"`
+    )
+  })
+})
