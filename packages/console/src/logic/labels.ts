@@ -21,3 +21,9 @@ export const REDUNDANCY_LABELS = {
   strong: 'Erasure coding, survives 3 failures',
   max: 'Erasure coding, survives 4 failures'
 }
+
+/** The fields for the replication factors of existing pins. */
+export const FACTOR_LABELS = { min: 'Minimum replicas', max: 'Maximum replicas' } as const
+
+/** The field that sets both replication factors of new content. */
+export const REPLICAS_LABELS = { min: 'Number of replicas', max: 'Number of replicas' } as const

@@ -1,5 +1,6 @@
 import { clientMetadata, POLICY_KEY, Time } from '@ipfs-cluster/api'
 import type { Pin, PinChanges } from '@ipfs-cluster/api'
+import { FACTOR_LABELS } from './labels.ts'
 
 const FIELDS = ['name', 'min', 'max', 'expiry', 'metadata'] as const
 export type PinField = (typeof FIELDS)[number]
@@ -43,8 +44,8 @@ export function changesOf(before: PinForm, edited: PinForm): PinChanges {
   const { name, min, max, expiry, metadata } = edited
   return {
     ...(has('name') && { name }),
-    ...(has('min') && { replicationFactorMin: Number(min) }),
-    ...(has('max') && { replicationFactorMax: Number(max) }),
+    ...(has('min') && { replicationFactorMin: readFactor(min, FACTOR_LABELS.min) }),
+    ...(has('max') && { replicationFactorMax: readFactor(max, FACTOR_LABELS.max) }),
     ...(has('expiry') && { expireAt: expiry === '' ? Time.ZERO : Time.fromDate(new Date(expiry)) }),
     ...(has('metadata') && { metadata: metadataChanges(readEntries(before.metadata), readEntries(metadata)) })
   }
@@ -61,6 +62,13 @@ export function bulkChangesOf(read: (field: string) => string): PinChanges {
     .replaceAll('\r', '')
     .trim()
   return changesOf(before, { ...before, min: read('min'), max: read('max'), expiry: read('expiry'), metadata })
+}
+
+/** @throws Error for 0, which the API reads as the default of the cluster, and so can mean every peer */
+function readFactor(text: string, label: string): number {
+  const factor = Number(text)
+  if (factor === 0) throw new Error(`“${label}” is 0. Use 1 or more, or -1 for every peer.`)
+  return factor
 }
 
 /** Returns the metadata entries that differ. A removed entry gets the value null. */

@@ -3,7 +3,8 @@ import { signal } from '@preact/signals'
 import type { CID } from 'multiformats/cid'
 import { changedFile } from '../logic/changed-file.ts'
 import type { UploadSource } from '../logic/dropped.ts'
-import { messageOf } from '../logic/message.ts'
+import { REPLICAS_LABELS } from '../logic/labels.ts'
+import { messageOf, withFactorHint } from '../logic/message.ts'
 import { callerName, isRefusal, openClient, untilAccepted } from './api.ts'
 import { refresh } from './live.ts'
 import { uploadFetch } from './upload-fetch.ts'
@@ -83,7 +84,7 @@ function enqueue(id: number, source: Job): void {
 
 async function send(id: number, source: Job, signal: AbortSignal): Promise<void> {
   try {
-    const cid = await addOnceAccepted(id, source, signal)
+    const cid = await withFactorHint(addOnceAccepted(id, source, signal), source.params, REPLICAS_LABELS)
     const changed = await changedFile(source.entries)
     const error =
       changed === undefined ? '' : `${changed} changed during the upload and may be inconsistent. Choose it again.`

@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { Select } from '../../components/fields.tsx'
 import type { Choices } from '../../components/fields.tsx'
 import { Card } from '../../components/layout.tsx'
-import { REDUNDANCY_LABELS } from '../../logic/labels.ts'
+import { REDUNDANCY_LABELS, REPLICAS_LABELS } from '../../logic/labels.ts'
 import { can } from '../../state/api.ts'
 import { usePolicyNames } from '../../state/names.ts'
 
@@ -44,7 +44,7 @@ export function AddOptionFields({
         )}
         {options.protection === 'replicas' && (
           <label>
-            Number of replicas
+            {REPLICAS_LABELS.min}
             <input
               type="number"
               min="1"

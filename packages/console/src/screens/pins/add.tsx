@@ -13,6 +13,8 @@ import { sourcesOfDrop, sourcesOfFiles } from '../../logic/dropped.ts'
 import type { UploadSource } from '../../logic/dropped.ts'
 import { formText } from '../../logic/form-text.ts'
 import { formatBytes, formatShare } from '../../logic/format.ts'
+import { REPLICAS_LABELS } from '../../logic/labels.ts'
+import { withFactorHint } from '../../logic/message.ts'
 import { client } from '../../state/api.ts'
 import { notifyOfWarning, perform } from '../../state/notices.ts'
 import { linkTo } from '../../state/route.ts'
@@ -181,7 +183,8 @@ function PinForm({ params: { alias, redundancy, ...placement } }: { params: Part
         target: fullPath
       })
     }
-    if (await perform(() => pin().then(notifyOfWarning), 'Pin added. The peers are fetching the content.')) form.reset()
+    const action = (): Promise<void> => withFactorHint(pin(), placement, REPLICAS_LABELS).then(notifyOfWarning)
+    if (await perform(action, 'Pin added. The peers are fetching the content.')) form.reset()
   }
   return (
     <form class="row" onSubmit={(event) => void submit(event)}>

@@ -10,13 +10,14 @@ import { State } from '../../components/state.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { formText } from '../../logic/form-text.ts'
 import { counted, formatCount } from '../../logic/format.ts'
-import { messageOf } from '../../logic/message.ts'
+import { FACTOR_LABELS } from '../../logic/labels.ts'
+import { messageOf, withFactorHint } from '../../logic/message.ts'
 import { bulkChangesOf } from '../../logic/pin-form.ts'
 import { settleAll } from '../../logic/settle-all.ts'
 import type { Rejection } from '../../logic/settle-all.ts'
 import { can, client, requireLoginFor } from '../../state/api.ts'
 import { usePolicyNames } from '../../state/names.ts'
-import { notify } from '../../state/notices.ts'
+import { notify, notifyOfWarning } from '../../state/notices.ts'
 import { unpin, UnpinFields } from './remove-pin.tsx'
 
 type Selected = Pick<SizedPin, 'cid' | 'name' | 'owners'>
@@ -70,10 +71,16 @@ export function BulkActions({ selection, onDone }: { selection: PinSelection; on
   const edit = async (form: FormData): Promise<void> => {
     const changes = bulkChangesOf((name) => formText(form, name))
     if (Object.keys(changes).length === 0) throw new Error('Fill in at least one field.')
-    await run(
-      (cid) => client.value.pinSet(cid, changes),
-      (number: number) => `${counted(number, 'pin')} updated.`
-    )
+    const warnings: string[] = []
+    const change = async (cid: CID): Promise<void> => {
+      const { warning } = await withFactorHint(client.value.pinSet(cid, changes), changes, FACTOR_LABELS)
+      if (warning !== undefined) warnings.push(warning)
+    }
+    await run(change, (number: number) => `${counted(number, 'pin')} updated.`)
+    const [first, ...others] = warnings
+    notifyOfWarning({
+      warning: others.length === 0 ? first : `${first}. ${counted(others.length, 'other pin')} had a warning too`
+    })
   }
   return (
     <>
@@ -115,7 +122,7 @@ export function BulkActions({ selection, onDone }: { selection: PinSelection; on
           <ul>
             {outcome.failures.map(({ item, error }) => (
               <li key={cidToText(item.cid)}>
-                <Untrusted text={labelOf(item)} max={80} />: <Untrusted text={messageOf(error)} max={300} />
+                <Untrusted text={labelOf(item)} max={80} />: <Untrusted text={messageOf(error)} max={600} />
               </li>
             ))}
           </ul>
@@ -169,8 +176,8 @@ function EditFields(): JSX.Element {
       <p>Empty fields keep the value of each pin. Metadata is added to the existing entries.</p>
       {can('cluster:write') && (
         <div class="pair">
-          <Field label="Minimum replicas" name="min" type="number" />
-          <Field label="Maximum replicas" name="max" type="number" />
+          <Field label={FACTOR_LABELS.min} name="min" type="number" />
+          <Field label={FACTOR_LABELS.max} name="max" type="number" />
         </div>
       )}
       {policies.length > 0 && (

@@ -3,14 +3,16 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Dialog } from '../../components/dialog.tsx'
 import { formText } from '../../logic/form-text.ts'
+import { FACTOR_LABELS } from '../../logic/labels.ts'
+import { withFactorHint } from '../../logic/message.ts'
 import { changesOf, clashOf, formOfPin } from '../../logic/pin-form.ts'
 import type { PinForm } from '../../logic/pin-form.ts'
 import { can, client } from '../../state/api.ts'
+import { notifyOfWarning } from '../../state/notices.ts'
 
 const FIELD_LABELS = {
   name: 'Name',
-  min: 'Minimum replicas',
-  max: 'Maximum replicas',
+  ...FACTOR_LABELS,
   expiry: 'Expires',
   metadata: 'Metadata'
 }
@@ -28,7 +30,10 @@ export function ChangePin({ pin, onClose }: { pin: Pin; onClose: () => void }): 
         `The pin changed while you were editing: “${FIELD_LABELS[clash]}” is now “${current[clash]}”. Save again to overwrite it.`
       )
     }
-    await client.value.pinSet(pin.cid, changesOf(before, edited))
+    const factors = { replicationFactorMin: Number(edited.min), replicationFactorMax: Number(edited.max) }
+    notifyOfWarning(
+      await withFactorHint(client.value.pinSet(pin.cid, changesOf(before, edited)), factors, FACTOR_LABELS)
+    )
   }
   return (
     <Dialog title="Edit pin" action="Save" onSubmit={save} done="Pin updated." onClose={onClose}>
@@ -40,11 +45,11 @@ export function ChangePin({ pin, onClose }: { pin: Pin; onClose: () => void }): 
         <>
           <div class="pair">
             <label>
-              Minimum replicas
+              {FACTOR_LABELS.min}
               <input name="min" type="number" min="-1" required defaultValue={before.min} />
             </label>
             <label>
-              Maximum replicas
+              {FACTOR_LABELS.max}
               <input name="max" type="number" min="-1" required defaultValue={before.max} />
             </label>
           </div>
