@@ -1,6 +1,7 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import { GoCommand, sharesTerminal } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { replicationFlags } from './arguments/flags.ts'
 import { contextHint } from './connection/context-hint.ts'
 import { addressOf } from './connection/logins.ts'
 import { openClient, readSettings } from './connection/session.ts'
@@ -9,6 +10,8 @@ import type { Globals } from './globals.ts'
 import { reportFailure } from './output/failure.ts'
 import { openOutput } from './output/output.ts'
 import type { Output } from './output/output.ts'
+import { factorHint } from './pin/factor-flags.ts'
+import type { FactorHint } from './pin/factor-flags.ts'
 import { presented } from './snapshot-errors.ts'
 
 /** A command that sends requests to a peer. */
@@ -16,6 +19,11 @@ export abstract class CtlCommand extends GoCommand<Globals> {
   /** True if the Go release defines the default output. Otherwise the default is a table. */
   protected get hasGoOutput(): boolean {
     return !this.isAddition
+  }
+
+  /** Explains errors with the replication flags, if the command has any. */
+  protected get factorHint(): FactorHint {
+    return factorHint(this.input({ flags: replicationFlags, args: {} }).flags, this.argv)
   }
 
   /**
@@ -55,7 +63,13 @@ export abstract class CtlCommand extends GoCommand<Globals> {
       const { globals } = this.context
       const hasPassword = globals['basic-auth'] !== '' && globals.token === ''
       const connectionHint = await contextHint(error, settings, this.context)
-      const report = reportFailure(error, { encoding, isGoSyntax: !this.usesAddition, hasPassword, connectionHint })
+      const report = reportFailure(error, {
+        encoding,
+        isGoSyntax: !this.usesAddition,
+        hasPassword,
+        connectionHint,
+        factorHint: this.factorHint
+      })
       if (report === undefined) throw presented(error, this.context)
       if (report.stdout !== '' && !sharesTerminal(this.context)) stdout.write(report.stdout)
       if (report.stderr !== '') stderr.write(report.stderr)

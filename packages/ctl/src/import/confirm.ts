@@ -89,10 +89,12 @@ class Census {
   }
 
   async #readPins(): Promise<ReplicaCheck> {
-    const { destination, listed, failed } = this.#run
+    const { destination, listed, failed, placement, isDryRun } = this.#run
     const check = new ReplicaCheck()
     for await (const pin of destination.pins()) {
-      if (pin.type === 'shard-pin' || (listed.has(pin.cid.bytes) && !failed.has(pin.cid.bytes))) check.add(pin)
+      // A dry run counts a pin that would get more replicas like one that it would add.
+      const isCounted = listed.has(pin.cid.bytes) && !failed.has(pin.cid.bytes) && !(isDryRun && placement.raises(pin))
+      if (pin.type === 'shard-pin' || isCounted) check.add(placement.withMinimum(pin))
     }
     return check
   }

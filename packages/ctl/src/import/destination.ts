@@ -1,6 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pickLabels, withPinChanges } from '@ipfs-cluster/api'
-import type { AddParams, BatchResult, GlobalPinInfo, PeerId, Pin, PinChanges } from '@ipfs-cluster/api'
+import type {
+  AddParams,
+  BatchResult,
+  GlobalPinInfo,
+  PeerId,
+  Pin,
+  PinChanges,
+  PinResult,
+  Policy
+} from '@ipfs-cluster/api'
 import { hasCode, TransportError } from '@ipfs-cluster/client'
 import type { AbortOptions, ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
@@ -46,6 +55,28 @@ export class Destination {
     return this.#call((options) => this.#client.status(cid, options))
   }
 
+  /** The number of peers that would store a pin for every peer. The status of any CID lists them, for every role. */
+  async countPeers(cid: CID): Promise<number> {
+    return Object.keys((await this.status(cid)).peerMap).length
+  }
+
+  /** Returns a policy, followed by those that its pins transition to, as far as the caller may read them. */
+  async stagesOf(name: string): Promise<Policy[]> {
+    const stages: Policy[] = []
+    let next: string | undefined = name
+    while (next !== undefined && !stages.some((stage) => stage.name === next)) {
+      const wanted: string = next
+      try {
+        stages.push((await this.#call((options) => this.#client.policies.get(wanted, options))).policy)
+      } catch (error) {
+        if (stages.length > 0 && (hasCode(error, 'ERR_FORBIDDEN') || hasCode(error, 'ERR_UNKNOWN_POLICY'))) break
+        throw error
+      }
+      next = stages.at(-1)?.after?.policy
+    }
+    return stages
+  }
+
   async get(cid: CID): Promise<Pin | undefined> {
     try {
       return await this.#call((options) => this.#client.allocation(cid, options))
@@ -71,7 +102,7 @@ export class Destination {
     return this.#call((options) => this.#client.pin(pin.cid, pin, options))
   }
 
-  async change(pin: Pin, changes: PinChanges): Promise<Pin> {
+  async change(pin: Pin, changes: PinChanges): Promise<PinResult> {
     if (!this.isExtended) return this.put(withPinChanges(pin, changes))
     return this.#call((options) => this.#client.pinSet(pin.cid, changes, options))
   }

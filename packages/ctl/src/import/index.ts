@@ -14,6 +14,7 @@ import { transfer } from './transfer.ts'
 
 export { Destination } from './destination.ts'
 export { Gateway } from './gateway.ts'
+export { Placement } from './placement.ts'
 export { Remote } from './remote.ts'
 export { Report } from './report.ts'
 export { openSource } from './sources/index.ts'
@@ -37,7 +38,7 @@ const MODES = { direct: 1, recursive: 2 } as const
  * unavailable
  */
 export async function importPins(init: ImportInit): Promise<void> {
-  const inventory = await Inventory.read(init.destination, init.source.label, init.report)
+  const inventory = await Inventory.read(init)
   const run: ImportRun = { ...init, inventory, listed: new FingerprintSet(), failed: new FingerprintSet() }
   await using work = new Spool()
   for await (const pin of distinctPins(run)) {
@@ -85,12 +86,12 @@ async function* distinctPins({ source, listed, inventory, report }: ImportRun): 
   }
 }
 
-function newPin({ source, options }: ImportRun, pin: SourcePin): Pin {
+function newPin({ source, options, placement }: ImportRun, pin: SourcePin): Pin {
   return {
     ...emptyPin(pin.cid),
     ...pin,
     ...options,
-    metadata: { ...metadataFor(pin, source.label), ...options.metadata }
+    metadata: { ...metadataFor(pin, source.label), ...options.metadata, ...placement.metadata }
   }
 }
 

@@ -1,8 +1,10 @@
 import type { PinOptions } from '@ipfs-cluster/api'
 import type { FingerprintSet } from '@ipfs-cluster/dag'
+import type { FactorHint } from '../pin/factor-flags.ts'
 import type { Destination } from './destination.ts'
 import type { Gateway } from './gateway.ts'
 import type { Inventory } from './inventory.ts'
+import type { Placement } from './placement.ts'
 import type { Report } from './report.ts'
 import type { Source } from './sources/interface.ts'
 
@@ -15,6 +17,8 @@ export interface ImportInit {
   readonly report: Report
   /** Options of new pins. */
   readonly options: Partial<PinOptions>
+  readonly placement: Placement
+  readonly factorHint: FactorHint
   /** Number of parallel requests. */
   readonly concurrency: number
   readonly isDryRun: boolean

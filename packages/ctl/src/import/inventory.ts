@@ -1,10 +1,9 @@
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import type { CID } from 'multiformats/cid'
-import type { Destination } from './destination.ts'
+import type { ImportInit } from './interface.ts'
 import { changesIfListed, covers, isListedBy, isTemporary } from './ownership.ts'
 import { ReplicaCheck } from './replicas.ts'
 import type { Verdict } from './replicas.ts'
-import type { Report } from './report.ts'
 import type { SourcePin } from './sources/interface.ts'
 
 /** The strongest mode in which a source can list a pin without causing a change. */
@@ -21,12 +20,13 @@ export class Inventory {
   readonly #temporary = new FingerprintSet()
   readonly #incomplete = new FingerprintSet()
 
-  static async read(destination: Destination, label: string, report: Report): Promise<Inventory> {
+  static async read({ destination, source: { label }, placement, report }: ImportInit): Promise<Inventory> {
     const inventory = new Inventory()
     const check = new ReplicaCheck()
     for await (const pin of destination.pins()) {
+      const isPlaced = placement.changesFor(pin) === undefined && (await placement.refusalOf(pin)) === undefined
       const mode = (['recursive', 'direct'] as const).find(
-        (each) => covers(pin, each) && changesIfListed(pin, label, each) === undefined
+        (each) => isPlaced && covers(pin, each) && changesIfListed(pin, label, each) === undefined
       )
       inventory.#pins.add(pin.cid.bytes, UP_TO_DATE[mode ?? 'never'])
       if (isTemporary(pin)) inventory.#temporary.add(pin.cid.bytes)

@@ -13,9 +13,11 @@ const OWNED = 'imported'
 const SOURCE = 'imported-from:'
 /** The expiry that pruning has set, in Unix seconds. */
 const PRUNED = 'imported-expiry'
+/** The policy that an import has given the pin. */
+const PLACED = 'imported-policy'
 
 /** Keys that control a cluster, and that a source therefore must not set. */
-const NOT_COPIED = new Set([POLICY_KEY, OWNED, PRUNED, ''])
+const NOT_COPIED = new Set([POLICY_KEY, OWNED, PRUNED, PLACED, ''])
 
 /** The metadata of a new pin. */
 export function metadataFor({ cid, metadata }: SourcePin, label: string): Record<string, string> {
@@ -28,6 +30,16 @@ export function metadataFor({ cid, metadata }: SourcePin, label: string): Record
 /** True if an import has created the pin. Imports change no other pins. */
 export function isImported({ cid, metadata }: Pin): boolean {
   return metadata?.[OWNED] !== undefined && metadata[OWNED] === suffixOf(cid)
+}
+
+/** The metadata that selects the policy of an import. With null, it removes that policy. */
+export function policyMetadata<T extends string | null>(name: T): Record<string, T> {
+  return { [POLICY_KEY]: name, [PLACED]: name }
+}
+
+/** True if the policy of a pin is the one that an import has given it. */
+export function hasImportedPolicy({ metadata }: Pin): boolean {
+  return metadata?.[PLACED] !== undefined && metadata[PLACED] === metadata[POLICY_KEY]
 }
 
 export function isListedBy(pin: Pin, label: string): boolean {

@@ -1,5 +1,5 @@
 import { cidToText, escapeControls } from '@ipfs-cluster/api'
-import type { Pin } from '@ipfs-cluster/api'
+import type { Pin, PinResult } from '@ipfs-cluster/api'
 import { LiveLine } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { CID } from 'multiformats/cid'
@@ -7,6 +7,7 @@ import { EXIT } from '../exit-status.ts'
 import type { Output } from '../output/output.ts'
 import type { Printer } from '../output/printer.ts'
 import { countOf, sizeOf } from '../output/text/humanize.ts'
+import { printWarning } from '../pin/overwritten.ts'
 
 const BAR_WIDTH = 20
 
@@ -79,6 +80,13 @@ export class Report {
     if (!this.#init.isDryRun || this.#init.isQuiet || this.#output.encoding === 'json') return
     this.#line?.clear()
     this.#output.raw(`would ${VERBS[action]} ${cidToText(cid)}${name && ` ${escapeControls(name)}`}\n`)
+  }
+
+  /** Prints the warning that the peer has returned with a pin, if any. */
+  warn(pin: PinResult): void {
+    if (pin.warning === undefined || this.#init.isQuiet) return
+    this.#line?.clear()
+    printWarning(this.#stderr, pin)
   }
 
   fail(message: string, { cid, status = EXIT.refused }: { cid?: CID; status?: number } = {}): void {

@@ -1,4 +1,4 @@
-import { cidToText, plainReason } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, plainReason, withHint } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import { TransportError } from '@ipfs-cluster/client'
@@ -34,8 +34,8 @@ async function createInBatch(run: ImportRun, batch: readonly Pin[]): Promise<Pin
     run.inventory.has(cid) ? 'existing' : 'absent'
   )
   if (absent.length === 0) return existing
-  for (const [wanted, { pin, error }] of await run.destination.createAll(absent)) {
-    if (error !== undefined) fail(run, wanted, error.message)
+  for (const [wanted, { pin, error, errorCode }] of await run.destination.createAll(absent)) {
+    if (error !== undefined) fail(run, wanted, error.message, errorCode)
     else if (pin !== undefined && isListedBy(pin, run.source.label)) run.report.record('added', pin)
     else existing.push(wanted)
   }
@@ -53,7 +53,7 @@ async function transferOne(run: ImportRun, wanted: Pin): Promise<void> {
     run.report.record('added', wanted)
   } catch (error) {
     if (error instanceof ExitError) throw error
-    fail(run, wanted, reasonOf(error))
+    fail(run, wanted, reasonOf(error), error instanceof ClusterError ? error.code : undefined)
   }
 }
 
@@ -73,7 +73,7 @@ async function upload(run: ImportRun, gateway: Gateway, pin: Pin): Promise<void>
 }
 
 async function update(run: ImportRun, wanted: Pin, existing: Pin): Promise<void> {
-  const { destination, gateway, report, isDryRun } = run
+  const { destination, gateway, placement, report, isDryRun } = run
   if (!isImported(existing) && !covers(existing, wanted.mode)) {
     throw new Error(
       existing.type === 'pin'
@@ -91,21 +91,32 @@ async function update(run: ImportRun, wanted: Pin, existing: Pin): Promise<void>
   // An earlier upload does not count as a source, because its blocks are missing after a restore.
   const hasSource = gateway === undefined && !lacksOrigins(pin, wanted)
   const needsContent = shortfall === 'missing' || (shortfall === 'pending' && !hasSource)
-  if (!needsContent || pin.type !== 'pin') return
-  if (!isDryRun) await retry(run, wanted, pin)
-  report.record('retried', pin)
+  if (needsContent && pin.type === 'pin') {
+    if (!isDryRun) pin = await retry(run, wanted, pin)
+    report.record('retried', pin)
+  }
+  // The placement is a request of its own, and comes last. If it is refused, a pruned pin still loses its expiry.
+  const refusal = await placement.refusalOf(pin)
+  if (refusal !== undefined) throw new Error(refusal)
+  const placed = placement.changesFor(pin)
+  if (placed === undefined) return
+  if (!isDryRun) report.warn(await destination.change(pin, placed))
+  if (changes === undefined) report.record('updated', pin)
 }
 
-async function retry(run: ImportRun, wanted: Pin, pin: Pin): Promise<void> {
+/** @returns the pin with its new origins */
+async function retry(run: ImportRun, wanted: Pin, pin: Pin): Promise<Pin> {
   const { destination, gateway } = run
   const { origins } = wanted
   await gateway?.fetch(pin, (car) => destination.supply(counted(run, car), pin))
-  const current = await destination.get(pin.cid)
+  let current = await destination.get(pin.cid)
   // The addresses of the source may have changed, so the origins of an imported pin are updated.
-  if (current !== undefined && isImported(current) && origins?.length) await destination.change(current, { origins })
+  if (current !== undefined && isImported(current) && origins?.length)
+    current = await destination.change(current, { origins })
   else if (current !== undefined && gateway === undefined && lacksOrigins(current, wanted))
-    await destination.change(current, { origins: [...(origins ?? []), ...(current.origins ?? [])] })
+    current = await destination.change(current, { origins: [...(origins ?? []), ...(current.origins ?? [])] })
   await destination.recover(pin)
+  return current ?? pin
 }
 
 /** True if the source lists origins, but the existing pin includes none of them, as after a restore. */
@@ -120,9 +131,14 @@ async function* counted({ report }: ImportRun, car: AsyncIterable<Uint8Array>): 
   }
 }
 
-function fail({ failed, report }: ImportRun, { cid }: Pin, message: string): void {
+function fail(
+  { failed, report, factorHint }: ImportRun,
+  { cid }: Pin,
+  message: string,
+  code: string | undefined
+): void {
   failed.add(cid.bytes)
-  report.fail(message, { cid })
+  report.fail(withHint(message, factorHint({ code, message })), { cid })
 }
 
 /**

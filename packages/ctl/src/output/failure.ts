@@ -1,7 +1,7 @@
-import { ClusterError, escapeControls, plainReason } from '@ipfs-cluster/api'
-import type { ErrorCode } from '@ipfs-cluster/api'
+import { ClusterError, escapeControls, HINTED_CODES, plainReason } from '@ipfs-cluster/api'
 import { ApiError, TransportError, TruncatedError } from '@ipfs-cluster/client'
 import { EXIT } from '../exit-status.ts'
+import type { FactorHint } from '../pin/factor-flags.ts'
 import { formatJson } from './form.ts'
 import type { Encoding } from './form.ts'
 
@@ -23,6 +23,7 @@ export interface Invocation {
   readonly hasPassword: boolean
   /** Replaces the general hint for a request without a response. */
   readonly connectionHint: string | undefined
+  readonly factorHint: FactorHint
 }
 
 /**
@@ -68,30 +69,12 @@ function lines(reason: string, hint?: string): string {
   return hint === undefined ? first : `${first}hint: ${escapeControls(hint)}\n`
 }
 
-/** The codes whose messages give no next step, mostly because the Go release defines them. */
-const HINTED_CODES: readonly ErrorCode[] = [
-  'ERR_NOT_PINNED',
-  'ERR_NOT_ENOUGH_PEERS',
-  'ERR_BAD_REPLICATION_FACTOR',
-  'ERR_PIN_CONFLICT',
-  'ERR_PIN_UNREADABLE',
-  'ERR_CONTENT_UNAVAILABLE',
-  'ERR_UNKNOWN_USER',
-  'ERR_UNKNOWN_TOKEN',
-  'ERR_NO_ROUTE',
-  'ERR_FOLLOWER_MODE',
-  'ERR_PEER_REMOVAL',
-  'ERR_IPFS_UNAVAILABLE',
-  'ERR_TLS_REQUIRED',
-  'ERR_UNAUTHORIZED'
-]
-
 /** Next step after an error response; undefined if the message is sufficient. */
-function hintFor(error: ApiError, { hasPassword }: Invocation): string | undefined {
+function hintFor(error: ApiError, { hasPassword, factorHint }: Invocation): string | undefined {
   if (error.code === 'ERR_UNAUTHORIZED' && hasPassword)
     return 'The peer rejected the credentials. Check the user name and password in --basic-auth or CLUSTER_CREDENTIALS.'
   if (error.code === 'ERR_NO_FILE') return 'Check the path with "ipfs-cluster-ctl ls PATH".'
-  return HINTED_CODES.includes(error.code) ? error.next : error.advice
+  return factorHint(error) ?? (HINTED_CODES.includes(error.code) ? error.next : error.advice)
 }
 
 function errorBlock(code: number, message: string, encoding: Encoding): string {

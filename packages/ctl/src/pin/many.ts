@@ -1,4 +1,11 @@
-import { cidToText, escapeControls, parseCidOrRootPath, parseIpfsPath, UNDEFINED_CID } from '@ipfs-cluster/api'
+import {
+  cidToText,
+  escapeControls,
+  parseCidOrRootPath,
+  parseIpfsPath,
+  UNDEFINED_CID,
+  withHint
+} from '@ipfs-cluster/api'
 import type { BatchResult, PinOptions } from '@ipfs-cluster/api'
 import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
@@ -11,6 +18,7 @@ import { EXIT } from '../exit-status.ts'
 import { batchPrinter } from '../output/operator.ts'
 import type { Output } from '../output/output.ts'
 import { namesFor } from '../peer-names.ts'
+import type { FactorHint } from './factor-flags.ts'
 import type { Line } from './lines.ts'
 import { pinAt } from './overwritten.ts'
 
@@ -28,6 +36,8 @@ export interface ManyChanges {
   readonly changeOf: (cid: CID) => BatchChange
   /** Called before a result is printed. */
   readonly onResult?: (result: BatchResult) => void
+  /** @default no hints */
+  readonly factorHint?: FactorHint
   /** Exit status if a line is not a CID. */
   readonly badLineStatus: number
   /** Returns the line below a table, given the number of successful changes. */
@@ -44,7 +54,7 @@ export async function changeMany(
   client: ClusterClient,
   output: Output,
   { stdout, stderr }: Pick<Io, 'stdout' | 'stderr'>,
-  { lines, changeOf, onResult, badLineStatus, summary }: ManyChanges
+  { lines, changeOf, onResult, factorHint, badLineStatus, summary }: ManyChanges
 ): Promise<number> {
   let status = 0
   let done = 0
@@ -68,8 +78,9 @@ export async function changeMany(
   const results = (await client.isExtended()) ? changeInBatches(client, changes) : changeEach(client, changes)
   for await (const result of results) {
     const line = sent.shift() ?? { text: `item ${result.line}` }
-    if (result.error !== undefined) fail(line, result.error.message, EXIT.refused)
-    else done++
+    const message = result.error?.message
+    if (message === undefined) done++
+    else fail(line, withHint(message, factorHint?.({ code: result.errorCode, message })), EXIT.refused)
     progress?.clear()
     onResult?.(result)
     output.print(printer, { ...result, line: line.number ?? result.line })

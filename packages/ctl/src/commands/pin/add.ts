@@ -49,7 +49,7 @@ specific peers, list them in --allocations.
 If the CID is already pinned, this command replaces all of its options,
 including its name, metadata and expiry. To change only the options that you
 specify, use "pin set". The pin keeps its placement policy unless you pass
---policy.
+--policy. Other replication factors replace the default policy, but no other.
 
 To pin many CIDs, pass them as arguments, or use "pin add -" to read one CID
 per line from standard input. Only the first ten are checked for content.
@@ -99,7 +99,13 @@ per line from standard input. Only the first ten are checked for content.
         report.add(replaced, pin)
         if (pin !== undefined && toCheck.length < MAX_CHECKED) toCheck.push(pin.cid)
       }
-      const status = await changeMany(client, output, this.context, { lines, changeOf, onResult, badLineStatus: 1 })
+      const status = await changeMany(client, output, this.context, {
+        lines,
+        changeOf,
+        onResult,
+        factorHint: this.factorHint,
+        badLineStatus: 1
+      })
       report.finish()
       if (!flags['no-status'] && (await client.isExtended())) await this.#checkRoots(client, toCheck)
       return status

@@ -1,8 +1,10 @@
+import { replicationFailure } from '@ipfs-cluster/api'
 import { bool, duration, ExitError, int, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import { replicationFlags, waitFlags } from '../../arguments/flags.ts'
 import { policyFlag, withPolicy } from '../../arguments/policy.ts'
 import { CtlCommand } from '../../command.ts'
+import { givenFactors } from '../../pin/factor-flags.ts'
 import { givenOptions } from '../../pin/options.ts'
 
 const MAX_CONCURRENCY = 64
@@ -38,7 +40,9 @@ content over HTTP, verifies it, and uploads it to the cluster.
   ipfs-cluster-ctl pin import --from kubo=http://127.0.0.1:5001 --wait
 
 Run the command again to resume an import, to retry failed pins, or to keep a
-mirror up to date. Pins that no import has created are never changed.
+mirror up to date. The replication flags and --policy also apply to the pins of
+earlier imports. Any other pin is never changed, but counts as missing if it has
+too few replicas.
 
 Credentials have the form TOKEN or basic:USER:PASSWORD. A file has one CID per
 line with an optional name, or is the output of "ipfs pin ls", "ipfs pin remote
@@ -53,9 +57,11 @@ is missing or pruning was refused, and 62 after --wait-timeout.
     const { argv, flags, given } = this.input(PinImportCommand)
     if (argv.length > 0) throw new ExitError('error : this command takes no arguments. Specify the source with --from')
     checkFlags(flags, given)
+    this.#checkFactors(flags)
     const requested = givenOptions({ ...flags, name: '', 'expire-in': '' }, given)
     // Help and completion load every command, and must not load the IPLD codecs.
-    const { Destination, Gateway, importPins, openSource, Remote, Report } = await import('../../import/index.ts')
+    const { Destination, Gateway, importPins, openSource, Placement, Remote, Report } =
+      await import('../../import/index.ts')
     const { 'dry-run': isDryRun, 'stall-timeout': stallTimeout } = flags
     const { env, stderr } = this.context
     const sourceInit = { env, stallTimeout, authVariable: 'CLUSTER_IMPORT_AUTH', authFile: flags['auth-file'] }
@@ -72,22 +78,35 @@ is missing or pruning was refused, and 62 after --wait-timeout.
     const label = flags.label || source.label
     return this.ask(async (client, output) => {
       const report = new Report(output, stderr, { label, isDryRun, isQuiet: flags.quiet })
-      await report.showProgress(async () =>
-        importPins({
+      await report.showProgress(async () => {
+        const destination = await Destination.open(client, stallTimeout)
+        const options = await withPolicy(client, requested, flags, given)
+        const stages = given.has('policy') ? await destination.stagesOf(flags.policy) : []
+        await importPins({
           source: { ...source, label },
-          destination: await Destination.open(client, stallTimeout),
+          destination,
           gateway,
           report,
-          options: await withPolicy(client, requested, flags, given),
+          options,
+          placement: new Placement(destination, givenFactors(flags), stages),
+          factorHint: this.factorHint,
           concurrency: flags.concurrency,
           isDryRun,
           prune: flags.prune ? { after: flags['prune-after'], isForced: flags.force } : undefined,
           wait: flags.wait && !isDryRun ? { timeout: flags['wait-timeout'] } : undefined
         })
-      )
+      })
       report.printSummary()
       return report.status
     })
+  }
+
+  /** Refuses an invalid pair once. The peer would refuse it for each pin, and not at all in a dry run. */
+  #checkFactors(values: FlagValues<typeof flags>): void {
+    const { replicationFactorMin: min = 0, replicationFactorMax: max = 0 } = givenFactors(values)
+    const message = min === 0 && max === 0 ? undefined : replicationFailure(min || max, max || min)
+    if (message !== undefined)
+      throw new ExitError(`error : ${this.factorHint({ code: 'ERR_BAD_REPLICATION_FACTOR', message })}`)
   }
 }
 

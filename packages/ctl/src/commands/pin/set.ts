@@ -45,6 +45,9 @@ With --policy, the pin moves to the peers of that policy. The former peers keep
 their replicas until the new peers have the content. To move shards, also run
 "rebalance".
 
+Other replication factors replace the default policy, with a warning. To replace
+any other policy with them, also pass --policy ''.
+
 A pin keeps the replicas that a user or an alias has explicitly asked for. To
 change the number of replicas of every pin:
 
@@ -91,6 +94,7 @@ remaining pins, and exits with status 2.
         lines,
         changeOf: (each) => ({ ...changes, op: 'set', cid: each }),
         onResult: ({ pin }) => printWarning(this.context.stderr, pin),
+        factorHint: this.factorHint,
         badLineStatus: 2
       })
     })
