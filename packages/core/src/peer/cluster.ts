@@ -7,7 +7,7 @@ import {
   POLICY_KEY,
   withPinChanges
 } from '@ipfs-cluster/api'
-import type { LostBlocks, Pin, PinOptions, PinResult } from '@ipfs-cluster/api'
+import type { LostBlocks, Pin, PinChanges, PinOptions, PinResult } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { gateFor, refusalOf } from '../access/admission/gate.ts'
@@ -19,7 +19,7 @@ import { countedPeers } from '../members/status/counted-peers.ts'
 import { explainStatuses } from '../members/status/explain.ts'
 import { upgradeCluster } from '../members/trust/upgrade.ts'
 import type { PinCidOptions } from '../operations/pin/interface.ts'
-import { preferenceWarning } from '../operations/pin/pin-checks.ts'
+import { preferenceWarning, skippedPeersWarning } from '../operations/pin/pin-checks.ts'
 import { changesPlacement, updatedPin } from '../operations/pin/pinning.ts'
 import { pinKey } from '../state/codec/index.ts'
 import { byPlacement, withoutControl } from '../state/index.ts'
@@ -116,7 +116,23 @@ type PinMethod = 'pin' | 'pinPath' | 'pinProvisionally' | 'changePin' | 'unpin' 
 
 function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | 'pinGet' | 'resolve' | 'replacements'> {
   const { consensus, pinning, placements, policies, replacements, requests, adder, removals, owners } = useCases
+  const { recipients, peers } = useCases
   const { call, stream } = gate
+  /**
+   * Checks the preferred peers of a request before it changes anything.
+   *
+   * @returns a function that warns if the resulting pin lacks them
+   */
+  const checkPreference = async (
+    cid: CID,
+    preference: Pick<PinChanges, 'userAllocations'>,
+    options: AbortOptions | undefined
+  ): Promise<(pin: Pin) => string | undefined> => {
+    if (!preference.userAllocations?.length) return () => undefined
+    const existing = await consensus.state.get(cid, options)
+    recipients.checkPreferred(preference.userAllocations, existing?.allocations ?? [])
+    return (pin) => (existing ? preferenceWarning(pin, preference) : skippedPeersWarning(pin, preference, peers.nameOf))
+  }
   const warningFor = async (pin: Pin | undefined): Promise<string | undefined> =>
     pin !== undefined && (await owners.exist(pinKey(pin.cid))) ? placements.warningForOperator(pin) : undefined
   const withWarning = (pin: Pin, ...warnings: (string | undefined)[]): PinResult => {
@@ -127,7 +143,9 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
   const pinWithDefault = async (cid: CID, options?: AbortOptions): Promise<Pin | undefined> =>
     policies.defaultName === undefined ? undefined : consensus.state.get(cid, options)
   const upload = uploads(useCases, gate, async function* (entries, params, options) {
+    recipients.checkPreferred(params.userAllocations)
     const existing: [CID, Pin | undefined][] = []
+    let isAllocated = false
     const beforePin = async (roots: readonly CID[]): Promise<void> => {
       for (const root of params.noPin ? [] : roots) {
         const before = await pinWithDefault(root)
@@ -137,6 +155,11 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
     }
     for await (const output of adder.add(entries, params, { ...options, beforePin })) {
       const warnings = new Set<string | undefined>()
+      if (!isAllocated && output.allocations.length > 0) {
+        isAllocated = true
+        const skipped = skippedPeersWarning(output, params, peers.nameOf)
+        if (skipped !== undefined) warnings.add(skipped)
+      }
       for (const [root, before] of existing.splice(0)) {
         const after = await consensus.state.get(root)
         warnings.add(placements.replacementWarning(before, after)).add(await warningFor(after))
@@ -160,16 +183,18 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
         replaced && (await call({ kind: 'unpin', cid: replaced }, options, () => pinning.get(replaced, options)))
       if (old !== undefined) replacements.checkLimit()
       const isNewContent = isAdded && !(await consensus.state.has(cid, options))
-      const hasPreference = (pinOptions.userAllocations ?? []).length > 0
-      const mayIgnore = hasPreference && (await consensus.state.has(cid, options))
+      const ignoredIn = await checkPreference(cid, pinOptions, options)
       const before = hasFactors(pinOptions) ? await pinWithDefault(cid, options) : undefined
       const pinned = await (isNewContent
         ? adder.pinStored(cid, pinOptions, options)
         : pinning.pin(cid, pinOptions, { ...options, isByCid: !isAdded }))
       if (old !== undefined) await replacements.start(old.cid, cid)
-      const sharingWarning = await warningFor(pinned)
-      const ignored = mayIgnore ? preferenceWarning(pinned, pinOptions) : undefined
-      return withWarning(pinned, placements.replacementWarning(before, pinned), sharingWarning, ignored)
+      return withWarning(
+        pinned,
+        placements.replacementWarning(before, pinned),
+        await warningFor(pinned),
+        ignoredIn(pinned)
+      )
     }
     const effectiveOptions = source ? updatedPin(source, cid, pinOptions) : pinOptions
     return call({ kind: 'pin', cid, options: effectiveOptions }, options, pinAdmitted)
@@ -187,8 +212,9 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
         const isNew = options?.create === true && !(await consensus.state.has(cid, options))
         const mayReplace = hasFactors(changes) && changes.metadata?.[POLICY_KEY] === undefined
         const before = mayReplace ? await pinWithDefault(cid, options) : undefined
+        const ignoredIn = await checkPreference(cid, changes, options)
         const changed = await (isNew ? useCases.accepted.accept(cid, write) : write())
-        const ignored = isNew ? undefined : preferenceWarning(changed, changes)
+        const ignored = ignoredIn(changed)
         if (!changesPlacement(changes)) return withWarning(changed, ignored)
         if (options?.create !== true) await requests.dropDefaults(cid)
         return withWarning(changed, placements.replacementWarning(before, changed), await warningFor(changed), ignored)

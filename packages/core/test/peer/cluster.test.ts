@@ -220,6 +220,14 @@ describe('changePin', () => {
     }
   })
 
+  it('warns of preferred peers that a new pin does not get', async () => {
+    const pin = (n: number, id: string): Promise<PinResult> =>
+      peer.cluster.pin(testCid(n), { ...options, userAllocations: [id] })
+    const warning = expect.stringContaining(`preferred peers that are unavailable: ${OTHER_PEER}`)
+    expect(await pin(1, OTHER_PEER)).toMatchObject({ allocations: [PEER], warning })
+    expect(await pin(2, PEER)).not.toHaveProperty('warning')
+  })
+
   it('keeps concurrent changes', async () => {
     await peer.cluster.pin(testCid(1), options)
     const entries = Array.from({ length: 20 }, (_, i) => ({ [`key${i}`]: 'set' }))

@@ -120,6 +120,25 @@ export class Recipients {
    * @param allocations - the current allocations of the pin
    */
   excludedFor(allocations: readonly PeerId[]): Map<PeerId, string> {
+    return new Map(Array.from(this.#excluded(allocations), ([peer, refusal]) => [peer, REFUSALS[refusal]]))
+  }
+
+  /**
+   * Refuses a request whose preferred peers include one that gets no content. A peer without a ping is not refused: like
+   * a peer that is down, it is only skipped.
+   *
+   * @param allocations - see {@link excludedFor}
+   * @throws ClusterError `ERR_BAD_REQUEST` with the cause
+   */
+  checkPreferred(preferred: readonly PeerId[] | null | undefined, allocations: readonly PeerId[] = []): void {
+    for (const [peer, refusal] of preferred?.length ? this.#excluded(allocations) : []) {
+      if (refusal === 'unknown' || preferred?.includes(peer) !== true) continue
+      const message = `--allocations names a peer that gets no content, so nothing was changed: ${this.#describe(peer, refusal)}`
+      throw new ClusterError('ERR_BAD_REQUEST', message)
+    }
+  }
+
+  #excluded(allocations: readonly PeerId[]): Map<PeerId, Refusal> {
     const isShared =
       !this.#components.facts.current.isPrivate && allocations.some((peer) => isAboutNode(this.refusalOf(peer)))
     const refused = this.refused()
@@ -128,8 +147,7 @@ export class Recipients {
       const refusal = this.refusalOf(peer)
       if (refusal !== undefined) refused.set(peer, refusal)
     }
-    const excluded = [...refused].filter(([, refusal]) => !isShared || !isAboutNode(refusal))
-    return new Map(excluded.map(([peer, refusal]) => [peer, REFUSALS[refusal]]))
+    return new Map([...refused].filter(([, refusal]) => !isShared || !isAboutNode(refusal)))
   }
 
   /** True if another peer stores content, but would not send it to this peer, whose node is not private. */

@@ -1,4 +1,4 @@
-import type { GivenFactors, Pin, PinChanges, PinOptions, Time } from '@ipfs-cluster/api'
+import type { GivenFactors, PeerId, Pin, PinChanges, PinOptions, Time } from '@ipfs-cluster/api'
 import { cidToText, ClusterError, hasFactors, replicationFailure, shardedRefusal } from '@ipfs-cluster/api'
 import { isBefore } from '../../state/index.ts'
 
@@ -75,7 +75,7 @@ type Preference = Pick<PinChanges, 'userAllocations'>
 const PREFERENCE_RULE = 'they must be available, and apply only to replicas that you add or keep'
 
 /** True if a pin is on as many preferred peers as it can be. The allocator uses them only for missing replicas. */
-function isPreferenceApplied({ allocations }: Pin, { userAllocations }: Preference): boolean {
+function isPreferenceApplied({ allocations }: Pick<Pin, 'allocations'>, { userAllocations }: Preference): boolean {
   const preferred = new Set(userAllocations)
   const allocated = new Set(allocations)
   if (preferred.size === 0) return true
@@ -101,6 +101,20 @@ export function preferenceWarning(pin: Pin, preference: Preference): string | un
   return (
     `the preferred peers were ignored for the existing pin: ${PREFERENCE_RULE}. ` +
     `Use "ipfs-cluster-ctl pin set --replication N --allocations PEERS ${cidToText(pin.cid)}", or a policy`
+  )
+}
+
+/** Warns if new content lacks a preferred peer. The Go release skips such a peer in silence. */
+export function skippedPeersWarning(
+  { allocations }: Pick<Pin, 'allocations'>,
+  preference: Preference,
+  nameOf: (peer: PeerId) => string
+): string | undefined {
+  if (!allocations?.length || isPreferenceApplied({ allocations }, preference)) return undefined
+  const skipped = new Set(preference.userAllocations).difference(new Set(allocations))
+  return (
+    `other peers were chosen in place of preferred peers that are unavailable: ${Array.from(skipped, nameOf).join(', ')}. ` +
+    'Check them with "ipfs-cluster-ctl overview"'
   )
 }
 

@@ -74,6 +74,14 @@ describe('a private peer', () => {
     expect(excluded(recipientsOf(PRIVATE, { facts: PRODUCTION }), 'public')).toEqual(all)
   })
 
+  it('refuses a request that names a member that gets no content, with the cause', () => {
+    const recipients = recipientsOf(PRIVATE)
+    expect(() => recipients.checkPreferred(['private', 'public'])).toThrow(/public \(public\): its IPFS node is public/)
+    expect(() => recipients.checkPreferred(['kubo'])).toThrow('its IPFS node is not known to be private')
+    expect(() => recipients.checkPreferred(['private', 'reached', 'down'])).not.toThrow()
+    expect(() => recipients.checkPreferred(['public'], ['public'])).not.toThrow()
+  })
+
   it('detects that a member has restarted with a public node before its ping arrives', async () => {
     let connection = 'first'
     const replies: NodeNetwork[] = ['private', 'public']
