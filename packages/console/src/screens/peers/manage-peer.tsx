@@ -3,7 +3,7 @@ import type { PeerOverview } from '@ipfs-cluster/api'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Dialog } from '../../components/dialog.tsx'
-import { Field } from '../../components/fields.tsx'
+import { Checkbox, Field } from '../../components/fields.tsx'
 import { peerLabel } from '../../components/peer-name.tsx'
 import { formText } from '../../logic/form-text.ts'
 import { can, client } from '../../state/api.ts'
@@ -52,8 +52,9 @@ function ManagePeer({
   isDrain: boolean
   onClose: () => void
 }): JSX.Element {
+  // A drain that has stalled is repeated to allow the minimum of replicas.
   const choices = CHOICES.filter((choice) =>
-    choice === 'uncordon' ? peer.schedulingState !== '' : choice !== peer.schedulingState
+    choice === 'uncordon' ? peer.schedulingState !== '' : choice === 'drain' || choice !== peer.schedulingState
   )
   const defaultChoice = peer.schedulingState === '' ? 'maintenance' : 'uncordon'
   const [choice, setChoice] = useState<Choice>(isDrain ? 'drain' : defaultChoice)
@@ -63,7 +64,7 @@ function ManagePeer({
       title={`Manage ${peer.peername}`}
       action={action}
       isDangerous={choice === 'drain'}
-      onSubmit={(form) => apply(peer, choice, formText(form, 'for').trim())}
+      onSubmit={(form) => apply(peer, choice, form)}
       done={`${peer.peername} is ${result}.`}
       onClose={onClose}
     >
@@ -83,20 +84,27 @@ function ManagePeer({
         <Field label="Duration (optional), such as 2h or 3d" name="for" format="duration" placeholder="2h" />
       )}
       {choice === 'maintenance' && <LossEffect peer={peer.id} label="While the peer is down" />}
+      {choice === 'drain' && (
+        <Checkbox
+          name="to-minimum"
+          label="Let pins drop to their minimum of replicas if too few peers remain (--to-minimum)"
+        />
+      )}
       {choice === 'drain' && <DrainEffect peer={peer.id} />}
     </Dialog>
   )
 }
 
-async function apply({ id: peer, schedulingState }: PeerOverview, choice: Choice, duration: string): Promise<unknown> {
+async function apply({ id: peer, schedulingState }: PeerOverview, choice: Choice, form: FormData): Promise<unknown> {
   const api = client.value
+  const duration = formText(form, 'for').trim()
   switch (choice) {
     case 'maintenance':
       return api.peerMaintenance(peer, duration === '' ? {} : { for: parseDuration(duration) })
     case 'cordon':
       return api.peerCordon(peer)
     case 'drain':
-      return api.peerDrain(peer)
+      return api.peerDrain(peer, { toMinimum: form.has('to-minimum') })
     case 'uncordon':
       return api.peerUncordon(peer, SCHEDULING_ACTIONS.find((each) => each === schedulingState) ?? 'drain')
   }

@@ -30,6 +30,11 @@ function actionOf(kind: SchedulingKind): SchedulingKind {
   return kind === 'lost' ? 'drain' : kind
 }
 
+function whyUnmovable(count: number): string {
+  const pins = count === 1 ? '1 pin is' : `${count} pins are`
+  return `${pins} on all available peers already, so a drain would stall. Add a peer, or allow their minimum of replicas with --to-minimum`
+}
+
 /** See `ClusterRepair` for the methods. */
 export class Drains implements Controller {
   readonly name = 'drains'
@@ -134,6 +139,10 @@ export class Drains implements Controller {
     const counts = { peer, total: schedulingState?.pins ?? 0, left: 0, moving: 0, everywhere: 0 }
     const otherHolders = new Set<PeerId>()
     const lacked = this.#lackedAtDrain.get(peer) ?? new Set()
+    const spare = this.#components.states
+      .online()
+      .filter((each) => this.#components.schedulingStates.kindOf(each) === 'none')
+    let unmovable = 0
     const waiting: Pin[] = []
     const neverHeld: CID[] = []
     for await (const pin of this.#components.consensus.state.list(options)) {
@@ -148,6 +157,8 @@ export class Drains implements Controller {
         continue
       }
       counts.left++
+      if (allocations.length <= pin.replicationFactorMax && spare.every((each) => allocations.includes(each)))
+        unmovable++
       if (isLeaving && waiting.length < MAX_NAMED_PINS) waiting.push(pin)
       for (const each of allocations) if (each !== peer) otherHolders.add(each)
       // The new peers are allocated in addition, until one of them stores the content.
@@ -160,6 +171,8 @@ export class Drains implements Controller {
       return { ...counts, ...held, everywhere: Math.max(0, counts.everywhere - everywhere), neverHeld, isInactive }
     }
     const reasons = [...(await this.#findDistrust(otherHolders, options)), ...this.#components.repairs.failures()]
+    // During the drain, the failures of these pins give the reason.
+    if (!isLeaving && unmovable > 0) reasons.push(whyUnmovable(unmovable))
     const blocking = await Promise.all(
       waiting.map(async (pin) => ({ cid: pin.cid, reason: await whyBlocking(this.#components, pin, peer, options) }))
     )
