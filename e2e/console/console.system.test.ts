@@ -196,7 +196,7 @@ needs('chromium').describe('the web console of three peers, behind the path /a/b
     await onOthers('cordon')
     await browser.goTo('Peers')
     await page.getByRole('button', { name: 'Create plan' }).click()
-    await shows('Storage is balanced')
+    await shows('There is nothing to move')
     await isAccessible()
     await onOthers('cordon', '--cancel')
   })

@@ -201,7 +201,7 @@ needs('chromium').describe('logins with a real OpenID Connect provider', () => {
     }
     await browser.goTo('Peers')
     await click('Create plan')
-    await shows('Storage is balanced')
+    await shows('There is nothing to move')
     await browser.goTo('Pins')
     await page.getByRole('row', { name: /pin of the operator.*unknown/ }).waitFor()
     await page.getByRole('link', { name: 'pin of the operator' }).click()

@@ -49,7 +49,7 @@ await take('pins', async () => {
 await take('peers', async () => {
   await browser.goTo('Peers')
   await page.getByRole('button', { name: 'Create plan' }).click()
-  await page.getByText(/Start rebalancing|Storage is balanced/).waitFor()
+  await page.getByText(/Start rebalancing|There is nothing to move/).waitFor()
 })
 // The pins survive one failure without a repair.
 await Promise.all([2, 4].map((index) => cluster.at(index).kill()))

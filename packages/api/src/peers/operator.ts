@@ -151,11 +151,13 @@ export const MoveInfo = struct('Move', {
    * change.
    */
   to: optional('to', peerId),
-  /** Name of the policy whose violation the move corrects. Omitted for a move that balances storage. */
-  policy: optional('policy', absentable(text))
+  /** Name of the policy whose violation the move corrects. Omitted for other moves. */
+  policy: optional('policy', absentable(text)),
+  /** True if the move spreads the replicas over the groups of `allocate_by`. Omitted for other moves. */
+  isSpread: optional('is_spread', absentable(boolean))
 })
 
-/** A plan of pin moves that corrects policy violations, and balances storage usage across peers. */
+/** A plan of pin moves that corrects policy violations, spreads replicas over groups, and balances storage usage. */
 export interface RebalancePlanInfo extends Infer<typeof RebalancePlanInfo> {}
 export const RebalancePlanInfo = struct('RebalancePlan', {
   /** The planned moves. */
@@ -172,6 +174,8 @@ export const RebalancePlanInfo = struct('RebalancePlan', {
   blocked: optional('blocked', absentable(integer)),
   /** IDs of the trusted peers that are up but did not report their storage, so that the plan leaves them out. */
   excluded: optional('excluded', absentable(list(peerId))),
+  /** For each member that receives no pin, the reason, by peer ID. Ignored in requests. */
+  getsNothing: optional('gets_nothing', absentable(record(text))),
   /** False if the plan reached its size limit, so that another run is needed to balance the cluster. */
   isComplete: field('is_complete', boolean)
 })

@@ -13,7 +13,8 @@ export const balancedSection = section({
       range: 'not empty',
       doc:
         'Metrics that the allocator uses to choose peers, in order of priority. Tag metrics divide the peers into ' +
-        'groups, and replicas are spread across the groups. The last metric ranks the peers within a group.'
+        'groups, and each further tag subdivides them. A new replica goes to the group with the fewest replicas of the ' +
+        'pin, and a surplus one leaves the group with the most. The last metric ranks the peers within a group.'
     }),
     reserve: option(bool, {
       default: false,

@@ -3,12 +3,14 @@ import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { Records } from '../consensus/records/index.ts'
 import { pinKey } from '../state/codec/index.ts'
 import { applyPolicies } from './allocator/apply-policies.ts'
+import { DEFAULT_ALLOCATE_BY } from './allocator/defaults.ts'
 import { SpaceGuard } from './allocator/index.ts'
-import type { AllocationRequest, Allocator } from './allocator/index.ts'
+import type { AllocationRequest, Allocator, GroupsOf } from './allocator/index.ts'
 import { keepHolders } from './allocator/keep-holders.ts'
 import { skipPeers } from './allocator/skip-peers.ts'
 import type { SkipRule } from './allocator/skip-peers.ts'
 import type { SpaceGuardComponents } from './allocator/space-guard.ts'
+import { groupsBy } from './allocator/spread.ts'
 import { Policies } from './policies/index.ts'
 import { RecordedSizes } from './recorded-sizes.ts'
 import { skipExposedPeers } from './allocator/skip-exposed-peers.ts'
@@ -18,6 +20,8 @@ export interface AllocationDependencies {
   metrics: SpaceGuardComponents['metrics']
   /** Ranks the peers. */
   allocator: Allocator
+  /** `allocator.balanced.allocate_by`. */
+  allocateBy?: readonly string[] | undefined
   /** `allocator.balanced.reserve`. @default false */
   reservesSpace?: boolean | undefined
   recipients: {
@@ -55,10 +59,11 @@ export interface AllocationParts {
   readonly space: SpaceGuard
   /** Applies disk space, policies and existing replicas to the ranking. */
   readonly allocator: Allocator
+  readonly groupsOf: GroupsOf
 }
 
 export function createAllocation(
-  { records, metrics, allocator: ranking, reservesSpace, peerTable, recipients }: AllocationDependencies,
+  { records, metrics, allocator: ranking, allocateBy, reservesSpace, peerTable, recipients }: AllocationDependencies,
   { peers, holdings }: AllocationPeers
 ): AllocationParts {
   const { nameOf, isTrusted, livePeers, hasEmbeddedNode } = peers
@@ -114,5 +119,6 @@ export function createAllocation(
     const { held, presumed } = holdings.latest().replicasOf(pin, pinKey(pin.cid))
     return [...held, ...presumed]
   })
-  return { policies, space, allocator }
+  const groupsOf = groupsBy(allocateBy ?? DEFAULT_ALLOCATE_BY, { metrics, knownTags: () => peerTable.tags() })
+  return { policies, space, allocator, groupsOf }
 }

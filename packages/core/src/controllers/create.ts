@@ -138,6 +138,7 @@ export function createControllers(
       withFactors: (pin) => pinning.withFactors(pin),
       coordination,
       allocator,
+      groupsOf: allocation.groupsOf,
       policies,
       space,
       sizes,

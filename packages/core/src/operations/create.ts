@@ -100,7 +100,7 @@ export function createOperations(
     dependencies
   const {
     peers,
-    allocation: { policies, space, allocator },
+    allocation: { policies, space, allocator, groupsOf },
     access: { users, denials, tokens, creations },
     content: { accepted, finder, content, holdings },
     members: { statuses, removalGate, coordination },
@@ -150,6 +150,7 @@ export function createOperations(
     ...peers,
     canPin: (peer) => holdings.failingFor(peer) === 0 && !holdings.peersThatAre('collecting').includes(peer),
     holders,
+    groupsOf,
     adder: dependencies.adder,
     log,
     ipfs,

@@ -41,6 +41,8 @@ export interface PeerComponents {
   share?: { readonly allocatable: number } | undefined
   workers: WorkerRegistry
   allocator: Allocator
+  /** The setting `allocator.balanced.allocate_by`. */
+  allocateBy?: readonly string[] | undefined
   /** The setting `allocator.balanced.reserve`. @default false */
   reservesSpace?: boolean | undefined
   /** Creates the adder. This is a factory, because the adder uses the peer to pin the added content. */

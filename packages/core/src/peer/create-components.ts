@@ -285,7 +285,8 @@ export function createMonitoring(
   events.on('ready', () => metrics.measureNow())
   facts.events.on('change', () => metrics.measureNow())
   metrics.on('alert', (alert) => events.emit('alert', alert))
-  const ranking = (overrides.allocator ?? metricsAllocator(init.balanced))({ logger, metrics, isTrusted })
+  const knownTags = (): ReturnType<PeerTable['tags']> => peerTable.tags()
+  const ranking = (overrides.allocator ?? metricsAllocator(init.balanced))({ logger, metrics, knownTags, isTrusted })
   const allocator = new StartupAllocator(ranking, () => knowsOthers(init))
   const schedulingStates = new SchedulingStates(facts)
   // A Raft peer trusts no other peer until it has joined.

@@ -68,6 +68,7 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
       peerId,
       events,
       workers,
+      allocateBy: init.balanced?.allocateBy,
       reservesSpace: init.balanced?.reserve,
       adder: overrides.adder ?? adder(),
       audit: init.audit,

@@ -6,17 +6,18 @@ import { namesFor } from '../peer-names.ts'
 import { poll } from '../wait.ts'
 
 const flags = {
-  'dry-run': bool({ summary: 'show the moves without starting them' }),
+  'dry-run': bool({ summary: 'show the moves, and why a peer gets no pins, without starting' }),
   status: bool({ summary: 'show the progress without starting to rebalance' }),
   cancel: bool({ summary: 'stop the plan of this peer, and revert its unfinished moves' }),
   ...waitFlags('all moves have ended')
 }
 
 export class RebalanceCommand extends CtlCommand {
-  static override summary = 'Balance storage across peers, and correct policy violations'
+  static override summary = 'Balance storage, spread replicas, and correct policy violations'
   static override description = `
-Moves pins that violate their placement policy to eligible peers. Then moves
-pins from peers with high storage usage to peers with more free space.
+Moves pins that violate their placement policy to eligible peers. Then spreads
+the replicas of each pin over the groups of allocate_by. Last, moves pins from
+peers with high storage usage to peers with the same tags and more free space.
 A peer removes its replica only after the new peer has fetched the content.
 
 The moves continue after the command exits. With --wait, the exit status is 2

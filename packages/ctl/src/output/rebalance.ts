@@ -8,7 +8,7 @@ import { sizeSummary } from './text/size-total.ts'
 
 const PEER_COLUMNS: Columns = { PEER: 'text', 'USED NOW': 'fixed', 'USED AFTER': 'fixed' }
 const MOVE_COLUMNS: Columns = { CID: 'id', FROM: 'text', TO: 'text' }
-const POLICY_MOVE_COLUMNS: Columns = { ...MOVE_COLUMNS, REASON: 'text' }
+const EXPLAINED_MOVE_COLUMNS: Columns = { ...MOVE_COLUMNS, REASON: 'text' }
 const PROGRESS_COLUMNS: Columns = { STATE: 'fixed', TOTAL: 'fixed', DONE: 'fixed', MOVING: 'fixed', FAILED: 'fixed' }
 
 /** Prints the summary of a plan, its effect on each peer, and then the moves. */
@@ -16,12 +16,12 @@ export function planPrinter(nameOf: NameOf): Printer<RebalancePlanInfo> {
   return {
     json: RebalancePlanInfo.toJSON,
     view: (plan) => {
-      const hasPolicies = plan.moves.some(({ policy }) => policy !== undefined)
+      const hasReasons = plan.moves.some(({ policy, isSpread }) => policy !== undefined || isSpread === true)
       const moves = plan.moves.map((move) => [
         cidToText(move.cid),
         move.from && nameOf(move.from),
         move.to && nameOf(move.to),
-        ...(hasPolicies ? [reasonOf(move)] : [])
+        ...(hasReasons ? [reasonOf(move)] : [])
       ])
       return [
         ...summaryOf(plan),
@@ -29,7 +29,10 @@ export function planPrinter(nameOf: NameOf): Printer<RebalancePlanInfo> {
         ...sizeSummary('To move', plan.size),
         '',
         storageTable(plan, nameOf),
-        ...(moves.length === 0 ? [] : ['', { columns: hasPolicies ? POLICY_MOVE_COLUMNS : MOVE_COLUMNS, rows: moves }])
+        ...peersWithoutPins(plan, nameOf),
+        ...(moves.length === 0
+          ? []
+          : ['', { columns: hasReasons ? EXPLAINED_MOVE_COLUMNS : MOVE_COLUMNS, rows: moves }])
       ]
     }
   }
@@ -51,8 +54,15 @@ export function omissionsOf({ blocked = 0, excluded = [] }: RebalancePlanInfo, n
   return [...(blocked > 0 ? [violations] : []), ...(excluded.length > 0 ? [peers] : [])]
 }
 
-function reasonOf({ from, to, policy }: MoveInfo): string {
-  if (policy === undefined) return 'balance'
+function peersWithoutPins({ getsNothing = {} }: RebalancePlanInfo, nameOf: NameOf): string[] {
+  const lines = Object.entries(getsNothing)
+    .sort(([a], [b]) => compareNames(nameOf(a), nameOf(b)))
+    .map(([peer, reason]) => `${nameOf(peer)} gets no pins: ${reason}.`)
+  return lines.length === 0 ? [] : ['', ...lines]
+}
+
+function reasonOf({ from, to, policy, isSpread }: MoveInfo): string {
+  if (policy === undefined) return isSpread === true ? 'spread over groups' : 'balance'
   if (from === '') return `policy ${policy}: ${to === '' ? 'change the replication factors' : 'add a replica'}`
   return `policy ${policy}${to === '' ? ': remove a replica' : ''}`
 }

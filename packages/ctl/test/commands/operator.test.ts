@@ -394,6 +394,15 @@ describe('rebalance', () => {
     expect(await run(['rebalance', '--dry-run', '--cancel'])).toMatchObject({ status: 1, stdout: '' })
   })
 
+  it('explains the moves that spread replicas, and why a peer gets no pins', async () => {
+    const moves = plan.moves.map((move) => ({ ...move, is_spread: true }))
+    const document = { ...plan, moves, gets_nothing: { [PEER]: 'it is cordoned' } }
+    await using peer = await cannedPeer(named(() => ({ document })))
+    const rows = rowsOf((await run(['--host', peer.host, 'rebalance', '--dry-run'])).stdout)
+    expect(rows).toContain('node2 gets no pins: it is cordoned.')
+    expect(rows).toContain(`${CID} | node2 | node1 | spread over groups`)
+  })
+
   it('names the peers that a plan leaves out', async () => {
     await using peer = await cannedPeer(named(() => ({ document: { ...plan, excluded: [OTHER] } })))
     const { stdout } = await run(['--host', peer.host, 'rebalance', '--dry-run'])

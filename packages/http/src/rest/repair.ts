@@ -53,6 +53,7 @@ export function planInfo({
   capacity,
   blocked,
   excluded,
+  getsNothing,
   isComplete
 }: RebalancePlan): RebalancePlanInfo {
   return {
@@ -63,6 +64,7 @@ export function planInfo({
     capacity: Object.fromEntries(capacity),
     blocked,
     excluded: excluded && [...excluded],
+    getsNothing: getsNothing && Object.fromEntries(getsNothing),
     isComplete
   }
 }

@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Bar } from '../../components/bar.tsx'
 import { Data } from '../../components/data.tsx'
-import { Card, Table } from '../../components/layout.tsx'
+import { Card, Notes, Table } from '../../components/layout.tsx'
 import { PeerName } from '../../components/peer-name.tsx'
 import { counted, formatBytes, formatCount } from '../../logic/format.ts'
 import { can, client } from '../../state/api.ts'
@@ -28,7 +28,10 @@ export function Rebalancing({ names }: { names: Names }): JSX.Element {
     perform(async () => setPlan(await client.value.rebalancePlan()), 'Review the plan. No pins have moved yet.')
   return (
     <Card title="Rebalancing">
-      <p class="muted">Move pins to balance storage and to correct policy violations. You review the plan first.</p>
+      <p class="muted">
+        Move pins to balance storage, spread replicas over groups, and correct policy violations. You review the plan
+        first.
+      </p>
       <Data of={progress}>
         {({ state, done, total, failed, isPartial }) =>
           state === 'idle' ? (
@@ -79,8 +82,16 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
     </>
   )
   const omissions = omissionsOf(plan, names).map((text) => <p key={text}>{text}</p>)
+  const withoutPins = Object.entries(plan.getsNothing ?? {})
+    .map(([peer, reason]) => `${names.get(peer) || peer} gets no pins: ${reason}.`)
+    .sort()
   if (moves.length === 0)
-    return omissions.length > 0 ? <>{omissions}</> : <p>Storage is balanced. There is nothing to move.</p>
+    return (
+      <>
+        {omissions.length > 0 ? omissions : <p>There is nothing to move.</p>}
+        <Notes lines={withoutPins} />
+      </>
+    )
   return (
     <>
       {omissions}
@@ -93,6 +104,7 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
           ['After', (peer) => space(after, peer)]
         ]}
       />
+      <Notes lines={withoutPins} />
       <p class="buttons">
         {counted(moves.length, 'pin')} to move. Each old replica is kept until the new replica is pinned.
         {can('cluster:write') && (
@@ -105,7 +117,7 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
         <summary>Show {counted(Math.min(moves.length, MAX_SHOWN), 'move')}</summary>
         <table>
           <tbody>
-            {moves.slice(0, MAX_SHOWN).map(({ cid, from, to, policy }) => (
+            {moves.slice(0, MAX_SHOWN).map(({ cid, from, to, policy, isSpread }) => (
               <tr key={cidToText(cid) + from + to}>
                 <td class="cid">
                   <a href={linkTo('pin', cidToText(cid))}>{cidToText(cid)}</a>
@@ -113,6 +125,7 @@ function Plan({ plan, names, onApply }: PlanProps): JSX.Element {
                 <td>
                   <Move from={from} to={to} names={names} />
                   {policy !== undefined && ` (policy ${policy})`}
+                  {isSpread === true && ' (spread over groups)'}
                 </td>
               </tr>
             ))}

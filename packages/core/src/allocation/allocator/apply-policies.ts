@@ -61,7 +61,7 @@ class PolicyAllocation {
     // The allocator ignores the spread, so each round asks it for the best peer with a new tag value.
     while (deficit() > 0) {
       const redundant = this.#peers.keys().filter((peer) => deficit(peer) === deficit())
-      const peer = await this.#allocateOne(request, redundant)
+      const peer = await this.#allocateOne({ ...request, staying: [...staying, ...ranked] }, redundant)
       if (peer === undefined || ranked.includes(peer)) break
       ranked.push(peer)
     }

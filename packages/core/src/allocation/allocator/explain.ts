@@ -102,6 +102,20 @@ export function verdictReason(verdict: PeerVerdict, isHolder: boolean = false): 
   return `${reasonText(verdict, isHolder ? 'already has a replica' : 'already allocated')}${measured}`
 }
 
+/** The reason why a peer cannot be allocated pins, as a clause; undefined if it can. */
+export function obstacleOf(verdict: PeerVerdict): string | undefined {
+  switch (verdict.reason) {
+    case 'current':
+    case 'preferred':
+    case 'candidate':
+    case 'spread':
+    case 'not-needed':
+      return undefined
+    default:
+      return obstacleText(verdict)
+  }
+}
+
 function candidacyOf(peer: PeerId, { current, preferred, candidates }: Placement): Candidacy {
   if (current.includes(peer)) return { reason: 'current' }
   const byUser = preferred.indexOf(peer)

@@ -2,7 +2,8 @@
  * @packageDocumentation
  *
  * Allocates pins to peers. A peer can be allocated pins if it has published every metric of `allocateBy`, and none of
- * them has expired. These peers are ranked by their metrics. The rules match the Go release v1.1.6.
+ * them has expired. These peers are ranked by their metrics. The rules match the Go release v1.1.6,
+ * except that the replicas that stay count toward their groups.
  *
  * @example
  * const allocator = metricsAllocator({ allocateBy: ['tag:group', 'freespace'] })({ metrics })
@@ -14,7 +15,7 @@ import type { AllocatorComponents, AllocatorInit } from './interface.ts'
 import { MetricsAllocator } from './metrics-allocator.ts'
 
 export type { AllocationExplanation, Candidacy, Obstacle, PeerVerdict } from './explain.ts'
-export { verdictReason, verdictText } from './explain.ts'
+export { obstacleOf, verdictReason, verdictText } from './explain.ts'
 export type { AllocationRequest, Allocator, AllocatorComponents, AllocatorInit, AllocatorOptions } from './interface.ts'
 export type { MetricsAllocator } from './metrics-allocator.ts'
 export type { PinSizes } from './pin-sizes.ts'
@@ -27,6 +28,8 @@ export type { MeasuredPeer } from './rank.ts'
 export { rankPeers } from './rank.ts'
 export type { FreeSpace, Reserved } from './free-space.ts'
 export { SpaceGuard } from './space-guard.ts'
+export type { GroupsOf } from './spread.ts'
+export { NO_GROUPS, Spread } from './spread.ts'
 export type { StorageTrust } from './storage-trust.ts'
 export { storageTrust, withChosenPeers } from './storage-trust.ts'
 

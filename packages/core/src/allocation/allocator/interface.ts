@@ -10,11 +10,13 @@ export interface AllocationRequest {
   /** Peers that the pin must not be allocated to. */
   exclude?: readonly PeerId[]
   /**
-   * The peers that keep the pin besides the result, as in a repair. They count toward the spread of its policy. An
-   * incomplete spread fails the allocation only if this field is absent: in a repair, another replica matters more than
-   * the spread.
+   * The peers that keep the pin besides the result, as in a repair. They count toward their groups, and toward the
+   * spread of a policy. An incomplete spread fails the allocation only if this field is absent: in a repair, another
+   * replica matters more than the spread.
    */
   staying?: readonly PeerId[]
+  /** The current peers that store the content, if the pin has too many. They are the last to be dropped. */
+  holders?: readonly PeerId[]
   /** The allocations that the pin has before a repair. */
   previous?: readonly PeerId[]
   /**
@@ -88,6 +90,8 @@ export interface AllocatorComponents {
     /** Recent metrics of a peer, latest first. Distinguishes expired metrics from missing ones. */
     history?(name: string, peer: PeerId): Metric[]
   }
+  /** The last known tags of each member, for the groups of peers that have been down since this peer started. */
+  knownTags?: () => ReadonlyMap<PeerId, Readonly<Record<string, string>>>
   /** Logs the reasons if there are not enough peers. */
   logger?: ComponentLogger
   /** True if the consensus trusts a peer. Required by `pinOnlyOnTrustedPeers` and `pinOnlyOnUntrustedPeers`. */

@@ -4,7 +4,7 @@ import { wrapAllocator } from './wrap.ts'
 
 /**
  * Makes an allocator keep the peers that store the content when the maximum replication factor of a pin is lowered.
- * The allocator keeps the first allocations, so those peers are moved to the front.
+ * Those peers are also moved to the front, for a plugin that keeps the first allocations.
  *
  * @param holdersOf - returns the peers that store the content of a pin, according to their last reports
  */
@@ -14,9 +14,9 @@ export function keepHolders(allocator: Allocator, holdersOf: (pin: Pin) => reado
     if (existing === undefined || pin.replicationFactorMax >= existing.replicationFactorMax) return request
     const stored = existing.allocations ?? []
     if (stored.length <= pin.replicationFactorMax) return request
-    const holders = new Set(holdersOf(existing))
-    const allocations = stored.toSorted((a, b) => Number(holders.has(b)) - Number(holders.has(a)))
-    return { ...request, existing: { ...existing, allocations } }
+    const holders = holdersOf(existing)
+    const allocations = stored.toSorted((a, b) => Number(holders.includes(b)) - Number(holders.includes(a)))
+    return { ...request, holders, existing: { ...existing, allocations } }
   }
   return wrapAllocator(allocator, {
     allocate: (request, options) => allocator.allocate(holdersFirst(request), options),

@@ -10,6 +10,8 @@ import type { Placement } from './place.ts'
 import { notEnoughPeers, placePin } from './place.ts'
 import type { MeasuredPeer } from './rank.ts'
 import { rankPeers } from './rank.ts'
+import { groupsBy } from './spread.ts'
+import type { GroupsOf } from './spread.ts'
 import { trustPolicy } from './trust-policy.ts'
 import type { TrustPolicy } from './trust-policy.ts'
 
@@ -23,6 +25,7 @@ interface Measured {
 export class MetricsAllocator implements Allocator {
   readonly #metrics: AllocatorComponents['metrics']
   readonly #allocateBy: readonly string[]
+  readonly #groupsOf: GroupsOf
   readonly #trust: TrustPolicy | undefined
   readonly #log: Logger
   #loggedAt = -Infinity
@@ -32,6 +35,7 @@ export class MetricsAllocator implements Allocator {
   constructor(components: AllocatorComponents, init: AllocatorInit = {}) {
     this.#metrics = components.metrics
     this.#allocateBy = init.allocateBy ?? DEFAULT_ALLOCATE_BY
+    this.#groupsOf = groupsBy(this.#allocateBy, components)
     this.#trust = trustPolicy(init, components)
     this.#log = (components.logger ?? nullLogger).forComponent('allocator')
     if (this.#allocateBy.length === 0) throw new ClusterError('ERR_CONFIG', 'metricalloc.allocate_by is invalid')
@@ -59,7 +63,7 @@ export class MetricsAllocator implements Allocator {
   }
 
   #place(request: AllocationRequest): Placement {
-    const { pin, existing } = request
+    const { pin, existing, staying, holders } = request
     const measured = lessReserved(this.#measure(), request)
     const hasExclusions = this.#trust !== undefined || (request.exclude ?? []).length > 0
     return placePin({
@@ -68,6 +72,9 @@ export class MetricsAllocator implements Allocator {
       stored: existing?.allocations ?? [],
       preferred: pin.userAllocations ?? [],
       able: hasExclusions ? measured.filter(({ peer }) => this.#findExclusion(peer, request) === undefined) : measured,
+      staying,
+      holders,
+      groupsOf: this.#groupsOf,
       rank: (peers) => this.#rank(peers)
     })
   }

@@ -2,6 +2,8 @@ import type { PeerId } from '@ipfs-cluster/api'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { MeasuredPeer } from './rank.ts'
 import { rankPeers } from './rank.ts'
+import { NO_GROUPS, Spread } from './spread.ts'
+import type { GroupsOf } from './spread.ts'
 
 export interface PlacementInput {
   replicationFactorMin: number
@@ -12,6 +14,12 @@ export interface PlacementInput {
   preferred: readonly PeerId[]
   /** Peers that can be allocated the pin, in any order. */
   able: readonly MeasuredPeer[]
+  /** Peers that keep the pin besides the result. */
+  staying?: readonly PeerId[] | undefined
+  /** Current peers that store the content. @default all of them */
+  holders?: readonly PeerId[] | undefined
+  /** @default no groups */
+  groupsOf?: GroupsOf
   /**
    * Ranks candidates.
    *
@@ -45,6 +53,7 @@ export interface Placement {
 
 /**
  * Determines allocations with as few changes as the replication factors allow (docs/dev/spec/wire.md#113-decision).
+ * Unlike the Go release, it counts the replicas that stay when it adds or drops others.
  *
  * @throws ClusterError `ERR_BAD_REPLICATION_FACTOR` for factors that no pin can have
  */
@@ -56,9 +65,9 @@ export function placePin(input: PlacementInput): Placement {
   const current = currentPeers(stored, able)
   const counts = { current, needed: min - current.length, wanted: max - current.length }
   const none = { preferred: [], candidates: [] }
-  if (counts.wanted < 0) return { outcome: 'reduced', allocations: current.slice(0, max), ...none, ...counts }
+  if (counts.wanted < 0) return { outcome: 'reduced', allocations: reduce(input, current), ...none, ...counts }
   if (counts.needed <= 0) return { outcome: 'kept', allocations: stored, ...none, ...counts }
-  const ranked = rankFree(input, current)
+  const ranked = rankFree(input, current, counts.wanted)
   const free = [...ranked.preferred, ...ranked.candidates]
   if (free.length < counts.needed) return { outcome: 'short', allocations: [], ...ranked, ...counts }
   return { outcome: 'extended', allocations: [...current, ...free.slice(0, counts.wanted)], ...ranked, ...counts }
@@ -92,16 +101,34 @@ function currentPeers(stored: readonly PeerId[], able: readonly MeasuredPeer[]):
   return stored.length === 0 ? [] : [...new Set(stored)].filter((peer) => able.some((each) => each.peer === peer))
 }
 
+/** Drops peers without the content first, then those that the user has not named, each from the fullest group. */
+function reduce(input: PlacementInput, current: readonly PeerId[]): PeerId[] {
+  const { replicationFactorMax: max, preferred, holders = current, staying = [], groupsOf = NO_GROUPS } = input
+  const valueOf = (peer: PeerId): number => 2 * Number(holders.includes(peer)) + Number(preferred.includes(peer))
+  const spread = new Spread(groupsOf, [...staying, ...current])
+  let kept = [...current]
+  while (kept.length > max) {
+    const least = Math.min(...kept.map(valueOf))
+    const dropped = spread.drop(kept.filter((peer) => valueOf(peer) === least))
+    kept = kept.filter((peer) => peer !== dropped)
+  }
+  return kept
+}
+
 /** Ranks preferred and other peers separately, without the current allocations. */
 function rankFree(
-  { able, preferred, rank = rankPeers }: PlacementInput,
-  current: readonly PeerId[]
+  { able, preferred, staying = [], groupsOf = NO_GROUPS, rank = rankPeers }: PlacementInput,
+  current: readonly PeerId[],
+  wanted: number
 ): Pick<Placement, 'preferred' | 'candidates'> {
   const free = current.length === 0 ? able : able.filter(({ peer }) => !current.includes(peer))
-  if (preferred.length === 0) return { preferred: [], candidates: rank(free) }
-  const wanted = new Set(preferred)
-  return {
-    preferred: rankPeers(free.filter(({ peer }) => wanted.has(peer))),
-    candidates: rank(free.filter(({ peer }) => !wanted.has(peer)))
-  }
+  // Without other replicas, the ranking itself takes the groups in turn, exactly as the Go release does.
+  if (preferred.length + current.length + staying.length === 0) return { preferred: [], candidates: rank(free) }
+  const spread = new Spread(groupsOf, [...staying, ...current])
+  const bySpread = (ranked: readonly PeerId[], count: number): PeerId[] => [
+    ...new Set([...spread.add(ranked, count), ...ranked])
+  ]
+  const named = bySpread(rankPeers(free.filter(({ peer }) => preferred.includes(peer))), wanted)
+  const others = rank(free.filter(({ peer }) => !preferred.includes(peer)))
+  return { preferred: named, candidates: bySpread(others, wanted - named.length) }
 }

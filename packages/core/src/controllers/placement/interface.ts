@@ -11,7 +11,7 @@ import type {
 } from '@ipfs-cluster/api'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { Allocator, PinSizes, SpaceGuard, StorageTrust } from '../../allocation/allocator/index.ts'
+import type { Allocator, GroupsOf, PinSizes, SpaceGuard, StorageTrust } from '../../allocation/allocator/index.ts'
 import type { TagSource } from '../../allocation/failure-domains.ts'
 import type { Policies } from '../../allocation/policies/index.ts'
 import type { PinWriter } from '../../consensus/index.ts'
@@ -94,6 +94,7 @@ export interface RepairComponents extends MemberCalls {
   coordination: Pick<Coordination, 'isCoordinator' | 'writers' | 'candidates'>
   runtime: Pick<ControllerRuntime, 'add'>
   allocator: Allocator
+  groupsOf: GroupsOf
   policies: Pick<Policies, 'isEnabled' | 'find' | 'findFor' | 'of' | 'peers'>
   sizes: PinSizes
   space: Pick<SpaceGuard, 'reserve' | 'free'>
@@ -249,7 +250,7 @@ export interface ClusterRepair {
   uncordon(peer: PeerId, options?: AbortOptions & { kind?: SchedulingAction }): Promise<void>
   progress(): RepairProgress
 
-  /** Plans moves that correct policy violations, and balance storage across peers. Changes nothing. */
+  /** Plans moves that correct policy violations, spread replicas over groups, and balance storage. Changes nothing. */
   planRebalance(options?: AbortOptions): Promise<RebalancePlan>
   /**
    * Executes a plan in the background. Each pin is added to its new peer first, and removed from the old peer once the

@@ -133,10 +133,10 @@ export class Moves implements Controller {
   }
 
   async #trim(pin: Pin, options: AbortOptions): Promise<boolean> {
-    const { writer, rules } = this.#components
+    const { writer, rules, groupsOf } = this.#components
     const replicas = rules.replicas(pin)
     const holders = await this.#holders(pin, replicas, options)
-    const kept = trim(pin, holders, replicas)
+    const kept = trim(pin, holders, replicas, groupsOf)
     if (kept.length === holders.length || kept.length === 0) return false
     const trimmed = reallocated(pin, kept)
     const isDone = rules.plan(trimmed).action === 'none'

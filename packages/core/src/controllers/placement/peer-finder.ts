@@ -1,9 +1,10 @@
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { pinKey } from '../../state/codec/index.ts'
+import { isCodedShard } from '../../state/index.ts'
 import { MAX_SHARDS, placeShards } from '@ipfs-cluster/erasure'
 import type { ShardSite } from '@ipfs-cluster/erasure'
-import { orNone } from '../../allocation/allocator/index.ts'
+import { orNone, Spread } from '../../allocation/allocator/index.ts'
 import type { AllocatorOptions } from '../../allocation/allocator/index.ts'
 import { spreadDeficit } from '../../allocation/policies/index.ts'
 import { FAILURE_TTL } from './defaults.ts'
@@ -36,25 +37,28 @@ export class PeerFinder {
    * @param staying - current peers that keep the pin
    */
   async find(pin: Pin, wanted: number, staying: readonly PeerId[], options: AbortOptions): Promise<PeerId[]> {
-    // Peers that retain the content are preferred: they need not fetch it, and may store its only replicas.
+    // Peers that retain the content are preferred among equally good groups: they need not fetch it, and may store its
+    // only replicas.
     const retainers = this.#components.holdings.retainersOf(pinKey(pin.cid))
     if (pin.type !== 'shard-pin') {
-      return this.#allocateReplicas(
-        retainers.length === 0 ? pin : { ...pin, userAllocations: retainers },
-        wanted,
-        staying,
-        options
+      const ranked = await this.#allocateReplicas(pin, wanted, staying, options)
+      if (retainers.length === 0) return ranked
+      const preferred = this.#spread(staying, [...retainers, ...ranked], wanted).filter((peer) =>
+        retainers.includes(peer)
       )
+      return this.#allocateReplicas({ ...pin, userAllocations: preferred }, wanted, staying, options)
     }
     const able = await this.#allocateTrusted(pin, MAX_SHARDS, options)
     const retaining = able.filter((peer) => retainers.includes(peer))
-    if (able.length === 0 || retaining.length >= wanted) return retaining.slice(0, wanted)
+    if (able.length === 0 || (isCodedShard(pin) && retaining.length >= wanted)) return retaining.slice(0, wanted)
     const neighbours = await this.#components.neighbours(pin, options)
     const siteOf = this.#sites()
     const held = [...staying, ...(neighbours?.holders.flat() ?? [])]
     const suitable = this.#selectForShard(pin, able, await this.#isLost(pin, options))
-    const places = placeShards(suitable.map(siteOf), wanted, held.map(siteOf))
-    return [...new Set(places.map(({ peer }) => peer))]
+    const places = (count: number): PeerId[] =>
+      placeShards(suitable.map(siteOf), count, held.map(siteOf)).map(({ peer }) => peer)
+    if (isCodedShard(pin)) return [...new Set(places(wanted))]
+    return this.#spread(staying, [...retaining, ...places(wanted), ...suitable], wanted)
   }
 
   /** Peers that can store shards, best first. */
@@ -81,6 +85,11 @@ export class PeerFinder {
   onReturn(peer: PeerId): void {
     this.#shardFailures.delete(peer)
     this.#replicaFailures.delete(peer)
+  }
+
+  /** Chooses peers in the groups with the fewest replicas, the first ones among equals. */
+  #spread(staying: readonly PeerId[], candidates: readonly PeerId[], count: number): PeerId[] {
+    return new Spread(this.#components.groupsOf, staying).add(candidates, count)
   }
 
   #sites(): (peer: PeerId) => ShardSite {
@@ -124,8 +133,10 @@ export class PeerFinder {
     const isTrusted = (peer: PeerId): boolean => this.#components.isTrustedToStore(peer, pin)
     const ranked = await this.#rank(pin, wanted, options, { staying })
     if (ranked.length === 0 || [...staying, ...ranked].some(isTrusted)) return ranked
-    const trusted = (await this.#rank(pin, 1, options, { excluded: this.#untrustedPeers(pin) })).filter(isTrusted)
-    if (trusted.length > 0) return [...trusted, ...ranked].slice(0, wanted)
+    const trusted = (await this.#rank(pin, 1, options, { excluded: this.#untrustedPeers(pin), staying })).filter(
+      isTrusted
+    )
+    if (trusted.length > 0) return [...trusted, ...this.#spread([...staying, ...trusted], ranked, wanted - 1)]
     return pin.allocations?.some(isTrusted) === true
       ? ranked.slice(0, Math.max(0, pin.replicationFactorMin - staying.length))
       : ranked
@@ -148,7 +159,7 @@ export class PeerFinder {
     if (!ranked.some((peer) => failed.includes(peer))) return ranked
     const withoutFailed = { excluded: [...excluded, ...failed], staying }
     const others = await this.#allocate(pin, wanted, { ...options, isTrial: true }, withoutFailed)
-    const preferred = [...new Set([...others, ...ranked])].slice(0, ranked.length)
+    const preferred = this.#spread(staying, [...others, ...ranked], ranked.length)
     const policy = policies.findFor(pin)
     if (policy === undefined) return preferred
     const deficitOf = (peers: PeerId[]): number => spreadDeficit(policy, policies.peers(), [...staying, ...peers])

@@ -1,6 +1,11 @@
+import { emptyPin, SCHEDULING_LABELS, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type { PeerId, SizedPin } from '@ipfs-cluster/api'
-import { replicaSize } from '../../allocation/allocator/index.ts'
+import { messageOf, plainLine } from '@ipfs-cluster/runtime'
+import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
+import { obstacleOf, replicaSize } from '../../allocation/allocator/index.ts'
+import { failureDomainsOf } from '../../allocation/failure-domains.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
+import type { RepairComponents } from './interface.ts'
 
 /** Storage of a peer in bytes. */
 export interface PeerStorage {
@@ -8,8 +13,71 @@ export interface PeerStorage {
   readonly capacity: number
   /** The free space that the IPFS node reports. */
   readonly free: number
-  /** Pins move only within a group, so that the distribution of replicas over groups does not change. */
+  /**
+   * The trust and the tags of the peer, as text. Storage is balanced only within a group, so that the distribution of
+   * replicas over failure domains does not change.
+   */
   readonly group: string
+  /** The reason why the allocator gives the peer no pins, as a clause. The peer can still give up pins. */
+  readonly obstacle?: string | undefined
+}
+
+export interface ClusterStorage {
+  /** The schedulable peers that report their storage. */
+  storage: Map<PeerId, PeerStorage>
+  /** The other members, each with the reason as a clause. */
+  omitted: Map<PeerId, string>
+  /** See `RebalancePlan.excluded`. */
+  excluded: PeerId[]
+}
+
+/** Queries the members for their disk usage. */
+export async function readStorage(
+  components: RepairComponents,
+  log: Logger,
+  options: AbortOptions
+): Promise<ClusterStorage> {
+  const { consensus, allocator, schedulingStates, peerTable, isTrustedToStore } = components
+  const { storage, omitted, excluded }: ClusterStorage = { storage: new Map(), omitted: new Map(), excluded: [] }
+  const domainsOf = failureDomainsOf(components)
+  const pin = { ...emptyPin(UNDEFINED_CID), replicationFactorMin: 1, replicationFactorMax: 1 }
+  // A plugin gives no explanation, so it excludes no peer.
+  const explanation = await allocator.explain?.({ pin }, options)
+  const verdicts = new Map(explanation?.peers.map((verdict) => [verdict.peer, verdict]))
+  const obstacleFor = (peer: PeerId): string | undefined => {
+    const verdict = verdicts.get(peer)
+    return verdict === undefined ? explanation && 'it has not published its metrics' : obstacleOf(verdict)
+  }
+  const read = async (peer: PeerId): Promise<PeerStorage> => {
+    const { repoSize, storageMax } = await components.repoStat(peer, options)
+    if (repoSize > Number.MAX_SAFE_INTEGER) throw new RangeError(`it reports an invalid size of ${repoSize} bytes`)
+    const tags = domainsOf(peer).map((domain) => domain.slice('tag:'.length))
+    return {
+      used: Number(repoSize),
+      capacity: Number(storageMax),
+      free: Number(storageMax - repoSize),
+      // Replicas must not move from trusted peers to untrusted ones, so trust is part of the group.
+      group: plainLine([isTrustedToStore(peer) ? 'trusted' : 'untrusted', ...tags].join(', ')),
+      obstacle: obstacleFor(peer)
+    }
+  }
+  await Promise.all(
+    (await consensus.peers(options)).map(async (peer) => {
+      const kind = schedulingStates.kindOf(peer)
+      try {
+        if (kind === 'none') storage.set(peer, await read(peer))
+        else omitted.set(peer, `it is ${SCHEDULING_LABELS[kind] ?? kind}`)
+      } catch (err) {
+        options.signal?.throwIfAborted()
+        log.warn(`the plan excludes ${peer}: ${messageOf(err)}`)
+        omitted.set(peer, 'it did not report its storage')
+        // A follower must not be able to fail every run by staying silent.
+        if (isTrustedToStore(peer) && peerTable.get(peer).liveness === 'up') excluded.push(peer)
+      }
+    })
+  )
+  // The plan must not depend on the order of the replies.
+  return { storage: new Map([...storage].sort(([a], [b]) => (a < b ? -1 : 1))), omitted, excluded: excluded.sort() }
 }
 
 /**

@@ -1,4 +1,6 @@
 import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { NO_GROUPS, Spread } from '../../allocation/allocator/index.ts'
+import type { GroupsOf } from '../../allocation/allocator/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
 
 /**
@@ -108,34 +110,43 @@ export interface Holder {
  * Removes the peers that are no longer needed, and returns the others.
  * - A leaving peer is removed once `replicas` other peers store the content, or at once if it lacks the content itself.
  * - While there are more peers than the maximum, they are removed in this order: peers that are down, supplementary
- *   peers, peers without the content, and the peers allocated last.
+ *   peers, peers without the content, and the others. Among equals, the group with the most replicas loses the peer
+ *   that was allocated last.
  *
  * At least the minimum of replicas remains on other peers after each removal. A trusted peer is removed only once
  * another trusted peer stores the content.
  *
  * @param replicas - see {@link replicasToKeep}
  */
-export function trim(pin: PlannedPin, holders: readonly Holder[], replicas: number): PeerId[] {
+export function trim(
+  pin: PlannedPin,
+  holders: readonly Holder[],
+  replicas: number,
+  groupsOf: GroupsOf = NO_GROUPS
+): PeerId[] {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
   let kept = holders
   const pinnedWithout = (peer: PeerId): number =>
     kept.filter((each) => each.isPinned && isCounted(each) && each.peer !== peer).length
   const staying = (): number => kept.filter(({ state }) => state !== 'leaving').length
-  const candidates = [...holders].reverse().sort((a, b) => removalOrder(a) - removalOrder(b))
-  for (const { peer, state, lacksContent = false, isUntrusted = false } of candidates) {
-    let isRemovable: boolean
-    if (state === 'leaving') {
-      const remaining = lacksContent ? kept.filter(isCounted).length : pinnedWithout(peer)
-      isRemovable = remaining >= replicas
-    } else {
-      isRemovable = staying() > max && pinnedWithout(peer) >= min
-    }
+  const isRemovable = ({ peer, state, lacksContent = false, isUntrusted = false }: Holder): boolean => {
     const isTrustedReplica = (each: Holder): boolean =>
       each.peer !== peer && each.isPinned && each.state !== 'leaving' && each.isUntrusted !== true
-    const isLastTrusted = !isUntrusted && !lacksContent && !kept.some(isTrustedReplica)
-    if (isRemovable && !isLastTrusted) kept = kept.filter((each) => each.peer !== peer)
+    if (!isUntrusted && !lacksContent && !kept.some(isTrustedReplica)) return false
+    if (state !== 'leaving') return staying() > max && pinnedWithout(peer) >= min
+    return (lacksContent ? kept.filter(isCounted).length : pinnedWithout(peer)) >= replicas
   }
-  return kept.map(({ peer }) => peer)
+  const spread = new Spread(
+    groupsOf,
+    holders.flatMap(({ peer, state }) => (state === 'online' || state === 'expected' ? peer : []))
+  )
+  for (;;) {
+    const removable = kept.filter(isRemovable)
+    const first = Math.min(...removable.map(removalOrder))
+    const dropped = spread.drop(removable.flatMap((each) => (removalOrder(each) === first ? each.peer : [])))
+    if (dropped === undefined) return kept.map(({ peer }) => peer)
+    kept = kept.filter(({ peer }) => peer !== dropped)
+  }
 }
 
 function isCounted({ state, isSupplementary = false }: Holder): boolean {

@@ -2,8 +2,7 @@ import { controlOf, leavingPeersOf, quote } from '@ipfs-cluster/api'
 import type { PeerId, Pin, Policy, SizedPin } from '@ipfs-cluster/api'
 import { placeShards } from '@ipfs-cluster/erasure'
 import type { ShardSite } from '@ipfs-cluster/erasure'
-import { replicaSize } from '../../allocation/allocator/index.ts'
-import type { StorageTrust } from '../../allocation/allocator/index.ts'
+import { replicaSize, Spread } from '../../allocation/allocator/index.ts'
 import {
   chooseSpread,
   eligiblePeers,
@@ -16,54 +15,41 @@ import {
   violationOf
 } from '../../allocation/policies/index.ts'
 import type { PeerProfiles } from '../../allocation/policies/index.ts'
-import { keyOfCid } from '../../state/cid-key.ts'
 import type { CidKey } from '../../state/cid-key.ts'
 import { isCodedShard, isMoving, isPinnedEverywhere, isReplicated, policyNameOf } from '../../state/index.ts'
 import { MAX_MOVES } from './defaults.ts'
-import type { PeerStorage } from './peer-loads.ts'
-import { groupOf, planMoves } from './rebalance-planner.ts'
-import type { Move, PlannedPins, RebalancePlan } from './rebalance-planner.ts'
+import { PlanDraft } from './plan-draft.ts'
+import { groupOf } from './rebalance-planner.ts'
+import type { Move, RebalancePlan } from './rebalance-planner.ts'
+import { planSpreadMoves } from './spread-moves.ts'
+import type { SpreadPlanInput } from './spread-moves.ts'
 
-/** The state of the cluster that a plan depends on. */
-export interface PolicyPlanInput {
-  /** The peers that can receive pins. */
-  loads: ReadonlyMap<PeerId, PeerStorage>
-  pins: PlannedPins
-  /** Bytes to assume for a pin of unknown size. */
-  pinSize: number
+export interface PolicyPlanInput extends Omit<SpreadPlanInput, 'allows'> {
   peers: PeerProfiles
   find: (name: string | undefined) => Policy | undefined
-  isTrustedToStore: StorageTrust
   /** True for a peer that is down for longer than its grace period, or is being drained. */
   isLost: (peer: PeerId) => boolean
-  /** If true, the plan also balances the storage that results from the corrections. */
+  /** If true, the plan also spreads the replicas and balances the storage that result from the corrections. */
   balances: boolean
 }
 
 /** Plans the moves that correct policy violations. */
 export async function planPolicyMoves(input: PolicyPlanInput): Promise<RebalancePlan> {
-  const { pins, pinSize, balances } = input
+  const { pins, peers, find, balances } = input
   const planner = new CorrectionPlanner(input)
   for await (const shard of pins.shards()) planner.watchGroup(shard)
   for await (const shard of pins.shards()) planner.recordShard(shard)
   for await (const pin of pins.all()) planner.consider(pin)
-  const { plan } = planner
-  if (!balances || !plan.isComplete) return plan
-  const remaining = { all: () => planner.movable(pins.all()), shards: () => planner.corrected(pins.shards()) }
-  const { moves, size, after, isComplete } = await planMoves(
-    planner.loads,
-    remaining,
-    pinSize,
-    MAX_MOVES - plan.moves.length
-  )
-  const sum = (key: 'bytes' | 'unknown'): number => (plan.size?.[key] ?? 0) + (size?.[key] ?? 0)
-  return {
-    ...plan,
-    moves: [...plan.moves, ...moves],
-    size: { bytes: sum('bytes'), unknown: sum('unknown') },
-    after,
-    isComplete
+  const { draft } = planner
+  const blocked = planner.blocked || undefined
+  if (!balances || !draft.isComplete) return { ...draft.plan, blocked }
+  const next: SpreadPlanInput = {
+    ...input,
+    loads: draft.loads,
+    pins: { all: () => planner.movable(pins.all()), shards: () => draft.moved(pins.shards()) },
+    allows: (pin, move) => whyForbidden(find(policyNameOf(pin)), peers, pin, move) === undefined
   }
+  return { ...draft.followedBy(await planSpreadMoves(next, draft.remaining)), blocked }
 }
 
 /**
@@ -93,35 +79,16 @@ export function whyForbidden(
 }
 
 class CorrectionPlanner {
-  /** The storage after the planned moves. */
-  readonly loads: Map<PeerId, PeerStorage>
+  readonly draft: PlanDraft
+  /** Number of violations that cannot be corrected. */
+  blocked = 0
   readonly #input: PolicyPlanInput
-  readonly #moves: Move[] = []
-  readonly #size = { bytes: 0, unknown: 0 }
-  /** Planned allocations by CID. */
-  readonly #planned = new Map<CidKey, PeerId[]>()
   /** Current and planned peers of each erasure-coded group with a violation. */
   readonly #groups = new Map<CidKey | undefined, PeerId[]>()
-  #blocked = 0
-  #isComplete = true
 
   constructor(input: PolicyPlanInput) {
     this.#input = input
-    this.loads = new Map(input.loads)
-  }
-
-  get plan(): RebalancePlan {
-    const column = (loads: ReadonlyMap<PeerId, PeerStorage>, key: 'used' | 'capacity'): Map<PeerId, number> =>
-      new Map(Array.from(loads, ([peer, load]) => [peer, load[key]]))
-    return {
-      moves: this.#moves,
-      size: this.#size,
-      before: column(this.#input.loads, 'used'),
-      after: column(this.loads, 'used'),
-      capacity: column(this.loads, 'capacity'),
-      blocked: this.#blocked || undefined,
-      isComplete: this.#isComplete
-    }
+    this.draft = new PlanDraft(input.loads, input.pinSize, MAX_MOVES)
   }
 
   watchGroup(shard: Pin): void {
@@ -136,19 +103,20 @@ class CorrectionPlanner {
 
   consider(pin: SizedPin): void {
     const policy = this.#violatedPolicy(pin)
-    if (policy === undefined || !this.#isComplete || leavingPeersOf(pin).length > 0 || controlOf(pin).rebalance) return
+    if (policy === undefined || !this.draft.isComplete || leavingPeersOf(pin).length > 0 || controlOf(pin).rebalance)
+      return
     // A peer whose tags have not arrived yet may be eligible.
     const isAwaited = (peer: PeerId): boolean => !this.#input.peers.has(peer) && !this.#input.isLost(peer)
     if (exclusionOf(policy, undefined) !== undefined && pin.allocations?.some(isAwaited) === true) {
-      this.#blocked++
+      this.blocked++
       return
     }
     const allocations = isCodedShard(pin) ? this.#placeShard(policy, pin) : this.#placeReplicas(policy, pin)
     if (allocations === undefined) {
-      this.#blocked++
+      this.blocked++
       return
     }
-    const current = this.#holders(pin)
+    const current = this.draft.peersOf(pin)
     const added = allocations.filter((peer) => !current.includes(peer))
     // Ineligible peers are replaced first, so that no move reduces the spread.
     const eligible = eligiblePeers(policy, this.#input.peers, current)
@@ -163,35 +131,23 @@ class CorrectionPlanner {
       isReplicated(pin) &&
       confirming.length < factorsOf(policy).replicationFactorMin
     ) {
-      this.#blocked++
+      this.blocked++
       return
     }
     const steps = isPinnedEverywhere(pin) ? [{ from: '', to: '' }] : stepsOf(added, removed)
-    this.#isComplete = this.#moves.length + steps.length < MAX_MOVES
-    if (!this.#isComplete) return
-    this.#moves.push(...steps.map((step) => ({ cid: pin.cid, ...step, policy: policy.name })))
-    if (!isPinnedEverywhere(pin)) this.#planned.set(keyOfCid(pin.cid), allocations)
-    this.#groups.get(groupOf(pin))?.push(...added)
-    for (const peer of added) this.#grow(peer, this.#bytes(pin))
-    for (const peer of removed) this.#grow(peer, -this.#bytes(pin))
-    if (replicaSize(pin) === undefined) this.#size.unknown += added.length
-    else this.#size.bytes += added.length * this.#bytes(pin)
-  }
-
-  /** Yields the pins with their planned allocations. */
-  async *corrected<T extends Pin>(pins: AsyncIterable<T>): AsyncGenerator<T> {
-    for await (const pin of pins) yield { ...pin, allocations: this.#planned.get(keyOfCid(pin.cid)) ?? pin.allocations }
+    const moves = steps.map((step) => ({ cid: pin.cid, ...step, policy: policy.name }))
+    if (this.draft.add(pin, moves, allocations)) this.#groups.get(groupOf(pin))?.push(...added)
   }
 
   /**
-   * Yields the corrected pins that comply. Balancing moves them between peers with equal tags, which keeps them
-   * compliant.
+   * Yields the corrected pins that comply. They stay compliant, because spreading checks each move, and balancing moves
+   * them between peers with equal tags.
    */
   async *movable(pins: AsyncIterable<SizedPin>): AsyncGenerator<SizedPin> {
-    for await (const pin of this.corrected(pins)) {
+    for await (const pin of this.draft.moved(pins)) {
       const name = policyNameOf(pin)
       const isKnown = name === undefined || this.#input.find(name) !== undefined
-      const complies = this.#planned.has(keyOfCid(pin.cid)) || this.#violatedPolicy(pin) === undefined
+      const complies = this.draft.has(pin) || this.#violatedPolicy(pin) === undefined
       if (isKnown && complies && !isMoving(pin)) yield pin
     }
   }
@@ -209,11 +165,15 @@ class CorrectionPlanner {
    * can replace it.
    */
   #placeReplicas(policy: Policy, pin: SizedPin): PeerId[] | undefined {
-    const { peers, isTrustedToStore, isLost } = this.#input
-    const rank = (peer: PeerId): number => (this.loads.has(peer) ? 1 : 0) + (isTrustedToStore(peer, pin) ? 2 : 0)
-    const kept = eligiblePeers(policy, peers, this.#holders(pin)).sort((a, b) => rank(b) - rank(a))
-    const ranked = [...kept.filter((peer) => !isLost(peer)), ...this.#destinations(policy, pin), ...kept.filter(isLost)]
-    const chosen = chooseSpread(policy, peers, { ranked, count: factorsOf(policy).replicationFactorMax })
+    const { peers, groupsOf, isTrustedToStore, isLost } = this.#input
+    const rank = (peer: PeerId): number => (this.draft.loads.has(peer) ? 1 : 0) + (isTrustedToStore(peer, pin) ? 2 : 0)
+    const kept = eligiblePeers(policy, peers, this.draft.peersOf(pin)).sort((a, b) => rank(b) - rank(a))
+    const up = kept.filter((peer) => !isLost(peer))
+    const tiers = [...Map.groupBy(up, rank).values(), this.#destinations(policy, pin), kept.filter(isLost)]
+    const count = factorsOf(policy).replicationFactorMax
+    const spread = new Spread(groupsOf)
+    const ranked = tiers.flatMap((tier) => [...new Set([...spread.add(tier, count), ...tier])])
+    const chosen = chooseSpread(policy, peers, { ranked, count })
     return shortfallOf(policy, peers, chosen, 'available') === undefined ? chosen : undefined
   }
 
@@ -221,14 +181,14 @@ class CorrectionPlanner {
   #placeShard(policy: Policy, shard: SizedPin): PeerId[] | undefined {
     const { peers } = this.#input
     const group = groupOf(shard)
-    const taken = group === undefined ? this.#holders(shard) : this.#groups.get(group)
+    const taken = group === undefined ? this.draft.peersOf(shard) : this.#groups.get(group)
     if (taken === undefined) return undefined
     const siteOf = (peer: PeerId): ShardSite => ({
       peer,
       domains: Object.entries(peers.get(peer)?.tags ?? {}).map((tag) => tag.join('='))
     })
-    const kept = eligiblePeers(policy, peers, this.#holders(shard))
-    const needed = this.#holders(shard).length - kept.length
+    const kept = eligiblePeers(policy, peers, this.draft.peersOf(shard))
+    const needed = this.draft.peersOf(shard).length - kept.length
     const sites = this.#destinations(policy, shard)
       .filter((peer) => !taken.includes(peer))
       .map(siteOf)
@@ -243,11 +203,12 @@ class CorrectionPlanner {
    * Other eligible peers with space for a pin, emptiest first. The claim of an untrusted peer cannot confirm a move.
    */
   #destinations(policy: Policy, pin: SizedPin): PeerId[] {
-    const holders = this.#holders(pin)
-    const candidates = [...this.loads]
+    const holders = this.draft.peersOf(pin)
+    const bytes = replicaSize(pin) ?? this.#input.pinSize
+    const candidates = [...this.draft.loads]
       .filter(
-        ([peer, { free }]) =>
-          !holders.includes(peer) && free >= this.#bytes(pin) && this.#input.isTrustedToStore(peer, pin)
+        ([peer, { free, obstacle }]) =>
+          !holders.includes(peer) && obstacle === undefined && free >= bytes && this.#input.isTrustedToStore(peer, pin)
       )
       .sort(([, a], [, b]) => a.used / a.capacity - b.used / b.capacity)
     return eligiblePeers(
@@ -255,19 +216,6 @@ class CorrectionPlanner {
       this.#input.peers,
       candidates.map(([peer]) => peer)
     )
-  }
-
-  #holders(pin: Pin): PeerId[] {
-    return isPinnedEverywhere(pin) ? [...this.loads.keys()] : (pin.allocations ?? [])
-  }
-
-  #bytes(pin: SizedPin): number {
-    return replicaSize(pin) ?? this.#input.pinSize
-  }
-
-  #grow(peer: PeerId, bytes: number): void {
-    const load = this.loads.get(peer)
-    if (load !== undefined) this.loads.set(peer, { ...load, used: load.used + bytes, free: load.free - bytes })
   }
 }
 

@@ -18,9 +18,11 @@ export interface Move {
   readonly to: PeerId
   /** Name of the policy whose violation the move corrects. */
   readonly policy?: string | undefined
+  /** True if the move spreads the replicas over the groups of `allocate_by`. */
+  readonly isSpread?: boolean | undefined
 }
 
-/** Moves that balance the storage of the peers in each group. */
+/** Moves that correct policy violations, spread replicas, and balance the storage of the peers in each group. */
 export interface RebalancePlan {
   readonly moves: readonly Move[]
   /** Size of the replicas to move. Not needed to start a plan. */
@@ -34,6 +36,8 @@ export interface RebalancePlan {
   readonly blocked?: number | undefined
   /** Trusted peers that are up but did not report their storage, so that the plan leaves them out. */
   readonly excluded?: readonly PeerId[] | undefined
+  /** The reason why a peer gets no pins, as a clause, for each such member. Not needed to start a plan. */
+  readonly getsNothing?: ReadonlyMap<PeerId, string> | undefined
   /** False if there are more moves than a plan may contain. */
   readonly isComplete: boolean
 }
@@ -180,6 +184,7 @@ class RebalancePlanner {
   #destinations({ pin, bytes }: Candidate, allocations: readonly PeerId[]): PeerId[] {
     const taken = this.#groups.get(groupOf(pin))
     return [...this.#peers]
+      .filter(([, { obstacle }]) => obstacle === undefined)
       .filter(([peer, { used, free }]) => (this.#used.get(peer) ?? used) - used + bytes <= free)
       .map(([peer]) => peer)
       .filter((peer) => !allocations.includes(peer) && taken?.has(peer) !== true)
@@ -197,8 +202,40 @@ export function groupOf({ type, reference }: Pin): CidKey | undefined {
   return type === 'shard-pin' && reference !== null ? keyOfCid(reference) : undefined
 }
 
-/** Used bytes of each peer if all peers of its group were equally full. */
+/**
+ * Explains for each peer that receives no pin in a plan why that is so.
+ *
+ * @param loads - the storage before the plan
+ */
+export function whyNothing(loads: ReadonlyMap<PeerId, PeerStorage>, plan: RebalancePlan): Map<PeerId, string> {
+  const receivers = new Set(plan.moves.map(({ to }) => to))
+  const after = new Map(Array.from(loads, ([peer, load]) => [peer, { ...load, used: plan.after.get(peer) ?? 0 }]))
+  const inGroup = targetsOf(after)
+  const inCluster = targetsOf(new Map(Array.from(after, ([peer, load]) => [peer, { ...load, group: '' }])))
+  const reasonOf = (peer: PeerId, { used, group, obstacle }: PeerStorage): string => {
+    const isBelow = (targets: ReadonlyMap<PeerId, number>): boolean => used + 1 <= (targets.get(peer) ?? 0)
+    if (obstacle !== undefined) return obstacle
+    if (!plan.isComplete) return 'the plan has reached its size limit'
+    if (isBelow(inGroup))
+      return 'each pin of the fuller peers is on it already, cannot move, or is too large to improve the balance'
+    return isBelow(inCluster)
+      ? `storage is balanced only among peers with equal tags and trust, and none of those is fuller (${group})`
+      : 'it already stores its share'
+  }
+  return new Map([...after].flatMap(([peer, load]) => (receivers.has(peer) ? [] : [[peer, reasonOf(peer, load)]])))
+}
+
+/** Like {@link sharesOf}. A peer that cannot receive its share keeps what it has, and the others share the rest. */
 function targetsOf(peers: ReadonlyMap<PeerId, PeerStorage>): ReadonlyMap<PeerId, number> {
+  const shares = sharesOf(peers)
+  const isStuck = (peer: PeerId, { used, obstacle }: PeerStorage): boolean =>
+    obstacle !== undefined && used < (shares.get(peer) ?? 0)
+  const others = sharesOf(new Map([...peers].filter(([peer, load]) => !isStuck(peer, load))))
+  return new Map(Array.from(peers, ([peer, { used }]) => [peer, others.get(peer) ?? used]))
+}
+
+/** Used bytes of each peer if all peers of its group were equally full. */
+function sharesOf(peers: ReadonlyMap<PeerId, PeerStorage>): ReadonlyMap<PeerId, number> {
   const groups = new Map<string, { used: number; capacity: number }>()
   for (const { group, used, capacity } of peers.values()) {
     const sum = groups.get(group) ?? { used: 0, capacity: 0 }

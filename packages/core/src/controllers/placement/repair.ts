@@ -2,7 +2,7 @@ import { PinTypeBits, Time } from '@ipfs-cluster/api'
 import type { PeerId, Policy } from '@ipfs-cluster/api'
 import { messageOf, RepeatingTask, stopAll } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
-import { failureDomainsOf } from '../../allocation/failure-domains.ts'
+import type { GroupsOf } from '../../allocation/allocator/index.ts'
 import { DEFAULT_PING_INTERVAL, pingTtl } from '../../allocation/monitor/index.ts'
 import { DEFAULT_REBUILD_AFTER, RECHECK_INTERVAL, REMOVED_AFTER } from './defaults.ts'
 import { Drains } from './drains.ts'
@@ -10,18 +10,19 @@ import { FailedReplicas } from './failed-replicas.ts'
 import type { RebalanceProgress, RepairComponents, RepairInit, RepairProgress } from './interface.ts'
 import { Moves } from './moves.ts'
 import { PeerFinder } from './peer-finder.ts'
-import { pinnedLoads } from './peer-loads.ts'
-import type { PeerStorage } from './peer-loads.ts'
+import { pinnedLoads, readStorage } from './peer-loads.ts'
 import { PeerStates } from './peer-states.ts'
 import { PeerWatcher } from './peer-watcher.ts'
 import type { Placement } from './peer-watcher.ts'
 import { PlacementRules } from './placement-rules.ts'
 import { planPolicyMoves } from './policy-moves.ts'
+import type { PolicyPlanInput } from './policy-moves.ts'
 import { Reallocator } from './reallocator.ts'
-import { planMoves } from './rebalance-planner.ts'
+import { whyNothing } from './rebalance-planner.ts'
 import type { RebalancePlan } from './rebalance-planner.ts'
 import { Rebalancer } from './rebalancer.ts'
 import { ShardSurvey } from './shard-survey.ts'
+import { planSpreadMoves } from './spread-moves.ts'
 import { Transfers } from './transfers.ts'
 import { supplementController } from './supplements.ts'
 
@@ -155,27 +156,30 @@ export class Repair {
 
   /** @param options - with `policy`, plans only the corrections that this version of a policy would require */
   async planRebalance({ policy, ...options }: AbortOptions & { policy?: Policy } = {}): Promise<RebalancePlan> {
-    const { loads, excluded } = await this.#loads(options)
-    const plan = await this.#plan(loads, policy, options)
-    return excluded.length === 0 ? plan : { ...plan, excluded }
-  }
-
-  async #plan(
-    storage: ReadonlyMap<PeerId, PeerStorage>,
-    policy: Policy | undefined,
-    options: AbortOptions
-  ): Promise<RebalancePlan> {
-    const { consensus, sizes, policies, isTrustedToStore } = this.#components
+    const { consensus, allocator, sizes, policies, isTrustedToStore } = this.#components
+    const { storage, omitted, excluded } = await readStorage(this.#components, this.#log, options)
     const pins = {
       all: () => sizes.attachAll(consensus.state.list(options), options),
       shards: () => consensus.state.list({ ...options, types: PinTypeBits['shard-pin'] })
     }
     const { loads, pinSize } = await pinnedLoads(storage, pins.all())
-    if (policy === undefined && !policies.isEnabled) return planMoves(loads, pins, pinSize)
+    // The groups are read once, so that the whole plan uses the same ones.
+    const groups = new Map<PeerId, readonly string[]>()
+    const groupsOf: GroupsOf = (peer) => {
+      // A plugin, which gives no explanations, may keep a pin in one group on purpose.
+      if (allocator.explain === undefined) return []
+      if (!groups.has(peer)) groups.set(peer, this.#components.groupsOf(peer))
+      return groups.get(peer) ?? []
+    }
+    const input = { loads, pins, pinSize, groupsOf, isTrustedToStore }
     const isLost = (peer: PeerId): boolean => ['down', 'leaving'].includes(this.#states.get(peer, performance.now()))
-    const input = { loads, pins, pinSize, isTrustedToStore, isLost, peers: policies.peers() }
-    if (policy === undefined) return planPolicyMoves({ ...input, find: (name) => policies.find(name), balances: true })
-    return planPolicyMoves({ ...input, find: (name) => (name === policy.name ? policy : undefined), balances: false })
+    const omissions = excluded.length > 0 && { excluded }
+    const correct = (find: PolicyPlanInput['find'], balances: boolean): Promise<RebalancePlan> =>
+      planPolicyMoves({ ...input, isLost, peers: policies.peers(), find, balances })
+    if (policy !== undefined)
+      return { ...(await correct((name) => (name === policy.name ? policy : undefined), false)), ...omissions }
+    const plan = await (policies.isEnabled ? correct((name) => policies.find(name), true) : planSpreadMoves(input))
+    return { ...plan, ...omissions, getsNothing: new Map([...omitted, ...whyNothing(loads, plan)]) }
   }
 
   startRebalance(plan: RebalancePlan): void {
@@ -188,37 +192,5 @@ export class Repair {
 
   async stopRebalance(options: AbortOptions = {}): Promise<void> {
     await this.#rebalancer.stop(options)
-  }
-
-  /** Storage of the schedulable peers that report it. See {@link RebalancePlan.excluded} for the others. */
-  async #loads(options: AbortOptions): Promise<{ loads: Map<PeerId, PeerStorage>; excluded: PeerId[] }> {
-    const { consensus, schedulingStates, peerTable, isTrustedToStore } = this.#components
-    const loads = new Map<PeerId, PeerStorage>()
-    const excluded: PeerId[] = []
-    const domainsOf = failureDomainsOf(this.#components)
-    await Promise.all(
-      (await consensus.peers(options)).map(async (peer) => {
-        if (schedulingStates.kindOf(peer) !== 'none') return
-        try {
-          const { repoSize, storageMax } = await this.#components.repoStat(peer, options)
-          if (repoSize > Number.MAX_SAFE_INTEGER)
-            throw new RangeError(`it reports an invalid size of ${repoSize} bytes`)
-          loads.set(peer, {
-            used: Number(repoSize),
-            capacity: Number(storageMax),
-            free: Number(storageMax - repoSize),
-            // Replicas must not move from trusted peers to untrusted ones, so trust is part of the group.
-            group: [isTrustedToStore(peer), ...domainsOf(peer)].join('\n')
-          })
-        } catch (err) {
-          options.signal?.throwIfAborted()
-          this.#log.warn(`the plan excludes ${peer}: ${messageOf(err)}`)
-          // A follower must not be able to fail every run by staying silent.
-          if (isTrustedToStore(peer) && peerTable.get(peer).liveness === 'up') excluded.push(peer)
-        }
-      })
-    )
-    // The plan must not depend on the order of the replies.
-    return { loads: new Map([...loads].sort(([a], [b]) => (a < b ? -1 : 1))), excluded: excluded.sort() }
   }
 }

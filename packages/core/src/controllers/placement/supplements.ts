@@ -2,8 +2,9 @@
  * Gives the replicas that no trusted peer can store to invited followers with a storage budget, such as workstations.
  *
  * States: a pin has a *vacancy* while fewer of its peers than its maximum are up. Once its size is known and trusted
- * peers store its minimum, the follower with the most space fills it. The `moves` controller removes that follower
- * again if the pin exceeds its maximum, because a trusted peer has joined, or if the follower is down and was replaced.
+ * peers store its minimum, the follower with the most space in the emptiest group fills it. The `moves` controller
+ * removes that follower again if the pin exceeds its maximum, because a trusted peer has joined, or if the follower is
+ * down and was replaced.
  *
  * Invariant: one peer allocates for the whole cluster, so that its reservations keep each follower within its budget.
  *
@@ -16,7 +17,7 @@ import type { RepairComponents } from './interface.ts'
 import type { PeerStates } from './peer-states.ts'
 import { reallocated } from './placement-rules.ts'
 import type { PlacementRules } from './placement-rules.ts'
-import { knownSize } from '../../allocation/allocator/index.ts'
+import { knownSize, Spread } from '../../allocation/allocator/index.ts'
 import { pinKeyToCid } from '../../state/codec/index.ts'
 import { byPlacement, isMoving } from '../../state/index.ts'
 
@@ -28,7 +29,7 @@ export function supplementController(
   debounce: number
 ): Controller {
   const { peerId, consensus, writer, coordination, states, rules, policies, sizes, space } = components
-  const { holdings, schedulingStates, isSupplementary } = components
+  const { holdings, schedulingStates, isSupplementary, groupsOf } = components
 
   const isAvailable = (peer: PeerId): boolean =>
     isSupplementary(peer) &&
@@ -67,9 +68,11 @@ export function supplementController(
       const free = space.free.peers()
       const spaceOf = (peer: PeerId): number => free.get(peer)?.available ?? -1
       const eligible = policy === undefined ? candidates(pin) : eligiblePeers(policy, policies.peers(), candidates(pin))
-      const [follower] = eligible.filter((peer) => spaceOf(peer) >= size).sort((a, b) => spaceOf(b) - spaceOf(a))
-      if (follower === undefined) return
+      const ranked = eligible.filter((peer) => spaceOf(peer) >= size).sort((a, b) => spaceOf(b) - spaceOf(a))
       const allocations = pin.allocations ?? []
+      const staying = allocations.filter((peer) => rules.stateOf(pin, peer) !== 'down')
+      const [follower] = new Spread(groupsOf, staying).add(ranked, 1)
+      if (follower === undefined) return
       const counted = allocations.filter((peer) => !isSupplementary(peer, pin))
       const replicas = await Promise.all(counted.map((peer) => components.hasContent(peer, pin.cid, { signal })))
       // Clients that wait for the minimum cannot distinguish a follower from a trusted peer, so the follower is added

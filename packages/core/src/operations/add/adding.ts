@@ -4,8 +4,8 @@ import { fewestPeers, MAX_SHARDS, placeShards, planRedundancy } from '@ipfs-clus
 import type { RedundancyPlan, ShardSite } from '@ipfs-cluster/erasure'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
-import { isShortage, orNone } from '../../allocation/allocator/index.ts'
-import type { StorageTrust } from '../../allocation/allocator/index.ts'
+import { isShortage, orNone, Spread } from '../../allocation/allocator/index.ts'
+import type { GroupsOf, StorageTrust } from '../../allocation/allocator/index.ts'
 import { failureDomainsOf, peersWithMetrics } from '../../allocation/failure-domains.ts'
 import { BlockSinks } from '../../content/import/block-sinks.ts'
 import type { BlockSink, GroupOptions, RelocateOptions, SinkOptions } from '../../content/import/interface.ts'
@@ -14,7 +14,7 @@ import { UNTRUSTED_LIMITS } from '../../members/defaults.ts'
 import type { Member } from '../../members/member.ts'
 import type { ClusterMetrics } from '../../members/metrics.ts'
 import { reportedShares } from '../../tracker/volunteer/index.ts'
-import type { Pinning } from '../pin/pinning.ts'
+import type { AllocateOptions, Pinning } from '../pin/pinning.ts'
 import { MAX_UNTRUSTED_SINKS } from './defaults.ts'
 import { deliver } from './deliver.ts'
 import type { DeliveryComponents } from './deliver.ts'
@@ -25,6 +25,7 @@ export interface AddingComponents {
   ipfs: DeliveryComponents['ipfs']
   pinning: Pick<Pinning, 'allocate'>
   metrics: ClusterMetrics
+  groupsOf: GroupsOf
   livePeers: () => PeerId[]
   isTrustedToStore: StorageTrust
   /** True if a peer must not get content. */
@@ -135,7 +136,7 @@ export async function findSites(
 async function allocateTrusted(
   { pinning, metrics, isTrustedToStore }: AllocationComponents,
   params: AddParams,
-  { exclude = [], ...options }: SinkOptions
+  { exclude = [], ...options }: SinkOptions & Pick<AllocateOptions, 'staying'>
 ): Promise<PeerId[]> {
   const isUntrusted = (peer: PeerId): boolean =>
     !isTrustedToStore(peer) && params.userAllocations?.includes(peer) !== true
@@ -156,18 +157,21 @@ async function allocateTrusted(
   }
 }
 
-/** Replaces the last peer that the user has not named by the best trusted one, unless one of them is trusted. */
+/** Replaces a peer that the user has not named by the best trusted one, unless one of them is trusted. */
 async function withTrustedPeer(
-  components: AllocationComponents,
+  components: AddingComponents,
   peers: readonly PeerId[],
   params: AddParams,
   options: SinkOptions
 ): Promise<readonly PeerId[]> {
-  const replaced = peers.findLast((peer) => params.userAllocations?.includes(peer) !== true)
-  if (replaced === undefined || peers.some((peer) => components.isTrustedToStore(peer))) return peers
+  const named = peers.filter((peer) => params.userAllocations?.includes(peer) === true)
+  if (named.length === peers.length || peers.some((peer) => components.isTrustedToStore(peer))) return peers
   const one = { ...params, replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: null }
-  // The trusted peer comes first, because a lower replication factor keeps the first allocations.
-  return [...(await allocateTrusted(components, one, options)), ...peers.filter((peer) => peer !== replaced)]
+  const trusted = await allocateTrusted(components, one, { ...options, staying: named })
+  const others = peers.filter((peer) => !named.includes(peer))
+  const replaced = new Spread(components.groupsOf, [...trusted, ...peers]).drop(others)
+  // The trusted peer comes first, because a lower replication factor keeps the first allocations among equals.
+  return [...trusted, ...peers.filter((peer) => peer !== replaced)]
 }
 
 /**
@@ -218,15 +222,16 @@ async function allocate(
   params: AddParams,
   options: SinkOptions
 ): Promise<readonly PeerId[]> {
-  const { peerId } = components
+  const { peerId, groupsOf } = components
   const hasPreference = (params.userAllocations ?? []).length > 0
   const allocated = await preferHolders(components, params, options)
   const peers = allocated.length > 0 ? allocated : recipientsForEveryPeer(components)
-  if (params.shard) return peers
-  return params.local && !hasPreference && !peers.includes(peerId) ? [...peers.slice(0, -1), peerId] : peers
+  if (params.shard || !params.local || hasPreference || peers.includes(peerId)) return peers
+  const replaced = new Spread(groupsOf, [...peers, peerId]).drop(peers)
+  return [...peers.filter((peer) => peer !== replaced), peerId]
 }
 
-/** Prefers the peers that the user names, and then the peers that store blocks of the content. */
+/** Prefers the peers that the user names, and among equally good groups, the peers that store blocks of the content. */
 async function preferHolders(
   components: AddingComponents,
   params: AddParams,
@@ -236,9 +241,10 @@ async function preferHolders(
   const ranked = await allocateReplicas(components, params, options)
   const named = ranked.filter((peer) => userAllocations?.includes(peer) === true)
   const others = holders.filter((peer) => components.isTrustedToStore(peer) && !named.includes(peer))
-  const preferred = [...named, ...others].slice(0, ranked.length)
+  const chosen = new Spread(components.groupsOf, named).add([...others, ...ranked], ranked.length - named.length)
+  const preferred = chosen.filter((peer) => others.includes(peer))
   if (preferred.every((peer) => ranked.includes(peer))) return ranked
-  return allocateReplicas(components, { ...params, userAllocations: preferred }, options)
+  return allocateReplicas(components, { ...params, userAllocations: [...named, ...preferred] }, options)
 }
 
 /**
@@ -260,40 +266,47 @@ export async function allocateReplicas(
   params: AddParams,
   options: SinkOptions
 ): Promise<readonly PeerId[]> {
-  const { pinning } = components
+  const { pinning, groupsOf } = components
   if (params.redundancy !== 'none') {
     const sites = await findSites(components, params, { ...options, atLeast: params.replicationFactorMin })
     return placeShards(sites, params.replicationFactorMax).map(({ peer }) => peer)
   }
-  const ranked: Allocate = (each) => pinning.allocate(params, UNDEFINED_CID, each)
+  const ranked: Allocate = (wanted, each) => pinning.allocate(wanted, UNDEFINED_CID, each)
   const spread = (choose: Allocate): Promise<PeerId[]> =>
-    (params.userAllocations ?? []).length > 0 ? choose(options) : allocateSpread(choose, options)
+    (params.userAllocations ?? []).length > 0
+      ? choose(params, options)
+      : allocateSpread(choose, groupsOf, params, options)
   if (params.shard) {
     // Each shard is needed, so all of their replicas go to trusted peers if there are enough.
-    const peers = await orNone(spread((each) => allocateTrusted(components, params, each)))
+    const peers = await orNone(spread((wanted, each) => allocateTrusted(components, wanted, each)))
     if (peers.length > 0) return peers
   }
   return withTrustedPeer(components, await spread(ranked), params, options)
 }
 
-type Allocate = (options: SinkOptions) => Promise<PeerId[]>
+type Allocate = (params: AddParams, options: SinkOptions) => Promise<PeerId[]>
 
 /**
  * Allocates a child pin of an add, preferring peers with few other child pins of it: the allocator relies on metrics,
- * which do not include them yet.
+ * which do not include them yet. A group whose peers all have many still gets its replica.
  */
 async function allocateSpread(
   choose: Allocate,
+  groupsOf: GroupsOf,
+  params: AddParams,
   { load = new Map(), exclude = [], ...options }: SinkOptions
 ): Promise<PeerId[]> {
-  const peers = await choose({ ...options, exclude })
+  const peers = await choose(params, { ...options, exclude })
   const loaded = Array.from(load)
     .sort(([, a], [, b]) => b - a)
     .map(([peer]) => peer)
   while (peers.length > 0 && loaded.length > 0) {
-    const others = await orNone(choose({ ...options, exclude: [...exclude, ...loaded] }))
-    if (others.length === peers.length) return others
+    const others = await orNone(choose(params, { ...options, exclude: [...exclude, ...loaded] }))
     loaded.pop()
+    if (others.length !== peers.length) continue
+    const mixed = new Spread(groupsOf).add([...others, ...peers], peers.length)
+    if (mixed.every((peer) => others.includes(peer))) return others
+    return choose({ ...params, userAllocations: mixed }, { ...options, exclude })
   }
   return peers
 }

@@ -91,6 +91,8 @@ export interface PinningInit extends ReplicationDefaults {
 export interface AllocateOptions extends ChangeOptions {
   /** Peers that the pin must not be allocated to. */
   exclude?: readonly PeerId[]
+  /** See `AllocationRequest.staying`. */
+  staying?: readonly PeerId[]
   /** Bytes that each replica of an add is expected to need. */
   size?: number | undefined
 }
@@ -258,8 +260,7 @@ export class Pinning {
       : claimed
     const isReallocated =
       existing === undefined || hasPreference(changes) || (isPlaced && !haveSameFactors(existing, wanted))
-    const before = existing && withPreferredFirst(existing, changes)
-    const prepared = await this.#prepare({ ...wanted, ...(isReallocated && { allocations: [] }) }, before, options)
+    const prepared = await this.#prepare({ ...wanted, ...(isReallocated && { allocations: [] }) }, existing, options)
     await this.#pinPolicies.updateShards(prepared, existing, options)
     return isSamePin(base, prepared) ? base : prepared
   }
@@ -593,7 +594,7 @@ export class Pinning {
   async #allocations(
     pin: Pin,
     existing: Pin | undefined,
-    { exclude = [], size, ...options }: AllocateOptions
+    { exclude = [], size, staying, ...options }: AllocateOptions
   ): Promise<PeerId[]> {
     if (pin.type === 'meta-pin') return []
     if (isPinnedEverywhere(pin)) return []
@@ -604,7 +605,13 @@ export class Pinning {
     }
     const excluded = [...exclude, ...this.#unschedulablePeers(existing)]
     return this.#components.allocator.allocate(
-      { pin, size, ...(existing !== undefined && { existing }), ...(excluded.length > 0 && { exclude: excluded }) },
+      {
+        pin,
+        size,
+        ...(existing && { existing }),
+        ...(staying && { staying }),
+        ...(excluded.length > 0 && { exclude: excluded })
+      },
       options
     )
   }
@@ -713,13 +720,6 @@ function cannotRaise(cid: CID): ClusterError {
     `cannot give ${cidToText(cid)} the requested replicas: they cannot be combined with the placement or the shards that the CID has. ` +
       'Request fewer replicas, or ask an operator to change the pin'
   )
-}
-
-/** Moves the preferred peers to the front, because the allocator keeps the first peers of a pin with too many. */
-function withPreferredFirst(pin: Pin, { userAllocations }: PinChanges): Pin {
-  const preferred = pin.allocations?.filter((peer) => userAllocations?.includes(peer)) ?? []
-  if (preferred.length === 0) return pin
-  return { ...pin, allocations: [...new Set([...preferred, ...(pin.allocations ?? [])])] }
 }
 
 /** An existing pin after a user has requested its CID. Requests are always recursive. */

@@ -53,6 +53,13 @@ const cases = JSON.parse(
   await readFile(new URL('../../fixtures/alloc/allocations.json', import.meta.url), 'utf8')
 ) as Case[]
 
+/** Cases in which the Go release ignores the groups of current or named peers (docs/differences.md). */
+const GROUPS_IGNORED = new Set([
+  'cur-group-not-balanced',
+  'user-group-not-avoided',
+  ...['018', '029', '059', '071', '073', '102', '107'].map((number) => `gen-${number}`)
+])
+
 const CID = testCid(1)
 const NOW = 10_000_000_000n
 const SECOND = 1_000_000_000n
@@ -129,8 +136,28 @@ describe('allocations of the Go release', () => {
     await expect(run(test)).rejects.toMatchObject({ name: 'ClusterError', message: test.error })
   })
 
-  it.each(cases.filter(({ result }) => result !== undefined))('are the same: $name', async (test) => {
+  const exact = cases.filter(({ result }) => result !== undefined)
+
+  it.each(exact.filter(({ name }) => !GROUPS_IGNORED.has(name)))('are the same: $name', async (test) => {
     expect(await run(test)).toEqual(test.result)
+  })
+
+  it.each(exact.filter(({ name }) => GROUPS_IGNORED.has(name)))('are spread at least as well: $name', async (test) => {
+    const { current, user_allocations: named, allocate_by: allocateBy, result = [] } = test
+    const groups = new Map(
+      metricsOf(test)
+        .latest(allocateBy[0] ?? '')
+        .map(({ peer, value }) => [peer, value])
+    )
+    /** The number of pairs of replicas that share their outermost group. */
+    const pairs = (peers: readonly PeerId[]): number =>
+      peers.flatMap((a) => peers.filter((b) => a < b && groups.get(a) === groups.get(b))).length
+    const given = [...(current ?? []), ...named]
+    const peers = await run(test)
+    expect(given).not.toEqual([])
+    expect(peers).toHaveLength(result.length)
+    expect(peers).toEqual(expect.arrayContaining(result.filter((peer) => given.includes(peer))))
+    expect(pairs(peers)).toBeLessThanOrEqual(pairs(result))
   })
 
   it.each(cases.filter(({ slots }) => slots !== undefined))('are possible: $name', async (test) => {

@@ -126,6 +126,7 @@ it('plans allowed moves that correct a pin whenever the peers can satisfy its po
             pins: { all: () => toAsync([pin]), shards: () => toAsync<Pin>([]) },
             pinSize: 1,
             peers,
+            groupsOf: (peer) => [peers.get(peer)?.tags['region'] ?? ''],
             find: () => policy,
             isTrustedToStore: () => true,
             isLost: () => false,
@@ -161,6 +162,7 @@ it('plans to replace an eligible peer that is lost, instead of relying on its re
     },
     pinSize: 1,
     peers: new Map(Object.entries(regions).map(([peer, region]) => [peer, { tags: { region }, isTrusted: true }])),
+    groupsOf: () => [],
     find: () => ({ ...EU, replicas: { min: 1, max: 1 } }),
     isTrustedToStore: () => true,
     isLost: (peer) => peer === 'lost',
@@ -170,4 +172,25 @@ it('plans to replace an eligible peer that is lost, instead of relying on its re
     { from: 'old', to: 'spare' },
     { from: 'lost', to: '' }
   ])
+})
+
+it.each([
+  { name: 'adds a replica in the group with the fewest', allocations: ['n1'], move: { from: '', to: 's1' } },
+  { name: 'drops one from the group with the most', allocations: ['n1', 'n2', 's1'], move: { from: 'n2', to: '' } }
+])('a plan for the changed factors of a policy $name', async ({ allocations, move }) => {
+  const all = ['n1', 'n2', 's1', 's2']
+  const factors = { replicationFactorMin: allocations.length, replicationFactorMax: allocations.length }
+  const pin: Pin = { ...emptyPin(UNDEFINED_CID), ...factors, metadata: { policy: 'p' }, allocations }
+  const { moves } = await planPolicyMoves({
+    loads: new Map(all.map((peer) => [peer, { used: 1, free: 99, capacity: 100, group: peer }])),
+    pins: { all: () => toAsync([pin]), shards: () => toAsync<Pin>([]) },
+    pinSize: 1,
+    peers: new Map(all.map((peer) => [peer, { tags: { region: 'eu' }, isTrusted: true }])),
+    groupsOf: (peer) => [peer.slice(0, 1)],
+    find: () => ({ ...EU, replicas: { min: 2, max: 2 } }),
+    isTrustedToStore: () => true,
+    isLost: () => false,
+    balances: true
+  })
+  expect(moves).toMatchObject([move])
 })

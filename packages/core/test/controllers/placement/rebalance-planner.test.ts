@@ -5,7 +5,7 @@ import type { SizedPin } from '@ipfs-cluster/api'
 import * as fc from 'fast-check'
 import type { PeerStorage, RebalancePlan } from '../../../src/controllers/placement/index.ts'
 import { pinnedLoads } from '../../../src/controllers/placement/peer-loads.ts'
-import { planMoves } from '../../../src/controllers/placement/rebalance-planner.ts'
+import { planMoves, whyNothing } from '../../../src/controllers/placement/rebalance-planner.ts'
 
 const SIZE = 10
 
@@ -173,3 +173,28 @@ function imbalance(loads: ReadonlyMap<string, PeerStorage>, used: ReadonlyMap<st
   }
   return sum
 }
+
+describe('a peer that gets nothing', () => {
+  const pins = sized(10, 10, 10, 10)
+  const reasons = async (loads: Map<string, PeerStorage>, all = pins): Promise<Record<string, string>> =>
+    Object.fromEntries(whyNothing(loads, await plan(all, loads)))
+
+  it('stores its share, or has other tags than the fuller peers', async () => {
+    expect(await reasons(loadsOf(pins, { ...TWO_PEERS, c: { capacity: 4096, group: 'trusted, region=eu' } }))).toEqual({
+      a: 'it already stores its share',
+      c: expect.stringMatching(/only among peers with equal tags .*\(trusted, region=eu\)$/)
+    })
+  })
+
+  it('cannot take a pin of the fuller peers', async () => {
+    expect(await reasons(loadsOf(sized(10), TWO_PEERS), sized(10))).toMatchObject({
+      b: expect.stringContaining('too large')
+    })
+  })
+
+  it('is refused by the allocator, which does not reduce the share of the others', async () => {
+    const loads = loadsOf(pins, { ...TWO_PEERS, c: { capacity: 4096, obstacle: 'it is refused' } })
+    expect(await reasons(loads)).toMatchObject({ c: 'it is refused' })
+    expect((await plan(pins, loads)).moves.map(({ to }) => to)).toEqual(['b', 'b'])
+  })
+})

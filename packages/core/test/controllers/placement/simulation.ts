@@ -351,6 +351,7 @@ export class Simulation {
       },
       isSupplementary: () => false,
       volunteers: () => [],
+      groupsOf: () => [],
       allocator: {
         allocate: async ({ pin, exclude = [] }) => {
           const skipped = [...exclude, ...this.#fullPeers(), ...this.withoutMetrics]

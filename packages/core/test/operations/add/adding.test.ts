@@ -3,6 +3,7 @@ import { memoryLogger } from '@ipfs-cluster/testing/memory-logger'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { ClusterError, defaultAddParams } from '@ipfs-cluster/api'
 import type { AddParams, PeerId } from '@ipfs-cluster/api'
+import { NO_GROUPS } from '../../../src/allocation/allocator/index.ts'
 import { openGroup, openSink, planAdd } from '../../../src/operations/add/adding.ts'
 import type { AddingComponents } from '../../../src/operations/add/adding.ts'
 import { NO_NETWORK } from '../../../src/members/member.ts'
@@ -25,6 +26,7 @@ function cluster(
 ): AddingComponents {
   return {
     canPin: () => true,
+    groupsOf: NO_GROUPS,
     livePeers: () => [...new Set([peerId, ...peers])],
     peerId,
     ipfs: { id: async () => ({ id: '', addresses: null, error: '' }) },

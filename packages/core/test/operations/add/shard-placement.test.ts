@@ -3,7 +3,7 @@ import type { AddParams, Metric, PeerId, SchedulingKind } from '@ipfs-cluster/ap
 import { nullLogger } from '@ipfs-cluster/runtime'
 import { range } from '@ipfs-cluster/testing/erasure/shards'
 import { beforeEach, describe, expect, it } from '@jest/globals'
-import { metricsAllocator } from '../../../src/allocation/allocator/index.ts'
+import { metricsAllocator, NO_GROUPS } from '../../../src/allocation/allocator/index.ts'
 import { NO_NETWORK } from '../../../src/members/member.ts'
 import type { SchedulingState } from '../../../src/members/scheduling-states.ts'
 import { openGroup, openSink, planAdd, relocate } from '../../../src/operations/add/adding.ts'
@@ -54,6 +54,7 @@ function cluster(): AddingComponents {
   return {
     peerId: 'a',
     canPin: () => true,
+    groupsOf: NO_GROUPS,
     livePeers: () => ['a'],
     ipfs: { id: async () => ({ id: '', addresses: null, error: '' }) },
     pinning,

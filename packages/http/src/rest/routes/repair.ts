@@ -229,7 +229,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     path: '/rebalance/plan',
     access: 'cluster:read',
     isExtension: true,
-    summary: 'Returns a plan that balances storage usage across peers, without moving any pins',
+    summary: 'Returns a plan that spreads replicas over groups and balances storage usage, without moving any pins',
     responses: [{ status: 200, doc: 'The plan', type: RebalancePlanInfo }],
     errors: { 500: FAILED },
     handle: async ({ repair }, _values, { signal }) =>

@@ -49,6 +49,7 @@ async function addCoded(holders: ReadonlyMap<PeerId, Holder>): Promise<Manifest>
   let manifest: Manifest | undefined
   const ipfsOf = (peer: PeerId): IpfsConnector => holders.get(peer)!.ipfs
   const cluster: AddingComponents = {
+    groupsOf: () => [],
     peerId: 'a',
     canPin: () => true,
     livePeers: () => ['a'],
