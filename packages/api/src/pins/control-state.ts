@@ -189,10 +189,12 @@ export function controlKey(field: Field): string {
 }
 
 /** Reads the control state. The result is empty if the state is absent, malformed, or copied from another pin. */
-export function controlOf(pin: ControlledPin | undefined): ControlState {
+export function controlOf(pin: ControlledPin | Omit<ControlledPin, 'pinUpdate'> | undefined): ControlState {
   if (pin?.metadata?.[CONTROL_CID_KEY] === undefined) return {}
   const { cid, metadata } = pin
-  if (metadata[CONTROL_CID_KEY] !== cidToText(cid) || metadata[SOURCE_KEY] !== sourceOf(pin)) return {}
+  if (metadata[CONTROL_CID_KEY] !== cidToText(cid)) return {}
+  // The status of a pin lacks `pinUpdate`.
+  if ('pinUpdate' in pin && metadata[SOURCE_KEY] !== sourceOf(pin)) return {}
   const state: Record<string, unknown> = {}
   for (const { field, key, codec } of ENTRIES) {
     if (metadata[key] === undefined) continue

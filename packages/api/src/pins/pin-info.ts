@@ -1,7 +1,8 @@
-import { absentable, boolean, integer, list, nullable, record, text } from '../json/codec.ts'
+import { absentable, boolean, integer, list, nullable, openChoice, record, text } from '../json/codec.ts'
 import { cid, multiaddr, peerId, time, trackerStatus } from '../json/kinds.ts'
 import { field, optional, readOnly, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
+import type { Verdict } from './verdict.ts'
 
 /** Details of a queued, running or failed pin operation. Peers of the Go release do not report these details. */
 export interface PinDetail extends Infer<typeof PinDetail> {}
@@ -41,6 +42,11 @@ export const PinInfoShort = struct('PinInfo', {
   attemptCount: field('attempt_count', integer),
   /** True if the pin is in the priority queue. */
   priorityPin: field('priority_pin', boolean),
+  /**
+   * Number of blocks that the replica lacks, if an administrator has accepted the loss of all of them. The status is
+   * then `pin_error`, but raises no alarm and is not retried. Omitted otherwise, and by a Go peer.
+   */
+  acceptedLoss: optional('accepted_loss', absentable(integer)),
   // This field is written only if a client requests it. Other clients get only the keys of the Go release.
   /** Details of the current operation, if any. */
   detail: readOnly('detail', absentable(PinDetail))
@@ -85,6 +91,25 @@ export const GlobalPinInfo = struct('GlobalPinInfo', {
   peerMap: field('peer_map', record(PinInfoShort))
 })
 
+/**
+ * How the replicas of a peer count, unless it is an ordinary trusted peer:
+ *
+ * - `optional`: only for the pins that are allocated to it by name, as for a trusted volunteer;
+ * - `untrusted`: likewise, and only beside a replica on a trusted peer;
+ * - `supplementary`: never, as for an invited follower of a production cluster.
+ */
+export type PeerRole = (typeof PEER_ROLES)[number]
+const PEER_ROLES = ['optional', 'untrusted', 'supplementary'] as const
+
+/** Whether all shards of a sharded pin are stored. */
+export interface ShardsVerdict extends Infer<typeof ShardsVerdict> {}
+export const ShardsVerdict = struct('ShardsVerdict', {
+  /** `stored`, or the state of the first shard that is not. */
+  state: field('state', openChoice<Verdict['state']>(['unknown', 'stored', 'pending', 'failed'])),
+  /** Why that shard is not stored. */
+  reason: optional('reason', text)
+})
+
 /** Status of a pin on all peers, with the list of the peers whose replicas count. */
 export interface CountedPinInfo extends Infer<typeof CountedPinInfo> {}
 export const CountedPinInfo = struct('CountedPinInfo', {
@@ -94,6 +119,14 @@ export const CountedPinInfo = struct('CountedPinInfo', {
    * never do. Included only on request, and never by a Go peer.
    */
   countedPeers: optional('counted_peers', absentable(list(peerId))),
+  /**
+   * The members whose replicas count less than those of an ordinary trusted peer. `optional`: only for the pins that
+   * are allocated to the peer by name. `untrusted`: likewise, and only beside a replica on a trusted peer.
+   * `supplementary`: never. Included with `counted_peers`.
+   */
+  peerRoles: optional('peer_roles', absentable(record(openChoice(PEER_ROLES)))),
+  /** For a pin with the status `sharded`: whether its shards are stored. Included with `counted_peers`. */
+  shards: optional('shards', absentable(ShardsVerdict)),
   /**
    * The cause and a suggested fix, if the cluster is private and every trusted peer has replied that it lacks the root
    * block. Included only on request, and never by a Go peer.

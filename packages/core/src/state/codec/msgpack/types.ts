@@ -104,6 +104,7 @@ const pinInfoShortFields: MsgpackFields<PinInfoShort> = {
   error: optional('e', text),
   attemptCount: optional('a', int),
   priorityPin: optional('y', boolean),
+  acceptedLoss: optional('xl', absentable(int)),
   detail: optional('x', absentable(pinDetailMsgpack))
 }
 

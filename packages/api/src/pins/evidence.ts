@@ -1,0 +1,89 @@
+/** Turns the statuses that peers report into the evidence for `verdictOf`. */
+import type { PeerId } from '../identifiers/peer.ts'
+import { plainReason } from '../plain-reason.ts'
+import { controlOf } from './control-state.ts'
+import type { GlobalPinInfo, PeerRole } from './pin-info.ts'
+import type { Evidence, Replica } from './verdict.ts'
+
+/** The part of a status that tells whether a peer stores a pin. */
+export interface ReplicaStatus {
+  readonly status: string
+  readonly error?: string
+  readonly acceptedLoss?: number | undefined
+}
+
+export interface EvidenceOptions {
+  /**
+   * Counts a replica that lacks only blocks whose loss is accepted. Health, moves and releases do. Never use it for a
+   * request, or to remove other content.
+   *
+   * @default false
+   */
+  readonly toleratesLoss?: boolean | undefined
+}
+
+/** Begins the `error` of an erasure-coded pin that has lost shards, and is `pinned` because it can still be read. */
+export const DEGRADED = 'degraded: '
+
+const UNKNOWN = new Set(['cluster_error', 'undefined', 'sharded'])
+
+export function evidenceOf(info: ReplicaStatus | undefined, { toleratesLoss }: EvidenceOptions = {}): Evidence {
+  const { status = 'undefined', error = '', acceptedLoss = 0 } = info ?? {}
+  if (status === 'pinned') return error === '' || error.startsWith(DEGRADED) ? 'held' : 'missing'
+  if (status === 'pin_error') return acceptedLoss > 0 && toleratesLoss === true ? 'held' : 'missing'
+  if (status === 'unpin_error') return 'missing'
+  // An allocated peer reports `remote` or `unpinned` until the pin reaches it, and pins again what its node has dropped.
+  return UNKNOWN.has(status) ? 'unknown' : 'pending'
+}
+
+/** True if a status reports a complete replica. */
+export function isHeld(info: ReplicaStatus | undefined, options?: EvidenceOptions): boolean {
+  return evidenceOf(info, options) === 'held'
+}
+
+/** The fields of a pin, or of its status, that determine whose replicas count. */
+export type AllocatedPin = Pick<GlobalPinInfo, 'cid' | 'metadata'> & { readonly allocations: readonly PeerId[] | null }
+
+/**
+ * Selects the peers whose replicas count for a pin.
+ *
+ * @param members - the candidates for a pin on every peer
+ */
+export function countedPeersOf(
+  pin: AllocatedPin,
+  members: readonly PeerId[],
+  roleOf: (peer: PeerId) => PeerRole | undefined
+): Pick<Replica, 'peer' | 'isTrusted'>[] {
+  if (!pin.allocations?.length)
+    return members.filter((peer) => roleOf(peer) === undefined).map((peer) => ({ peer, isTrusted: true }))
+  return [...new Set(pin.allocations)].flatMap((peer) => {
+    const role = roleOf(peer)
+    const isTrusted = role === undefined || role === 'optional' || controlOf(pin).chosen?.includes(peer) === true
+    return isTrusted || role === 'untrusted' ? { peer, isTrusted } : []
+  })
+}
+
+/** Why a peer lacks its replica. */
+export function statusReason({ status = 'no status', error = '' }: Partial<ReplicaStatus> = {}): string {
+  return plainReason(error) || status
+}
+
+/** The statuses of a pin on its peers. */
+export type ReportedPin = AllocatedPin & {
+  readonly peerMap: Readonly<Record<PeerId, ReplicaStatus & { readonly ipfsPeerId?: string }>>
+  /** @default all peers are trusted */
+  readonly peerRoles?: Readonly<Record<PeerId, PeerRole>> | undefined
+}
+
+/** The replicas that count in the status of a pin. An allocated peer without a status is `unknown`. */
+export function replicasOf(info: ReportedPin, options?: EvidenceOptions): Replica[] {
+  const { peerMap, peerRoles = {} } = info
+  // A volunteer is `remote` for the pins outside its share. A Go peer reports no roles, so only that identifies it.
+  const isSkipping = (peer: PeerId): boolean => info.peerRoles === undefined && peerMap[peer]?.status === 'remote'
+  const members = Object.keys(peerMap).filter((peer) => !isSkipping(peer))
+  return countedPeersOf(info, members, (peer) => peerRoles[peer]).map((each) => ({
+    ...each,
+    node: peerMap[each.peer]?.ipfsPeerId ?? '',
+    evidence: evidenceOf(peerMap[each.peer], options)
+  }))
+}
