@@ -122,7 +122,6 @@ export class FakeCluster implements Cluster {
   })
   readonly facts = { requiresCredentials: false, untilCurrent: async () => {} } as Cluster['facts']
   readonly owners: Cluster['owners'] = async (cids) => cids.map(() => [])
-  readonly pinsWithAcceptedLoss: Cluster['pinsWithAcceptedLoss'] = async () => []
   readonly mayHaveOwners: Cluster['mayHaveOwners'] = () => false
   readonly sizes: Cluster['sizes'] = {
     attach: async (pins) => [...pins],
@@ -130,7 +129,11 @@ export class FakeCluster implements Cluster {
       if (cid !== undefined) yield { ...emptyPin(cid), size: 1 }
     }
   }
-  readonly countedPeers: Cluster['countedPeers'] = async ({ peerMap }) => Object.keys(peerMap)
+  readonly countedStatus: Cluster['countedStatus'] = async (info) => ({
+    ...info,
+    countedPeers: Object.keys(info.peerMap)
+  })
+  readonly peerRoles: Cluster['peerRoles'] = () => ({})
   readonly missingRoot: Cluster['missingRoot'] = async () => undefined
   readonly privacy: Cluster['privacy'] = async () => ({ isPrivate: false, reason: 'the IPFS node is public' })
   readonly admit = async (): Promise<void> => {}

@@ -10,6 +10,7 @@ import {
   CodedPinInfo,
   CodedStatusInfo,
   ConnectGraph,
+  parseCid,
   ContentEntry,
   defaultPinOptions,
   DrainProgressInfo,
@@ -515,7 +516,7 @@ export class ClusterClient {
   /**
    * Returns the status of a CID on each peer. A CID that is not in the pinset is `unpinned`.
    *
-   * @param options - `counted` requests `countedPeers`, and `checkRoot` requests `missingRoot`
+   * @param options - `counted` requests what `verdictOf` needs, and `checkRoot` requests `missingRoot`
    */
   async status(
     cid: CID,
@@ -524,6 +525,12 @@ export class ClusterClient {
     const { local = false, counted = false, checkRoot = false } = options
     const path = `/pins/${cidToText(cid)}?local=${local}${counted ? '&counted=true' : ''}${checkRoot ? '&check-root=true' : ''}`
     return this.#requester.document('GET', path, CountedPinInfo, options)
+  }
+
+  /** Returns the roles that `replicasOf` needs beside the statuses of a listing. Undefined for a Go peer. */
+  async peerRoles(options: AbortOptions = {}): Promise<CountedPinInfo['peerRoles']> {
+    // The roles come with the status of any CID. This is the CID of no bytes.
+    return (await this.status(parseCid('bafkqaaa'), { ...options, local: true, counted: true })).peerRoles
   }
 
   /** Yields the status of the given CIDs, in no particular order. An empty list yields nothing. */
@@ -709,8 +716,9 @@ export class ClusterClient {
   }
 
   /** Returns the status of a CID on each peer, and explains both the status and the allocation. */
-  async explain(cid: CID, options: AbortOptions = {}): Promise<ExplainedPinInfo> {
-    return this.#requester.document('GET', `/pins/${cidToText(cid)}?explain=true`, ExplainedPinInfo, options)
+  async explain(cid: CID, options: AbortOptions & { counted?: boolean } = {}): Promise<ExplainedPinInfo> {
+    const path = `/pins/${cidToText(cid)}?explain=true${options.counted === true ? '&counted=true' : ''}`
+    return this.#requester.document('GET', path, ExplainedPinInfo, options)
   }
 
   /**

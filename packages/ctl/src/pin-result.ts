@@ -9,7 +9,7 @@ import { pinPrinter } from './output/pin.ts'
 import { statusPrinter } from './output/status.ts'
 import { namesFor } from './peer-names.ts'
 import { LateFollowers } from './output/late-followers.ts'
-import type { WaitTarget } from './wait.ts'
+import type { WaitTarget } from './wait/outcome.ts'
 
 export interface PinResultOptions {
   readonly flags: FlagValues<typeof pinResultFlags>
@@ -36,8 +36,8 @@ export async function printPinResult(
     output.print(pinPrinter(await namesFor(client, output)), pin)
     return
   }
-  const { settledStatus, waitFor } = await import('./wait.ts')
-  const checksRoot = target === 'pinned' && !flags['no-status']
+  const { settledStatus, waitFor } = await import('./wait/pin-wait.ts')
+  const checksRoot = target !== 'unpinned' && !flags['no-status']
   const waited = flags.wait
     ? await waitFor(client, pin.cid, {
         target,
@@ -67,5 +67,5 @@ function limitOf(pin: Pin, { flags, given, target, asked = 0 }: PinResultOptions
   if (given.has('wait-limit')) return flags['wait-limit']
   // Another owner of the CID can have raised the minimum of the pin, so the requested minimum takes precedence.
   const minimum = asked > 0 ? asked : pin.replicationFactorMin
-  return target === 'pinned' ? minimum : 0
+  return target === 'unpinned' ? 0 : minimum
 }

@@ -2,7 +2,7 @@ import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import type { CannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
 import { describe, expect, it } from '@jest/globals'
 import { GlobalPinInfo } from '@ipfs-cluster/api'
-import { hasFailed, isReached, outcomeOf, withoutUncountedPeers } from '../src/wait.ts'
+import { outcomeOf } from '../src/wait/outcome.ts'
 import { run } from './run.ts'
 
 const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
@@ -33,7 +33,7 @@ function peerWith(states: readonly (readonly string[])[], pin: object = {}): Pro
   })
 }
 
-describe('isReached', () => {
+describe('the status of a Go peer', () => {
   it.each([
     [['pinned', 'pinned', 'pinned'], 'pinned', 0, true],
     [['pinned', 'pinning', 'pinned'], 'pinned', 0, false],
@@ -45,14 +45,14 @@ describe('isReached', () => {
     [['unpinned', 'remote', 'unpinned'], 'unpinned', 0, false],
     [['unpinned', 'unpinned', 'unpinned'], 'unpinned', 0, true]
   ] as const)('%j to be %s on %d: %s', (statuses, target, limit, expected) => {
-    expect(isReached(info(...statuses), { target, limit, timeout: 0 })).toBe(expected)
+    expect(outcomeOf(info(...statuses), { target, limit }).state === 'reached').toBe(expected)
   })
 
   it('detects failures', () => {
     for (const status of ['undefined', 'cluster_error', 'pin_error', 'unpin_error']) {
-      expect(hasFailed(info('pinned', status))).toBe(true)
+      expect(outcomeOf(info('pinned', status), { target: 'pinned', limit: 0 }).state).toBe('failed')
     }
-    expect(hasFailed(info('pinned', 'unexpectedly_unpinned'))).toBe(false)
+    expect(outcomeOf(info('pinned', 'unexpectedly_unpinned'), { target: 'pinned', limit: 0 }).state).toBe('waiting')
   })
 })
 
@@ -70,10 +70,10 @@ it.each([
   ['everywhere', ['pinned', 'pinned', 'pinning'], 3, 'waiting'],
   ['without counted peers', ['pinned', 'pinned', 'pinned'], -1, 'waiting']
 ] as const)('a wait for a pin %s with %j and the limit %d is %s', (kind, statuses, limit, expected) => {
-  const countedPeers = { allocated: PEERS, everywhere: PEERS.slice(0, 2), 'without counted peers': [] }[kind]
-  const status = { ...info(...statuses), allocations: kind === 'allocated' ? PEERS : [], countedPeers }
-  const options = { target: 'pinned', limit, timeout: 0 } as const
-  expect(outcomeOf(withoutUncountedPeers(status, options), options)).toBe(expected)
+  const optional = { allocated: [], everywhere: PEERS.slice(2), 'without counted peers': PEERS }[kind]
+  const peerRoles = Object.fromEntries(optional.map((peer) => [peer, 'optional' as const]))
+  const status = { ...info(...statuses), allocations: kind === 'allocated' ? PEERS : [], peerRoles }
+  expect(outcomeOf(status, { target: 'pinned', limit }).state).toBe(expected)
 })
 
 describe('pin add --wait', () => {

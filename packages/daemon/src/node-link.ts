@@ -1,4 +1,4 @@
-import { isReleased, parseCid, parseStatusFilter } from '@ipfs-cluster/api'
+import { isHeld, isReleased, parseCid, parseStatusFilter } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { NodeChannel } from '@ipfs-cluster/core/ipfs'
 import type { Cluster } from '@ipfs-cluster/core'
@@ -75,7 +75,7 @@ export class NodeLink implements Startable {
     const cids = await settledPins(cluster, before, options)
     if (cids.length === 0) return []
     for await (const batch of cluster.local.list(parseStatusFilter(NOT_PINNED), options))
-      if (batch.length > 0) return []
+      if (batch.some(({ peers: [{ info }] }) => !isHeld(info, { toleratesLoss: true }))) return []
     return cids
   }
 

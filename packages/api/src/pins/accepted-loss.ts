@@ -21,16 +21,3 @@ export const AcceptedLoss = storedStruct('AcceptedLoss', {
   /** Time at which the loss was accepted. The acceptance covers the pins that were requested up to this time. */
   created: field('created', time)
 })
-
-/** The `error` of the status of a replica that is `pinned` without some blocks. */
-export function acceptedLossText(blocks: number): string {
-  return `the loss of ${blocks === 1 ? '1 block' : `${blocks} blocks`} is accepted`
-}
-
-/**
- * True for a replica that is `pinned` without blocks whose loss is accepted. Such a replica raises no alarm, but never
- * meets a request. The text marks it, because Go clients and peers know no other field or status.
- */
-export function hasAcceptedLoss({ status, error }: { status: string; error: string }): boolean {
-  return status === 'pinned' && /^the loss of \d+ blocks? is accepted/.test(error)
-}

@@ -1,56 +1,59 @@
-import { plainReason } from '@ipfs-cluster/api'
-import type { GlobalPinInfo, PeerId, TrackerStatus } from '@ipfs-cluster/api'
+import { DEGRADED, plainReason, replicasOf as countedReplicasOf, verdictOf } from '@ipfs-cluster/api'
+import type { CountedPinInfo, GlobalPinInfo, PeerId } from '@ipfs-cluster/api'
 
-/** Condition of a replica of a pin on one peer. */
-type ReplicationCondition = 'there' | 'busy' | 'failed' | 'missing'
+/** Condition of a replica on one peer, by its list in the verdict. A replica that is `uncounted` exists, but adds nothing. */
+const CONDITIONS = {
+  held: 'there',
+  claimed: 'there',
+  pending: 'busy',
+  unknown: 'missing',
+  missing: 'failed',
+  shared: 'uncounted'
+} as const
 
-const CONDITIONS: Readonly<Record<TrackerStatus, ReplicationCondition | undefined>> = {
-  undefined: 'missing',
-  cluster_error: 'missing',
-  pin_error: 'failed',
-  unpin_error: undefined,
-  pinned: 'there',
-  pinning: 'busy',
-  unpinning: undefined,
-  unpinned: 'missing',
-  remote: undefined,
-  pin_queued: 'busy',
-  unpin_queued: undefined,
-  sharded: 'there',
-  unexpectedly_unpinned: 'failed'
-}
+const SHARED = 'shares its IPFS node with another peer'
 
 export interface Replica {
   readonly peer: PeerId
   readonly peername: string
-  readonly state: ReplicationCondition
+  readonly state: (typeof CONDITIONS)[keyof typeof CONDITIONS]
+  /** Why the replica is `uncounted`. */
+  readonly note?: string
 }
 
 /**
  * Returns the state of an unhealthy erasure-coded pin. On every peer, the error of its status begins with that state.
  */
 export function codedStateOf({ peerMap }: GlobalPinInfo): 'degraded' | 'unreadable' | undefined {
-  const [first] = Object.values(peerMap)
-  return (['degraded', 'unreadable'] as const).find((state) => first?.error.startsWith(`${state}: `))
+  const { error = '' } = Object.values(peerMap)[0] ?? {}
+  if (error.startsWith(DEGRADED)) return 'degraded'
+  return error.startsWith('unreadable: ') ? 'unreadable' : undefined
 }
 
-/** Replicas that a pin should have, one for each peer that it is allocated to. Peers without a replica are left out. */
-export function replicasOf({ allocations, peerMap }: GlobalPinInfo): readonly Replica[] {
-  const allocated = new Set(allocations)
-  const replicas = Object.entries(peerMap).flatMap(([peer, { peername, status }]): Replica[] => {
-    const state = CONDITIONS[status]
-    // An unreachable peer does not count as a missing replica unless the pin is allocated to it.
-    if (state === undefined || (allocated.size > 0 && !allocated.has(peer) && state !== 'there')) return []
-    return [{ peer, peername, state }]
+/** True for a pin whose content is in shards, which are pins of their own. Such a pin has no replicas. */
+export function isSharded({ peerMap }: GlobalPinInfo): boolean {
+  return Object.values(peerMap).some(({ status }) => status === 'sharded')
+}
+
+/** Replicas that a pin should have, one for each peer that counts. */
+export function replicasOf(info: CountedPinInfo): readonly Replica[] {
+  if (isSharded(info)) return []
+  const replicas = countedReplicasOf(info)
+  const verdict = verdictOf({ replicationFactorMin: 1 }, replicas)
+  const lists = Object.keys(CONDITIONS) as (keyof typeof CONDITIONS)[]
+  return replicas.map(({ peer }): Replica => {
+    const peername = info.peerMap[peer]?.peername ?? ''
+    const list = lists.find((each) => verdict[each].includes(peer)) ?? 'unknown'
+    if (list === 'claimed' && verdict.state !== 'stored')
+      return { peer, peername, state: 'uncounted', note: 'only untrusted peers report a replica' }
+    return { peer, peername, state: CONDITIONS[list], ...(list === 'shared' && { note: SHARED }) }
   })
-  // Status listings omit the peers that are down, so those peers are added as missing replicas.
-  const down = [...allocated].filter((peer) => !(peer in peerMap))
-  return [...replicas, ...down.map((peer): Replica => ({ peer, peername: '', state: 'missing' }))]
 }
 
 /** True if a replica is lost or has failed. A replica that is queued or being pinned does not count. */
-export function lacksReplicas(info: GlobalPinInfo): boolean {
-  return replicasOf(info).some(({ state }) => state === 'missing' || state === 'failed')
+export function lacksReplicas(info: CountedPinInfo): boolean {
+  const isDropped = Object.values(info.peerMap).some(({ status }) => status === 'unexpectedly_unpinned')
+  return isDropped || replicasOf(info).some(({ state }) => state === 'missing' || state === 'failed')
 }
 
 /** Returns the allocated peers that do not respond. Status listings omit the peers that are down. */

@@ -10,7 +10,7 @@
  *
  * Restart: the position and the later pins are in a ledger.
  */
-import { isPeerId } from '@ipfs-cluster/api'
+import { isHeld, isPeerId } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import type { AbortOptions, EventSource } from '@ipfs-cluster/runtime'
 import { PAGE_SIZE } from '../content/verify/defaults.ts'
@@ -54,7 +54,7 @@ export class DrainVerification implements Controller {
   watch(queue: Queue): () => void {
     const { facts, events } = this.#components
     const onStatus = ({ cid, status }: PinTrackerEvents['pin:status']): void => {
-      if (status !== 'pinned') return
+      if (!isHeld({ status })) return
       const key = pinKey(cid)
       const add = (): void => queue.add(key)
       this.#ledger.put(key).then(add, add)

@@ -1,5 +1,5 @@
-import { ClusterError } from '@ipfs-cluster/api'
-import type { PeerId, PinInfo } from '@ipfs-cluster/api'
+import { ClusterError, isHeld } from '@ipfs-cluster/api'
+import type { PeerId } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { Backlog, withIdleTimeout } from '@ipfs-cluster/runtime'
 import type { WaitOptions } from '@ipfs-cluster/runtime'
@@ -51,7 +51,8 @@ export function contentPeers(
     isMaintained: (peer) => peerTable.get(peer).scheduling === 'maintenance',
     hasContent: async (peer, cid, { timeout = MEMBER_TIMEOUT, ...options }) => {
       try {
-        return isPinned(await call(peer, timeout, options, ({ signal }) => member(peer).status(cid, { signal })))
+        const info = await call(peer, timeout, options, ({ signal }) => member(peer).status(cid, { signal }))
+        return isHeld(info, { toleratesLoss: true })
       } catch (err) {
         options.signal?.throwIfAborted()
         return isRefusal(err) ? false : undefined
@@ -73,10 +74,6 @@ export function contentPeers(
       return all.filter((id) => id === peers.peerId || (!volunteers.has(id) && peers.trustOf(id) === 'trusted'))
     }
   }
-}
-
-function isPinned({ status }: PinInfo): boolean {
-  return status === 'pinned'
 }
 
 /**

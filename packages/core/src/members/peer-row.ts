@@ -60,6 +60,8 @@ export interface PeerRow extends PeerStatus {
   readonly peername: string
   /** Time of the peer's last ping; zero if there was none. */
   readonly lastSeen: Time
+  /** ID of the peer's IPFS node; absent unless the peer is up. */
+  readonly ipfsId?: string
   /** Addresses of the peer's IPFS node; empty unless the peer is up. */
   readonly ipfsAddresses: readonly Multiaddr[]
 }

@@ -401,7 +401,7 @@ export class PeerTable implements Startable {
 function labelsOf(
   ping: ReceivedMetric | undefined,
   member: KnownMember | undefined
-): Pick<PeerRow, 'peername' | 'lastSeen' | 'ipfsAddresses'> {
+): Pick<PeerRow, 'peername' | 'lastSeen' | 'ipfsId' | 'ipfsAddresses'> {
   const { peername = '', lastSeen = 0 } = member ?? {}
   if (ping === undefined)
     return { peername, lastSeen: lastSeen === 0 ? Time.ZERO : Time.fromDate(new Date(lastSeen)), ipfsAddresses: [] }
@@ -409,6 +409,7 @@ function labelsOf(
   return {
     peername: value.peername || peername,
     lastSeen: Time.fromUnixNanoseconds(ping.receivedAt),
+    ipfsId: value.ipfsId,
     ipfsAddresses: value.ipfsAddresses
   }
 }

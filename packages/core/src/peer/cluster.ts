@@ -15,7 +15,8 @@ import type { Admission, Gate } from '../access/admission/gate.ts'
 import type { Caller } from '../access/admission/index.ts'
 import { creatorFor } from '../access/creations.ts'
 import { readHistories } from '../consensus/histories.ts'
-import { countedPeers } from '../members/status/counted-peers.ts'
+import { countedStatus, peerRoles } from '../members/status/counted-peers.ts'
+import type { CountedStatusComponents } from '../members/status/counted-peers.ts'
 import { explainStatuses } from '../members/status/explain.ts'
 import { upgradeCluster } from '../members/trust/upgrade.ts'
 import type { PinCidOptions } from '../operations/pin/interface.ts'
@@ -55,7 +56,6 @@ export function clusterFor(useCases: UseCases, admission: Admission, caller: Cal
     state: consensus.state,
     metrics,
     holdings,
-    pinsWithAcceptedLoss: async () => [...holdings.latest().withAcceptedLoss()],
     confirmed: useCases.confirmed,
     content: contentView(useCases),
     denylist: denylistView(useCases, gate, (cid, options) => cluster.unpin(cid, options)),
@@ -248,7 +248,8 @@ function statusMethods(
   | 'status'
   | 'statusAll'
   | 'listStatuses'
-  | 'countedPeers'
+  | 'countedStatus'
+  | 'peerRoles'
   | 'missingRoot'
   | 'privacy'
   | 'explain'
@@ -256,11 +257,18 @@ function statusMethods(
   | 'recoverLocal'
   | 'recoverAll'
 > {
-  const { statuses, pinning, local, recoverLocal, consensus, policySurvey, peers } = useCases
+  const { statuses, pinning, local, recoverLocal, consensus, policySurvey, peers, peerTable, confirmations } = useCases
+  const counting: CountedStatusComponents = {
+    state: consensus.state,
+    peers,
+    members: () => peerTable.members().map(({ id }) => id),
+    checkShards: (pin, options) => confirmations.confirm(pin, { ...options, proof: 'none' })
+  }
   return {
     ...reads(statuses, 'status', 'statusAll'),
     listStatuses: (filter, options) => statuses.list(filter, options),
-    countedPeers: (status, options) => countedPeers({ state: consensus.state, peers }, status, options),
+    countedStatus: (status, options) => countedStatus(counting, status, options),
+    peerRoles: () => peerRoles(counting),
     missingRoot: (cid, options) => explainMissingRoot(useCases, consensus.state, cid, options),
     privacy: (options) => privacyOf(useCases, options),
     async explain(cid, options) {

@@ -4,6 +4,7 @@ import type {
   BlockQuery,
   ClusterFacts,
   EmptiedTrash,
+  CountedPinInfo,
   GlobalPinInfo,
   Histories,
   ClusterUpgrade,
@@ -11,6 +12,7 @@ import type {
   InvitationSettings,
   MissingBlocks,
   PeerId,
+  PeerRole,
   Pin,
   PinResult,
   PinChanges,
@@ -84,8 +86,6 @@ export interface Cluster {
   readonly metrics: ClusterMetrics
   /** The holdings of the peers: the pins that their IPFS nodes store. */
   readonly holdings: Pick<ClusterHoldings, 'refresh'>
-  /** The keys of the pins that lack blocks whose loss is accepted, as of the last poll of the peers. */
-  pinsWithAcceptedLoss(): Promise<string[]>
   /** Pins that have their minimum number of replicas. */
   readonly confirmed: ConfirmedPins
   /** Content as stored by the peers of the cluster. */
@@ -181,8 +181,10 @@ export interface Cluster {
    * read.
    */
   status(cid: CID, options?: AbortOptions): Promise<GlobalPinInfo>
-  /** The peers of a status whose replicas count toward the minimum of its pin. */
-  countedPeers(status: GlobalPinInfo, options?: AbortOptions): Promise<PeerId[]>
+  /** Adds to a status what a client needs to decide whether its pin is stored. */
+  countedStatus(status: GlobalPinInfo, options?: AbortOptions): Promise<CountedPinInfo>
+  /** The other members whose replicas count less than those of an ordinary trusted peer. */
+  peerRoles(): Record<PeerId, PeerRole>
 
   /**
    * Checks whether a pin can find its root block in a private cluster. Takes at most a second.

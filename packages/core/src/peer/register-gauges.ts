@@ -40,9 +40,11 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('pins', () => consensus.state.count())
   gauge('trash_pins', () => useCases.localTrash.usage.pins)
   gauge('trash_bytes', () => useCases.localTrash.usage.bytes)
-  const counts = async (): Promise<StatusCounts> => useCases.damageReports.counts(await tracker.lastCounts())
+  const counts = async (toleratesLoss = false): Promise<StatusCounts> =>
+    useCases.damageReports.counts(await tracker.lastCounts(), { toleratesLoss })
+  // An accepted loss must not raise the alert for failed pins.
   for (const status of ['pin_queued', 'pinning', 'pin_error'] as const) {
-    gauge(`pins_${status}`, async () => (await counts()).statuses[status] ?? 0)
+    gauge(`pins_${status}`, async () => (await counts(true)).statuses[status] ?? 0)
   }
   gauges('pins_by_status', async () => {
     const { statuses, comparedAt } = await counts()

@@ -73,7 +73,9 @@ async function setUp(creator = SELF) {
   }
   const requests = new PinRequests({ ...base, accepted: NO_ACCEPTED })
   const confirm = async ({ cid }: { cid: CID }) =>
-    world.replicated.some((each) => each.equals(cid)) ? undefined : { reason: '1 of 2', isRefused: false }
+    world.replicated.some((each) => each.equals(cid))
+      ? undefined
+      : { reason: '1 of 2', state: 'pending' as const, isRefused: false }
   const holders = {
     hasAcceptedLoss: () => false,
     replicasOf: () => ({ held: [creator], presumed: [], unknown: [] })

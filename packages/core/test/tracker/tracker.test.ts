@@ -17,6 +17,7 @@ import {
 import { until } from '@ipfs-cluster/testing/until'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { DamageRecord, DamageReports } from '../../src/content/verify/index.ts'
+import { CorrectedStatuses } from '../../src/members/corrected-statuses.ts'
 import { KuboError } from '../../src/ipfs/index.ts'
 import { encodePin, pinKey } from '../../src/state/codec/index.ts'
 import { AUDIT_SIZE, DEFAULT_CONCURRENT_PINS, MAX_LISTED_HOLDINGS, MAX_OVERCOMMIT } from '../../src/tracker/defaults.ts'
@@ -1225,9 +1226,8 @@ describe('a listing with a damaged replica', () => {
     const damaged = new DamageRecord({ datastore: scratchDatastore(), logger: nullLogger, peerId: PEER, state, ipfs })
     await damaged.add(testCid(2))
     const keys = numbers?.map((n) => pinKey(testCid(n)))
-    const infos = (await collect(new DamageReports({ damaged, ipfs }).listing(tracker, filter, { keys })))
-      .flat()
-      .map(infoOf)
+    const statuses = new CorrectedStatuses({ tracker, damageReports: new DamageReports({ damaged, ipfs }), ipfs: {} })
+    const infos = (await collect(statuses.list(filter, { keys }))).flat().map(infoOf)
     expect(infos.map((info) => `${numberOf(info)} ${info.status}`).sort()).toEqual(expected)
   })
 })

@@ -3,13 +3,13 @@ import { escapeControls } from '@ipfs-cluster/api'
 import type { Alias } from '@ipfs-cluster/api'
 import { ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
-import { StallError } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { versionNumber } from '@ipfs-cluster/snapshots/run'
 import type { CID } from 'multiformats/cid'
 import { EXIT } from '../exit-status.ts'
-import { neverStoredHints } from '../wait.ts'
+import { neverStoredHints } from '../wait/pin-wait.ts'
+import { NoReplyError, untilReply } from '../wait/retry.ts'
 
 /** Milliseconds between two requests. */
 const DELAY = { first: 50, max: 1000 }
@@ -56,7 +56,7 @@ export async function waitForAlias(
   let ownVersion: string | undefined
   try {
     for (let delay = DELAY.first; ; delay = Math.min(2 * delay, DELAY.max)) {
-      const alias = await client.aliases.get(name, { signal })
+      const alias = await untilReply((options) => client.aliases.get(name, options), { signal, line })
       const { state, reason = '', version, isFork } = alias.versions.find((each) => each.cid.equals(cid)) ?? {}
       const hasWaited = performance.now() - start > GRACE
       if (state === 'failed') throw new Error(`the version has failed: ${reason}`)
@@ -79,7 +79,7 @@ export async function waitForAlias(
   } catch (error) {
     const isTimeout = signal?.aborted === true
     const reason = isTimeout ? `timed out: ${lastReason}` : messageOf(error)
-    const hints = error instanceof StallError ? [error.next] : cid && (await neverStoredHints(client, cid))
+    const hints = error instanceof NoReplyError ? error.hints : cid && (await neverStoredHints(client, cid))
     throw new ExitError(
       `error : waiting for the alias: ${escapeControls(reason)}`,
       isTimeout ? EXIT.timedOut : EXIT.failed,

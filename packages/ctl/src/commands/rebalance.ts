@@ -3,7 +3,7 @@ import { refuseTogether, waitFlags } from '../arguments/flags.ts'
 import { CtlCommand } from '../command.ts'
 import { planPrinter, rebalancePrinter } from '../output/rebalance.ts'
 import { namesFor } from '../peer-names.ts'
-import { poll } from '../wait.ts'
+import { poll } from '../wait/poll.ts'
 
 const flags = {
   'dry-run': bool({ summary: 'show the moves, and why a peer gets no pins, without starting' }),
@@ -42,7 +42,7 @@ reached its size limit.
       const last = await poll(
         'rebalancing',
         { timeout: flags['wait-timeout'], line: new LiveLine(this.context.stderr) },
-        () => client.rebalanceProgress(),
+        (options) => client.rebalanceProgress(options),
         ({ state, done, total }) => (state === 'idle' ? undefined : `waiting: ${done} of ${total} moves done`)
       )
       output.print(rebalancePrinter, last)

@@ -1,8 +1,10 @@
 import { cidToText } from '@ipfs-cluster/api'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { ExitError } from '@ipfs-cluster/cli-kit'
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import { EXIT } from '../exit-status.ts'
 import { countOf } from '../output/text/humanize.ts'
+import { untilReply } from '../wait/retry.ts'
 import type { ImportRun } from './interface.ts'
 import { ReplicaCheck } from './replicas.ts'
 
@@ -25,9 +27,14 @@ export async function confirm(run: ImportRun): Promise<void> {
   const census = new Census(run, start)
   report.progress('Checking replicas', 0)
   if (wait === undefined) return census.take(true)
+  const signal = wait.timeout > 0 ? AbortSignal.timeout(wait.timeout) : undefined
   for (let delay = MIN_DELAY; ; delay = Math.min(2 * delay, MAX_DELAY)) {
     const before = performance.now()
-    await census.take(false)
+    // A listing can take longer than any fixed limit, so only the timer of the destination ends a request.
+    await untilReply(() => census.take(false), { signal }).catch((error: unknown) => {
+      if (signal?.aborted !== true) throw error
+      throw new ExitError('error : --wait-timeout has passed, and the peer does not respond', EXIT.timedOut)
+    })
     const now = performance.now()
     report.progress('Replicating', counts.complete, counts.listed)
     if (counts.complete + run.failed.size === counts.listed) return

@@ -3,6 +3,7 @@ import { pickLabels, withPinChanges } from '@ipfs-cluster/api'
 import type {
   AddParams,
   BatchResult,
+  CountedPinInfo,
   GlobalPinInfo,
   PeerId,
   Pin,
@@ -51,8 +52,12 @@ export class Destination {
     return this.#stream((options) => this.#client.statusAll(0, options))
   }
 
-  async status(cid: CID): Promise<GlobalPinInfo> {
-    return this.#call((options) => this.#client.status(cid, options))
+  async status(cid: CID): Promise<CountedPinInfo> {
+    return this.#call((options) => this.#client.status(cid, { ...options, counted: this.isExtended }))
+  }
+
+  async peerRoles(): Promise<CountedPinInfo['peerRoles']> {
+    return this.isExtended ? this.#call((options) => this.#client.peerRoles(options)) : undefined
   }
 
   /** The number of peers that would store a pin for every peer. The status of any CID lists them, for every role. */

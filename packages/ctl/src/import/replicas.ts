@@ -1,5 +1,5 @@
-import { plainReason } from '@ipfs-cluster/api'
-import type { GlobalPinInfo, Pin } from '@ipfs-cluster/api'
+import { replicasOf, shortfallOf, statusReason, verdictOf } from '@ipfs-cluster/api'
+import type { CountedPinInfo, Pin, Replica } from '@ipfs-cluster/api'
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import type { CID } from 'multiformats/cid'
 import type { Destination } from './destination.ts'
@@ -7,25 +7,22 @@ import type { Destination } from './destination.ts'
 /** Whether a pin has its minimum number of replicas, can still get them, or cannot. */
 export type Verdict = { state: 'complete' | 'pending' } | { state: 'missing'; reason: string }
 
-/** Statuses of a peer that is fetching a pin, or has not received the pin yet. */
-const IN_PROGRESS = new Set(['pin_queued', 'pinning', 'remote', 'unpinned'])
-
 /** @param minimum - the minimum replication factor; -1 requires every reachable peer that does not skip the pin */
-export function verdictOf({ peerMap, allocations }: GlobalPinInfo, minimum: number): Verdict {
-  const all = Object.values(peerMap)
-  const peers =
-    allocations !== null && allocations.length > 0
-      ? allocations.flatMap((peer) => peerMap[peer] ?? [])
-      : all.filter(({ status }) => status !== 'remote' && status !== 'cluster_error')
-  const needed = Math.max(1, minimum > 0 ? minimum : peers.length)
-  const pinned = peers.filter(({ status }) => status === 'pinned').length
-  if (pinned >= needed) return { state: 'complete' }
-  const failed = peers.filter(({ status }) => status !== 'pinned' && !IN_PROGRESS.has(status))
-  // A listing omits an allocated peer until the pin has reached that peer, so omitted peers count as pending.
-  if ((allocations?.length || peers.length) - failed.length >= needed) return { state: 'pending' }
-  const peer = failed[0] ?? all[0]
-  const cause = peer === undefined ? '' : `. ${peer.peername}: ${plainReason(peer.error) || peer.status}`
-  return { state: 'missing', reason: `${pinned} of ${needed} replicas${cause}` }
+export function progressOf(info: CountedPinInfo, minimum: number): Verdict {
+  const { peerMap } = info
+  const replicas = replicasOf(info).flatMap((replica): Replica | [] => {
+    const { status } = peerMap[replica.peer] ?? {}
+    // A listing omits an allocated peer until the pin has reached that peer.
+    if (status === undefined) return { ...replica, evidence: 'pending' }
+    // The peer would need minutes to notice, so the import retries this pin.
+    if (status === 'unexpectedly_unpinned') return { ...replica, evidence: 'missing' }
+    return status === 'cluster_error' && !info.allocations?.length ? [] : replica
+  })
+  const verdict = verdictOf({ replicationFactorMin: minimum, needsAll: minimum <= 0 }, replicas)
+  if (verdict.state === 'stored') return { state: 'complete' }
+  if (verdict.state === 'pending' && replicas.length >= verdict.needed) return { state: 'pending' }
+  const nameOf = (peer: string): string => peerMap[peer]?.peername || peer
+  return { state: 'missing', reason: shortfallOf(verdict, nameOf, (peer) => statusReason(peerMap[peer])) }
 }
 
 /** Checks the replicas of a set of pins. Statuses lack the replication factors, so this set stores them. */
@@ -45,24 +42,32 @@ export class ReplicaCheck {
   }
 
   /** Yields a verdict for each pin that is in the pinset, except for shards. */
-  async *run(destination: Pick<Destination, 'status' | 'statuses'>): AsyncGenerator<[CID, Verdict], void, void> {
+  async *run(
+    destination: Pick<Destination, 'status' | 'statuses' | 'peerRoles'>
+  ): AsyncGenerator<[CID, Verdict], void, void> {
     if (this.#byMinimum.size === 0) return
     const sharded: CID[] = []
-    // Statuses do not link shards to their root, so the worst shard stands for all sharded content.
+    const peerRoles = await destination.peerRoles()
+    // A Go peer does not link shards to their root, so there the worst shard stands for all sharded content.
     let worstShard: Verdict = { state: 'complete' }
     for await (const info of destination.statuses()) {
       const { cid } = info
       const [minimum] = this.#byMinimum.entries().find(([, pins]) => pins.has(cid.bytes)) ?? []
       if (minimum === undefined) continue
-      let verdict = verdictOf(info, minimum)
+      let verdict = progressOf({ ...info, peerRoles }, minimum)
       // Go peers confirm a direct pin only in the status of that single CID, so that status is requested too.
       if (verdict.state === 'missing' && this.#direct.has(cid.bytes))
-        verdict = verdictOf(await destination.status(cid), minimum)
+        verdict = progressOf(await destination.status(cid), minimum)
       if (Object.values(info.peerMap).some(({ status }) => status === 'sharded')) sharded.push(cid)
       else if (!this.#shards.has(cid.bytes)) yield [cid, verdict]
       else if (verdict.state === 'missing') worstShard = { ...verdict, reason: `a shard has ${verdict.reason}` }
       else if (worstShard.state === 'complete') worstShard = verdict
     }
-    for (const cid of sharded) yield [cid, worstShard]
+    for (const cid of sharded) {
+      const { shards } = await destination.status(cid)
+      if (shards === undefined) yield [cid, worstShard]
+      else if (shards.state === 'stored') yield [cid, { state: 'complete' }]
+      else yield [cid, shards.state === 'pending' ? { state: 'pending' } : { state: 'missing', reason: shards.reason }]
+    }
   }
 }

@@ -1,4 +1,12 @@
-import { cidToText, compareText, escapeControls, GlobalPinInfo, PinCountsInfo, plainReason } from '@ipfs-cluster/api'
+import {
+  cidToText,
+  compareText,
+  escapeControls,
+  GlobalPinInfo,
+  isHeld,
+  PinCountsInfo,
+  plainReason
+} from '@ipfs-cluster/api'
 import type { PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
@@ -92,7 +100,7 @@ function statusRow(info: GlobalPinInfo, nameOf: NameOf, scope: StatusScope): Cel
     .filter(({ status }) => status !== 'remote')
     .concat(missing.map((peer) => ({ name: nameOf(peer), status: absence, error: '' })))
     .sort((a, b) => compareNames(a.name, b.name))
-  const others = holders.filter(({ status }) => status !== 'pinned')
+  const others = holders.filter((each) => !isHeld(each))
   const isUniform =
     summary !== 'error' && holders.every(({ status }) => status === holders[0]?.status && status !== absence)
   const pinned = holders.length - others.length

@@ -1,6 +1,6 @@
 import { GlobalPinInfo, PinInfoShort } from '@ipfs-cluster/api'
 import { expect, it } from '@jest/globals'
-import { verdictOf } from '../../src/import/replicas.ts'
+import { progressOf } from '../../src/import/replicas.ts'
 
 it.each<[number, PinInfoShort['status'][], string]>([
   [2, ['pinned', 'pinned', 'remote'], 'complete'],
@@ -15,5 +15,5 @@ it.each<[number, PinInfoShort['status'][], string]>([
 ])('a pin with the minimum %d and the statuses %j is %s', (minimum, statuses, state) => {
   const peerMap = Object.fromEntries(statuses.map((status, i) => [i, { ...PinInfoShort.zero(), status }]))
   const info = { ...GlobalPinInfo.zero(), peerMap, allocations: minimum > 0 ? ['0', '1'] : [] }
-  expect(verdictOf(info, minimum).state).toBe(state)
+  expect(progressOf(info, minimum).state).toBe(state)
 })

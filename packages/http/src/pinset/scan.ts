@@ -1,5 +1,5 @@
 import { controlKey, parseCid, quote, Time } from '@ipfs-cluster/api'
-import type { PeerId, PinType } from '@ipfs-cluster/api'
+import type { AllocatedPin, PeerId, PinType, Requirement } from '@ipfs-cluster/api'
 import { keyOfCidText } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
 import type { Cluster } from '@ipfs-cluster/core'
 import { creationTime, typeBitsOf } from '@ipfs-cluster/core/internal-do-not-import/state'
@@ -17,8 +17,8 @@ const UNNAMED = '"name":""'
 
 /** A pin that a scan has found. */
 export interface FoundPin extends CreationPlace {
-  /** Peers that the pin is allocated to. An empty list means every peer. */
-  readonly allocations: readonly PeerId[]
+  /** Returns the fields that determine the replicas of the pin. */
+  readonly placed: () => AllocatedPin & Requirement
 }
 
 /** Members of the line of a pin that a scan needs. */
@@ -28,6 +28,7 @@ interface PinJson {
   readonly name: string
   readonly metadata: Readonly<Record<string, string>> | null
   readonly allocations: readonly PeerId[]
+  readonly replication_factor_min: number
   readonly max_depth: number
   readonly timestamp: string
 }
@@ -63,7 +64,8 @@ export async function* scan(
       (line) => JSON.parse(line) as PinJson
     )
     const ownerNames = hasOwners && cluster !== undefined ? await namesOfOwners(cluster, pins) : undefined
-    for (const { cid, type, name, metadata, allocations, max_depth: maxDepth, timestamp } of pins) {
+    for (const pin of pins) {
+      const { cid, type, name, metadata, allocations, max_depth: maxDepth, timestamp } = pin
       if (types !== 0 && (typeBitsOf({ type, maxDepth }) & types) === 0) continue
       if (filter.peer !== undefined && allocations.length > 0 && !allocations.includes(filter.peer)) continue
       const key = keyOfCidText(cid)
@@ -71,11 +73,15 @@ export async function* scan(
       const entries = new Map(Object.entries(metadata ?? {}))
       const names = [name, ...(ownerNames?.get(cid) ?? [])]
       if (names.some((each) => matches({ name: each, metadata: entries }, created))) {
-        found.push({ key, created, allocations })
+        found.push({ key, created, placed: () => placedPin(pin) })
       }
     }
     if (found.length > 0) yield found
   }
+}
+
+function placedPin({ cid, metadata, allocations, replication_factor_min: min }: PinJson): AllocatedPin & Requirement {
+  return { cid: parseCid(cid), metadata, allocations, replicationFactorMin: min }
 }
 
 async function namesOfOwners(

@@ -16,7 +16,7 @@ import type { PinRequest } from './pin-request.ts'
 import type { PinResults, PinStatus } from './pin-status.ts'
 import { search } from './search.ts'
 import { StatusPredicate } from './status-predicate.ts'
-import { pinsvcStatusOf, STATUS_CONCURRENCY } from './pinsvc-status.ts'
+import { requestStatus, STATUS_CONCURRENCY } from './pinsvc-status.ts'
 import type { PinsvcStatus } from './pinsvc-status.ts'
 
 /**
@@ -27,7 +27,7 @@ const MAX_SEARCHES = 3
 
 type ServedCluster = Pick<
   Cluster,
-  'state' | 'pin' | 'unpin' | 'status' | 'listStatuses' | 'pinsWithAcceptedLoss' | 'members'
+  'state' | 'pin' | 'unpin' | 'status' | 'listStatuses' | 'countedStatus' | 'peerRoles' | 'members'
 >
 
 /** Pinning service over a cluster. Its pins are the data pins and the erasure-coded pins of the pinset. */
@@ -158,10 +158,7 @@ export class PinsetService implements PinningService {
   }
 
   async #describe(pin: Pin, peers: LivePeers, options: AbortOptions): Promise<PinStatus> {
-    const { peerMap } = await this.#cluster.status(pin.cid, options)
-    const status = pinsvcStatusOf({ allocations: pin.allocations, peerMap }, (peer) => peers.isDown(peer))
-    // A pin that no peer reports yet is about to be pinned.
-    return pinStatus(pin, status ?? 'queued', peers)
+    return pinStatus(pin, await requestStatus(this.#cluster, pin, peers, options), peers)
   }
 
   #queued(pin: Pin): PinStatus {
@@ -169,7 +166,7 @@ export class PinsetService implements PinningService {
   }
 
   #peers(): LivePeers {
-    return new LivePeers(this.#cluster.members.rows())
+    return new LivePeers(this.#cluster)
   }
 
   /** Shards, and sharded pins without an erasure code, are not pins of the service. */

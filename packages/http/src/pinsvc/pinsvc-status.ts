@@ -1,5 +1,8 @@
-import { hasAcceptedLoss, TrackerStatusBits } from '@ipfs-cluster/api'
-import type { GlobalPinInfo, PeerId, StatusFilter } from '@ipfs-cluster/api'
+import { replicasOf, TrackerStatusBits, verdictOf } from '@ipfs-cluster/api'
+import type { PeerId, Pin, ReportedPin, Requirement, StatusFilter } from '@ipfs-cluster/api'
+import type { Cluster } from '@ipfs-cluster/core'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { LivePeers } from './live-peers.ts'
 
 /** Status of a pin in the specification. */
 export type PinsvcStatus = 'queued' | 'pinning' | 'pinned' | 'failed'
@@ -8,35 +11,38 @@ export const PINSVC_STATUSES: readonly PinsvcStatus[] = ['queued', 'pinning', 'p
 /** Number of concurrent status requests for the pins of a page. */
 export const STATUS_CONCURRENCY = 32
 
-const { cluster_error, pin_error, unpin_error, pin_queued, pinning, pinned } = TrackerStatusBits
+const { cluster_error, pin_error, unpin_error, pin_queued, pinning } = TrackerStatusBits
 
-/** Maps the tracker statuses of a single peer to the statuses of the specification. The first match applies. */
-const TRACKER_STATUSES: readonly (readonly [status: PinsvcStatus, statuses: StatusFilter])[] = [
-  ['failed', cluster_error | pin_error | unpin_error],
-  ['queued', pin_queued],
-  ['pinning', pinning],
-  ['pinned', pinned]
-]
-
-/** Tracker statuses that keep a pin from being `pinned`. Peers can list them without reading all pins. */
+/** Tracker statuses that can keep a pin from being `pinned`. Peers can list them without reading all pins. */
 export const UNSETTLED: StatusFilter = cluster_error | pin_error | unpin_error | pin_queued | pinning
 
+/** Requests the status of a pin from its peers. */
+export async function requestStatus(
+  cluster: Pick<Cluster, 'status' | 'countedStatus'>,
+  pin: Pin,
+  peers: LivePeers,
+  options: AbortOptions
+): Promise<PinsvcStatus> {
+  const info = await cluster.countedStatus(await cluster.status(pin.cid, options), options)
+  return pinsvcStatusOf({ ...info, allocations: pin.allocations }, pin, (peer) => peers.isDown(peer))
+}
+
 /**
- * Combines the statuses of a pin on its peers. Peers that the pin is not allocated to do not count. Peers that are down
- * do not count either, unless all are down.
- *
- * @returns undefined if no peer works on the pin yet
+ * Maps the verdict on a pin to a status of the specification. A pin for every peer needs all peers that are up, or any
+ * peer if all are down.
  */
 export function pinsvcStatusOf(
-  { allocations, peerMap }: Pick<GlobalPinInfo, 'allocations' | 'peerMap'>,
+  info: ReportedPin,
+  { replicationFactorMin }: Requirement,
   isDown: (peer: PeerId) => boolean
-): PinsvcStatus | undefined {
-  const isEverywhere = allocations === null || allocations.length === 0
-  const holders = Object.entries(peerMap).filter(([peer]) => isEverywhere || allocations.includes(peer))
-  const alive = holders.filter(([peer]) => !isDown(peer))
-  let union: StatusFilter = 0
-  // A client may delete its own copy of a pin that is `pinned`, so a replica that lacks blocks has failed.
-  for (const [, info] of alive.length > 0 ? alive : holders)
-    union |= hasAcceptedLoss(info) ? pin_error : TrackerStatusBits[info.status]
-  return TRACKER_STATUSES.find(([, statuses]) => (statuses & union) !== 0)?.[0]
+): PinsvcStatus {
+  const all = replicasOf(info)
+  const needsAll = replicationFactorMin <= 0
+  const up = all.filter(({ peer }) => !isDown(peer))
+  const { state, count, pending } = verdictOf({ replicationFactorMin, needsAll }, needsAll && up.length > 0 ? up : all)
+  if (state === 'stored') return 'pinned'
+  // Clients remove failed pins, so a pin that may only wait for a peer to return has not failed.
+  if (state === 'failed' || (state === 'unknown' && count + pending.length === 0)) return 'failed'
+  const isQueued = pending.some((peer) => info.peerMap[peer]?.status !== 'pinning')
+  return isQueued || (state === 'pending' && pending.length === 0) ? 'queued' : 'pinning'
 }

@@ -11,7 +11,7 @@ import { LivePeers } from './live-peers.ts'
 import type { ListQuery } from './parameters.ts'
 import type { PinRequest } from './pin-request.ts'
 import type { PinResults, PinStatus } from './pin-status.ts'
-import { pinsvcStatusOf, STATUS_CONCURRENCY } from './pinsvc-status.ts'
+import { requestStatus, STATUS_CONCURRENCY } from './pinsvc-status.ts'
 import type { PinsvcStatus } from './pinsvc-status.ts'
 import { StatusPredicate } from './status-predicate.ts'
 
@@ -23,7 +23,7 @@ const MAX_DELEGATES = 20
  * with its own ID.
  */
 export class RequestService implements PinningService {
-  readonly #cluster: Pick<Cluster, 'state' | 'status' | 'listStatuses' | 'pinsWithAcceptedLoss' | 'members'>
+  readonly #cluster: Pick<Cluster, 'state' | 'status' | 'listStatuses' | 'countedStatus' | 'peerRoles' | 'members'>
   readonly #requests: OwnedRequests
 
   constructor(cluster: Cluster, requests: OwnedRequests) {
@@ -120,7 +120,7 @@ export class RequestService implements PinningService {
   async #countFromUsage(query: ListQuery, predicate: StatusPredicate | undefined): Promise<number | undefined> {
     const { cids, name, metadata, before, after, statuses } = query
     const isFiltered = cids !== undefined || name !== '' || metadata.size > 0 || [before, after].some(Number.isFinite)
-    if (isFiltered || predicate?.matchesSettled === false || predicate?.hasUnavailable === true) return undefined
+    if (isFiltered || predicate?.matchesSettled === false || predicate?.needsAllocations === true) return undefined
     const unsettled = predicate === undefined ? [] : predicate.unsettled.all
     if (unsettled === undefined) return undefined
     const { pins, failed } = await this.#requests.usage()
@@ -135,11 +135,8 @@ export class RequestService implements PinningService {
   }
 
   async #describe(owned: OwnedPin, options: AbortOptions): Promise<PinStatus> {
-    const peers = this.#peers()
-    const status =
-      statusWithoutPin(owned) ??
-      pinsvcStatusOf(await this.#cluster.status(owned.pin.cid, options), (peer) => peers.isDown(peer))
-    return this.#pinStatus(owned, status ?? 'queued')
+    const status = statusWithoutPin(owned) ?? (await requestStatus(this.#cluster, owned.pin, this.#peers(), options))
+    return this.#pinStatus(owned, status)
   }
 
   #pinStatus({ request: { id, created }, pin, verdict }: OwnedPin, status: PinsvcStatus): PinStatus {
@@ -153,14 +150,14 @@ export class RequestService implements PinningService {
   }
 
   #peers(): LivePeers {
-    return new LivePeers(this.#cluster.members.rows())
+    return new LivePeers(this.#cluster)
   }
 }
 
 function hasStatus(owned: OwnedPin, { statuses }: ListQuery, predicate: StatusPredicate | undefined): boolean {
-  const { cid, allocations } = owned.pin
+  const { pin } = owned
   const status = statusWithoutPin(owned)
-  return (status === undefined ? predicate?.matches(pinKey(cid), allocations ?? []) : statuses?.has(status)) !== false
+  return (status === undefined ? predicate?.matches(pinKey(pin.cid), () => pin) : statuses?.has(status)) !== false
 }
 
 function statusWithoutPin({ verdict }: OwnedPin): PinsvcStatus | undefined {

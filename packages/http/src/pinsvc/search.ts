@@ -30,7 +30,7 @@ export interface Found {
 export function search(state: PinState, options: SearchOptions): Promise<Found> {
   const { filter, status } = options
   const unsettled = status === undefined ? new Map<string, boolean>() : status.unsettled.all
-  if (unsettled === undefined || filter.name !== '' || filter.metadata.size > 0 || status?.hasUnavailable === true)
+  if (unsettled === undefined || filter.name !== '' || filter.metadata.size > 0 || status?.needsAllocations === true)
     return searchAll(state, options)
   if (status?.matchesSettled === false) return searchUnsettled(state, unsettled, options)
   return searchRecent(state, unsettled, options)
@@ -41,8 +41,8 @@ async function searchAll(state: PinState, { filter, status, size, behind, signal
   const newest = new TopK(size, compareNewest)
   let count = 0
   for await (const pins of scan(state, filter, { types: ROOT_TYPES, ...(signal && { signal }) })) {
-    for (const { created, key, allocations } of pins) {
-      if (status?.matches(key, allocations) === false) continue
+    for (const { created, key, placed } of pins) {
+      if (status?.matches(key, placed) === false) continue
       count++
       const place = { created, key }
       if (behind === undefined || compareNewest(behind, place) < 0) newest.add(place)

@@ -1,3 +1,4 @@
+import { isHeld } from '@ipfs-cluster/api'
 import type { AllocationInfo, ExplainedPinInfo, GlobalPinInfo, PeerVerdictInfo } from '@ipfs-cluster/api'
 import { verdictReason } from '@ipfs-cluster/core/allocator'
 import type { AllocationExplanation, PeerVerdict } from '@ipfs-cluster/core/allocator'
@@ -10,7 +11,7 @@ export function explainedInfo({ info, allocation, policy, neverStored }: PinExpl
 
 function allocationInfo(explanation: AllocationExplanation, info: GlobalPinInfo): AllocationInfo {
   const { outcome, allocations, error = '', allocateBy, peers } = explanation
-  const verdicts = peers.map((each) => verdictInfo(each, info.peerMap[each.peer]?.status === 'pinned'))
+  const verdicts = peers.map((each) => verdictInfo(each, isHeld(info.peerMap[each.peer])))
   return { outcome, allocations, error, allocateBy: [...allocateBy], peers: verdicts }
 }
 

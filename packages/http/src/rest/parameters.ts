@@ -57,7 +57,7 @@ export const explainFlag = flag(
   'Explain the allocation and the status on each peer. This option queries all peers'
 )
 
-export const countedFlag = flag('counted', 'Also list the peers whose replicas count. Ignored with `explain=true`')
+export const countedFlag = flag('counted', 'Also report whose replicas count, and whether the shards are stored')
 
 export const checkRootFlag = flag(
   'check-root',

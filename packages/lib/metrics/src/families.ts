@@ -187,7 +187,10 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
     },
     ipfscluster_pins_pin_queued: { type: 'gauge', help: 'Number of pins in the queue of this peer.' },
     ipfscluster_pins_pinning: { type: 'gauge', help: 'Number of pin operations in progress on this peer.' },
-    ipfscluster_pins_pin_error: { type: 'gauge', help: 'Number of pins that have failed on this peer.' },
+    ipfscluster_pins_pin_error: {
+      type: 'gauge',
+      help: 'Number of pins that have failed on this peer, except for accepted losses.'
+    },
     ipfscluster_pins_oldest_queued_timestamp_seconds: {
       type: 'gauge',
       help: 'Time when the oldest pin in the queue was queued, or 0 if the queue is empty.'

@@ -157,7 +157,10 @@ function UploadState({ upload: { state, sent, size, cid, error } }: { upload: Up
 
 /** Shows the replicas of an added pin while they are being created. */
 function ReplicasOf({ cid }: { cid: CID }): JSX.Element {
-  const { value } = useLoaded((signal) => client.value.status(cid, { signal }), [client.value, cidToText(cid)])
+  const { value } = useLoaded(
+    (signal) => client.value.status(cid, { signal, counted: true }),
+    [client.value, cidToText(cid)]
+  )
   return value === undefined ? <>Loading…</> : <Replicas info={value} />
 }
 

@@ -8,7 +8,7 @@ import { PinSize } from '../../components/pin-size.tsx'
 import { Replicas } from '../../components/replicas.tsx'
 import { Untrusted } from '../../components/untrusted.tsx'
 import { plainText } from '../../logic/plain-text.ts'
-import { errorOf, silentPeersOf } from '../../logic/replicas.ts'
+import { errorOf, replicasOf, silentPeersOf } from '../../logic/replicas.ts'
 import { settleAll } from '../../logic/settle-all.ts'
 import { ageInCluster, timeUntil } from '../../state/ages.ts'
 import { can, client } from '../../state/api.ts'
@@ -30,6 +30,7 @@ interface PinTableProps {
 /** Pins with their health, and the reason if replicas are missing. */
 export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps): JSX.Element {
   const names = usePeerNames()
+  const peerRoles = useLoaded((signal) => client.value.peerRoles({ signal }), [client.value]).value
   const requested = useRequestedPins(sizes === undefined ? pins : [])
   // The pins that a user lists lack the `isRequested` flag, so they are not filtered.
   const versionsOf = useVersions(can('cluster:read') ? pins.filter(isRequested) : pins)
@@ -40,6 +41,7 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
     const silent = silentPeersOf(pin).map((peer) => peerLabel(peer, names.get(peer)))
     return (
       errorOf(pin) ||
+      replicasOf({ ...pin, peerRoles }).find(({ note }) => note !== undefined)?.note ||
       (silent.length === 0 ? '' : `${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} unreachable`)
     )
   }
@@ -89,7 +91,7 @@ export function PinTable({ pins, sizes, owner = '', selection }: PinTableProps):
                 <PinLink pin={pin} versions={versionsOf(pin.cid)} />
               </td>
               <td data-label="Replicas">
-                <Replicas info={pin} />
+                <Replicas info={{ ...pin, peerRoles }} />
                 {reason !== '' && (
                   <span class="note">
                     {' '}

@@ -1,4 +1,4 @@
-import { cidToText, clientMetadata, displayName, ownerLabels, tryParseCid } from '@ipfs-cluster/api'
+import { cidToText, clientMetadata, displayName, isHeld, ownerLabels, tryParseCid } from '@ipfs-cluster/api'
 import type { ExplainedPinInfo, SizedPin } from '@ipfs-cluster/api'
 import { hasCode } from '@ipfs-cluster/client'
 import { Inbox } from 'lucide-preact'
@@ -14,7 +14,7 @@ import { Untrusted } from '../../components/untrusted.tsx'
 import { pinLabels, serveCommand } from '../../logic/aliases.ts'
 import type { NamedVersion } from '../../logic/aliases.ts'
 import { formatCount, formatTime } from '../../logic/format.ts'
-import { lacksReplicas, replicasOf } from '../../logic/replicas.ts'
+import { isSharded, lacksReplicas } from '../../logic/replicas.ts'
 import { can, client } from '../../state/api.ts'
 import { perform } from '../../state/notices.ts'
 import { linkTo, route } from '../../state/route.ts'
@@ -93,7 +93,7 @@ interface SectionsProps {
 function Sections({ pin, info, versions }: SectionsProps): JSX.Element {
   const cid = cidToText(pin.cid)
   const isCoded = pin.type === 'meta-pin' && pin.mode === 'recursive'
-  const isStored = replicasOf(info).some(({ state }) => state === 'there')
+  const isStored = isSharded(info) || Object.values(info.peerMap).some((each) => isHeld(each, { toleratesLoss: true }))
   return (
     <>
       <AliasUses versions={versions} />
@@ -109,7 +109,7 @@ function Sections({ pin, info, versions }: SectionsProps): JSX.Element {
       )}
       <Card title={isCoded ? 'Shards' : 'Replicas'} actions={<Replicas info={info} isCoded={isCoded} />}>
         {isCoded ? <ShardPlacement cid={pin.cid} /> : <ReplicaPlacement info={info} />}
-        <Notes lines={[info.neverStored ?? '', ...(info.policy?.problems ?? [])]} />
+        <Notes lines={[info.neverStored ?? '', info.shards?.reason ?? '', ...(info.policy?.problems ?? [])]} />
       </Card>
       <Card title="Details">
         <Facts pin={pin} isCoded={isCoded} />
@@ -126,7 +126,7 @@ function Sections({ pin, info, versions }: SectionsProps): JSX.Element {
 
 async function loadPin(cid: CID, signal: AbortSignal): Promise<PinDetails> {
   const [info, pin] = await Promise.all([
-    client.value.explain(cid, { signal }),
+    client.value.explain(cid, { signal, counted: true }),
     client.value.allocation(cid, { signal, size: true, owners: true }).catch((error: unknown) => {
       if (hasCode(error, 'ERR_NOT_PINNED')) return undefined
       throw error

@@ -1,3 +1,4 @@
+import { isHeld } from '@ipfs-cluster/api'
 import type { CodedShardInfo, CodedStatusInfo, ExplainedPinInfo, PeerId } from '@ipfs-cluster/api'
 import { HardDrive } from 'lucide-preact'
 import type { CID } from 'multiformats/cid'
@@ -17,7 +18,7 @@ import { CodedState } from '../overview/coded-at-risk.tsx'
 import { RebuildShards } from '../overview/remedies.tsx'
 import { Reasons } from './pin-peers.tsx'
 
-const REPLICA_TONES = { there: 'good', busy: 'busy', failed: 'bad', missing: 'bad' } as const
+const REPLICA_TONES = { there: 'good', busy: 'busy', failed: 'bad', missing: 'bad', uncounted: 'warn' } as const
 const SHARD_TONES: Readonly<Record<string, Tone>> = {
   healthy: 'good',
   repairing: 'busy',
@@ -34,7 +35,7 @@ export function ReplicaPlacement({ info }: { info: ExplainedPinInfo }): JSX.Elem
   const names = usePeerNames()
   return (
     <div class="tiles">
-      {replicasOf(info).map(({ peer, peername, state }) => {
+      {replicasOf(info).map(({ peer, peername, state, note }) => {
         const entry = info.peerMap[peer]
         return (
           <div key={peer} class={`tile ${REPLICA_TONES[state]}`}>
@@ -44,6 +45,7 @@ export function ReplicaPlacement({ info }: { info: ExplainedPinInfo }): JSX.Elem
             </b>
             <State tone={REPLICA_TONES[state]}>{STATUS_LABELS[entry?.status ?? 'cluster_error']}</State>
             {entry && <Reasons entry={entry} />}
+            {note && <span class="hint">Not counted: {note}.</span>}
           </div>
         )
       })}
@@ -88,7 +90,7 @@ type Placed = {
 function shardsByPeer({ shards }: CodedStatusInfo): Map<PeerId, Placed[]> {
   const placed = shards.flatMap((shard) =>
     shard.holders.map((holder): Placed => {
-      if (holder.status === 'pinned' && holder.damaged === 0) return { shard, holder, tone: 'good' }
+      if (isHeld(holder) && holder.damaged === 0) return { shard, holder, tone: 'good' }
       if (holder.status === 'down') return { shard, holder, tone: 'bad' }
       const tone = SHARD_TONES[shard.state] ?? 'unknown'
       return { shard, holder, tone: tone === 'good' ? 'unknown' : tone }

@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, isHeld } from '@ipfs-cluster/api'
 import { isTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { pinKeyToCid } from '../../state/codec/index.ts'
@@ -7,9 +7,6 @@ import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
 import type { PinState } from '../../state/index.ts'
 import { MAX_DIRECT_CHECKS } from './defaults.ts'
 import type { HoldingsSource, PeerHoldings } from './interface.ts'
-
-/** Statuses of pins that need no work from the IPFS node. */
-const SETTLED: ReadonlySet<string> = new Set(['pinned', 'remote', 'sharded'])
 
 /**
  * Bytes in the repository of a Go peer's IPFS node.
@@ -45,7 +42,7 @@ export async function listGoHoldings(
       const { status, error } = pin.peers[0].info ?? { status: pin.peers[0].status, error: '' }
       if (status.startsWith('unpin')) continue
       pinsetSize++
-      if (SETTLED.has(status)) continue
+      if (isHeld({ status, error }) || status === 'remote' || status === 'sharded') continue
       isFull ||= isOutOfSpace(error)
       if (missing.length + lost.length >= MAX_LISTED_HOLDINGS) unlisted++
       else if (status === 'unexpectedly_unpinned') lost.push(pin.key)
@@ -62,7 +59,7 @@ export async function listGoHoldings(
     if (pin?.maxDepth !== 0) missing.push(key)
     else if (pin.type !== 'pin') continue
     else if (checks++ >= MAX_DIRECT_CHECKS) unverified.push(key)
-    else if ((await source.status(cid, options)).status !== 'pinned') missing.push(key)
+    else if (!isHeld(await source.status(cid, options))) missing.push(key)
   }
   return {
     node: 'up',

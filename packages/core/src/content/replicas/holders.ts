@@ -1,4 +1,5 @@
-import type { ReplicationState, PeerId, Pin } from '@ipfs-cluster/api'
+import { verdictOf } from '@ipfs-cluster/api'
+import type { Evidence, PeerId, Pin, Replica, ReplicationState } from '@ipfs-cluster/api'
 import type { StorageTrust } from '../../allocation/allocator/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
 import type { Placement } from '../../state/index.ts'
@@ -152,12 +153,6 @@ export class Holders {
     return reports.some(([, state]) => state.node === 'up' && state.acceptedLoss?.has(key) === true)
   }
 
-  /** The keys of the pins for which {@link hasAcceptedLoss} is true. */
-  withAcceptedLoss(): Set<string> {
-    const reports = this.reliable().values()
-    return new Set(reports.flatMap((state) => (state.node === 'up' ? (state.acceptedLoss ?? []) : [])))
-  }
-
   /** Keys of all pins that some peer reports: for any other pin, {@link replicasOf} does not depend on the key. */
   exceptions(): Set<string> {
     const keys = new Set<string>()
@@ -182,33 +177,27 @@ export class Holders {
       supplementary?.has(peer) !== true || ('cid' in pin && this.untrusted?.isTrustedToStore(peer, pin) === true)
     const allocated = isPinnedEverywhere(pin) ? everywhere : [...new Set(pin.allocations)].filter(isCounted)
     const others = key === undefined ? [] : this.#retaining.filter((peer) => !allocated.includes(peer))
-    const found: Record<Presence, PeerId[]> = { held: [], presumed: [], unknown: [], missing: [] }
-    const claimed: PeerId[] = []
-    const nodes = new Set<string>()
-    for (const [i, peer] of [...allocated, ...others].entries()) {
+    const { untrusted } = this
+    const replicas = [...allocated, ...others].map((peer, i): Replica => {
       const state = this.peers.get(peer)
-      const node = (state?.node === 'up' && state.nodeId) || peer
-      const presence = nodes.has(node) ? 'missing' : presenceOn(state, key ?? '', i < allocated.length)
-      if (presence !== 'missing') nodes.add(node)
-      const isClaim = (presence === 'held' || presence === 'presumed') && this.untrusted?.peers.has(peer) === true
-      if (isClaim) claimed.push(peer)
-      const fullPin = 'cid' in pin ? pin : undefined
-      const isDistrusted = isClaim && this.untrusted?.isTrustedToStore(peer, fullPin) === false
-      found[isDistrusted ? 'unknown' : presence].push(peer)
-    }
-    const { held, presumed, unknown } = found
+      const node = (state?.node === 'up' && state.nodeId) || ''
+      const isTrusted = !untrusted?.peers.has(peer) || untrusted.isTrustedToStore(peer, 'cid' in pin ? pin : undefined)
+      return { peer, node, isTrusted, evidence: polledEvidence(state, key ?? '', i < allocated.length) }
+    })
+    const verdict = verdictOf(pin, replicas)
+    const { held, presumed, needed: min } = verdict
+    const unknown = [...verdict.unknown, ...verdict.claimed]
+    const claimed = [...held, ...presumed, ...verdict.claimed].filter((peer) => untrusted?.peers.has(peer))
     const isNeverStored =
       key !== undefined &&
       held.length + presumed.length + unknown.length === 0 &&
       wasNeverStored(this.#init, key, allocated)
-    const min = Math.max(1, pin.replicationFactorMin)
     return { held, presumed, unknown, claimed, wanted: allocated.length, min, isNeverStored }
   }
 }
 
-type Presence = 'held' | 'presumed' | 'unknown' | 'missing'
-
-function presenceOn(state: HolderState | undefined, key: string, isAllocated: boolean): Presence {
+/** Holdings list no replica with an accepted loss as missing, so such a replica raises no alarm. */
+function polledEvidence(state: HolderState | undefined, key: string, isAllocated: boolean): Evidence {
   if (state?.node !== 'up') return state?.node === 'unknown' ? 'unknown' : 'missing'
   if (state.damaged?.has(key) === true) return 'missing'
   if (state.unverified.has(key)) return 'unknown'

@@ -1,3 +1,4 @@
+import { isHeld } from '@ipfs-cluster/api'
 import type { CodedShardInfo, CodedStatusInfo, PeerId, ShardHolderInfo } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -83,15 +84,15 @@ async function pinStatusOn(
   options: AbortOptions
 ): Promise<Pick<ShardHolderInfo, 'status' | 'detail'>> {
   try {
-    const { status, error, detail } = await holder(peer).status(shard, options)
-    return { status, detail: status === 'pinned' ? '' : error || (detail?.reason ?? '') }
+    const info = await holder(peer).status(shard, options)
+    return { status: info.status, detail: isHeld(info) ? '' : info.error || (info.detail?.reason ?? '') }
   } catch (err) {
     return { status: 'cluster_error', detail: messageOf(err) }
   }
 }
 
 function pinnedHolders({ holders }: Pick<CodedShardInfo, 'holders'>): ShardHolderInfo[] {
-  return holders.filter(({ status }) => status === 'pinned' || status === 'retained')
+  return holders.filter(({ status }) => isHeld({ status }) || status === 'retained')
 }
 
 /** State of a shard according to its peers, which may not have pinned it yet. */

@@ -1,13 +1,13 @@
-import { acceptedLossText, cidToText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
-import type { PinInfo, StatusFilter } from '@ipfs-cluster/api'
+import { cidToText, isHeld } from '@ipfs-cluster/api'
+import type { EvidenceOptions, PinInfo } from '@ipfs-cluster/api'
 import { canLink, decoding, linksOf } from '@ipfs-cluster/dag/read'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { damageOf, readFailureOf } from '../../ipfs/index.ts'
 import type { IpfsConnector } from '../../ipfs/index.ts'
 import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
-import { detailedEntry, infoOf, MAX_LISTED_HOLDINGS, mergeSorted, settledDetail } from '../../tracker/index.ts'
-import type { Holdings, ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
+import { MAX_LISTED_HOLDINGS, settledDetail } from '../../tracker/index.ts'
+import type { Holdings, StatusCounts } from '../../tracker/index.ts'
 import type { Damage, DamageRecord } from './damage-record.ts'
 import { isIntact } from '../shards/stored-blocks.ts'
 
@@ -19,15 +19,7 @@ const CHECK_DISK = 'Check the disk, and run "verify". If the loss is permanent, 
 export interface DamageReportsComponents {
   damaged: Pick<
     DamageRecord,
-    | 'entries'
-    | 'acceptedLossOf'
-    | 'unusedLosses'
-    | 'isEmpty'
-    | 'hasOverflowed'
-    | 'list'
-    | 'pinsInPinset'
-    | 'findHeld'
-    | 'heal'
+    'entries' | 'acceptedLossOf' | 'unusedLosses' | 'isEmpty' | 'hasOverflowed' | 'pinsInPinset' | 'findHeld' | 'heal'
   >
   ipfs: Pick<IpfsConnector, 'getBlock' | 'isEmbedded'>
 }
@@ -42,6 +34,11 @@ export class DamageReports {
     this.#ipfs = ipfs
   }
 
+  /** The keys of the pins whose status {@link status} may change. */
+  get keys(): Pick<ReadonlyMap<string, unknown>, 'size' | 'has' | 'keys'> {
+    return this.#damaged.entries
+  }
+
   /**
    * Corrects the status of a damaged pin. Other peers treat `pinned` as permission to release their replicas, which may
    * be the only intact ones.
@@ -50,37 +47,20 @@ export class DamageReports {
     const damage = this.#damaged.isEmpty ? undefined : this.#damaged.entries.get(pinKey(info.cid))
     if (damage === undefined) return info
     const corrected = withDamage(info, damage)
-    if (info.status !== 'pinned') return corrected
+    if (!isHeld(info)) return corrected
     const reason = damage.state === 'accepted' ? corrected.error : 'the peer retries the repair periodically'
     const lastError = damage.state === 'accepted' ? '' : corrected.error
     return { ...corrected, detail: { ...settledDetail(corrected.status, lastError), reason } }
   }
 
   /** Counts damaged replicas as failed pins. */
-  async counts(counts: StatusCounts): Promise<StatusCounts> {
+  async counts(counts: StatusCounts, { toleratesLoss = false }: EvidenceOptions = {}): Promise<StatusCounts> {
     const { pinned = 0, pin_error: failed = 0 } = counts.statuses
-    const damaged = Math.min(pinned, (await this.#damaged.list()).length)
+    const allocated = (await this.#damaged.pinsInPinset()).filter(({ isAllocated }) => isAllocated)
+    const lacking = allocated.filter(({ damage }) => !toleratesLoss || damage.state !== 'accepted')
+    const damaged = Math.min(pinned, lacking.length)
     if (damaged === 0) return counts
     return { ...counts, statuses: { ...counts.statuses, pinned: pinned - damaged, pin_error: failed + damaged } }
-  }
-
-  /** Lists the statuses of the tracker, with damaged replicas as failed pins. */
-  async *listing(
-    tracker: Pick<PinTracker, 'list'>,
-    filter: StatusFilter,
-    options: ListPinsOptions = {}
-  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
-    const listing = tracker.list(filter, options)
-    if (this.#damaged.isEmpty || options.withoutIpfs === true) {
-      yield* listing
-      return
-    }
-    if (matchesFilter('pin_error', filter) && !matchesFilter('pinned', filter))
-      return yield* mergeSorted(listing, this.#failedEntries(tracker, options))
-    for await (const entries of listing) {
-      const corrected = entries.flatMap((entry) => this.#correct(entry, filter))
-      if (corrected.length > 0) yield corrected
-    }
   }
 
   /** Reports damaged replicas, which do not count toward the safety of their pins, but must be kept. */
@@ -194,25 +174,6 @@ export class DamageReports {
       return false
     }
   }
-
-  /** @returns no entry if the corrected status does not match the filter */
-  #correct(entry: MemberEntry, filter: StatusFilter): MemberEntry[] {
-    const damage = this.#damaged.entries.get(entry.key)
-    const [peer] = entry.peers
-    if (damage === undefined || (peer.info === undefined && peer.status !== 'pinned')) return [entry]
-    const info = withDamage(infoOf(entry), damage)
-    return matchesFilter(info.status, filter) ? [detailedEntry(entry.key, info)] : []
-  }
-
-  /** Looks up only the damaged pins, so that a listing of errors does not scan the pinset. */
-  async *#failedEntries(tracker: Pick<PinTracker, 'list'>, options: ListPinsOptions): AsyncGenerator<MemberEntry> {
-    const { entries } = this.#damaged
-    const keys = options.keys?.filter((key) => entries.has(key)) ?? [...entries.keys()].sort()
-    for await (const pinned of tracker.list(TrackerStatusBits.pinned, { ...options, keys }))
-      yield* pinned
-        .filter(({ key }) => entries.has(key))
-        .flatMap((entry) => this.#correct(entry, TrackerStatusBits.pin_error))
-  }
 }
 
 /**
@@ -220,8 +181,11 @@ export class DamageReports {
  * again.
  */
 function withDamage(info: PinInfo, { state, blocks, lost, mayBeWhole = false }: Damage): PinInfo {
-  const isPinned = info.status === 'pinned'
-  if (state === 'accepted') return isPinned ? { ...info, error: acceptedLossText(lost) } : info
+  const isPinned = isHeld(info)
+  if (state === 'accepted') {
+    const error = `the loss of ${countOfBlocks(lost)} is accepted`
+    return isPinned ? { ...info, status: 'pin_error', error, acceptedLoss: Math.max(1, lost) } : info
+  }
   if (!isPinned && !['pin_queued', 'pinning', 'pin_error'].includes(info.status)) return info
   if (isPinned && mayBeWhole)
     return { ...info, status: 'pinning', error: 'the replica was damaged, and is being verified again' }

@@ -1,4 +1,4 @@
-import { plainReason } from '@ipfs-cluster/api'
+import { isHeld, plainReason } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -52,8 +52,10 @@ async function obstacleOn(
 ): Promise<string | undefined> {
   if (!states.isOnline(peer)) return 'down'
   try {
-    const { status, error, detail } = await statusOn(peer, cid, options)
-    return status === 'pinned' ? undefined : plainReason(error) || (detail?.reason ?? status)
+    const info = await statusOn(peer, cid, options)
+    return isHeld(info, { toleratesLoss: true })
+      ? undefined
+      : plainReason(info.error) || (info.detail?.reason ?? info.status)
   } catch (err) {
     options.signal?.throwIfAborted()
     return messageOf(err)

@@ -1,4 +1,4 @@
-import { TrackerStatusBits } from '@ipfs-cluster/api'
+import { isHeld, TrackerStatusBits } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -49,11 +49,11 @@ export function memberCalls({ peers, consensus, metrics, trust, finder }: Member
 
 async function hasContent(member: Member, cid: CID, options: MemberStatusOptions = {}): Promise<boolean> {
   try {
-    const { status } = await member.status(cid, {
+    const info = await member.status(cid, {
       proof: options.proof ?? 'sample',
       signal: withTimeout(MEMBER_TIMEOUT, options.signal)
     })
-    return status === 'pinned'
+    return isHeld(info, { toleratesLoss: true })
   } catch (err) {
     options.signal?.throwIfAborted()
     if (isRefusal(err)) throw err
@@ -63,5 +63,6 @@ async function hasContent(member: Member, cid: CID, options: MemberStatusOptions
 
 async function* failedPins(member: Member, options: AbortOptions): AsyncGenerator<CID, void, undefined> {
   const limited = { signal: withTimeout(MEMBER_TIMEOUT, options.signal) }
-  for await (const { cid } of member.statusAll(TrackerStatusBits.pin_error, limited)) yield cid
+  for await (const info of member.statusAll(TrackerStatusBits.pin_error, limited))
+    if (!isHeld(info, { toleratesLoss: true })) yield info.cid
 }

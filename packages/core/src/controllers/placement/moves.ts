@@ -11,8 +11,8 @@
  *
  * Restart: any peer that becomes the coordinator continues. The time until a step counts as stalled starts again.
  */
-import { controlOf } from '@ipfs-cluster/api'
-import type { ControlState, PeerId, Pin, Policy } from '@ipfs-cluster/api'
+import { controlOf, verdictOf } from '@ipfs-cluster/api'
+import type { ControlState, PeerId, Pin, Policy, Replica } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import type { AbortOptions, WorkResult } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -147,7 +147,7 @@ export class Moves implements Controller {
 
   /**
    * True if the new peer has confirmed its replica. If the step has no new peer, or replaces a trusted peer with an
-   * untrusted one, the minimum of the policy among the other peers must confirm.
+   * untrusted one or with a node that has a replica already, the minimum of the policy among the other peers must confirm.
    */
   async #isConfirmed(
     pin: Pin,
@@ -158,10 +158,18 @@ export class Moves implements Controller {
     const isTrusted = (peer: PeerId): boolean => this.#components.isTrustedToStore(peer, pin)
     const others = (pin.allocations ?? []).filter((peer) => peer !== from)
     if (to !== '' && !(others.includes(to) && (await this.#confirms(to, pin, options)))) return false
-    if (from === '' || (to !== '' && (isTrusted(to) || !isTrusted(from)))) return true
+    if (from === '') return true
+    const isShared = others.some((peer) => peer !== to && this.#nodeOf(peer) === (this.#nodeOf(to) || undefined))
+    if (to !== '' && !isShared && (isTrusted(to) || !isTrusted(from))) return true
     const answers = await Promise.all(others.map((peer) => this.#confirms(peer, pin, options)))
-    const confirmed = others.filter((_, i) => answers[i])
-    return confirmed.length >= (policy ? factorsOf(policy) : pin).replicationFactorMin && confirmed.some(isTrusted)
+    const replicas = others.map((peer, i): Replica => {
+      return { peer, node: this.#nodeOf(peer), evidence: answers[i] ? 'held' : 'missing', isTrusted: isTrusted(peer) }
+    })
+    return verdictOf(policy ? factorsOf(policy) : pin, replicas).state === 'stored'
+  }
+
+  #nodeOf(peer: PeerId): string {
+    return this.#components.peerTable.get(peer).ipfsId ?? ''
   }
 
   async #isStalled(pin: Pin, { to }: Step, age: number, options: AbortOptions): Promise<boolean> {
@@ -189,6 +197,7 @@ export class Moves implements Controller {
           peer,
           state,
           isPinned: state === 'online',
+          node: this.#nodeOf(peer),
           lacksContent,
           isSupplementary: this.#components.isSupplementary(peer, pin),
           isUntrusted: !this.#components.isTrustedToStore(peer, pin)

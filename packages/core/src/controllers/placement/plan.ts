@@ -1,4 +1,5 @@
-import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { verdictOf } from '@ipfs-cluster/api'
+import type { PeerId, Pin, Replica } from '@ipfs-cluster/api'
 import { NO_GROUPS, Spread } from '../../allocation/allocator/index.ts'
 import type { GroupsOf } from '../../allocation/allocator/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
@@ -98,6 +99,8 @@ export interface Holder {
   readonly state: PeerState
   /** True if the peer stores the content; false if the peer is offline. */
   readonly isPinned: boolean
+  /** ID of the peer's IPFS node, if it is known. */
+  readonly node?: string
   /** True if the peer is known to lack the content. */
   readonly lacksContent?: boolean
   /** True if the peer's claim to store the content does not count as a replica. */
@@ -126,15 +129,15 @@ export function trim(
 ): PeerId[] {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
   let kept = holders
-  const pinnedWithout = (peer: PeerId): number =>
-    kept.filter((each) => each.isPinned && isCounted(each) && each.peer !== peer).length
   const staying = (): number => kept.filter(({ state }) => state !== 'leaving').length
   const isRemovable = ({ peer, state, lacksContent = false, isUntrusted = false }: Holder): boolean => {
-    const isTrustedReplica = (each: Holder): boolean =>
-      each.peer !== peer && each.isPinned && each.state !== 'leaving' && each.isUntrusted !== true
-    if (!isUntrusted && !lacksContent && !kept.some(isTrustedReplica)) return false
-    if (state !== 'leaving') return staying() > max && pinnedWithout(peer) >= min
-    return (lacksContent ? kept.filter(isCounted).length : pinnedWithout(peer)) >= replicas
+    const others = kept.filter((each) => each.peer !== peer && isCounted(each))
+    const { count, held } = verdictOf(pin, others.map(replicaOf))
+    if (!isUntrusted && !lacksContent && held.length === 0) return false
+    if (state !== 'leaving') return staying() > max && count >= min
+    if (lacksContent) return others.length >= replicas
+    // Peers that share an IPFS node count once toward the minimum. Above it, they must not stall a drain.
+    return count >= Math.min(min, replicas) && others.filter(({ isPinned }) => isPinned).length >= replicas
   }
   const spread = new Spread(
     groupsOf,
@@ -147,6 +150,10 @@ export function trim(
     if (dropped === undefined) return kept.map(({ peer }) => peer)
     kept = kept.filter(({ peer }) => peer !== dropped)
   }
+}
+
+function replicaOf({ peer, node = '', isPinned, isUntrusted = false }: Holder): Replica {
+  return { peer, node, evidence: isPinned ? 'held' : 'missing', isTrusted: !isUntrusted }
 }
 
 function isCounted({ state, isSupplementary = false }: Holder): boolean {

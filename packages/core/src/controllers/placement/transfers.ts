@@ -1,3 +1,4 @@
+import { isHeld } from '@ipfs-cluster/api'
 import type { PeerId, Pin } from '@ipfs-cluster/api'
 import { abortable, TaskLimiter } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -156,8 +157,8 @@ export async function isFetching(
   { cid, to, bytes, since }: Transfer,
   options: AbortOptions
 ): Promise<boolean> {
-  const status = (await components.statusOn(to, cid, options).catch(() => undefined))?.status
-  if (status === 'pinned' || status === 'pin_error') return false
+  const { status = 'undefined' } = (await components.statusOn(to, cid, options).catch(() => undefined)) ?? {}
+  if (status === 'pin_error' || isHeld({ status })) return false
   const extension = status === 'pinning' || status === 'pin_queued' ? bytes / MIN_TRANSFER_RATE : 0
   return performance.now() - since <= STALL_TIMEOUT + extension
 }

@@ -8,6 +8,7 @@
  *
  * Restart: the record index lists the unsized CIDs.
  */
+import { isHeld } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { SIZES } from '../../consensus/records/index.ts'
@@ -70,7 +71,7 @@ async function measureRemote(
   options: AbortOptions
 ): Promise<number | undefined> {
   const { peerMap } = await components.statuses.status(pin.cid, options)
-  if (!Object.values(peerMap).some(({ status }) => status === 'pinned')) return undefined
+  if (!Object.values(peerMap).some((info) => isHeld(info))) return undefined
   await using guard = new FetchGuard(components, pin, options)
   return await measureDag(components.ipfs, pin.cid, { isLocal: false, signal: guard.signal, onBytes: guard.onBytes })
 }

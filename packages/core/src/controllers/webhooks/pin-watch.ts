@@ -53,7 +53,7 @@ interface Subject {
   readonly result: (error: string) => Promise<Result>
 }
 
-const NO_PIN: Unconfirmed = { reason: 'the CID is not in the pinset', isRefused: false }
+const NO_PIN: Unconfirmed = { reason: 'the CID is not in the pinset', state: 'pending', isRefused: false }
 
 export interface PinWatchComponents {
   log: Logger
@@ -196,7 +196,8 @@ export class PinWatch implements Startable {
     if (unconfirmed === undefined) return { writes: [removal], result: await result('') }
 
     const isOverdue = Date.now() - item.watchedAt > MAX_DAYS * DAY
-    const hasFailed = item.hasFailed === true || unconfirmed.isFailed === true || isOverdue
+    const hasFailed =
+      item.hasFailed === true || (unconfirmed.state === 'failed' && unconfirmed.hasError === true) || isOverdue
     // Peers retry a failed pin, so it can still complete.
     const again = this.#queue.put({ ...item, hasFailed }, nextPoll(item.watchedAt, MAX_POLL_DELAY))
     const writes = isOverdue ? [removal] : [removal, again]

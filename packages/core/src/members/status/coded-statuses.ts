@@ -1,4 +1,4 @@
-import { cidToText, compareText, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
+import { cidToText, compareText, DEGRADED, matchesFilter, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { PinInfo, StatusFilter } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { StatusEntry } from '../../tracker/index.ts'
@@ -22,7 +22,7 @@ export function codedStatusOf(cid: CID, { state, margin, toleratedPeers }: Asses
   if (margin < 0)
     return { status: 'cluster_error', error: `cannot determine whether enough shards are available. ${advice}` }
   const peers = toleratedPeers === 1 ? '1 peer' : `${toleratedPeers} peers`
-  return { status: 'pinned', error: `degraded: tolerates the loss of ${peers}. ${advice}` }
+  return { status: 'pinned', error: `${DEGRADED}tolerates the loss of ${peers}. ${advice}` }
 }
 
 /** True if a listing with this filter has to include or leave out erasure-coded pins by their status. */

@@ -70,6 +70,7 @@ function shortPinInfo(info: PinInfo): PinInfoShort {
     error: info.error,
     attemptCount: info.attemptCount,
     priorityPin: info.priorityPin,
+    ...(info.acceptedLoss !== undefined && { acceptedLoss: info.acceptedLoss }),
     ...(info.detail !== undefined && { detail: info.detail })
   }
 }

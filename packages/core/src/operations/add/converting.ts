@@ -1,5 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { cidToText, clientMetadata, ClusterError, defaultAddParams, pickLabels } from '@ipfs-cluster/api'
+import {
+  cidToText,
+  clientMetadata,
+  ClusterError,
+  defaultAddParams,
+  pickLabels,
+  replicasOf,
+  verdictOf
+} from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, GlobalPinInfo, PeerId, Pin, Policy, Redundancy } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
 import { decodeManifest, whyReplicas } from '@ipfs-cluster/erasure'
@@ -79,11 +87,12 @@ export async function untilPinned(
   for await (const { cid, replicationFactorMin: replicas } of childPins) {
     const since = performance.now()
     for (;;) {
-      const peers = Object.values((await status(cid, options)).peerMap)
-      const pinned = peers.filter((peer) => peer.status === 'pinned').length
-      // A volunteer reports a pin outside its share as remote, so such peers do not count as holders.
-      const holders = peers.filter((peer) => peer.status !== 'remote').length
-      if (pinned >= (replicas > 0 ? replicas : Math.min(2, holders))) break
+      const info = await status(cid, options)
+      const holders = replicasOf(info)
+      const replicationFactorMin =
+        replicas > 0 ? replicas : Math.min(2, new Set(holders.map(({ node, peer }) => node || peer)).size)
+      if (verdictOf({ replicationFactorMin }, holders).state === 'stored') break
+      const peers = Object.values(info.peerMap)
       if (performance.now() - since > CONVERSION_TIMEOUT) {
         const reasons = peers.flatMap(({ peername, error }) => (error === '' ? [] : [`${peername}: ${error}`]))
         throw new ClusterError('ERR_SHARDS_LOST', `${cidToText(cid)} was not pinned in time: ${reasons.join('; ')}`)

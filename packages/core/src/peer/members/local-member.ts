@@ -1,4 +1,4 @@
-import { VERSION } from '@ipfs-cluster/api'
+import { isHeld, VERSION } from '@ipfs-cluster/api'
 import type {
   Bandwidth,
   Id,
@@ -33,7 +33,7 @@ import { findHistoryFaults } from '../../health/index.ts'
 import type { Deadlines, HealthRegistry, OpenApi, ServedCertificate } from '../../health/index.ts'
 import type { Capacity, NodeWatch, StoredBlocks, Transfer, TransferState } from '../../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
-import { outageCounts, outageListing, outageStatus, outageStatuses } from '../../members/bucket-outage.ts'
+import { CorrectedStatuses } from '../../members/corrected-statuses.ts'
 import {
   MEMBER_TIMEOUT,
   SAMPLED_FOLLOWERS,
@@ -46,6 +46,7 @@ import type { ClusterNetwork, Member, MemberStatusOptions, PutBlocksOptions } fr
 import type { PeerReport } from '../../members/peer-report.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
 import type { TrustWatch } from '../../members/trust/trust-watch.ts'
+import { infoOf } from '../../tracker/index.ts'
 import type { Holdings, ListPinsOptions, MemberEntry, PinTracker, StatusCounts } from '../../tracker/index.ts'
 import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
 import type { LocalPeer } from './interface.ts'
@@ -54,6 +55,9 @@ import type { Facts } from '../../members/trust/facts.ts'
 
 /** The number of garbage collection results that are passed on together. */
 const GC_PART_SIZE = 1000
+
+/** A replica with an accepted loss can confirm a move, so its other blocks need the same proof. */
+const ANY_REPLICA = { toleratesLoss: true }
 
 export interface LocalMemberComponents {
   peerId: PeerId
@@ -106,6 +110,7 @@ export interface LocalMemberComponents {
 /** This peer. Other peers call it over RPC, see `rpcServices`. */
 export class LocalMember implements Member, LocalPeer {
   readonly #components: LocalMemberComponents
+  readonly #statuses: CorrectedStatuses
   #mergeFailedAt: number | undefined
   /** The running check of the IPFS node for a report of the holdings, and the one that follows it. */
   #checking: Promise<unknown> = Promise.resolve()
@@ -113,6 +118,7 @@ export class LocalMember implements Member, LocalPeer {
 
   constructor(components: LocalMemberComponents) {
     this.#components = components
+    this.#statuses = new CorrectedStatuses(components)
   }
 
   get stored(): StoredBlocks | undefined {
@@ -180,31 +186,27 @@ export class LocalMember implements Member, LocalPeer {
   async status(cid: CID, { proof = 'none', ...options }: MemberStatusOptions = {}): Promise<PinInfo> {
     const { tracker, sampler, proofs } = this.#components
     const info = await this.#correct(await tracker.status(cid, options), options)
-    if (proof === 'none' || info.status !== 'pinned') return info
+    if (proof === 'none' || !isHeld(info, ANY_REPLICA)) return info
     const error = proof === 'verification' ? await proofs.whyUnverified(cid, options) : undefined
     // A verification can be some minutes old, so the blocks are sampled too.
     await sampler.check(cid, options)
     // The pin may have moved while its blocks were read, so the status is read again.
     const latest = await this.status(cid, options)
-    return error === undefined || latest.status !== 'pinned' ? latest : { ...latest, status: 'pinning', error }
+    if (error === undefined || !isHeld(latest, ANY_REPLICA)) return latest
+    return { ...latest, status: 'pinning', error, acceptedLoss: undefined }
   }
 
-  statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo> {
-    const list = (wanted: StatusFilter): AsyncIterable<PinInfo> => this.#components.tracker.statusAll(wanted, options)
-    return this.#isUnreadable ? outageStatuses(list, filter) : list(filter)
+  async *statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<PinInfo> {
+    for await (const entries of this.list(filter, options))
+      for (const entry of entries) if (entry.pin?.isDamaged !== true || entry.peers[0].info) yield infoOf(entry)
   }
 
   list(filter: StatusFilter, options?: ListPinsOptions): AsyncIterable<readonly MemberEntry[]> {
-    const { tracker, damageReports } = this.#components
-    const list = (wanted: StatusFilter): AsyncIterable<readonly MemberEntry[]> =>
-      damageReports.listing(tracker, wanted, options)
-    return this.#isUnreadable ? outageListing(list, filter) : list(filter)
+    return this.#statuses.list(filter, options)
   }
 
-  async pinCounts(options?: AbortOptions): Promise<StatusCounts> {
-    const { tracker, damageReports } = this.#components
-    const counts = await damageReports.counts(await tracker.counts(options))
-    return this.#isUnreadable ? outageCounts(counts) : counts
+  pinCounts(options?: AbortOptions): Promise<StatusCounts> {
+    return this.#statuses.counts(options)
   }
 
   async recover(cid: CID, options?: AbortOptions): Promise<PinInfo> {
@@ -212,11 +214,10 @@ export class LocalMember implements Member, LocalPeer {
   }
 
   async #correct(tracked: PinInfo, options?: AbortOptions): Promise<PinInfo> {
-    const { ipfs, damageReports } = this.#components
-    const info = this.#withNodeFault(damageReports.status(tracked))
+    const { ipfs } = this.#components
     // This status can confirm a release, so the state of the bucket must be current.
-    if (info.status === 'pinned' && ipfs.bucketStat?.() !== undefined) await ipfs.repoStat(options)
-    return this.#isUnreadable ? outageStatus(info) : info
+    if (isHeld(tracked) && ipfs.bucketStat?.() !== undefined) await ipfs.repoStat(options)
+    return this.#withNodeFault(this.#statuses.correct(tracked))
   }
 
   /**
@@ -230,12 +231,8 @@ export class LocalMember implements Member, LocalPeer {
     return { ...info, detail: { ...info.detail, reason: `the IPFS node cannot change pins: ${cause}` } }
   }
 
-  get #isUnreadable(): boolean {
-    return this.#components.ipfs.bucketStat?.()?.isUnreadable === true
-  }
-
-  recoverAll(options?: AbortOptions): AsyncIterable<PinInfo> {
-    return this.#components.tracker.recoverAll(options)
+  async *recoverAll(options?: AbortOptions): AsyncIterable<PinInfo> {
+    for await (const info of this.#components.tracker.recoverAll(options)) yield this.#statuses.correct(info)
   }
 
   /** Concurrent callers share one check of the IPFS node, which starts after their calls. */

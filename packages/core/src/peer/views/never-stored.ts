@@ -1,3 +1,4 @@
+import { isHeld } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, PeerId } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -20,8 +21,9 @@ export async function explainNeverStored(
   { isOwner = false, ...options }: ExplainOptions = {}
 ): Promise<string | undefined> {
   const { consensus, holdings } = useCases
-  const statuses = Object.values(peerMap).map(({ status }) => status)
-  if (statuses.includes('pinned') || statuses.every((status) => status === 'unpinned')) return undefined
+  const infos = Object.values(peerMap)
+  if (infos.some((info) => isHeld(info, { toleratesLoss: true })) || infos.every(({ status }) => status === 'unpinned'))
+    return undefined
   const pin = await consensus.state.get(cid, options)
   if (pin === undefined) return undefined
   const holders = await holdings.refresh(options)

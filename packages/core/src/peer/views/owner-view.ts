@@ -53,7 +53,7 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     backup: shared.backup,
     trash: shared.trash,
     ...reads(shared, 'as', 'admit', 'audit', 'ready', 'waitingFor', 'convert', 'owners', 'mayHaveOwners'),
-    ...reads(shared, 'invite', 'upgrade', 'countedPeers', 'privacy'),
+    ...reads(shared, 'invite', 'upgrade', 'countedStatus', 'peerRoles', 'privacy'),
     ...changes,
     ...statuses,
     pinGet,
@@ -105,11 +105,6 @@ export function ownerView(useCases: UseCases, gate: Gate, shared: Cluster, owner
     members: only(reads(shared.members, 'apis', 'rows')),
     denylist: only(reads(shared.denylist, 'checkPath')),
     holdings: only({}),
-    async pinsWithAcceptedLoss() {
-      const keys = await shared.pinsWithAcceptedLoss()
-      const requested = await Promise.all(keys.map((key) => state.find(key)))
-      return keys.filter((_, i) => requested[i] !== undefined)
-    },
     repair: only({}),
     webhooks: only({}),
     consensus: {}

@@ -39,7 +39,9 @@ function pinOf(cid: CID, fields: Partial<Pin> = {}): Pin {
 function start(coordination?: Coordination): void {
   const confirm: Confirmations['confirm'] = async ({ cid }) => {
     await onConfirm()
-    return confirmed.some((each) => each.equals(cid)) ? undefined : { reason: UNCONFIRMED, isRefused: false }
+    return confirmed.some((each) => each.equals(cid))
+      ? undefined
+      : { reason: UNCONFIRMED, state: 'pending', isRefused: false }
   }
   peer = replacingPeer(consensus, confirm, events, coordination)
 }

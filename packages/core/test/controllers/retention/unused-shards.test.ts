@@ -7,6 +7,7 @@ import { OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/t
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import type { CID } from 'multiformats/cid'
 import { PinWriter } from '../../../src/consensus/index.ts'
+import type { Unconfirmed } from '../../../src/operations/pin/confirmations.ts'
 import { unusedShardsController } from '../../../src/controllers/retention/unused-shards.ts'
 import { ChildPins } from '../../../src/operations/pin/sharded/child-pins.ts'
 import type { ClusterEvents } from '../../../src/peer/index.ts'
@@ -50,9 +51,9 @@ beforeEach(async () => {
     log,
     hasGoPeers: () => false
   })
-  const confirm = async (pin: Pin): Promise<{ reason: string; isRefused: boolean } | undefined> => {
+  const confirm = async (pin: Pin): Promise<Unconfirmed | undefined> => {
     checked.push(pin)
-    return isConfirmed ? undefined : { reason: '0 of 1', isRefused: false }
+    return isConfirmed ? undefined : { reason: '0 of 1', state: 'pending', isRefused: false }
   }
   const { state } = consensus
   const coordination = testCoordination(PEER, () => (isOurs ? [] : [OTHER_PEER]), {

@@ -201,11 +201,11 @@ it('watches a pin that the consensus replays before the records are open', async
 
 it('reports a failure once, and then the completion', async () => {
   await cluster(1)
-  obstacle = { reason: 'pinning', isRefused: false }
+  obstacle = { reason: 'pinning', state: 'pending', isRefused: false }
   await pin(1)
   await pass(10_000)
   expect(received).toEqual([])
-  obstacle = { ...obstacle, isFailed: true }
+  obstacle = { ...obstacle, state: 'failed', hasError: true }
   await pass(20_000)
   obstacle = undefined
   await pass(20_000)

@@ -1,7 +1,7 @@
 import { FakeState, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { expect, it } from '@jest/globals'
 import { GlobalPinInfo, PinInfoShort } from '@ipfs-cluster/api'
-import { countedPeers } from '../../../src/members/status/counted-peers.ts'
+import { countedStatus } from '../../../src/members/status/counted-peers.ts'
 
 const PEERS = ['public', 'self', 'writer', 'follower', 'volunteer']
 
@@ -14,11 +14,16 @@ it.each([
   state.put(testPin(testCid(1), { allocations: [...allocations] }))
   const peers = {
     peerId: 'self',
-    trustOf: (peer: string) => (peer === 'follower' ? ('follower' as const) : ('trusted' as const)),
+    isTrusted: (peer: string) => peer !== 'follower',
+    isTrustedToStore: (peer: string) => peer !== 'follower',
     isExposed: (peer: string) => peer === 'public',
     volunteers: () => ['volunteer'],
     isSupplementary: (peer: string) => peer === 'volunteer'
   }
   const peerMap = Object.fromEntries(PEERS.map((peer) => [peer, { ...PinInfoShort.zero(), status }]))
-  expect(await countedPeers({ state, peers }, { ...GlobalPinInfo.zero(), cid: testCid(1), peerMap })).toEqual(expected)
+  const components = { state, peers, members: () => PEERS, checkShards: async () => undefined }
+  expect(await countedStatus(components, { ...GlobalPinInfo.zero(), cid: testCid(1), peerMap })).toMatchObject({
+    countedPeers: expected,
+    peerRoles: { public: 'optional', follower: 'untrusted', volunteer: 'supplementary' }
+  })
 })

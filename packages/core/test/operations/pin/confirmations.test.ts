@@ -64,15 +64,9 @@ describe('a trusted volunteer', () => {
 })
 
 describe('an allocated pin', () => {
-  it('needs enough allocated holders in a listing, one of them trusted', () => {
-    expect(confirmations.isConfirmedBy(allocated(2, ['a', 'b']), ['a', 'b'])).toBe(true)
-    expect(confirmations.isConfirmedBy(allocated(2, ['a', 'b']), ['a', 'c'])).toBe(false)
-    expect(confirmations.isConfirmedBy(allocated(1, ['a', 'follower']), ['follower'])).toBe(false)
-  })
-
   it('counts a shared IPFS node once, and is not released from it', async () => {
     answers = { a: { ipfsPeerId: 'node' }, b: { ipfsPeerId: 'node' } }
-    expect(await reasonOf(allocated(2, ['a', 'b']))).toBe('1 of 2 (B: shares its IPFS node with another peer)')
+    expect(await reasonOf(allocated(2, ['a', 'b']))).toBe('1 of 2 replicas (B: shares its IPFS node with another peer)')
     const release = await confirmations.confirm(allocated(1, ['a', 'c']), { releasingNode: 'node' })
     expect(release?.reason).toMatch('uses the IPFS node of this peer')
   })
@@ -83,26 +77,28 @@ describe('an allocated pin', () => {
     expect(await confirmations.confirm(pin)).toBeUndefined()
     answers.b = { status: 'pin_error', error: 'disk full' }
     expect(await confirmations.confirm(pin)).toEqual({
-      reason: '1 of 2 (B: disk full; C: pinning)',
+      reason: '1 of 2 replicas (B: disk full; C: pinning)',
+      state: 'pending',
       isRefused: false,
       hasError: true
     })
     answers.c = answers.b
-    expect(await confirmations.confirm(pin)).toMatchObject({ isFailed: true })
+    expect(await confirmations.confirm(pin)).toMatchObject({ state: 'failed' })
   })
 
   it.each(['remote', 'pin_queued', 'pinning', 'unpinned', 'unexpectedly_unpinned', 'sharded'] as const)(
     'is not confirmed by the status %s',
     async (status) => {
       answers.a = { status }
-      expect(await reasonOf(allocated(1, ['a']))).toBe(`0 of 1 (A: ${status})`)
+      expect(await reasonOf(allocated(1, ['a']))).toBe(`0 of 1 replicas (A: ${status})`)
     }
   )
 
   it('is not confirmed by the status of another CID, or by a failed call', async () => {
     answers = { a: { cid: testCid(2) }, b: new Error('stream reset') }
     expect(await confirmations.confirm(allocated(1, ['a', 'b']))).toEqual({
-      reason: '0 of 1 (A: pinned; B: stream reset)',
+      reason: '0 of 1 replicas (A: pinned; B: stream reset)',
+      state: 'unknown',
       isRefused: false
     })
   })
@@ -165,7 +161,7 @@ describe('a sharded pin', () => {
 
   it('is confirmed only when all of its shards are', async () => {
     answers.c = { status: 'pinning' }
-    expect(await reasonOf(sharded)).toBe(`shard ${cidToText(shards[1])}: 0 of 1 (C: pinning)`)
+    expect(await reasonOf(sharded)).toBe(`shard ${cidToText(shards[1])}: 0 of 1 replicas (C: pinning)`)
     answers = {}
     expect(await reasonOf(sharded)).toBeUndefined()
   })
@@ -235,7 +231,7 @@ describe('releaseCheck', () => {
   it('does not let a follower release if the peers are down or lack the content', async () => {
     const check = releaseCheck(confirmations, GRACE_PERIOD)
     answers.a = { status: 'pinning' }
-    expect(await check(pin, { retainedFor: 100 * GRACE_PERIOD })).toBe('0 of 1 (A: pinning)')
+    expect(await check(pin, { retainedFor: 100 * GRACE_PERIOD })).toBe('0 of 1 replicas (A: pinning)')
     live = []
     expect(await check(pin, { retainedFor: 100 * GRACE_PERIOD })).toBe('1 needed, 0 up (A: down)')
   })
@@ -243,7 +239,7 @@ describe('releaseCheck', () => {
   it('never lets another peer release after a refusal', async () => {
     answers.a = REFUSAL
     const check = releaseCheck(confirmations, undefined)
-    expect(await check(pin, { retainedFor: 100 * GRACE_PERIOD })).toBe('0 of 1 (A: does not trust this peer)')
+    expect(await check(pin, { retainedFor: 100 * GRACE_PERIOD })).toBe('0 of 1 replicas (A: does not trust this peer)')
   })
 })
 

@@ -1,13 +1,14 @@
 import type { ShardRepairInfo } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { CtlCommand } from '../../command.ts'
 import { waitFlags } from '../../arguments/flags.ts'
 import { readCid } from '../../arguments/parse.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { repairTotals, shardRepairPrinter } from '../../output/erasure.ts'
-import { poll } from '../../wait.ts'
+import { poll } from '../../wait/poll.ts'
 
 /** Milliseconds between two status requests. */
 const POLL_INTERVAL = 2000
@@ -64,7 +65,7 @@ remaining work. The exit status is 2 if a shard cannot be rebuilt.
         await poll(
           'the repair',
           { timeout: flags['wait-timeout'], line: new LiveLine(stderr), interval: POLL_INTERVAL },
-          () => (cid === undefined ? countPins(client) : countShards(client, cid)),
+          (options) => (cid === undefined ? countPins(client, options) : countShards(client, cid, options)),
           (left) => (left === 0 ? undefined : `${left} ${cid === undefined ? 'pins' : 'shards'} left to rebuild`)
         )
       return failed > 0 ? this.fail(`shards that could not be repaired: ${failed}`) : 0
@@ -72,13 +73,13 @@ remaining work. The exit status is 2 if a shard cannot be rebuilt.
   }
 }
 
-async function countPins(client: ClusterClient): Promise<number> {
+async function countPins(client: ClusterClient, options: AbortOptions): Promise<number> {
   let count = 0
-  for await (const { state } of client.codedPins({ atRisk: true })) if (state === 'repairing') count++
+  for await (const { state } of client.codedPins({ ...options, atRisk: true })) if (state === 'repairing') count++
   return count
 }
 
-async function countShards(client: ClusterClient, cid: CID): Promise<number> {
-  const { shards } = await client.codedStatus(cid)
+async function countShards(client: ClusterClient, cid: CID, options: AbortOptions): Promise<number> {
+  const { shards } = await client.codedStatus(cid, options)
   return shards.filter(({ state }) => state === 'repairing').length
 }

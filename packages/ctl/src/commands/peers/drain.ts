@@ -9,7 +9,7 @@ import { drainPrinter, drainText, nextStep } from '../../output/drain.ts'
 import { resolvePeer } from '../../arguments/peer-argument.ts'
 import { namesFor } from '../../peer-names.ts'
 import type { NameOf } from '../../peer-names.ts'
-import { poll } from '../../wait.ts'
+import { poll } from '../../wait/poll.ts'
 
 /** Milliseconds without a moved pin after which the pins that block a drain are named. */
 const STALL_TIME = 10_000
@@ -65,7 +65,7 @@ Raft, it counts toward the quorum until you remove it.
     return poll(
       'the drain',
       { timeout, line },
-      () => client.peerDrainProgress(peer),
+      (options) => client.peerDrainProgress(peer, options),
       (progress) => {
         if (progress.isInactive) throw new ExitError(`error : ${nextStep(progress, nameOf)}`, EXIT.refused)
         if (progress.left === 0) return undefined

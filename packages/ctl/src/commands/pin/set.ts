@@ -13,7 +13,7 @@ import { namesFor } from '../../peer-names.ts'
 import type { Line } from '../../pin/lines.ts'
 import { areMany, givenOptions, MODE_SUMMARY, withPlacement } from '../../pin/options.ts'
 import { printWarning } from '../../pin/overwritten.ts'
-import { waitFor } from '../../wait.ts'
+import { waitFor } from '../../wait/pin-wait.ts'
 
 const NEVER = 'never'
 const PLACEMENT = ['policy', 'mode', 'allocations']
@@ -101,10 +101,6 @@ remaining pins, and exits with status 2.
   }
 
   async #wait(client: ClusterClient, pin: Pin, timeout: number): Promise<void> {
-    if (pin.type === 'meta-pin')
-      throw new ExitError(
-        `error : the pin was changed, but --wait does not support shards. Check them with "status --why ${cidToText(pin.cid)}".`
-      )
     const line = new LiveLine(this.context.stderr)
     await waitFor(client, pin.cid, { target: 'pinned', pin, limit: pin.replicationFactorMin, timeout, line })
   }

@@ -206,14 +206,18 @@ export const pinRoutes: readonly Route<Cluster>[] = [
     ],
     errors: { 400: BAD_ARGUMENT, 500: FAILED },
     async handle(cluster, { cid, local, explain, counted, checkRoot }, { signal }) {
-      if (explain) return document(ExplainedPinInfo.toText(explainedInfo(await cluster.explain(cid, { signal }))))
+      const count = (info: GlobalPinInfo): Promise<CountedPinInfo> | GlobalPinInfo =>
+        counted ? cluster.countedStatus(info, { signal }) : info
+      if (explain) {
+        const explanation = await cluster.explain(cid, { signal })
+        return document(ExplainedPinInfo.toText(explainedInfo({ ...explanation, info: await count(explanation.info) })))
+      }
       const [info, missingRoot] = await Promise.all([
         statusOf(cluster, cid, local, signal),
         checkRoot ? cluster.missingRoot(cid, { signal }) : undefined
       ])
       if (!counted && missingRoot === undefined) return infoLine(info)
-      const countedPeers = counted ? await cluster.countedPeers(info, { signal }) : undefined
-      return line(CountedPinInfo.toLine({ ...info, countedPeers, missingRoot }))
+      return line(CountedPinInfo.toLine({ ...(await count(info)), missingRoot }))
     }
   }),
   clusterRoute({
