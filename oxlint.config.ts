@@ -160,18 +160,46 @@ const REMOVALS = [
   { property: 'removeBlocks', files: ['ipfs/watch/capacity.ts', 'ipfs/replace-blocks.ts'] }
 ]
 
-/** Later overrides replace the options of earlier ones, so each file gets its complete list. */
-const REMOVAL_OVERRIDES = ['**', ...new Set(REMOVALS.flatMap(({ files }) => files))].map((file): OxlintOverride => {
-  const message = 'Remove content through Removals or LocalTrash (docs/architecture.md#removal-paths).'
-  const forbidden = REMOVALS.filter(({ files }) => !files.includes(file)).map(({ property }) => ({
-    selector: `CallExpression[callee.property.name='${property}']`,
-    message
-  }))
-  return {
-    files: [`packages/core/src/${file}`],
-    rules: { 'eslint-js/no-restricted-syntax': ['error', ...RESTRICTED_SYNTAX, ...forbidden] }
+/** The ways to test for the status `pinned`, which alone does not mean that a replica counts. */
+const NO_PINNED_COMPARISONS = [
+  {
+    selector: `:matches(BinaryExpression, SwitchCase, ArrayExpression, CallExpression[callee.property.name=/^(includes|has)$/]) > Literal[value='pinned']`,
+    message: 'Decide with verdictOf or isHeld of @ipfs-cluster/api (docs/architecture.md#the-verdict-on-a-pin).'
   }
-})
+]
+
+/** The files that define, produce or print a status, and those in which `pinned` is not a status. */
+const USES_PINNED = [
+  'api/src/pins/evidence.ts',
+  'core/src/tracker/**',
+  'core/src/members/rpc/listing-messages.ts',
+  'core/src/members/status/explain.ts',
+  'http/src/pinsvc/{pinsvc-status,status-predicate}.ts',
+  'ctl/src/output/{status,erasure}.ts',
+  'console/src/screens/pins/pin-peers.tsx',
+  'follow/src/ipfs/embedded-node.ts',
+  '{config,ipfs-node,simulator}/src/**'
+].map((files) => `packages/${files}`)
+
+/** Later overrides replace the options of earlier ones, so each file gets its complete list. */
+const SOURCE_OVERRIDES = ['*/src/**', 'core/src/**', ...new Set(REMOVALS.flatMap(({ files }) => files))].flatMap(
+  (file): OxlintOverride[] => {
+    const message = 'Remove content through Removals or LocalTrash (docs/architecture.md#removal-paths).'
+    const forbidden = REMOVALS.filter(({ files }) => file !== '*/src/**' && !files.includes(file)).map(
+      ({ property }) => ({ selector: `CallExpression[callee.property.name='${property}']`, message })
+    )
+    const files = [file.endsWith('**') ? `packages/${file}` : `packages/core/src/${file}`]
+    const restricted = [...RESTRICTED_SYNTAX, ...forbidden]
+    return [
+      { files, rules: { 'eslint-js/no-restricted-syntax': ['error', ...restricted] } },
+      {
+        files,
+        excludeFiles: USES_PINNED,
+        rules: { 'eslint-js/no-restricted-syntax': ['error', ...restricted, ...NO_PINNED_COMPARISONS] }
+      }
+    ]
+  }
+)
 
 /** HTTP clients that would bypass the proxy variables. `fetch` and undici's `request` follow them. */
 const NO_DIRECT_CLIENTS = [
@@ -219,7 +247,7 @@ export default defineConfig({
       excludeFiles: ['packages/core/src/consensus/pin-writer.ts'],
       rules: { 'eslint-js/no-restricted-properties': ['error', ...NO_PINSET_WRITES] }
     },
-    ...REMOVAL_OVERRIDES,
+    ...SOURCE_OVERRIDES,
     {
       files: ['packages/*/src/**', 'packages/lib/*/src/**'],
       excludeFiles: [
