@@ -40,12 +40,18 @@ export class CorrectedStatuses {
   }
 
   /** Lists the pins whose corrected status matches a filter. */
-  async *list(filter: StatusFilter, options: ListPinsOptions = {}): AsyncGenerator<readonly MemberEntry[]> {
+  async *list(
+    filter: StatusFilter,
+    options: ListPinsOptions = {}
+  ): AsyncGenerator<readonly MemberEntry[], void, undefined> {
     const { tracker, damageReports } = this.#components
     const hasOutage = this.#hasOutage
     const tracked = hasOutage && (filter & CLUSTER_ERROR) !== 0 ? filter | PINNED : filter
     let listing = tracker.list(tracked, options)
-    if ((damageReports.keys.size === 0 && !hasOutage) || options.withoutIpfs === true) return yield* listing
+    if ((damageReports.keys.size === 0 && !hasOutage) || options.withoutIpfs === true) {
+      yield* listing
+      return
+    }
     if ((tracked & PINNED) === 0 && (tracked & (PIN_ERROR | PINNING)) !== 0)
       listing = mergeSorted(listing, this.#damagedEntries(options))
     for await (const entries of listing) {

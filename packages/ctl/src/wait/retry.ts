@@ -7,7 +7,7 @@ import { isTimeout, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 
 /** Milliseconds without a reply after which a wait fails. */
-const MAX_SILENCE = 5 * 60_000
+const REPLY_TIMEOUT = 5 * 60_000
 const FIRST_DELAY = 250
 const MAX_DELAY = 5000
 
@@ -34,11 +34,11 @@ export async function untilReply<T>(
   request: (options: AbortOptions) => Promise<T>,
   { signal, line }: AbortOptions & { line?: LiveLine | undefined } = {}
 ): Promise<T> {
-  const deadline = performance.now() + MAX_SILENCE
+  const deadline = performance.now() + REPLY_TIMEOUT
   for (let delay = FIRST_DELAY; ; delay = Math.min(2 * delay, MAX_DELAY)) {
-    const silence = AbortSignal.timeout(Math.max(FIRST_DELAY, Math.ceil(deadline - performance.now())))
+    const timeout = AbortSignal.timeout(Math.max(FIRST_DELAY, Math.ceil(deadline - performance.now())))
     try {
-      return await request({ signal: signal === undefined ? silence : AbortSignal.any([signal, silence]) })
+      return await request({ signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]) })
     } catch (error) {
       if (signal?.aborted === true || !isTransient(error)) throw error
       if (performance.now() + delay >= deadline) throw new NoReplyError(error)
