@@ -9,7 +9,13 @@ const CID = parseCid('bafkreiakgkiepncpc7upcd5yyxeheubn4iahbqcsiyqlh56ioccufs7og
 function replicas(...texts: string[]): Replica[] {
   return texts.map((text, i) => {
     const [evidence, node = ''] = text.replace('?', '').split('@')
-    return { peer: `peer${i}`, node, evidence: evidence as Evidence, isTrusted: !text.includes('?') }
+    return {
+      peer: `peer${i}`,
+      node,
+      evidence: evidence as Evidence,
+      isTrusted: !text.includes('?'),
+      reason: 'disk full'
+    }
   })
 }
 
@@ -44,8 +50,8 @@ describe('the verdict', () => {
 
   it('names each obstacle', () => {
     const verdict = verdictOf({ replicationFactorMin: 3 }, replicas('held@x', 'held@x', 'missing'))
-    expect(shortfallOf(verdict, String, () => 'disk full')).toBe(
-      '1 of 3 replicas (peer2: disk full; peer1: shares its IPFS node with another peer)'
+    expect(shortfallOf(verdict)).toBe(
+      '1 of 3 replicas (peer1: shares its IPFS node with another peer; peer2: disk full)'
     )
   })
 

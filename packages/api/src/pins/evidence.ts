@@ -44,46 +44,24 @@ export function isHeld(info: ReplicaStatus | undefined, options?: EvidenceOption
 /** The fields of a pin, or of its status, that determine whose replicas count. */
 export type AllocatedPin = Pick<GlobalPinInfo, 'cid' | 'metadata'> & { readonly allocations: readonly PeerId[] | null }
 
-/**
- * Selects the peers whose replicas count for a pin.
- *
- * @param members - the candidates for a pin on every peer
- */
-export function countedPeersOf(
-  pin: AllocatedPin,
-  members: readonly PeerId[],
-  roleOf: (peer: PeerId) => PeerRole | undefined
-): Pick<Replica, 'peer' | 'isTrusted'>[] {
-  if (!pin.allocations?.length)
-    return members.filter((peer) => roleOf(peer) === undefined).map((peer) => ({ peer, isTrusted: true }))
-  return [...new Set(pin.allocations)].flatMap((peer) => {
-    const role = roleOf(peer)
-    const isTrusted = role === undefined || role === 'optional' || controlOf(pin).chosen?.includes(peer) === true
-    return isTrusted || role === 'untrusted' ? { peer, isTrusted } : []
-  })
-}
-
-/** Why a peer lacks its replica. */
-export function statusReason({ status = 'no status', error = '' }: Partial<ReplicaStatus> = {}): string {
-  return plainReason(error) || status
-}
-
 /** The statuses of a pin on its peers. */
 export type ReportedPin = AllocatedPin & {
-  readonly peerMap: Readonly<Record<PeerId, ReplicaStatus & { readonly ipfsPeerId?: string }>>
+  readonly peerMap: Readonly<Record<PeerId, ReplicaStatus & { ipfsPeerId?: string; peername?: string }>>
   /** @default all peers are trusted */
   readonly peerRoles?: Readonly<Record<PeerId, PeerRole>> | undefined
 }
 
 /** The replicas that count in the status of a pin. An allocated peer without a status is `unknown`. */
 export function replicasOf(info: ReportedPin, options?: EvidenceOptions): Replica[] {
-  const { peerMap, peerRoles = {} } = info
-  // A volunteer is `remote` for the pins outside its share. A Go peer reports no roles, so only that identifies it.
-  const isSkipping = (peer: PeerId): boolean => info.peerRoles === undefined && peerMap[peer]?.status === 'remote'
-  const members = Object.keys(peerMap).filter((peer) => !isSkipping(peer))
-  return countedPeersOf(info, members, (peer) => peerRoles[peer]).map((each) => ({
-    ...each,
-    node: peerMap[each.peer]?.ipfsPeerId ?? '',
-    evidence: evidenceOf(peerMap[each.peer], options)
-  }))
+  const { allocations, peerMap, peerRoles } = info
+  // A Go peer reports no roles. There, only the status `remote` shows that a volunteer skips a pin for every peer.
+  const isOrdinary = (peer: PeerId): boolean => (peerRoles ? !peerRoles[peer] : peerMap[peer]?.status !== 'remote')
+  return [...new Set(allocations?.length ? allocations : Object.keys(peerMap).filter(isOrdinary))].flatMap((peer) => {
+    const role = peerRoles?.[peer] ?? 'optional'
+    const isTrusted = role === 'optional' || controlOf(info).chosen?.includes(peer) === true
+    if (!isTrusted && role !== 'untrusted') return []
+    const { status = 'no status', error = '', ipfsPeerId: node = '', peername: name = '' } = peerMap[peer] ?? {}
+    const evidence = evidenceOf(peerMap[peer], options)
+    return { peer, node, isTrusted, evidence, name, reason: plainReason(error) || status }
+  })
 }

@@ -4,9 +4,15 @@
  */
 import type { PeerId } from '../identifiers/peer.ts'
 
-/** What is known about a replica, from the best to the worst. Only polled holdings can be `presumed`. */
-const EVIDENCE = ['held', 'presumed', 'claimed', 'pending', 'unknown', 'missing'] as const
-export type Evidence = Exclude<(typeof EVIDENCE)[number], 'claimed'>
+/** What is known about a replica. Only polled holdings can be `presumed`. */
+export type Evidence = 'held' | 'presumed' | 'pending' | 'unknown' | 'missing'
+
+/**
+ * How a replica counts, from the best to the worst. An untrusted peer has only `claimed` what it reports. Of the peers
+ * that use one IPFS node, all but the best are `shared`.
+ */
+const STANDINGS = ['held', 'presumed', 'claimed', 'pending', 'unknown', 'missing', 'shared'] as const
+export type Standing = (typeof STANDINGS)[number]
 
 /** The replica of a pin on one peer. */
 export interface Replica {
@@ -16,6 +22,10 @@ export interface Replica {
   readonly evidence: Evidence
   /** False if the peer may discard content and still report it. */
   readonly isTrusted: boolean
+  /** Name of the peer for messages. @default its ID */
+  readonly name?: string
+  /** Why the peer lacks its replica. */
+  readonly reason?: string
 }
 
 /** The number of replicas that a pin needs. */
@@ -26,11 +36,7 @@ export interface Requirement {
   readonly needsAll?: boolean
 }
 
-/**
- * The peers of a pin by their evidence. An untrusted peer that reports its replica is in `claimed`. Of the peers that
- * use one IPFS node, all but the one with the best evidence are in `shared`.
- */
-export interface Verdict extends Readonly<Record<Evidence | 'claimed' | 'shared', readonly PeerId[]>> {
+export interface Verdict {
   /**
    * - `stored`: the needed replicas exist, and at least one of them is on a trusted peer;
    * - `pending`: the pin will be stored if the peers finish their work;
@@ -39,59 +45,54 @@ export interface Verdict extends Readonly<Record<Evidence | 'claimed' | 'shared'
    */
   readonly state: 'stored' | 'pending' | 'unknown' | 'failed'
   readonly needed: number
-  /** Number of replicas that are held or claimed. */
+  /** Number of replicas that count. Claims count only beside a replica on a trusted peer. */
   readonly count: number
+  /** The replicas in their given order. */
+  readonly replicas: readonly (Replica & { readonly standing: Standing })[]
 }
 
-export function verdictOf({ replicationFactorMin, needsAll }: Requirement, replicas: readonly Replica[]): Verdict {
-  const ranked = replicas.map(({ peer, node, evidence, isTrusted }) => {
-    const isClaim = !isTrusted && (evidence === 'held' || evidence === 'presumed')
-    return { peer, node: node || peer, rank: EVIDENCE.indexOf(isClaim ? 'claimed' : evidence) }
-  })
-  const best = new Map<string, (typeof ranked)[number]>()
-  for (const each of ranked) if (each.rank < (best.get(each.node)?.rank ?? Infinity)) best.set(each.node, each)
-  const peers: Record<Evidence | 'claimed' | 'shared', PeerId[]> = {
-    held: [],
-    presumed: [],
-    claimed: [],
-    pending: [],
-    unknown: [],
-    missing: [],
-    shared: []
+export function verdictOf({ replicationFactorMin, needsAll }: Requirement, given: readonly Replica[]): Verdict {
+  const replicas = given.map((each) => ({ ...each, standing: standingOf(each) }))
+  const nodes = new Set<string>()
+  for (const each of replicas.toSorted((a, b) => STANDINGS.indexOf(a.standing) - STANDINGS.indexOf(b.standing))) {
+    if (nodes.has(each.node || each.peer)) each.standing = 'shared'
+    nodes.add(each.node || each.peer)
   }
-  for (const each of ranked) peers[(best.get(each.node) === each && EVIDENCE[each.rank]) || 'shared'].push(each.peer)
-  const needed = Math.max(1, replicationFactorMin, needsAll === true ? best.size : 0)
-  const count = peers.held.length + peers.claimed.length
+  const countOf = (...standings: Standing[]): number => peersWith({ replicas }, ...standings).length
+  const needed = Math.max(1, replicationFactorMin, needsAll === true ? nodes.size : 0)
+  const count = countOf('held') > 0 ? countOf('held', 'claimed') : 0
   // A raised minimum can be requested before the pin is allocated to further peers.
-  const unallocated = Math.max(0, needed - replicas.length)
-  const expectsTrusted =
-    peers.held.length + unallocated > 0 || replicas.some((each) => each.isTrusted && each.evidence === 'pending')
-  let state: Verdict['state'] = best.size + unallocated - peers.missing.length >= needed ? 'unknown' : 'failed'
-  if (count + peers.pending.length + unallocated >= needed && expectsTrusted) state = 'pending'
-  if (count >= needed && peers.held.length > 0) state = 'stored'
-  return { ...peers, state, needed, count }
+  const unallocated = Math.max(0, needed - given.length)
+  const expectsTrusted = given.some((each) => each.isTrusted && ['held', 'pending'].includes(each.evidence))
+  let state: Verdict['state'] = nodes.size + unallocated - countOf('missing') >= needed ? 'unknown' : 'failed'
+  if (countOf('held', 'claimed', 'pending') + unallocated >= needed && (expectsTrusted || unallocated > 0))
+    state = 'pending'
+  if (count >= needed) state = 'stored'
+  return { state, needed, count, replicas }
 }
 
-/**
- * Explains a verdict that is not `stored`, such as `1 of 2 replicas (peer2: disk full)`.
- *
- * @param nameOf - returns the name of a peer
- * @param reasonOf - returns why a peer lacks its replica
- */
-export function shortfallOf(
-  verdict: Verdict,
-  nameOf: (peer: PeerId) => string,
-  reasonOf: (peer: PeerId) => string,
-  summary: string = summaryOf(verdict)
-): string {
-  const { missing, unknown, pending, shared } = verdict
-  const obstacles = [
-    ...[...missing, ...unknown, ...pending].map((peer) => `${nameOf(peer)}: ${reasonOf(peer)}`),
-    ...shared.map((peer) => `${nameOf(peer)}: shares its IPFS node with another peer`)
-  ]
-  return obstacles.length === 0 ? summary : `${summary} (${obstacles.join('; ')})`
+function standingOf({ evidence, isTrusted }: Replica): Standing {
+  return !isTrusted && (evidence === 'held' || evidence === 'presumed') ? 'claimed' : evidence
 }
 
-function summaryOf({ count, needed }: Verdict): string {
-  return count >= needed ? 'only untrusted peers report a replica' : `${count} of ${needed} replicas`
+export function peersWith({ replicas }: Pick<Verdict, 'replicas'>, ...standings: Standing[]): PeerId[] {
+  return replicas.flatMap(({ peer, standing }) => (standings.includes(standing) ? peer : []))
+}
+
+/** Explanations of the standings that a status does not show. */
+export const UNCOUNTED: Readonly<Partial<Record<Standing, string>>> = {
+  claimed: 'an untrusted peer counts only beside a trusted one',
+  shared: 'shares its IPFS node with another peer'
+}
+
+/** Names each replica that keeps a pin from being stored, with the reason, such as `peer2: disk full`. */
+export function obstaclesOf({ count, replicas }: Verdict): string[] {
+  const lacking = replicas.filter(({ standing }) => count === 0 || (standing !== 'held' && standing !== 'claimed'))
+  return lacking.map(({ peer, name, standing, reason }) => `${name || peer}: ${UNCOUNTED[standing] ?? reason}`)
+}
+
+/** Explains a verdict that is not `stored`, such as `1 of 2 replicas (peer2: disk full)`. */
+export function shortfallOf(verdict: Verdict): string {
+  const obstacles = obstaclesOf(verdict).join('; ')
+  return `${verdict.count} of ${verdict.needed} replicas${obstacles && ` (${obstacles})`}`
 }

@@ -1,9 +1,10 @@
-import { DEGRADED, plainReason, replicasOf as countedReplicasOf, verdictOf } from '@ipfs-cluster/api'
+import { DEGRADED, plainReason, replicasOf as countedReplicasOf, UNCOUNTED, verdictOf } from '@ipfs-cluster/api'
 import type { CountedPinInfo, GlobalPinInfo, PeerId } from '@ipfs-cluster/api'
 
-/** Condition of a replica on one peer, by its list in the verdict. A replica that is `uncounted` exists, but adds nothing. */
+/** Condition of a replica on one peer, by its standing. A replica that is `uncounted` exists, but adds nothing. */
 const CONDITIONS = {
   held: 'there',
+  presumed: 'missing',
   claimed: 'there',
   pending: 'busy',
   unknown: 'missing',
@@ -11,14 +12,12 @@ const CONDITIONS = {
   shared: 'uncounted'
 } as const
 
-const SHARED = 'shares its IPFS node with another peer'
-
 export interface Replica {
   readonly peer: PeerId
   readonly peername: string
   readonly state: (typeof CONDITIONS)[keyof typeof CONDITIONS]
   /** Why the replica is `uncounted`. */
-  readonly note?: string
+  readonly note: string | undefined
 }
 
 /**
@@ -38,15 +37,10 @@ export function isSharded({ peerMap }: GlobalPinInfo): boolean {
 /** Replicas that a pin should have, one for each peer that counts. */
 export function replicasOf(info: CountedPinInfo): readonly Replica[] {
   if (isSharded(info)) return []
-  const replicas = countedReplicasOf(info)
-  const verdict = verdictOf({ replicationFactorMin: 1 }, replicas)
-  const lists = Object.keys(CONDITIONS) as (keyof typeof CONDITIONS)[]
-  return replicas.map(({ peer }): Replica => {
-    const peername = info.peerMap[peer]?.peername ?? ''
-    const list = lists.find((each) => verdict[each].includes(peer)) ?? 'unknown'
-    if (list === 'claimed' && verdict.state !== 'stored')
-      return { peer, peername, state: 'uncounted', note: 'only untrusted peers report a replica' }
-    return { peer, peername, state: CONDITIONS[list], ...(list === 'shared' && { note: SHARED }) }
+  const { count, replicas } = verdictOf({ replicationFactorMin: 1 }, countedReplicasOf(info))
+  return replicas.map(({ peer, name: peername = '', standing }): Replica => {
+    const state = standing === 'claimed' && count === 0 ? 'uncounted' : CONDITIONS[standing]
+    return { peer, peername, state, note: state === 'uncounted' ? UNCOUNTED[standing] : undefined }
   })
 }
 

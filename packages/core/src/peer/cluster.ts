@@ -15,7 +15,7 @@ import type { Admission, Gate } from '../access/admission/gate.ts'
 import type { Caller } from '../access/admission/index.ts'
 import { creatorFor } from '../access/creations.ts'
 import { readHistories } from '../consensus/histories.ts'
-import { countedStatus, peerRoles } from '../members/status/counted-peers.ts'
+import { countedStatus, rolesOf } from '../members/status/counted-peers.ts'
 import type { CountedStatusComponents } from '../members/status/counted-peers.ts'
 import { explainStatuses } from '../members/status/explain.ts'
 import { upgradeCluster } from '../members/trust/upgrade.ts'
@@ -268,7 +268,11 @@ function statusMethods(
     ...reads(statuses, 'status', 'statusAll'),
     listStatuses: (filter, options) => statuses.list(filter, options),
     countedStatus: (status, options) => countedStatus(counting, status, options),
-    peerRoles: () => peerRoles(counting),
+    peerRoles: () =>
+      rolesOf(
+        peers,
+        counting.members().filter((peer) => peer !== peers.peerId)
+      ),
     missingRoot: (cid, options) => explainMissingRoot(useCases, consensus.state, cid, options),
     privacy: (options) => privacyOf(useCases, options),
     async explain(cid, options) {

@@ -1,4 +1,4 @@
-import { replicasOf, shortfallOf, statusReason, verdictOf } from '@ipfs-cluster/api'
+import { replicasOf, shortfallOf, verdictOf } from '@ipfs-cluster/api'
 import type { CountedPinInfo, Pin, Replica } from '@ipfs-cluster/api'
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import type { CID } from 'multiformats/cid'
@@ -9,9 +9,8 @@ export type Verdict = { state: 'complete' | 'pending' } | { state: 'missing'; re
 
 /** @param minimum - the minimum replication factor; -1 requires every reachable peer that does not skip the pin */
 export function progressOf(info: CountedPinInfo, minimum: number): Verdict {
-  const { peerMap } = info
   const replicas = replicasOf(info).flatMap((replica): Replica | [] => {
-    const { status } = peerMap[replica.peer] ?? {}
+    const { status } = info.peerMap[replica.peer] ?? {}
     // A listing omits an allocated peer until the pin has reached that peer.
     if (status === undefined) return { ...replica, evidence: 'pending' }
     // The peer would need minutes to notice, so the import retries this pin.
@@ -21,8 +20,7 @@ export function progressOf(info: CountedPinInfo, minimum: number): Verdict {
   const verdict = verdictOf({ replicationFactorMin: minimum, needsAll: minimum <= 0 }, replicas)
   if (verdict.state === 'stored') return { state: 'complete' }
   if (verdict.state === 'pending' && replicas.length >= verdict.needed) return { state: 'pending' }
-  const nameOf = (peer: string): string => peerMap[peer]?.peername || peer
-  return { state: 'missing', reason: shortfallOf(verdict, nameOf, (peer) => statusReason(peerMap[peer])) }
+  return { state: 'missing', reason: shortfallOf(verdict) }
 }
 
 /** Checks the replicas of a set of pins. Statuses lack the replication factors, so this set stores them. */

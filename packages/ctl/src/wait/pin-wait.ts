@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { cidToText, ClusterError, escapeControls, POLICY_KEY } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, escapeControls, POLICY_KEY, stayingPeersOf } from '@ipfs-cluster/api'
 import type { CodedShardInfo, CountedPinInfo, GlobalPinInfo, Pin } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { LiveLine } from '@ipfs-cluster/cli-kit'
@@ -8,7 +8,7 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { EXIT } from '../exit-status.ts'
-import { outcomeOf, withoutLeavingPeers } from './outcome.ts'
+import { outcomeOf } from './outcome.ts'
 import type { WaitGoal, WaitTarget } from './outcome.ts'
 import { poll } from './poll.ts'
 import { NoReplyError, untilReply } from './retry.ts'
@@ -22,6 +22,7 @@ export interface WaitOptions extends WaitGoal {
   readonly onRootChecked?: ((info: CountedPinInfo) => void) | undefined
 }
 
+const MAX_CAUSES = 4
 const FIRST_DELAY = 10
 const MAX_DELAY = 1000
 const HINT_TIMEOUT = 3000
@@ -72,10 +73,10 @@ export async function waitFor(client: ClusterClient, cid: CID, options: WaitOpti
         options
       )
       line?.show(() => `waiting: ${escapeControls(progress)}`)
-      if (state === 'reached') return info
-      failedAt = state === 'failed' ? (failedAt ?? performance.now()) : undefined
+      if (state === 'stored') return info
+      failedAt = state === 'pending' ? undefined : (failedAt ?? performance.now())
       if (failedAt !== undefined && performance.now() - failedAt >= GRACE) {
-        hints = [...causes, detailsHint(cid)]
+        hints = [...causes.slice(0, MAX_CAUSES), detailsHint(cid)]
         throw new Error(`error has occurred while attempting to reach status: ${target}`)
       }
     }
@@ -132,7 +133,10 @@ function detailsHint(cid: CID): string {
   return `For details, run "ipfs-cluster-ctl status --why ${cidToText(cid)}".`
 }
 
-/** Reads a pin with a policy each time, because repair can choose other peers during the wait. */
+/**
+ * Restricts a status to the peers that keep a pin with a policy. Reads the pin each time, because repair can choose
+ * other peers during the wait.
+ */
 async function staying(
   client: ClusterClient,
   info: CountedPinInfo,
@@ -140,7 +144,8 @@ async function staying(
   signal: AbortSignal | undefined
 ): Promise<CountedPinInfo> {
   if (pin?.metadata?.[POLICY_KEY] === undefined) return info
-  return withoutLeavingPeers(info, await client.allocation(pin.cid, { signal }).catch(() => pin))
+  const allocations = stayingPeersOf(await client.allocation(pin.cid, { signal }).catch(() => pin))
+  return allocations.length === 0 ? info : { ...info, allocations }
 }
 
 /**
@@ -154,7 +159,7 @@ export async function settledStatus(client: ClusterClient, cid: CID, target: Wai
     await sleep(Math.max(0, Math.min(delay, left)))
     const isLast = left <= delay
     const info = await statusUnlessBusy(client, cid, { isLast, checkRoot: isLast && target !== 'unpinned' })
-    if (info !== undefined && (isLast || outcomeOf(info, { target, limit: 0 }).state === 'reached')) return info
+    if (info !== undefined && (isLast || outcomeOf(info, { target, limit: 0 }).state === 'stored')) return info
   }
 }
 

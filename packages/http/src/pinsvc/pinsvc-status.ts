@@ -1,4 +1,4 @@
-import { replicasOf, TrackerStatusBits, verdictOf } from '@ipfs-cluster/api'
+import { peersWith, replicasOf, TrackerStatusBits, verdictOf } from '@ipfs-cluster/api'
 import type { PeerId, Pin, ReportedPin, Requirement, StatusFilter } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -39,10 +39,13 @@ export function pinsvcStatusOf(
   const all = replicasOf(info)
   const needsAll = replicationFactorMin <= 0
   const up = all.filter(({ peer }) => !isDown(peer))
-  const { state, count, pending } = verdictOf({ replicationFactorMin, needsAll }, needsAll && up.length > 0 ? up : all)
+  const verdict = verdictOf({ replicationFactorMin, needsAll }, needsAll && up.length > 0 ? up : all)
+  const { state } = verdict
+  const pending = peersWith(verdict, 'pending')
   if (state === 'stored') return 'pinned'
   // Clients remove failed pins, so a pin that may only wait for a peer to return has not failed.
-  if (state === 'failed' || (state === 'unknown' && count + pending.length === 0)) return 'failed'
+  if (state === 'failed' || (state === 'unknown' && peersWith(verdict, 'held', 'claimed', 'pending').length === 0))
+    return 'failed'
   const isQueued = pending.some((peer) => info.peerMap[peer]?.status !== 'pinning')
   return isQueued || (state === 'pending' && pending.length === 0) ? 'queued' : 'pinning'
 }

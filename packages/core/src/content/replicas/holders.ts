@@ -1,4 +1,4 @@
-import { verdictOf } from '@ipfs-cluster/api'
+import { peersWith, verdictOf } from '@ipfs-cluster/api'
 import type { Evidence, PeerId, Pin, Replica, ReplicationState } from '@ipfs-cluster/api'
 import type { StorageTrust } from '../../allocation/allocator/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
@@ -185,14 +185,15 @@ export class Holders {
       return { peer, node, isTrusted, evidence: polledEvidence(state, key ?? '', i < allocated.length) }
     })
     const verdict = verdictOf(pin, replicas)
-    const { held, presumed, needed: min } = verdict
-    const unknown = [...verdict.unknown, ...verdict.claimed]
-    const claimed = [...held, ...presumed, ...verdict.claimed].filter((peer) => untrusted?.peers.has(peer))
+    const held = peersWith(verdict, 'held')
+    const presumed = peersWith(verdict, 'presumed')
+    const unknown = peersWith(verdict, 'unknown', 'claimed')
+    const claimed = peersWith(verdict, 'held', 'presumed', 'claimed').filter((peer) => untrusted?.peers.has(peer))
     const isNeverStored =
       key !== undefined &&
       held.length + presumed.length + unknown.length === 0 &&
       wasNeverStored(this.#init, key, allocated)
-    return { held, presumed, unknown, claimed, wanted: allocated.length, min, isNeverStored }
+    return { held, presumed, unknown, claimed, wanted: allocated.length, min: verdict.needed, isNeverStored }
   }
 }
 

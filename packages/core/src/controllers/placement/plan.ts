@@ -132,8 +132,12 @@ export function trim(
   const staying = (): number => kept.filter(({ state }) => state !== 'leaving').length
   const isRemovable = ({ peer, state, lacksContent = false, isUntrusted = false }: Holder): boolean => {
     const others = kept.filter((each) => each.peer !== peer && isCounted(each))
-    const { count, held } = verdictOf(pin, others.map(replicaOf))
-    if (!isUntrusted && !lacksContent && held.length === 0) return false
+    // One claim can replace another, but not a trusted replica.
+    const { count } = verdictOf(
+      pin,
+      others.map((each) => replicaOf(each, isUntrusted))
+    )
+    if (!isUntrusted && !lacksContent && count === 0) return false
     if (state !== 'leaving') return staying() > max && count >= min
     if (lacksContent) return others.length >= replicas
     // Peers that share an IPFS node count once toward the minimum. Above it, they must not stall a drain.
@@ -152,8 +156,8 @@ export function trim(
   }
 }
 
-function replicaOf({ peer, node = '', isPinned, isUntrusted = false }: Holder): Replica {
-  return { peer, node, evidence: isPinned ? 'held' : 'missing', isTrusted: !isUntrusted }
+function replicaOf({ peer, node = '', isPinned, isUntrusted = false }: Holder, trustsAll: boolean): Replica {
+  return { peer, node, evidence: isPinned ? 'held' : 'missing', isTrusted: trustsAll || !isUntrusted }
 }
 
 function isCounted({ state, isSupplementary = false }: Holder): boolean {

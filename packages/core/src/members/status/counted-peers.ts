@@ -1,4 +1,4 @@
-import { controlOf, countedPeersOf } from '@ipfs-cluster/api'
+import { controlOf, replicasOf } from '@ipfs-cluster/api'
 import type { CountedPinInfo, GlobalPinInfo, PeerId, PeerRole, Pin, ShardsVerdict } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { PinState } from '../../state/index.ts'
@@ -7,44 +7,32 @@ import type { PeerDirectory } from '../directory.ts'
 export type RoleSources = Pick<PeerDirectory, 'isTrusted' | 'isTrustedToStore' | 'volunteers'> &
   Partial<Pick<PeerDirectory, 'isSupplementary' | 'isExposed'>>
 
-/** Returns a function that tells how the replicas of a peer count. It returns undefined if they always do. */
-export function rolesFrom(peers: RoleSources): (peer: PeerId) => PeerRole | undefined {
-  const volunteers = new Set(peers.volunteers())
-  return (peer) => {
-    if (peers.isSupplementary?.(peer) === true) return 'supplementary'
-    if (!peers.isTrustedToStore(peer)) return 'untrusted'
+/** How the replicas of peers count. Ordinary trusted peers are omitted. */
+export function rolesOf(sources: RoleSources, peers: readonly PeerId[]): Record<PeerId, PeerRole> {
+  const roles: Record<PeerId, PeerRole> = {}
+  const volunteers = new Set(sources.volunteers())
+  for (const peer of peers) {
+    if (sources.isSupplementary?.(peer) === true) roles[peer] = 'supplementary'
+    else if (!sources.isTrustedToStore(peer)) roles[peer] = 'untrusted'
     // Followers come and go, and a volunteer stores only a share of the pins for every peer. A peer that gets no
     // content would never finish.
-    return !peers.isTrusted(peer) || volunteers.has(peer) || peers.isExposed?.(peer) === true ? 'optional' : undefined
+    else if (!sources.isTrusted(peer) || volunteers.has(peer) || sources.isExposed?.(peer)) roles[peer] = 'optional'
   }
+  return roles
 }
 
 export interface CountedStatusComponents {
   state: Pick<PinState, 'lookup'>
   peers: RoleSources & Pick<PeerDirectory, 'peerId'>
   /** All members, whether they are up or not. */
-  members(): readonly PeerId[]
+  members: () => readonly PeerId[]
   /** @returns undefined if all shards of a pin are stored */
-  checkShards(pin: Pin, options?: AbortOptions): Promise<ShardsVerdict | undefined>
-}
-
-/** The roles of the other members, for clients. A client always waits for the peer that it has contacted. */
-export function peerRoles(
-  { peers, members }: Pick<CountedStatusComponents, 'peers' | 'members'>,
-  others: readonly PeerId[] = []
-): Record<PeerId, PeerRole> {
-  const roleOf = rolesFrom(peers)
-  const roles: Record<PeerId, PeerRole> = {}
-  for (const peer of [...members(), ...others]) {
-    const role = roleOf(peer)
-    if (role !== undefined && peer !== peers.peerId) roles[peer] = role
-  }
-  return roles
+  checkShards: (pin: Pin, options?: AbortOptions) => Promise<ShardsVerdict | undefined>
 }
 
 /** Adds to a status what a client needs to decide whether its pin is stored. */
 export async function countedStatus(
-  components: CountedStatusComponents,
+  { state, peers, members, checkShards }: CountedStatusComponents,
   info: GlobalPinInfo,
   options?: AbortOptions
 ): Promise<CountedPinInfo> {
@@ -52,14 +40,16 @@ export async function countedStatus(
   const statuses = new Set(Object.values(info.peerMap).map(({ status }) => status))
   // A user sees the pins of other users as unpinned, and must not learn their allocations.
   const isVisible = statuses.values().some((status) => status !== 'unpinned')
-  const found = isVisible ? await components.state.lookup(info.cid, options) : undefined
+  const found = isVisible ? await state.lookup(info.cid, options) : undefined
   const pin = found === 'damaged' ? undefined : found
-  const roles = peerRoles(components, listed)
-  // The status that a user sees lacks the metadata with this choice.
-  for (const peer of controlOf(pin).chosen ?? []) delete roles[peer]
-  const counted = countedPeersOf(pin ?? { ...info, allocations: null }, listed, (peer) => roles[peer])
-  const countedPeers = listed.filter((peer) => counted.some((each) => each.peer === peer))
-  if (pin?.type !== 'meta-pin' || !statuses.has('sharded')) return { ...info, countedPeers, peerRoles: roles }
-  const { state = 'stored', reason = '' } = (await components.checkShards(pin, options)) ?? {}
-  return { ...info, countedPeers, peerRoles: roles, shards: { state, reason } }
+  // A client always waits for the peer that it has contacted. Users cannot see which peers an operator has chosen.
+  const exempt = [peers.peerId, ...(controlOf(pin).chosen ?? [])]
+  const peerRoles = rolesOf(
+    peers,
+    [...members(), ...listed].filter((peer) => !exempt.includes(peer))
+  )
+  const replicas = replicasOf({ ...info, allocations: pin?.allocations ?? null, peerRoles })
+  const counted = { ...info, peerRoles, countedPeers: listed.filter((id) => replicas.some(({ peer }) => peer === id)) }
+  if (pin?.type !== 'meta-pin' || !statuses.has('sharded')) return counted
+  return { ...counted, shards: (await checkShards(pin, options)) ?? { state: 'stored', reason: '' } }
 }

@@ -6,6 +6,7 @@ import {
   defaultAddParams,
   pickLabels,
   replicasOf,
+  shortfallOf,
   verdictOf
 } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams, GlobalPinInfo, PeerId, Pin, Policy, Redundancy } from '@ipfs-cluster/api'
@@ -87,16 +88,12 @@ export async function untilPinned(
   for await (const { cid, replicationFactorMin: replicas } of childPins) {
     const since = performance.now()
     for (;;) {
-      const info = await status(cid, options)
-      const holders = replicasOf(info)
-      const replicationFactorMin =
-        replicas > 0 ? replicas : Math.min(2, new Set(holders.map(({ node, peer }) => node || peer)).size)
-      if (verdictOf({ replicationFactorMin }, holders).state === 'stored') break
-      const peers = Object.values(info.peerMap)
-      if (performance.now() - since > CONVERSION_TIMEOUT) {
-        const reasons = peers.flatMap(({ peername, error }) => (error === '' ? [] : [`${peername}: ${error}`]))
-        throw new ClusterError('ERR_SHARDS_LOST', `${cidToText(cid)} was not pinned in time: ${reasons.join('; ')}`)
-      }
+      const holders = replicasOf(await status(cid, options))
+      const needsAll = replicas <= 0 && holders.length <= 2
+      const verdict = verdictOf({ replicationFactorMin: replicas > 0 || needsAll ? replicas : 2, needsAll }, holders)
+      if (verdict.state === 'stored') break
+      if (performance.now() - since > CONVERSION_TIMEOUT)
+        throw new ClusterError('ERR_SHARDS_LOST', `${cidToText(cid)} was not pinned in time: ${shortfallOf(verdict)}`)
       await sleep(CONVERSION_CHECK_INTERVAL, undefined, options)
     }
   }

@@ -1,5 +1,5 @@
-import { cidToText, countedPeersOf, evidenceOf, shortfallOf, statusReason, verdictOf } from '@ipfs-cluster/api'
-import type { EvidenceOptions, PeerId, PeerRole, Pin, Replica, Verdict } from '@ipfs-cluster/api'
+import { cidToText, isHeld, obstaclesOf, peersWith, replicasOf, shortfallOf, verdictOf } from '@ipfs-cluster/api'
+import type { EvidenceOptions, PeerId, Pin, Replica, ReportedPin, Verdict } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -10,7 +10,7 @@ import type { ReleaseCheck } from '../../tracker/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
 import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { Member, Proof } from '../../members/member.ts'
-import { rolesFrom } from '../../members/status/counted-peers.ts'
+import { rolesOf } from '../../members/status/counted-peers.ts'
 import type { RoleSources } from '../../members/status/counted-peers.ts'
 import type { MetaPinSources } from '../../content/meta-pins.ts'
 import { shardsOfClusterDag } from '../../content/meta-pins.ts'
@@ -18,7 +18,6 @@ import { shardsOfClusterDag } from '../../content/meta-pins.ts'
 /** The number of shards whose peers are queried at the same time. */
 const SHARDS_AT_ONCE = 8
 
-const NO_REPLICA = 'no trusted peer has a replica'
 const SHARED_NODE = 'an allocated peer uses the IPFS node of this peer. Give each peer its own node'
 
 /** The reason why the minimum number of replicas of a pin is not confirmed. */
@@ -31,11 +30,9 @@ export interface Unconfirmed {
   readonly hasError?: boolean
 }
 
-/** A replica, with the reason if it is not confirmed. */
-interface Reply extends Replica {
-  readonly reason: string
-  readonly isRefused?: boolean
-}
+type PeerMap = Record<PeerId, ReportedPin['peerMap'][PeerId] & { readonly isRefused?: boolean }>
+
+const DOWN = { status: 'cluster_error', error: 'down' }
 
 export interface ConfirmOptions extends AbortOptions, EvidenceOptions {
   /** Called with the number of blocks that a peer has fetched so far. Go peers do not report it. */
@@ -86,46 +83,40 @@ export class Confirmations {
   async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Unconfirmed | undefined> {
     if (pin.type === 'meta-pin') return this.#confirmShards(pin, options)
     const isEverywhere = isPinnedEverywhere(pin)
-    const required = { replicationFactorMin: options.replicas ?? pin.replicationFactorMin }
     const live = this.#components.livePeers()
-    const counted = isEverywhere ? { ...pin, allocations: null } : pin
-    const replies = countedPeersOf(counted, isEverywhere ? live : [], this.roles()).map((each): Reply => {
-      const isUp = live.includes(each.peer)
-      return { ...each, node: '', evidence: isUp ? 'pending' : 'unknown', reason: 'down' }
-    })
-    const up = replies.filter(({ evidence }) => evidence === 'pending')
-    const { needed } = verdictOf(required, replies)
-    if (up.length < needed && !isEverywhere)
-      return this.#explain(
-        { ...verdictOf(required, replies), pending: [] },
-        replies,
-        `${needed} needed, ${up.length} up`
-      )
-    // A pin for every peer needs few of them, so they are queried in turn.
+    const peerMap: PeerMap = {}
+    for (const peer of isEverywhere ? live : (pin.allocations ?? [])) peerMap[peer] = DOWN
+    let verdict = this.judge(pin, peerMap, options)
+    const up = verdict.replicas.filter(({ peer }) => live.includes(peer))
+    // A query can cost a verification, so none is sent in vain. A pin for every peer needs few, which are sent in turn.
+    if (up.length < verdict.needed && !isEverywhere) {
+      const down = obstaclesOf({ ...verdict, replicas: verdict.replicas.filter((each) => !up.includes(each)) })
+      const reason = `${verdict.needed} needed, ${up.length} up`
+      return down.length === 0
+        ? unconfirmed(reason, 'pending')
+        : unconfirmed(`${reason} (${down.join('; ')})`, 'unknown')
+    }
     for (const batch of isEverywhere ? up.map((each) => [each]) : [up]) {
-      await Promise.all(batch.map(async (reply) => Object.assign(reply, await this.#query(reply, pin.cid, options))))
-      // An untrusted peer could name the node of this one, to keep it from releasing.
-      if (!isEverywhere && batch.some((each) => each.isTrusted && isOnNode(each, options.releasingNode)))
-        return unconfirmed(SHARED_NODE, 'failed')
-      if (verdictOf(required, replies).state === 'stored') return undefined
+      await Promise.all(batch.map(async (each) => (peerMap[each.peer] = await this.#query(each, pin.cid, options))))
+      verdict = this.judge(pin, peerMap, options)
+      // Only trusted peers are considered, because another one could name this node to keep it from releasing.
+      const isOwn = ({ node, standing }: Verdict['replicas'][number]): boolean =>
+        standing === 'held' && node !== '' && node === options.releasingNode
+      if (!isEverywhere && verdict.replicas.some(isOwn)) return unconfirmed(SHARED_NODE, 'failed')
+      if (verdict.state === 'stored') return undefined
     }
-    const verdict = verdictOf(required, replies)
-    return this.#explain(verdict, replies, isEverywhere && verdict.count === 0 ? NO_REPLICA : undefined)
+    const isRefused = Object.values(peerMap).some((each) => each.isRefused === true)
+    const hasError = peersWith(verdict, 'missing').length > 0
+    return { reason: shortfallOf(verdict), state: verdict.state, isRefused, ...(hasError && { hasError }) }
   }
 
-  #explain(verdict: Verdict, replies: readonly Reply[], summary: string | undefined): Unconfirmed {
-    const reasonOf = (peer: PeerId): string => replies.find((each) => each.peer === peer)?.reason ?? ''
-    return {
-      reason: shortfallOf(verdict, (peer) => this.#components.nameOf(peer), reasonOf, summary),
-      state: verdict.state,
-      isRefused: replies.some(({ isRefused }) => isRefused === true),
-      ...(verdict.missing.length > 0 && { hasError: true })
-    }
-  }
-
-  /** Returns a function that tells how the replicas of a peer count. */
-  roles(): (peer: PeerId) => PeerRole | undefined {
-    return rolesFrom(this.#components)
+  /** The verdict on a pin that is not sharded, given the statuses of its peers. */
+  judge(pin: Pin, peerMap: ReportedPin['peerMap'], options: ConfirmOptions = {}): Verdict {
+    const allocations = isPinnedEverywhere(pin) ? null : pin.allocations
+    const peerRoles = rolesOf(this.#components, Object.keys(peerMap))
+    const replicas = replicasOf({ ...pin, allocations, peerMap, peerRoles }, options)
+    const named = replicas.map((each) => ({ ...each, name: this.#components.nameOf(each.peer) }))
+    return verdictOf({ replicationFactorMin: options.replicas ?? pin.replicationFactorMin }, named)
   }
 
   async #confirmShards(
@@ -154,25 +145,19 @@ export class Confirmations {
     return this.confirm(clusterDag, options)
   }
 
-  async #query({ peer, isTrusted }: Reply, cid: CID, options: ConfirmOptions): Promise<Partial<Reply>> {
+  async #query({ peer, isTrusted }: Replica, cid: CID, options: ConfirmOptions): Promise<PeerMap[PeerId]> {
     try {
       const member = this.#components.member(peer)
       const { proof = 'sample' } = options
       const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => member.status(cid, { proof, signal }))
-      const evidence = info.cid.equals(cid) ? evidenceOf(info, options) : 'unknown'
       // An untrusted peer could report progress forever, so only the progress of trusted peers counts.
-      if (isTrusted && evidence !== 'held') options.onProgress?.(peer, info.detail?.blocks ?? 0)
-      return { evidence, node: info.ipfsPeerId, reason: statusReason(info) }
+      if (isTrusted && !isHeld(info, options)) options.onProgress?.(peer, info.detail?.blocks ?? 0)
+      return info.cid.equals(cid) ? info : { ...DOWN, error: 'returned the status of another CID' }
     } catch (err) {
       options.signal?.throwIfAborted()
-      const isRefused = isRefusal(err)
-      return { evidence: 'unknown', isRefused, reason: isRefused ? 'does not trust this peer' : messageOf(err) }
+      return { ...DOWN, isRefused: isRefusal(err), error: isRefusal(err) ? 'does not trust this peer' : messageOf(err) }
     }
   }
-}
-
-function isOnNode({ evidence, node }: Replica, id: string | undefined): boolean {
-  return evidence === 'held' && Boolean(id) && node === id
 }
 
 function unconfirmed(reason: string, state: Verdict['state']): Unconfirmed {

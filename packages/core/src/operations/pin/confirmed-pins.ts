@@ -1,5 +1,5 @@
-import { countedPeersOf, evidenceOf, TrackerStatusBits, verdictOf } from '@ipfs-cluster/api'
-import type { PeerId, PeerRole, Pin, Replica, StatusFilter } from '@ipfs-cluster/api'
+import { TrackerStatusBits } from '@ipfs-cluster/api'
+import type { Pin, ReportedPin, StatusFilter } from '@ipfs-cluster/api'
 import { pinKeyToCid } from '../../state/codec/index.ts'
 import type { ListPinsOptions, StatusEntry } from '../../tracker/index.ts'
 import type { PinState } from '../../state/index.ts'
@@ -27,7 +27,6 @@ export function confirmedPins({ state, confirmations, statuses }: ConfirmedPinsC
     check: async (pin, options) => (await confirmations.confirm(pin, { ...options, proof: 'none' }))?.reason,
     async *list(options = {}) {
       const { signal } = options
-      const roleOf = confirmations.roles()
       for await (const entries of statuses.list(TrackerStatusBits.pinned | TrackerStatusBits.sharded, options)) {
         for (const entry of entries) {
           if (entry.pin?.isDamaged === true) continue
@@ -36,7 +35,7 @@ export function confirmedPins({ state, confirmations, statuses }: ConfirmedPinsC
           const isConfirmed =
             pin.type === 'meta-pin'
               ? (await confirmations.confirm(pin, { proof: 'none', signal })) === undefined
-              : isStored(pin, entry, roleOf)
+              : confirmations.judge(pin, peerMapOf(entry)).state === 'stored'
           if (isConfirmed) yield pin
         }
       }
@@ -44,13 +43,7 @@ export function confirmedPins({ state, confirmations, statuses }: ConfirmedPinsC
   }
 }
 
-/** The listing has only the peers that report the pin as complete. */
-function isStored(pin: Pin, { peers }: StatusEntry, roleOf: (peer: PeerId) => PeerRole | undefined): boolean {
-  const reports = new Map(peers.map((each) => [each.info === undefined ? each.source.peerId : each.info.peer, each]))
-  const replicas = countedPeersOf(pin, [...reports.keys()], roleOf).map((counted): Replica => {
-    const report = reports.get(counted.peer)
-    const status = report?.info === undefined ? report && { ...report.source, status: report.status } : report.info
-    return { ...counted, node: status?.ipfsPeerId ?? '', evidence: evidenceOf(status) }
-  })
-  return verdictOf(pin, replicas).state === 'stored'
+function peerMapOf({ peers }: StatusEntry): ReportedPin['peerMap'] {
+  const infos = peers.map((each) => each.info ?? { ...each.source, peer: each.source.peerId, status: each.status })
+  return Object.fromEntries(infos.map((info) => [info.peer, info]))
 }

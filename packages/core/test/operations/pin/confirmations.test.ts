@@ -58,7 +58,7 @@ async function reasonOf(pin: Pin): Promise<string | undefined> {
 describe('a trusted volunteer', () => {
   it('confirms only the pins that are allocated to it by name', async () => {
     live = ['volunteer']
-    expect(await reasonOf(testPin(testCid(1)))).toBe('no trusted peer has a replica')
+    expect(await reasonOf(testPin(testCid(1)))).toBe('0 of 1 replicas')
     expect(await reasonOf(allocated(1, ['volunteer']))).toBeUndefined()
   })
 })
@@ -97,7 +97,7 @@ describe('an allocated pin', () => {
   it('is not confirmed by the status of another CID, or by a failed call', async () => {
     answers = { a: { cid: testCid(2) }, b: new Error('stream reset') }
     expect(await confirmations.confirm(allocated(1, ['a', 'b']))).toEqual({
-      reason: '0 of 1 replicas (A: pinned; B: stream reset)',
+      reason: '0 of 1 replicas (A: returned the status of another CID; B: stream reset)',
       state: 'unknown',
       isRefused: false
     })
@@ -106,14 +106,16 @@ describe('an allocated pin', () => {
   it('is not confirmed by untrusted peers alone', async () => {
     expect(await reasonOf(allocated(2, ['a', 'follower']))).toBeUndefined()
     answers.a = { status: 'pinning' }
-    expect(await reasonOf(allocated(1, ['a', 'follower']))).toBe('only untrusted peers report a replica (A: pinning)')
+    expect(await reasonOf(allocated(1, ['a', 'follower']))).toBe(
+      '0 of 1 replicas (A: pinning; FOLLOWER: an untrusted peer counts only beside a trusted one)'
+    )
   })
 
   it('is confirmed by an untrusted peer only if the user has chosen that one', async () => {
     const chosen = (userAllocations: PeerId[]): Pin =>
       withChosenPeers({ ...allocated(1, ['follower']), userAllocations }, (peer) => peer !== 'follower')
     expect(await reasonOf(chosen(['follower']))).toBeUndefined()
-    expect(await reasonOf(chosen(['offline']))).toBe('only untrusted peers report a replica')
+    expect(await reasonOf(chosen(['offline']))).toMatch('FOLLOWER: an untrusted peer')
   })
 
   it('counts a peer once, and needs at least one replica', async () => {
@@ -142,7 +144,7 @@ it('confirms a pin for every peer by one replica on a trusted peer', async () =>
   expect(await reasonOf(pin)).toBeUndefined()
   expect(asked).toEqual(['a', 'b'])
   live = ['a', 'follower']
-  expect(await reasonOf(pin)).toBe('no trusted peer has a replica (A: pinning)')
+  expect(await reasonOf(pin)).toBe('0 of 1 replicas (A: pinning)')
 })
 
 describe('a sharded pin', () => {
@@ -191,7 +193,7 @@ describe('a sharded pin', () => {
       })
     }
     live = ['follower']
-    expect(await reasonOf(sharded)).toBe('no trusted peer has a replica')
+    expect(await reasonOf(sharded)).toBe('0 of 1 replicas')
   })
 
   it('is not confirmed if its cluster DAG is unreadable or not pinned', async () => {
