@@ -108,6 +108,17 @@ it('refuses factors beside an erasure code, and for the role user', async () => 
   expect(await placementOf(cid)).toBe('1/3')
 })
 
+it('refuses factors and --wait for a sharded pin before any change, and prints the commands that convert it', async () => {
+  await served.root.add('sharded', 'shard=true&shard-size=1000000&meta-policy=named')
+  const cid = String((await Array.fromAsync(served.cluster.state.list())).find(({ type }) => type === 'meta-pin')?.cid)
+  expect(await ctl(`pin set --wait --name changed ${cid}`)).toMatchObject({ status: 1 })
+  const outcome = await ctl(`pin set --name changed --rmin 1 --rmax 3 ${cid}`)
+  expect(await pinOf(cid)).toMatchObject({ type: 'meta-pin', name: '' })
+  await follow(outcome)
+  expect(await pinOf(cid)).toMatchObject({ type: 'pin' })
+  expect(await placementOf(cid)).toBe('1/3')
+})
+
 describe('pin import', () => {
   async function imported(flags: string, cid: string): Promise<Record<string, unknown>> {
     const { stdout, stderr, status } = await ctl(`--enc json pin import --from - ${flags}`.trim(), cid)
