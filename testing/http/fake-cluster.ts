@@ -359,7 +359,8 @@ export class FakeCluster implements Cluster {
     return pin
   }
 
-  async unpin(cid: CID, change?: ChangeOptions): Promise<Pin> {
+  async unpin(cid: CID, change?: ChangeOptions & { dryRun?: boolean | undefined }): Promise<Pin> {
+    if (change?.dryRun === true) return this.#get(cid)
     this.syncs.push(change?.sync)
     this.#called('unpin')
     const pin = this.#get(cid)

@@ -196,7 +196,7 @@ function pinMethods(useCases: UseCases, gate: Gate): Pick<Cluster, PinMethod | '
         ignoredIn(pinned)
       )
     }
-    const effectiveOptions = source ? updatedPin(source, cid, pinOptions) : pinOptions
+    const effectiveOptions = source ? updatedPin(source, cid, pinOptions, options) : pinOptions
     return call({ kind: 'pin', cid, options: effectiveOptions }, options, pinAdmitted)
   }
   const unpin: Cluster['unpin'] = (cid, options) => callUnpin(gate, cid, options, () => removals.unpin(cid, options))
@@ -323,6 +323,7 @@ function membersView(
   { caller, call, stream }: Gate
 ): Cluster['members'] {
   const change: Cluster['members']['change'] = async (peer, changes) => {
+    members.checkChange(peer, changes)
     if (changes.trust === true) await creations.recordPeer(peer, creatorFor(caller))
     await members.change(peer, changes)
   }
@@ -333,7 +334,11 @@ function membersView(
     safety: async (options) => ({ ...(await members.safety(options)), size: await sizes.total(options) }),
     add: (peer, options) =>
       call({ kind: 'add-peer', peer }, options, async () => {
-        if (facts.current.requiresInvitation) await change(peer, { trust: true })
+        if (facts.current.requiresInvitation) {
+          // Trust ends only by a revocation, so a request that fails must not leave it behind.
+          await members.checkReachable(peer, options)
+          await change(peer, { trust: true })
+        }
         return members.add(peer, options)
       }),
     change: (peer, changes, options) =>

@@ -66,6 +66,7 @@ async function setUp(creator = SELF) {
     state: { get: pinOf },
     pinning: {
       pinRequested: pinOf,
+      tryRequested: async () => {},
       resolve: world.resolve,
       checkWritable: () => {},
       withFactors: <T>(options: T) => options

@@ -259,7 +259,9 @@ describe('changePin', () => {
     const sharded = testPin(testCid(2), { type: 'meta-pin', reference: testCid(3) })
     for (const pin of [shard, sharded]) peer.consensus.state.put(pin)
     await expect(peer.cluster.changePin(testCid(1), { name: 'a' })).rejects.toThrow('Change the pin of the root CID')
-    await expect(peer.cluster.changePin(testCid(2), { replicationFactorMax: 3 })).rejects.toThrow('Add it again')
+    await expect(peer.cluster.changePin(testCid(2), { replicationFactorMax: 3 })).rejects.toThrow(
+      'ec convert --redundancy none'
+    )
     expect(await peer.cluster.changePin(testCid(2), { name: 'a' })).toMatchObject({ type: 'meta-pin', name: 'a' })
   })
 })

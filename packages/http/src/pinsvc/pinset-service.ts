@@ -1,4 +1,4 @@
-import { ClusterError, defaultPinOptions } from '@ipfs-cluster/api'
+import { ClusterError, defaultPinOptions, POLICY_KEY } from '@ipfs-cluster/api'
 import type { Pin, PinLabels, PinOptions } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
 import { pinKey, pinKeyToCid } from '@ipfs-cluster/core/internal-do-not-import/state/codec'
@@ -27,7 +27,7 @@ const MAX_SEARCHES = 3
 
 type ServedCluster = Pick<
   Cluster,
-  'state' | 'pin' | 'unpin' | 'status' | 'listStatuses' | 'countedStatus' | 'peerRoles' | 'members'
+  'state' | 'pin' | 'unpin' | 'status' | 'listStatuses' | 'countedStatus' | 'peerRoles' | 'members' | 'policies'
 >
 
 /** Pinning service over a cluster. Its pins are the data pins and the erasure-coded pins of the pinset. */
@@ -82,21 +82,26 @@ export class PinsetService implements PinningService {
     if (old === undefined) throw notPinned()
     const { origins = old.origins, metadata = old.metadata } = request
     const labels: PinLabels = { name: request.name || old.name, expireAt: old.expireAt, origins, metadata }
-    // An erasure-coded pin is pinned again without replication options.
-    const pinOf = (pin: Pin): PinOptions => ({
-      ...(pin.type === 'pin' ? pin : defaultPinOptions()),
-      ...labels,
-      pinUpdate: null
-    })
-    if (request.cid.equals(cid)) return this.#queued(await this.#cluster.pin(cid, pinOf(old), options))
-    const updated = await this.#cluster.pin(
-      request.cid,
-      { ...pinOf(old), pinUpdate: cid },
-      { ...options, supersedes: cid }
+    // An erasure code or a policy determines the factors. If they were sent, they could replace the policy.
+    const hasOwnFactors = old.type === 'pin' && !(await this.#hasPolicy(old))
+    const pin: PinOptions = {
+      ...(hasOwnFactors ? old : defaultPinOptions()),
+      ...(old.type === 'pin' && { mode: old.mode }),
+      ...labels
+    }
+    if (request.cid.equals(cid)) return this.#queued(await this.#cluster.pin(cid, { ...pin, pinUpdate: null }, options))
+    const update = { ...options, supersedes: cid, replacesLabels: true }
+    return this.#queued(await this.#cluster.pin(request.cid, { ...pin, pinUpdate: cid }, update))
+  }
+
+  /** False if the metadata key of policies is ordinary metadata. */
+  async #hasPolicy({ metadata }: Pin): Promise<boolean> {
+    const name = metadata?.[POLICY_KEY]
+    if (name === undefined) return false
+    return this.#cluster.policies.get(name).then(
+      () => true,
+      () => false
     )
-    // A pin update copies all options of the old pin but the name, so new origins or metadata need a second call.
-    const isChanged = request.origins !== undefined || request.metadata !== undefined
-    return this.#queued(isChanged ? await this.#cluster.pin(request.cid, pinOf(updated), options) : updated)
   }
 
   async #listAny(query: ListQuery, options: AbortOptions): Promise<PinResults> {

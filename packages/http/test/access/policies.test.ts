@@ -118,3 +118,20 @@ it.each(['meta-policy=absent', 'meta-policy=strict&replication=2'])(
       expect((await served.root.add('refused', `${query}&stream-channels=${streams}`)).status).toBe(400)
   }
 )
+
+it('keeps the policy of a pin that the Pinning Service API replaces, even after the policy has changed', async () => {
+  await put('edited')
+  await served.root.rest('PUT /default-policy', { name: 'edited' })
+  await served.root.pinsvc('POST /pins', { cid: 'bafkqaalx' })
+  await put('edited', { replicas: { min: 1, max: 2 } })
+  const policies = []
+  for (const [cid, meta] of [
+    ['bafkqaalx', { app: 'a' }],
+    ['bafkqaaly', { app: 'b' }]
+  ] as const) {
+    expect((await served.root.pinsvc('POST /pins/bafkqaalx', { cid, meta })).status).toBeLessThan(300)
+    policies.push(await policyOf(cid))
+  }
+  await served.root.rest('PUT /default-policy', { name: '' })
+  expect(policies).toEqual(['edited', 'edited'])
+})

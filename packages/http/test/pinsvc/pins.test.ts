@@ -106,7 +106,7 @@ describe('replacing a pin', () => {
     const pin = { cid: cidTextOf(2), name: 'new', meta: { app: 'y' }, origins: [] }
     const status = await served.post(`/pins/${cidTextOf(1)}`, pin)
     expect(status.pin).toEqual({ cid: cidTextOf(2), name: 'new', meta: { app: 'y' } })
-    expect(await served.cluster.state.get(cidOf(2))).toMatchObject({ replicationFactorMin: 2, pinUpdate: null })
+    expect(await served.cluster.state.get(cidOf(2))).toMatchObject({ replicationFactorMin: 2, pinUpdate: cidOf(1) })
     expect(replacements()).toEqual([[cidTextOf(1), cidTextOf(2)]])
   })
 

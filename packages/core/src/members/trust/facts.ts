@@ -49,6 +49,12 @@ const MAX_EPOCHS = 1000
  */
 const MAX_FIRST_EXCHANGES = 4 * MAX_PARALLEL_EXCHANGES
 
+interface MemberChanges {
+  trust?: boolean
+  isFollower?: boolean
+  tags?: Readonly<Record<string, string>>
+}
+
 export interface FactsComponents {
   log: Logger
   peerId: PeerId
@@ -226,10 +232,12 @@ export class Facts implements Startable {
    * @param changes - an empty value removes a tag
    * @throws ClusterError `ERR_BAD_REQUEST` for a revoked peer, an invalid tag, or if there are too many facts
    */
-  async change(
-    peer: PeerId,
-    changes: { trust?: boolean; isFollower?: boolean; tags?: Readonly<Record<string, string>> }
-  ): Promise<void> {
+  async change(peer: PeerId, changes: MemberChanges): Promise<void> {
+    await this.add(this.factsFor(peer, changes))
+  }
+
+  /** Returns the facts that {@link change} would add, and throws the same errors. */
+  factsFor(peer: PeerId, changes: MemberChanges): Partial<ClusterFacts> {
     if (this.isRevoked(peer)) throw badRequest(`${peer} was revoked, which is permanent. Give the peer a new identity`)
     const hasTags = Object.keys(changes.tags ?? {}).length > 0
     const entries = Object.entries({ ...this.tagsOf(peer), ...changes.tags })
@@ -244,7 +252,7 @@ export class Facts implements Startable {
     const trial = this.#merge(added)
     if ((changes.trust === true && !trial.trusted.includes(peer)) || (hasTags && trial.tags[peer] === undefined))
       throw badRequest(`the cluster facts are full, and ${peer} is unknown. Start that peer, and repeat the command`)
-    await this.add({ ...added, followers: isListed ? [peer] : [] })
+    return { ...added, followers: isListed ? [peer] : [] }
   }
 
   /** Ends the trust in a peer permanently. Same guarantee as {@link change}, and never refused. */

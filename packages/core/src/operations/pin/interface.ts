@@ -2,7 +2,12 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ChangeOptions } from '../../consensus/interface.ts'
 
-export interface PinCidOptions extends ChangeOptions {
+export interface UpdateOptions {
+  /** Makes a pin update take the origins and the metadata from the request instead of its source. @default false */
+  replacesLabels?: boolean | undefined
+}
+
+export interface PinCidOptions extends ChangeOptions, UpdateOptions {
   /**
    * A pin that this one replaces. The old pin is removed once the new one reaches its minimum number of replicas, even
    * if this peer is lost. Pinning it again, or unpinning the new one, cancels the replacement.

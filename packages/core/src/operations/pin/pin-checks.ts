@@ -131,7 +131,8 @@ export function checkChange(pin: Pin, changes: PinChanges): void {
       'this pin belongs to sharded content. Change the pin of the root CID instead'
     )
   }
-  if (type === 'meta-pin' && (changes.replicationFactorMin ?? changes.replicationFactorMax) !== undefined)
+  const { replicationFactorMin: min, replicationFactorMax: max, userAllocations } = changes
+  if (type === 'meta-pin' && ((min ?? max) !== undefined || (userAllocations ?? []).length > 0))
     throw new ClusterError('ERR_BAD_REQUEST', shardedRefusal(pin, changes))
 }
 

@@ -1,4 +1,4 @@
-import { ClusterError, POLICY_KEY, quote, stayingPeersOf, Time } from '@ipfs-cluster/api'
+import { ClusterError, defaultPinOptions, POLICY_KEY, quote, stayingPeersOf, Time } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinChanges } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import {
@@ -150,6 +150,19 @@ export class PinPolicies {
       return placed ?? withMove(renamed, leaving.length > 0 ? { leaving } : moveOf(shard))
     }
     await childPins.changeShards(rootPin, change, options)
+  }
+
+  /**
+   * Gives the result of a pin update the policy of its source, unless its metadata names another.
+   *
+   * @throws ClusterError `ERR_UNKNOWN_POLICY` if that other policy cannot be selected
+   */
+  async afterUpdate(updated: Pin, source: Pin, options: AbortOptions): Promise<Pin> {
+    const name = policyNameOf(updated)
+    if (name === undefined) return withPolicyName(updated, policyNameOf(this.withKnownPolicy(source)))
+    if (name !== policyNameOf(source))
+      await this.#components.policies.select(withPolicyName(defaultPinOptions(), name), undefined, options)
+    return updated
   }
 
   /** Omits the metadata key `policy` if it names no policy, and so is ordinary metadata. */

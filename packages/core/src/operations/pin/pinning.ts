@@ -12,6 +12,7 @@ import {
   POLICY_KEY,
   SCHEDULING_LABELS,
   Time,
+  UNDEFINED_CID,
   withControl,
   withPinChanges
 } from '@ipfs-cluster/api'
@@ -48,7 +49,7 @@ import {
 } from '../../state/index.ts'
 import { asOperatorPin, isHeldForRequests, keepsAllOf, retentionOf, sharedPin } from '../../state/retention.ts'
 import { MAX_PARALLEL_CHANGES } from './defaults.ts'
-import type { ChangePinOptions, ResolveOptions } from './interface.ts'
+import type { ChangePinOptions, ResolveOptions, UpdateOptions } from './interface.ts'
 import {
   checkChange,
   checkCodedRepin,
@@ -151,7 +152,7 @@ export class Pinning {
   async pin(
     cid: CID,
     pinOptions: PinOptions,
-    { isByCid = false, ...options }: ChangeOptions & { isByCid?: boolean } = {}
+    { isByCid = false, ...options }: ChangeOptions & UpdateOptions & { isByCid?: boolean } = {}
   ): Promise<Pin> {
     this.checkWritable()
     const { denials, consensus, accepted } = this.#components
@@ -162,7 +163,12 @@ export class Pinning {
     return isByCid && existing === undefined ? accepted.accept(cid, write) : write()
   }
 
-  async #pin(cid: CID, pinOptions: PinOptions, existing: Pin | undefined, options: ChangeOptions): Promise<Pin> {
+  async #pin(
+    cid: CID,
+    pinOptions: PinOptions,
+    existing: Pin | undefined,
+    options: ChangeOptions & UpdateOptions
+  ): Promise<Pin> {
     const { pinUpdate } = pinOptions
     if (pinUpdate !== null && !pinUpdate.equals(cid)) return this.#update(pinUpdate, cid, pinOptions, options)
     checkFactors(pinOptions)
@@ -318,6 +324,11 @@ export class Pinning {
       return this.#prepare({ ...desired, allocations: [...allocations], origins }, undefined, options)
     }
     return (await writer.update(cid, 'keep', edit, { ...options, isRequest: request !== undefined })).pin
+  }
+
+  /** Fails if a new pin for a request cannot be allocated. Without a CID, the allocation reserves no disk space. */
+  async tryRequested(cid: CID, request: PlacedRequest, options: AbortOptions): Promise<void> {
+    await this.allocate(this.#components.placements.assign(emptyPin(cid), request), UNDEFINED_CID, options)
   }
 
   /** Adds the replicas of a new request to an existing pin. */
@@ -552,10 +563,10 @@ export class Pinning {
             ? this.#pinPolicies.inherit(added, own, { ...requested, userAllocations: null })
             : added
         const desired = await this.#share(selected, existing)
-        await this.#pinPolicies.updateShards(desired, rootPin, options)
-        return { existing, pin: await this.#prepare(desired, existing, { ...options, isNewContent: true }) }
+        return { rootPin, existing, pin: await this.#prepare(desired, existing, { ...options, isNewContent: true }) }
       })
     )
+    for (const { pin, rootPin } of changes) await this.#pinPolicies.updateShards(pin, rootPin, options)
     options.signal?.throwIfAborted()
     await this.#recordConversions(changes)
     // The writes ignore the signal, because an aborted caller could not determine whether the content is pinned.
@@ -641,13 +652,19 @@ export class Pinning {
   }
 
   /** Pins a CID with the options and allocations of another pin, except for name and expiry. */
-  async #update(from: CID, to: CID, pinOptions: PinOptions, options: ChangeOptions): Promise<Pin> {
+  async #update(
+    from: CID,
+    to: CID,
+    pinOptions: PinOptions,
+    { replacesLabels, ...options }: ChangeOptions & UpdateOptions
+  ): Promise<Pin> {
     const existing = await this.get(from, options)
     const replaced = await this.#components.consensus.state.get(to, options)
     if (existing.type !== 'pin' && !isCodedPin(existing)) {
       throw new ClusterError('ERR_PIN_CONFLICT', 'this pin type cannot be updated')
     }
-    const pin = this.#pinPolicies.inherit(updatedPin(existing, to, pinOptions), replaced)
+    const updated = updatedPin(existing, to, pinOptions, { replacesLabels })
+    const pin = this.#pinPolicies.inherit(await this.#pinPolicies.afterUpdate(updated, existing, options), replaced)
     const withoutCode: Pin = {
       ...pin,
       metadata: clientMetadata(pin.metadata),
@@ -676,15 +693,21 @@ export class Pinning {
 
 /**
  * Returns the pin that `pin update` derives from an existing pin. Of the requested options, only the name and the
- * expiry apply.
+ * expiry apply by default.
  */
-export function updatedPin(source: Pin, to: CID, { name, expireAt }: PinOptions): Pin {
+export function updatedPin(
+  source: Pin,
+  to: CID,
+  { name, expireAt, origins, metadata }: PinOptions,
+  { replacesLabels = false }: UpdateOptions
+): Pin {
   const existing = asOperatorPin(source)
   const now = Time.now()
   const isInFuture = !expireAt.isZero && expireAt.toUnixNanoseconds() > now.toUnixNanoseconds()
   const pin: Pin = {
     ...existing,
     metadata: clientMetadata(existing.metadata),
+    ...(replacesLabels && { origins, metadata }),
     cid: to,
     pinUpdate: existing.cid,
     timestamp: now,

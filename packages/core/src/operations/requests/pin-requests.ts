@@ -54,7 +54,7 @@ export interface PinRequestsComponents {
   users: Pick<Users, 'get'>
   policies: Pick<Policies, 'selectFor'>
   state: Pick<PinState, 'get'>
-  pinning: Pick<Pinning, 'pinRequested'>
+  pinning: Pick<Pinning, 'pinRequested' | 'tryRequested'>
   placements: Pick<Placements, 'resolve' | 'viewFor'>
   denials: Pick<Denials, 'check'>
   accepted: Pick<AcceptedPins, 'accept'>
@@ -222,6 +222,9 @@ export class PinRequests {
       // Listings show the request as a pin, so it must be valid as a pin.
       checkStorable({ ...emptyPin(cid), ...request })
       checkDuplicates([...existing.filter((each) => each !== previous), request])
+      const isByCid = pinned === undefined && options.allocations === undefined
+      // A rollback would leave the rules of an alias and an entry in the trash, so a trial allocation comes first.
+      if (isByCid) await pinning.tryRequested(cid, request, options)
       await this.#byOwner.run(owner, async () => {
         options.signal?.throwIfAborted()
         const recorded = await this.#records.get(SIZES, key)
@@ -240,7 +243,6 @@ export class PinRequests {
       try {
         const origins = publicOrigins(request.origins)
         const write = (): Promise<Pin> => pinning.pinRequested(cid, { ...options, origins, request })
-        const isByCid = pinned === undefined && options.allocations === undefined
         const pin = await (isByCid ? accepted.accept(cid, write) : write())
         return ownedPin(request, pin, placements)
       } catch (err) {

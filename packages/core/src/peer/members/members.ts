@@ -138,7 +138,13 @@ export class Members implements ClusterMembers, Startable {
     return clusterPeers.includes(peerId) ? id : { ...id, clusterPeers: [...clusterPeers, peerId] }
   }
 
-  async change(peer: PeerId, { tags = {}, trust = false }: Partial<PeerChanges>): Promise<void> {
+  async change(peer: PeerId, changes: Partial<PeerChanges>): Promise<void> {
+    this.checkChange(peer, changes)
+    await this.#components.facts.change(peer, changes)
+  }
+
+  /** Throws the same errors as {@link change}, but changes nothing. */
+  checkChange(peer: PeerId, { tags = {}, trust = false }: Partial<PeerChanges>): void {
     const { facts, peerTable } = this.#components
     const { role, liveness } = peerTable.get(peer)
     if (Object.keys(tags).length > 0 && role === 'go')
@@ -148,7 +154,12 @@ export class Members implements ClusterMembers, Startable {
         'ERR_NOT_SUPPORTED',
         `${peer} is a follower, whose replicas must not count. Invite a peer instead`
       )
-    await facts.change(peer, { tags, trust })
+    facts.factsFor(peer, { tags, trust })
+  }
+
+  /** Fails unless a peer responds. */
+  async checkReachable(peer: PeerId, options?: AbortOptions): Promise<void> {
+    await this.#components.member(peer).id(options)
   }
 
   async remove(peer: PeerId, { revoke = false, ...options }: RemovePeerOptions = {}): Promise<void> {

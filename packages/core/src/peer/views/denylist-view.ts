@@ -22,9 +22,14 @@ export function denylistView(
     ...reads(denials, 'list', 'export', 'checkPath'),
     async add(cid, { reason, unpin: unpins = false, signal } = {}) {
       // The denial comes first, so that no user can pin the content again between the two steps.
-      const denial = await call({ kind: 'deny', cid }, { signal }, () => denials.add(cid, reason))
-      const pins: CID[] = []
       const spellings = [...spellingsOf(cid)]
+      const denial = await call({ kind: 'deny', cid }, { signal }, async () => {
+        // A dry run raises the refusal of an unpin before the denial is stored.
+        for (const each of unpins ? spellings : [])
+          if (await consensus.state.has(each)) await unpin(each, { force: true, dryRun: true, signal })
+        return denials.add(cid, reason)
+      })
+      const pins: CID[] = []
       for (const each of spellings) if (await consensus.state.has(each)) pins.push(each)
       if (unpins)
         await trash.takeDown(cid, spellings, async (each) => {

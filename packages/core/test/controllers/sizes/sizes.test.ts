@@ -33,7 +33,7 @@ beforeEach(async () => {
   jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
   const datastore = memoryDatastore()
   records = new Records({ datastore, logger: nullLogger })
-  const pinning = { pinRequested: async (cid: Pin['cid']) => emptyPin(cid) }
+  const pinning = { pinRequested: async (cid: Pin['cid']) => emptyPin(cid), tryRequested: async () => {} }
   requests = new PinRequests({
     policies: NO_POLICIES,
     placements: NO_PLACEMENTS,

@@ -46,7 +46,8 @@ async function add({ cluster, waitForPins }: ProxyContext, request: CommandReque
     mode: query.get('type') === 'direct' || query.bool('recursive') === false ? 'direct' : 'recursive'
   }
   const { name, mode, expireAt } = options
-  const cids = await changeEach(cluster, request, {}, async (cid) => {
+  const cids = await changeEach(cluster, request, {}, async (cid, { dryRun }) => {
+    if (dryRun) return
     // A parent peer pins again whenever `pin/ls` omits a pin. That must not reset the replication factors, so a
     // repeated pin changes only the expiry and the name.
     const isRepeated = waitForPins && (await cluster.state.get(cid, { signal }))?.mode === mode
@@ -77,40 +78,47 @@ function whenConfirmed(
 
 async function remove({ cluster }: ProxyContext, request: CommandRequest): Promise<Reply> {
   const { query, signal } = request
-  const cids = await changeEach(cluster, request, { allowDenied: true }, async (cid) => {
+  const cids = await changeEach(cluster, request, { allowDenied: true }, async (cid, { dryRun }) => {
     if (query.bool('recursive') === false && (await cluster.pinGet(cid, { signal })).mode !== 'direct') {
       throw new ClusterError('ERR_BAD_REQUEST', `${cidToText(cid)} is pinned recursively`)
     }
-    await cluster.unpin(cid, { signal })
+    await cluster.unpin(cid, { signal, dryRun })
   })
   return document(pinsText(cids, request))
 }
 
-/** Applies a change to each argument. As in Kubo, the first failure ends the command, and earlier changes remain. */
+/**
+ * Applies a change to each argument. Several arguments are all resolved and tried in a dry run first, so that a refused
+ * one changes nothing. As in Kubo, any later failure ends the command, and earlier changes remain.
+ */
 async function changeEach(
   cluster: ProxyContext['cluster'],
   request: CommandRequest,
   options: ResolveOptions,
-  change: (cid: CID) => Promise<unknown>
+  change: (cid: CID, options: { dryRun: boolean }) => Promise<unknown>
 ): Promise<CID[]> {
   const { args, signal } = request
   const given = [...args, ...(await bodyArguments(request))]
   // The Go release reports a missing argument as an empty one.
   const paths = (given.length === 0 ? [''] : given).map((arg) => readPath(arg, 'Error parsing IPFS Path'))
-  const done: CID[] = []
-  for (const path of paths) {
+  async function atArgument<T>(index: number, action: () => Promise<T>): Promise<T> {
     signal.throwIfAborted()
     try {
-      const cid = await cluster.resolve(path, { ...options, signal })
-      await change(cid)
-      done.push(cid)
+      return await action()
     } catch (cause) {
       if (paths.length === 1 || !(cause instanceof ClusterError)) throw cause
-      const place = `stopped at argument ${done.length + 1} of ${paths.length} (${path})`
+      const place = `stopped at argument ${index + 1} of ${paths.length} (${paths[index]})`
       throw new ClusterError(cause.code, `${place}: ${cause.message}`, { cause })
     }
   }
-  return done
+  const cids: CID[] = []
+  for (const [index, path] of paths.entries()) {
+    const cid = await atArgument(index, () => cluster.resolve(path, { ...options, signal }))
+    if (paths.length > 1) await atArgument(index, () => change(cid, { dryRun: true }))
+    cids.push(cid)
+  }
+  for (const [index, cid] of cids.entries()) await atArgument(index, () => change(cid, { dryRun: false }))
+  return cids
 }
 
 async function update({ cluster, waitForPins }: ProxyContext, request: CommandRequest): Promise<Reply> {
