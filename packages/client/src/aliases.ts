@@ -11,11 +11,19 @@ import {
   NewAliasVersion,
   UnpublishedAlias
 } from '@ipfs-cluster/api'
+import type { CID } from 'multiformats/cid'
 import type { AbortOptions } from './abort-options.ts'
 import type { AddEntry } from './add/multipart.ts'
 import type { UploadProgress } from './add/upload.ts'
 import { listOf, nothing } from './decoders.ts'
+import { queryOf } from './query.ts'
 import type { Requester } from './requester.ts'
+
+/** Options of {@link AliasClient.list}. */
+export interface ListAliasesOptions extends AbortOptions {
+  /** Lists only the aliases that have a version with this root. Earlier releases list all. @default all aliases */
+  cid?: CID | undefined
+}
 
 /** Options of a change of an alias. */
 export interface AliasChangeOptions extends AbortOptions {
@@ -42,8 +50,8 @@ export class AliasClient {
   }
 
   /** Lists the aliases by name. */
-  async list(options: AbortOptions = {}): Promise<Alias[]> {
-    return this.#requester.document('GET', '/aliases', listOf(Alias), options)
+  async list({ cid, ...options }: ListAliasesOptions = {}): Promise<Alias[]> {
+    return this.#requester.document('GET', `/aliases${queryOf({ cid: cid && cidToText(cid) })}`, listOf(Alias), options)
   }
 
   /**
@@ -62,7 +70,7 @@ export class AliasClient {
    */
   async set(name: string, version: NewAliasVersion, { dryRun, ...options }: AliasChangeOptions = {}): Promise<Alias> {
     const content = NewAliasVersion.toJSON(version)
-    return this.#requester.document('PUT', pathOf(name) + queryOf(dryRun), Alias, { ...options, content })
+    return this.#requester.document('PUT', pathOf(name) + dryRunQuery(dryRun), Alias, { ...options, content })
   }
 
   /**
@@ -106,7 +114,7 @@ export class AliasClient {
    */
   async change(name: string, settings: AliasSettings, { dryRun, ...options }: AliasChangeOptions = {}): Promise<Alias> {
     const content = AliasSettings.toJSON(settings)
-    return this.#requester.document('PATCH', pathOf(name) + queryOf(dryRun), Alias, { ...options, content })
+    return this.#requester.document('PATCH', pathOf(name) + dryRunQuery(dryRun), Alias, { ...options, content })
   }
 
   /**
@@ -203,7 +211,7 @@ function pathOf(name: string): string {
   return `/aliases/${encodeURIComponent(name)}`
 }
 
-function queryOf(dryRun = false): string {
+function dryRunQuery(dryRun = false): string {
   return dryRun ? '?dry-run=true' : ''
 }
 

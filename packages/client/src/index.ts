@@ -43,7 +43,7 @@ export type { ClusterEvent, EventData, EventName, EventsOptions } from './events
 export type { FailoverInit } from './failover.ts'
 export type { Page, PageOptions, PinSelection } from './listing.ts'
 export type { AliasClient } from './aliases.ts'
-export type { AliasChangeOptions, PutPathOptions } from './aliases.ts'
+export type { AliasChangeOptions, ListAliasesOptions, PutPathOptions } from './aliases.ts'
 export type { DenylistClient, DenyOptions } from './denylist.ts'
 export type { TrashClient } from './trash.ts'
 export type { ChangePolicyOptions, PolicyClient } from './policies.ts'

@@ -67,9 +67,6 @@ describe.each([
     expect(await marks()).toEqual([true])
     expect((await described()).lastSuccess.isZero).toBe(true)
     expect(await run('get -o ~/out @NAME')).toMatchObject(outcome(5, 'no complete version'))
-    // Only an encrypted version has the mark in its content.
-    const byCid = await run(`get -o ~/by-cid ${String((await described()).cid)}`)
-    expect(byCid.status).toBe(flags.includes('--encrypt') ? 5 : 0)
     expect(readdirSync(at('out/a'))).toEqual([])
     expect(readFileSync(at('out/z')).equals(kept)).toBe(true)
 
@@ -146,6 +143,28 @@ describe.each([
     await succeed(job)
     // The complete version has pushed the incomplete one out.
     expect(await marks()).toEqual([false])
+  })
+
+  it('is also incomplete by its CID, and names the complete version to any job', async () => {
+    write({ bad: 'one', z: randomBytes(size) })
+    await succeed(job)
+    const complete = await described()
+    breakFile('bad')
+    write({ bad: 'two' })
+    expect(await run(job)).toMatchObject({ status: 5 })
+    jest.restoreAllMocks()
+    const cid = String((await described()).cid)
+    const version = `@${alias}@${complete.version}`
+    expect(await run(`ls ${cid}`)).toMatchObject(outcome(0, 'is incomplete'))
+    expect(await run(`get --archive -o ~/out ${cid}`)).toMatchObject(outcome(5, version))
+
+    const other = `add ${flags} --alias NAME-other --wait ~/out`
+    const refused = await run(other)
+    expect(refused).toMatchObject(outcome(2, 'was restored from an incomplete version'))
+    await succeed(/"ipfs-cluster-ctl (get .*? @\S+) /.exec(refused.stderr)![1]!)
+    expect(readFileSync(at('out/bad'), 'utf8')).toBe('one')
+    await succeed(other)
+    await succeed(`get -o ~/before ${String(complete.cid)}`)
   })
 
   it('is complete once the path of the warning is ignored', async () => {

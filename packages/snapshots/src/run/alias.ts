@@ -33,6 +33,14 @@ export function listVersions(client: ClusterClient, name: string, signal?: Abort
   })
 }
 
+/** Returns the aliases that may have a version with this root. Empty if the token or the peer cannot list aliases. */
+export function aliasesWith(client: ClusterClient, cid: CID, signal?: AbortSignal): Promise<Alias[]> {
+  return client.aliases.list({ cid, signal }).catch((error: unknown) => {
+    if (!(error instanceof ApiError && [403, 404].includes(error.status))) throw error
+    return []
+  })
+}
+
 /** Returns the user of the token, or undefined for other credentials. */
 export async function callerOf(client: ClusterClient, signal?: AbortSignal): Promise<WhoAmI | undefined> {
   return client.hasUserToken ? client.access.whoami({ signal }) : undefined

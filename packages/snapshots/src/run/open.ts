@@ -1,17 +1,18 @@
 /** Opens content for reading. Each reader of an alias uses this module, so that none skips `acceptVersion`. */
 import { resolve } from 'node:path'
 import { cidToText } from '@ipfs-cluster/api'
+import type { Alias } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
 import { invalid, isSnapshotError, refusal, RESTORE_KEY, SnapshotError } from '../errors.ts'
 import type { Remedy } from '../errors.ts'
-import { incompleteVersion } from '../tree/incomplete.ts'
+import { aliasOfIncomplete, incompleteVersion } from '../tree/incomplete.ts'
 import type { Tree } from '../tree/interface.ts'
 import { splitAliasName } from '../trust/record.ts'
 import type { TrustRecord } from '../trust/record.ts'
 import { acceptVersion, canOverride, DOUBTS, evidenceOf, isUnauthenticatedFormat } from '../trust/versions.ts'
 import type { Doubt, VersionInputs } from '../trust/versions.ts'
-import { callerOf, isOfOtherUser, listVersions } from './alias.ts'
+import { aliasesWith, callerOf, isOfOtherUser, listVersions } from './alias.ts'
 import { aliasKey, readByCid } from './continuity.ts'
 import { openTree } from './open-tree.ts'
 import { Session } from './session.ts'
@@ -61,14 +62,29 @@ type Evidence = Pick<VersionInputs, 'authenticated' | 'reported'>
  */
 export async function openSnapshot(client: ClusterClient, init: OpenSnapshotInit): Promise<Tree> {
   const session = new Session(client, init)
-  const { alias, onWarning } = init
   const [{ tree, isCurrent }, described] = await Promise.all([
     open(session, init),
-    alias === undefined || onWarning === undefined ? undefined : listVersions(client, alias, session.signal)
+    init.onWarning === undefined ? undefined : describeAlias(session, init)
   ])
   const incomplete = incompleteVersion(described, tree, isCurrent)
-  if (incomplete !== undefined) session.warn(`${incomplete.message}. ${incomplete.advice ?? ''}`.trim())
+  if (incomplete !== undefined) warnOfIncomplete(session, incomplete)
   return tree
+}
+
+/**
+ * Lists the versions of the alias that a reader has named. For a bare CID, it finds the alias that has it as an
+ * incomplete version, because plain content does not record that.
+ */
+export async function describeAlias(
+  { client, signal }: Session,
+  { alias, cid }: OpenSnapshotInit
+): Promise<Alias | undefined> {
+  if (alias !== undefined) return listVersions(client, alias, signal)
+  return cid && aliasOfIncomplete(await aliasesWith(client, cid, signal), cid)
+}
+
+export function warnOfIncomplete(session: Session, { message, advice = '' }: SnapshotError): void {
+  session.warn(`${message}. ${advice}`.trim())
 }
 
 /** @param target - the local path that the content is meant for, if that is known */

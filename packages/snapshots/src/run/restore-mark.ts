@@ -35,7 +35,7 @@ export type RestoreRequest = Omit<Unfinished, 'identity' | 'stage' | 'complete' 
 /** The content that a request has turned out to mean. */
 export interface ResolvedContent {
   readonly root: CID
-  /** Undefined for a restore by CID, and if the token cannot list the versions. */
+  /** Undefined if the token cannot list the versions, and for a CID that is no incomplete version. */
   readonly described: Alias | undefined
   /** False if the reader has named a version. */
   readonly isCurrent: boolean
@@ -136,8 +136,8 @@ export class RestoreMark {
       )
     const finish = async (hasConflicts: boolean): Promise<void> => {
       if (hasConflicts && mode.isCopy !== true && !fillsGaps) return this.#warnUnless(await save(), mark)
-      const complete = newestComplete(described)?.version
-      const left: Unfinished[] = isIncomplete ? [{ ...mark, stage: 'incomplete', complete }] : []
+      const gaps = { alias: mark.alias ?? described?.name, complete: newestComplete(described)?.version }
+      const left: Unfinished[] = isIncomplete ? [{ ...mark, ...gaps, stage: 'incomplete' }] : []
       const failure = await this.#save((all) => [...others(all).filter((each) => !isCovered(each)), ...left])
       if (isIncomplete) this.#warnUnless(failure, mark)
     }

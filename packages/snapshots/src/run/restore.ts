@@ -10,9 +10,8 @@ import { incompleteVersion } from '../tree/incomplete.ts'
 import type { Selection } from '../tree/interface.ts'
 import type { Sink } from '../tree/sink.ts'
 import type { TransferProgress } from '../writer/interface.ts'
-import { listVersions } from './alias.ts'
 import { downloadCopy } from './copy-download.ts'
-import { open } from './open.ts'
+import { describeAlias, open, warnOfIncomplete } from './open.ts'
 import type { OpenSnapshotInit } from './open.ts'
 import { RestoreMark } from './restore-mark.ts'
 import { Session } from './session.ts'
@@ -67,7 +66,7 @@ async function download(session: Session, init: RestoreSnapshotInit, mark: Resto
   const isWhole = path.length === 0 && !isRaw
   const [opened, described] = await Promise.all([
     open(session, { ...init, isRaw }, isWhole ? resolve(init.target) : undefined),
-    alias === undefined ? undefined : listVersions(session.client, alias, session.signal)
+    describeAlias(session, init)
   ])
   const { tree, isCurrent } = opened
   const incomplete = incompleteVersion(described, tree, isCurrent)
@@ -95,7 +94,7 @@ async function download(session: Session, init: RestoreSnapshotInit, mark: Resto
     }
   } catch (error) {
     session.signal?.throwIfAborted()
-    if (incomplete !== undefined) session.warn(`${incomplete.message}. ${incomplete.advice ?? ''}`.trim())
+    if (incomplete !== undefined) warnOfIncomplete(session, incomplete)
     throw error
   }
   // A single file is whole in any version.

@@ -21,7 +21,7 @@ export interface Unfinished {
   readonly target: string
   /** Recognizes the directory after a move. Absent until the directory exists. */
   readonly identity?: Identity | undefined
-  /** The name of the alias, as the user has typed it. */
+  /** The name of the alias as the user has typed it, or the full name of the one that lists `cid` as incomplete. */
   readonly alias?: string | undefined
   /** The number or the ID of the version. Absent for the current one. */
   readonly version?: string | undefined

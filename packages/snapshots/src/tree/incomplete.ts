@@ -16,6 +16,11 @@ export function incompleteVersion(alias: Alias | undefined, tree: Tree, isCurren
   return new SnapshotError('ERR_INCOMPLETE_VERSION', problem)
 }
 
+/** Returns an alias in which a root is only incomplete. A copy in another alias lacks the same paths, but not the mark. */
+export function aliasOfIncomplete(aliases: readonly Alias[], root: CID): Alias | undefined {
+  return aliases.find((alias) => listedAsIncomplete(alias, root, false) !== undefined)
+}
+
 function listedAsIncomplete(alias: Alias | undefined, root: CID, isCurrent: boolean): SnapshotError | undefined {
   const matches = (isCurrent ? readyVersions(alias) : (alias?.versions ?? [])).filter(({ cid }) => cid.equals(root))
   const [version] = matches

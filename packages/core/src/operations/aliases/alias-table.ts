@@ -113,10 +113,16 @@ export class AliasTable {
     return this.shares.aliasesOf(user).some((name) => this.history(name).versions.some(hasCid))
   }
 
-  /** Describes aliases, sorted by name. Skips those that do not exist. */
-  async describe(names?: readonly string[]): Promise<Alias[]> {
+  /**
+   * Describes aliases, sorted by name. Skips those that do not exist.
+   *
+   * @param root - also skips those without a version that has this root
+   */
+  async describe(names?: readonly string[], root?: CID): Promise<Alias[]> {
     await this.#loaded.promise
-    const sorted = (names ?? this.names()).toSorted(compareText)
+    const isSelected = (name: string): boolean =>
+      root === undefined || this.history(name).versions.some(({ cid }) => cid.equals(root))
+    const sorted = (names ?? this.names()).filter(isSelected).sort(compareText)
     const failures = sorted.length === 0 ? [] : await this.#records.getMany(FOLLOW_FAILURES, sorted)
     return sorted.flatMap((name, i) => this.#describe(name, this.history(name), failures[i]) ?? [])
   }

@@ -35,8 +35,12 @@ export interface ClusterAliases {
    * undefined if there is none.
    */
   resolve(name: string): Promise<CID | undefined>
-  /** All aliases, sorted by name. Omits the sizes of the versions, and why they are kept or pending. */
-  list(): Promise<Alias[]>
+  /**
+   * All aliases, sorted by name. Omits the sizes of the versions, and why they are kept or pending.
+   *
+   * @param cid - selects the aliases that have a version with this root
+   */
+  list(cid?: CID): Promise<Alias[]>
   /** @throws ClusterError `ERR_UNKNOWN_ALIAS` if the alias does not exist */
   get(name: string, options?: AbortOptions): Promise<Alias>
   /** Starts a run, which `AliasTarget.run` continues. Call it before reading the content. Changes nothing. */

@@ -73,10 +73,11 @@ export function aliasesView(useCases: UseCases, gate: Gate, resolve: Cluster['re
       const current = await aliasTable.resolve(alias)
       return version === undefined ? current : aliasTable.history(alias).named(version).find(isLive)?.cid
     },
-    list() {
+    list(cid) {
       const user = userOf(gate)
       return aliasTable.describe(
-        user === undefined ? undefined : [...aliasTable.names(user), ...aliasTable.shares.aliasesOf(user)]
+        user === undefined ? undefined : [...aliasTable.names(user), ...aliasTable.shares.aliasesOf(user)],
+        cid
       )
     },
     get: async (name, options) => aliases.get(aliasOf(name, 'read'), options),

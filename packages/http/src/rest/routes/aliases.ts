@@ -77,9 +77,11 @@ export const aliasRoutes: readonly Route<Cluster>[] = [
     isExtension: true,
     summary:
       'Lists the aliases with their versions. The role `user` sees only its own, and those that are shared with it',
+    query: { cid: optional('cid', cidParameter, 'List only the aliases that have a version with this CID') },
     responses: [{ status: 200, doc: 'The aliases, sorted by name', type: Alias, form: 'list' }],
-    errors: { 500: FAILED },
-    handle: async ({ aliases }) => document(`[${(await aliases.list()).map((each) => Alias.toText(each)).join()}]`)
+    errors: { 400: BAD_ARGUMENT, 500: FAILED },
+    handle: async ({ aliases }, { cid }) =>
+      document(`[${(await aliases.list(cid)).map((each) => Alias.toText(each)).join()}]`)
   }),
   clusterRoute({
     name: 'alias',
