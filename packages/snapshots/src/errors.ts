@@ -241,3 +241,20 @@ export function causeOf(error: unknown): SnapshotError | undefined {
 export const RESTORE_KEY: Remedy = {
   text: 'If the key file is lost, restore it from your backup. A new key cannot read the existing versions.'
 }
+
+/**
+ * The refusal of content that has collapsed, whether the peer or the client has found that.
+ *
+ * @param otherCause - a further situation in which the content is right
+ */
+export function shrunken(problem: string, otherCause?: string): SnapshotError {
+  return refusal(
+    'ERR_SHRUNKEN',
+    problem,
+    { text: 'Check that the volume is mounted, and that the program which writes the input has succeeded.' },
+    {
+      text: `If the content has shrunk on purpose${otherCause ? `, or ${otherCause}` : ''}`,
+      add: { allowsShrink: true }
+    }
+  )
+}

@@ -173,6 +173,8 @@ export const AliasTag = storedStruct('AliasTag', {
   author: optional('author', text),
   /** True if the content is encrypted. */
   isEncrypted: optional('encrypted', boolean),
+  /** See `AliasVersion.encryptedSize`. */
+  encryptedSize: optional('encrypted_size', text),
   /** True if the version changes one path of its parent. */
   isEdit: optional('edit', boolean),
   /** See `AliasTarget.isIncomplete`. */
@@ -241,6 +243,8 @@ export const AliasVersion = struct('AliasVersion', {
   author: optional('author', text),
   /** True if the content is encrypted. */
   isEncrypted: optional('encrypted', absentable(boolean)),
+  /** The size of the plaintext, which only the key of its writer decrypts. Omitted unless the content has one. */
+  encryptedSize: optional('encrypted_size', absentable(text)),
   /** True if the version changes one path. Retention counts edits separately from other versions. */
   isEdit: optional('edit', absentable(boolean)),
   /**

@@ -11,3 +11,6 @@ export const MANIFEST_NAME = 'encrypted-manifest.age'
 
 /** Names of the page directories beside the index, and of the objects in them. */
 export const OBJECT_NAME = /^[0-9a-f]{32}$/
+
+/** Type of the first stanza in the age header of an index. Its argument is the encrypted size of the plaintext. */
+export const SIZE_STANZA = 'ipfs-cluster-size'

@@ -3,7 +3,7 @@
  * put anything behind the first line of an age file. Uploads are checked before their blocks are stored, because an
  * IPFS node serves every block that it stores.
  */
-import { AGE_VERSION_LINE, INDEX_NAME, MANIFEST_NAME, OBJECT_NAME } from '@ipfs-cluster/api'
+import { AGE_VERSION_LINE, INDEX_NAME, MANIFEST_NAME, OBJECT_NAME, SIZE_STANZA } from '@ipfs-cluster/api'
 import type { AddEntry, Block } from '@ipfs-cluster/dag'
 import { KuboError, listDirectory, NoLinkError, parseNode, readFile, resolve, unixfsNode } from '@ipfs-cluster/dag/read'
 import type { BlockReader, UnixfsNode } from '@ipfs-cluster/dag/read'
@@ -12,26 +12,42 @@ import type { CID } from 'multiformats/cid'
 
 const SIGNATURE = Buffer.from(AGE_VERSION_LINE)
 
+/** The line that follows the signature if a file has an encrypted size. */
+const WITH_SIZE = new RegExp(`^-> ${SIZE_STANZA} ([\\w-]{48})\n`)
+
+/** Bytes at the start of an age file that contain that line. */
+const START_SIZE = 128
+
 /** Maximum number of directory entries whose names are checked. */
 const MAX_LISTED = 1000
 
-/** True for an age file, and for an encrypted directory. @throws if a block cannot be read */
-export async function isEncryptedDag(blocks: BlockReader, root: CID, options: AbortOptions): Promise<boolean> {
+/** The facts about encrypted content that need no key. */
+export interface Encryption {
+  /** See `AliasVersion.encryptedSize`. Empty for none. */
+  readonly encryptedSize: string
+}
+
+/** @returns undefined unless the DAG is an age file or an encrypted directory @throws if a block cannot be read */
+export async function encryptionOf(
+  blocks: BlockReader,
+  root: CID,
+  options: AbortOptions
+): Promise<Encryption | undefined> {
   try {
     const node = await unixfsNode(blocks, root, options)
-    if (node.type !== 'directory') return await isAgeFile(blocks, node, options)
+    if (node.type !== 'directory') return await readAgeFile(blocks, node, options)
     const marker =
       (await findEntry(blocks, root, INDEX_NAME, options)) ?? (await findEntry(blocks, root, MANIFEST_NAME, options))
-    if (marker === undefined) return false
+    if (marker === undefined) return undefined
     let count = 0
     for await (const { name } of listDirectory(blocks, node, options)) {
-      if (name !== marker.name && !OBJECT_NAME.test(name)) return false
+      if (name !== marker.name && !OBJECT_NAME.test(name)) return undefined
       if (++count === MAX_LISTED) break
     }
-    return await isAgeFile(blocks, await unixfsNode(blocks, marker.cid, options), options)
+    return await readAgeFile(blocks, await unixfsNode(blocks, marker.cid, options), options)
   } catch (err) {
     // The DAG is not UnixFS.
-    if (err instanceof KuboError) return false
+    if (err instanceof KuboError) return undefined
     throw err
   }
 }
@@ -79,10 +95,16 @@ async function findEntry(
   }
 }
 
-async function isAgeFile(blocks: BlockReader, node: UnixfsNode, options: AbortOptions): Promise<boolean> {
-  if (node.type !== 'file' || node.size < SIGNATURE.length) return false
-  const parts = await Array.fromAsync(readFile(blocks, node, { ...options, length: SIGNATURE.length }))
-  return SIGNATURE.equals(Buffer.concat(parts))
+async function readAgeFile(
+  blocks: BlockReader,
+  node: UnixfsNode,
+  options: AbortOptions
+): Promise<Encryption | undefined> {
+  if (node.type !== 'file' || node.size < SIGNATURE.length) return undefined
+  const parts = await Array.fromAsync(readFile(blocks, node, { ...options, length: Math.min(node.size, START_SIZE) }))
+  const start = Buffer.concat(parts).toString('latin1')
+  if (!start.startsWith(AGE_VERSION_LINE)) return undefined
+  return { encryptedSize: WITH_SIZE.exec(start.slice(AGE_VERSION_LINE.length))?.[1] ?? '' }
 }
 
 /** Holds back the first bytes until they are known to be the signature. */

@@ -1,7 +1,7 @@
 /** Content that compresses to under the peer's threshold is guarded by the size of its plaintext. */
 import { randomUUID } from 'node:crypto'
 import { cpSync, rmSync } from 'node:fs'
-import { beforeEach, describe, expect, it } from '@jest/globals'
+import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { ServedContent } from '../served-content.ts'
 import { Machine, outcome } from '../trust/machine.ts'
 
@@ -46,6 +46,50 @@ describe.each([
   })
 })
 
+describe('a token that cannot read content, on a new machine for each run', () => {
+  let token: string
+  let name: string
+  beforeEach(async () => {
+    const owner = await served.peer.user()
+    name = `${owner.name}:${alias}`
+    ;({ token } = await served.peer.cluster.access.createToken({ user: owner.name, scope: 'deploy' }))
+  })
+  afterEach(() => void (served.tamper = (body) => body))
+
+  function dump(content: string, flags = ''): ReturnType<Machine['run']> {
+    const container = new Machine(served, randomUUID(), alias, { CLUSTER_TOKEN: token })
+    cpSync(machine.keyFile, container.keyFile)
+    return container.run(`add --encrypt -Q --wait --alias NAME --source job ${flags} -`, content)
+  }
+
+  it('is refused until its size is confirmed', async () => {
+    expect(await dump(DUMP)).toMatchObject({ status: 0 })
+    expect(await dump(FAILED)).toMatchObject(REFUSED)
+    expect(await versions(name)).toBe(1)
+    expect(await dump(FAILED, '--allow-shrink')).toMatchObject({ status: 0 })
+    const again = await dump('-- small again')
+    expect(again.status).toBe(0)
+    expect(again.stderr).not.toContain('collapsed')
+  })
+
+  it('shows the peer neither the size nor whether it has changed', async () => {
+    for (const content of [FAILED, FAILED, DUMP]) await dump(content)
+    const sizes = (await served.peer.cluster.aliases.get(name)).versions.map((each) => each.encryptedSize)
+    expect(new Set(sizes).size).toBe(3)
+    expect(sizes.map((each) => each?.length)).toEqual([48, 48, 48])
+  })
+
+  it.each([
+    ['lacks the size', '"other":"'],
+    ['has changed the size', '"encrypted_size":"AAAA']
+  ])('warns if the peer %s', async (_, replacement) => {
+    await dump(DUMP)
+    served.tamper = (body, url) =>
+      url.startsWith('/aliases/') ? Buffer.from(String(body).replace(/"encrypted_size":"..../, replacement)) : body
+    expect(await dump(DUMP)).toMatchObject(outcome(0, 'cannot check whether the content has collapsed'))
+  })
+})
+
 it('guards the job of a token that cannot read content, also after an edit', async () => {
   const owner = await served.peer.user()
   const { token } = await served.peer.cluster.access.createToken({ user: owner.name, scope: 'deploy' })
@@ -59,7 +103,7 @@ it('guards the job of a token that cannot read content, also after an edit', asy
   expect(await server.run(`${job} -r ~/tree`)).toMatchObject(REFUSED)
   await desktop.succeed('alias put --wait NAME/note -', 'note')
   const edited = (await served.peer.cluster.aliases.get(`${owner.name}:${alias}`)).cid
-  expect(await server.run(`${job} --if ${String(edited)} -r ~/tree`)).toMatchObject(REFUSED)
+  expect(await server.run(`${job} --if ${String(edited)} -r ~/tree`)).toMatchObject(outcome(4, '1.04 MB of version 2-'))
 })
 
 it('compares with the version that an edit has left', async () => {

@@ -1,8 +1,8 @@
 /** Reads and writes age files. The age library handles the keys and the header, and `payload.ts` the rest. */
 import { randomBytes } from 'node:crypto'
-import { escapeControls } from '@ipfs-cluster/api'
+import { escapeControls, SIZE_STANZA } from '@ipfs-cluster/api'
 import { readContent } from '@ipfs-cluster/client'
-import { Decrypter, Encrypter } from 'age-encryption'
+import { Decrypter, Encrypter, Stanza } from 'age-encryption'
 import { refusal, SnapshotError } from '../errors.ts'
 import type { KeyFile } from './key-file.ts'
 import { corrupt, TAG_SIZE, transformPayload } from './payload.ts'
@@ -51,10 +51,15 @@ export function encrypt(
   return encryptFile(plaintext, publicKeys)
 }
 
-/** Like {@link encrypt}, for many age files in memory. */
-export function bytesEncrypter(publicKeys: ReadonlySet<string>): (plaintext: Uint8Array) => Promise<Uint8Array> {
+/** Like {@link encrypt}, for many age files in memory. The header of a file can carry an encrypted size. */
+export function bytesEncrypter(
+  publicKeys: ReadonlySet<string>
+): (plaintext: Uint8Array, encryptedSize?: string) => Promise<Uint8Array> {
   checkRecipientCount(publicKeys)
-  return async (plaintext) => Buffer.concat(await Array.fromAsync(encryptFile([plaintext], publicKeys)))
+  return async (plaintext, encryptedSize) => {
+    const stanzas = encryptedSize === undefined ? [] : [new Stanza([SIZE_STANZA, encryptedSize], new Uint8Array())]
+    return Buffer.concat(await Array.fromAsync(encryptFile([plaintext], publicKeys, stanzas)))
+  }
 }
 
 /**
@@ -92,9 +97,10 @@ export async function decryptHeader(
 
 async function* encryptFile(
   plaintext: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  publicKeys: ReadonlySet<string>
+  publicKeys: ReadonlySet<string>,
+  stanzas: Stanza[] = []
 ): AsyncGenerator<Uint8Array, void, void> {
-  const { header, fileKey } = await createHeader(publicKeys)
+  const { header, fileKey } = await createHeader(publicKeys, stanzas)
   const nonce = randomBytes(NONCE_SIZE)
   yield Buffer.concat([header, nonce])
   yield* transformPayload('encrypt', { fileKey, nonce }, plaintext)
@@ -102,15 +108,20 @@ async function* encryptFile(
 
 /**
  * The library cannot write only a header. It therefore encrypts an empty file, whose nonce and payload are discarded,
- * and an additional recipient without a stanza receives the file key.
+ * and an additional recipient receives the file key.
+ *
+ * @param stanzas - precede those of the keys
  */
-async function createHeader(publicKeys: ReadonlySet<string>): Promise<{ header: Uint8Array; fileKey: Uint8Array }> {
+async function createHeader(
+  publicKeys: ReadonlySet<string>,
+  stanzas: Stanza[]
+): Promise<{ header: Uint8Array; fileKey: Uint8Array }> {
   const { promise: fileKey, resolve } = Promise.withResolvers<Uint8Array>()
   const encrypter = new Encrypter()
   encrypter.addRecipient({
     wrapFileKey(key) {
       resolve(Uint8Array.from(key))
-      return []
+      return stanzas
     }
   })
   for (const key of publicKeys) encrypter.addRecipient(key)

@@ -8,7 +8,7 @@ import { hasCode } from '@ipfs-cluster/client'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ManifestDraft, Manifests } from '../cache/manifest.ts'
-import { refusal } from '../errors.ts'
+import { refusal, shrunken } from '../errors.ts'
 import type { Remedy, RemedyRestore } from '../errors.ts'
 import { isStream } from '../files/entries.ts'
 import type { Source } from '../files/interface.ts'
@@ -154,14 +154,8 @@ export class CopyUpload implements Disposable {
   /** Converts a refusal of the peer. Returns any other error unchanged. */
   explain(error: unknown): unknown {
     // A writer that cannot decrypt the previous version cannot compare the plaintext instead.
-    const orUpgraded = this.#init.encrypt ? ', or an earlier release has stored it without compression' : ''
-    if (hasCode(error, 'ERR_SHRUNKEN'))
-      return refusal(
-        'ERR_SHRUNKEN',
-        messageOf(error),
-        { text: 'Check that the volume is mounted, and that the program which writes the input has succeeded.' },
-        { text: `If the content has shrunk on purpose${orUpgraded}`, add: { allowsShrink: true } }
-      )
+    const otherCause = this.#init.encrypt ? 'an earlier release has stored it without compression' : undefined
+    if (hasCode(error, 'ERR_SHRUNKEN')) return shrunken(messageOf(error), otherCause)
     const { seen } = this
     const versions = liveVersions(this.#init.described)
     const [newest] = versions

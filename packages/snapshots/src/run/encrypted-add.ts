@@ -85,7 +85,7 @@ export async function encryptedUpload(session: Session, init: EncryptedAddInit):
   const history = local === undefined ? NO_HISTORY : (record.history ?? (await startHistory(local, isDryRun)))
   const owner = local === undefined ? '' : ownerOf(name, caller)
   const isEnabled = init.params.alias?.refusesShrink === true
-  const guard = await SizeGuard.open(session, { described, record, search, isEnabled })
+  const guard = await SizeGuard.open(session, { ...known, record, search, isEnabled })
   const onAdded = async ({ root, index, bytes }: WrittenDirectory): Promise<void> =>
     local?.update((current) => ({
       ...withIndex(current, index, 'written'),

@@ -6,13 +6,16 @@ import { cidToText, describeCollapse } from '@ipfs-cluster/api'
 import type { Alias, AliasVersion } from '@ipfs-cluster/api'
 import { hasCode } from '@ipfs-cluster/client'
 import type { CID } from 'multiformats/cid'
-import { isFatal, isOtherFormat, refusal } from '../errors.ts'
+import { isFatal, isOtherFormat, shrunken } from '../errors.ts'
+import { decryptSize } from '../format/encrypted-size.ts'
 import { WholeFileTree } from '../legacy/index.ts'
 import type { EncryptedTree } from '../tree/encrypted-tree.ts'
+import { newestComplete } from '../tree/incomplete.ts'
+import { splitAliasName } from '../trust/record.ts'
 import type { TrustRecord } from '../trust/record.ts'
 import { liveVersions } from './alias.ts'
 import { inspect } from './previous.ts'
-import type { Search } from './previous.ts'
+import type { Search, SearchInit } from './previous.ts'
 import type { Session } from './session.ts'
 
 /** The number of newest versions whose sizes a record keeps. It exceeds the number that can be pending. */
@@ -26,9 +29,7 @@ interface Baseline {
   readonly isUncompressed?: boolean
 }
 
-export interface SizeGuardInit {
-  readonly described: Alias | undefined
-  readonly record: TrustRecord
+export interface SizeGuardInit extends SearchInit {
   readonly search: Search
   /** False if the user has confirmed the size, which is then only recorded. */
   readonly isEnabled: boolean
@@ -36,20 +37,26 @@ export interface SizeGuardInit {
 
 export class SizeGuard {
   readonly #versions: readonly AliasVersion[]
-  readonly #record: TrustRecord
+  readonly #init: SizeGuardInit
   /** The current version, and then the last complete one if that is another. Undefined for an unknown size. */
   readonly #baselines: readonly (Baseline | undefined)[]
 
-  private constructor({ described, record }: SizeGuardInit, baselines: readonly (Baseline | undefined)[]) {
-    this.#versions = liveVersions(described)
-    this.#record = record
+  private constructor(init: SizeGuardInit, baselines: readonly (Baseline | undefined)[]) {
+    this.#versions = liveVersions(init.described)
+    this.#init = init
     this.#baselines = baselines
   }
 
-  /** Takes the sizes from the record, or else from the pages of the versions. */
+  /** Takes the sizes from the record, or else from the pages of the versions, or else from their encrypted sizes. */
   static async open(session: Session, init: SizeGuardInit): Promise<SizeGuard> {
-    const versions = init.isEnabled ? baselinesAmong(liveVersions(init.described)) : []
-    return new SizeGuard(init, await Promise.all(versions.map((version) => baselineOf(session, version, init))))
+    const versions = init.isEnabled ? baselineVersions(init.described) : []
+    const baselines = await Promise.all(versions.map((version) => baselineOf(session, version, init)))
+    const [current] = versions
+    // The peer compares the sizes of a plain version itself.
+    const isEncrypted = init.described?.encrypt === true && init.search.newest !== 'plaintext'
+    if (isEncrypted && current !== undefined && baselines[0] === undefined)
+      session.warn(`cannot check whether the content has collapsed: the size of version ${current.version} is unknown`)
+    return new SizeGuard(init, baselines)
   }
 
   /** True if the peer would take the first compressed version for a collapse, and this guard can do its check. */
@@ -61,17 +68,11 @@ export class SizeGuard {
   check(added: number, isIncomplete: boolean): void {
     const [newest] = this.#versions
     // The user has confirmed this size for the newest version, which may still be pending.
-    if (newest !== undefined && added === recordedSize(this.#record, newest)) return
+    if (newest !== undefined && added === declaredSize(this.#init, newest)) return
     // A complete version pushes out complete ones, however small the incomplete versions between them are.
     for (const baseline of this.#baselines.slice(0, isIncomplete ? 1 : 2)) {
       const problem = baseline && describeCollapse(baseline.version.version, { added, replaced: baseline.bytes })
-      if (problem === undefined) continue
-      throw refusal(
-        'ERR_SHRUNKEN',
-        problem,
-        { text: 'Check that the volume is mounted, and that the program which writes the input has succeeded.' },
-        { text: 'If the content has shrunk on purpose', add: { allowsShrink: true } }
-      )
+      if (problem !== undefined) throw shrunken(problem)
     }
   }
 
@@ -80,7 +81,7 @@ export class SizeGuard {
     const measured = this.#baselines.flatMap((each) =>
       each === undefined || each.isUncompressed ? [] : [[cidToText(each.version.cid), each.bytes] as const]
     )
-    const kept = [...this.#versions.slice(0, MAX_RECORDED), ...baselinesAmong(this.#versions)]
+    const kept = [...this.#versions.slice(0, MAX_RECORDED), ...baselineVersions(this.#init.described)]
     const roots = new Set(kept.map(({ cid }) => cidToText(cid)))
     const earlier = [...measured, ...Object.entries(sizes ?? {})].filter(([each]) => roots.has(each))
     return { ...Object.fromEntries(earlier), [cidToText(root)]: bytes }
@@ -88,25 +89,33 @@ export class SizeGuard {
 }
 
 /** Selects the same versions as the peer. */
-function baselinesAmong(versions: readonly AliasVersion[]): AliasVersion[] {
+function baselineVersions(alias: Alias | undefined): AliasVersion[] {
+  const versions = liveVersions(alias)
   const current = versions.find(({ state }) => state === 'current') ?? versions[0]
-  const complete = versions.find(({ state, isIncomplete }) => ['current', 'previous'].includes(state) && !isIncomplete)
-  return [...new Set([current, complete])].filter((version) => version !== undefined)
+  return [...new Set([current, newestComplete(alias)])].filter((version) => version !== undefined)
 }
 
-async function baselineOf(
-  session: Session,
-  version: AliasVersion,
-  { described, record, search }: SizeGuardInit
-): Promise<Baseline | undefined> {
+async function baselineOf(session: Session, version: AliasVersion, init: SizeGuardInit): Promise<Baseline | undefined> {
+  const { described, record, search } = init
   const bytes = recordedSize(record, version)
   if (bytes !== undefined) return { version, bytes }
   const tree = version === search.version ? search.tree : await ownTree(session, version, search)
   if (tree !== undefined) return { version, bytes: await sizeOf(tree), isUncompressed: tree instanceof WholeFileTree }
-  // A token that cannot read content still has the size of its own last version, as before an edit.
+  // An edit may have no size, so a token that cannot read content compares with the version before it.
   const versions = liveVersions(described)
-  const own = versions.slice(versions.indexOf(version)).find((each) => recordedSize(record, each) !== undefined)
-  return own && { version: own, bytes: recordedSize(record, own) ?? 0 }
+  for (const earlier of versions.slice(versions.indexOf(version))) {
+    const declared = declaredSize(init, earlier)
+    if (declared !== undefined) return { version: earlier, bytes: declared }
+  }
+  return undefined
+}
+
+/** The size of a version, if it is known without reading the content. */
+function declaredSize({ name, record, keyFile }: SizeGuardInit, version: AliasVersion): number | undefined {
+  const { encryptedSize = '' } = version
+  return (
+    recordedSize(record, version) ?? decryptSize(encryptedSize, splitAliasName(name).name, keyFile?.privateKeys ?? [])
+  )
 }
 
 function recordedSize({ sizes }: TrustRecord, { cid }: AliasVersion): number | undefined {

@@ -11,8 +11,9 @@ export interface ObjectStore {
   /**
    * @param path - relative to the root
    * @param content - valid only during the call
+   * @param encryptedSize - for the index of an alias, the result of `encryptSize`
    */
-  put(path: string, content: Uint8Array): Promise<Link>
+  put(path: string, content: Uint8Array, encryptedSize?: string): Promise<Link>
   directory(entries: ReadonlyMap<string, Link>): Promise<Link>
 }
 
@@ -28,8 +29,8 @@ export function encryptingStore(
 ): ObjectStore {
   const encrypt = bytesEncrypter(new Set(recipients.map(({ key }) => key)))
   return {
-    async put(path, content) {
-      const ciphertext = await encrypt(path === INDEX_NAME ? padIndex(content) : compress(content))
+    async put(path, content, encryptedSize) {
+      const ciphertext = await encrypt(path === INDEX_NAME ? padIndex(content) : compress(content), encryptedSize)
       await onFile(path, ciphertext)
       return builder.file(ciphertext)
     },

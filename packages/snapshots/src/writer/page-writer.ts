@@ -5,6 +5,7 @@ import type { ManifestDraft, ManifestEntry } from '../cache/manifest.ts'
 import type { Link } from '../cache/upload-cache.ts'
 import { isFatal, reasonOf, SnapshotError } from '../errors.ts'
 import { PAGE_LIMITS, pageBoundaryAt } from '../format/boundaries.ts'
+import { encryptSize } from '../format/encrypted-size.ts'
 import {
   escapeName,
   formatIndex,
@@ -18,6 +19,7 @@ import {
 import type { EntryRow, Index, Page, RowPlace, StoredRow } from '../format/pages.ts'
 import type { PagedRow, PageRange } from '../tree/encrypted-directory.ts'
 import type { PieceReader, StoredPiece } from '../tree/pieces.ts'
+import { splitAliasName } from '../trust/record.ts'
 import { contentsOf } from './object-cache.ts'
 import type { Digest, LinkedPiece, ObjectCache } from './object-cache.ts'
 import { randomId } from './objects.ts'
@@ -73,6 +75,8 @@ export class PageWriter {
   readonly #order = new PageOrder()
   #open: OpenPage | undefined
   #bytes = 0
+  /** True if the rows of some pages were not read, so that the size of the tree is unknown. */
+  #hasLinkedPages = false
 
   constructor(init: PageWriterInit) {
     this.#init = init
@@ -125,6 +129,7 @@ export class PageWriter {
   async addPage(page: PageRange): Promise<void> {
     await this.#endPage()
     this.#order.addLinked(page)
+    this.#hasLinkedPages = true
     this.#pages.push(page)
   }
 
@@ -153,7 +158,10 @@ export class PageWriter {
     const index = { ...previous, counter, time: Math.max(0, Math.floor(Date.now() / 1000)) }
     const text = formatIndex(index, identities)
     checkIndex(text)
-    const link = await store.put(INDEX_NAME, Buffer.from(text))
+    const [identity] = identities
+    const hasSize = identity !== undefined && index.alias !== '' && !this.#hasLinkedPages
+    const size = hasSize ? encryptSize(this.#bytes, splitAliasName(index.alias).name, identity) : undefined
+    const link = await store.put(INDEX_NAME, Buffer.from(text), size)
     cache.saveIndex(index, identities, link)
     return { index, link }
   }

@@ -45,7 +45,7 @@ export class Activation {
   async activate(name: string, version: Version, options: AbortOptions): Promise<void> {
     const { requests, records, table } = this.#components
     if ((await this.#findObstacle(version, options)) !== undefined) return
-    const { isEncrypted, problem } = await this.inspect(name, version.cid, options)
+    const { isEncrypted, encryptedSize = '', problem } = await this.inspect(name, version.cid, options)
     // Content that was given by its CID is read here for the first time, so only now can it mark the alias as
     // encrypted.
     if (isEncrypted && !version.alias.isEncrypted && table.history(name).newest?.id === version.id)
@@ -60,7 +60,7 @@ export class Activation {
       // No restore, edit or incomplete run advances `succeededAt`. Otherwise, they would hide that a job fails.
       const isRun = stored.alias.isRepeated || !(wasReady(stored) || stored.alias.isEdit)
       const succeededAt = isRun && !stored.alias.isIncomplete ? now : stored.alias.succeededAt
-      return withTag(stored, { readyAt, succeededAt, isRepeated: false, isRestored: false, isEncrypted })
+      return withTag(stored, { readyAt, succeededAt, isRepeated: false, isRestored: false, isEncrypted, encryptedSize })
     })
   }
 
@@ -89,7 +89,8 @@ export class Activation {
   async inspect(name: string, cid: CID, options: AbortOptions): Promise<Inspection> {
     const { table, content } = this.#components
     const known = table.history(name).versions.find((each) => each.cid.equals(cid) && wasReady(each))
-    return known === undefined ? inspect(content, cid, options) : { isEncrypted: known.alias.isEncrypted }
+    if (known === undefined) return inspect(content, cid, options)
+    return { isEncrypted: known.alias.isEncrypted, encryptedSize: known.alias.encryptedSize }
   }
 
   /** @returns undefined if a version has the replicas that it requests, and can become current */

@@ -111,7 +111,7 @@ export interface RestoreHistoryOptions extends AbortOptions {
 }
 
 /** The properties of a new version's content that are determined before the version is stored. */
-interface Content extends Pick<AliasTag, 'base' | 'isEncrypted'> {
+interface Content extends Pick<AliasTag, 'base' | 'isEncrypted' | 'encryptedSize'> {
   readonly cid: CID
   readonly bytes: number | undefined
   readonly margin?: number | undefined
@@ -563,16 +563,15 @@ export class Aliases {
       const message = `cannot verify that ${cidToText(cid)} is encrypted: ${messageOf(cause)}. Make it available, or upload it`
       throw new ClusterError('ERR_PLAINTEXT', message, { cause })
     })
-    const isEncrypted = inspection?.isEncrypted ?? false
-    const problem = inspection?.problem
+    const { isEncrypted = false, encryptedSize = '', problem } = inspection ?? {}
     if (refusal !== undefined && !isEncrypted) throw refusal
     if (problem !== undefined) throw new ClusterError('ERR_BAD_REQUEST', `the alias is unchanged: ${problem}`)
     const history = this.#components.table.history(name)
-    if (repeatedBy(history, cid, deployment) !== undefined) return { cid, isEncrypted, bytes: put.bytes }
+    if (repeatedBy(history, cid, deployment) !== undefined) return { cid, isEncrypted, encryptedSize, bytes: put.bytes }
     // Without a quota, the result is only shown, so it must not delay a switch to stored content.
     const signal = isUpload || alias.owner !== CLUSTER_OWNER ? put.signal : withTimeout(CONFIRM_TIMEOUT, put.signal)
     const { base, bytes = put.bytes, margin } = await this.#costs.compare(history, cid, { ...put, signal })
-    return { cid, isEncrypted, base, bytes, margin }
+    return { cid, isEncrypted, encryptedSize, base, bytes, margin }
   }
 
   /** @throws ClusterError `ERR_SHRUNKEN`; `ERR_BLOCKS_MISSING` if the new content cannot be measured */
@@ -663,7 +662,11 @@ export class Aliases {
   }
 
   /** Builds the fields of a tag that stay the same when a run repeats the version. */
-  async #newTag(alias: AliasName, { cid, base, isEncrypted }: Content, deployment: Deployment): Promise<AliasTag> {
+  async #newTag(
+    alias: AliasName,
+    { cid, base, isEncrypted, encryptedSize }: Content,
+    deployment: Deployment
+  ): Promise<AliasTag> {
     const { records, table } = this.#components
     const name = fullName(alias)
     const removed = (await records.get(VERSION_NUMBERS, name))?.value ?? 0
@@ -679,6 +682,7 @@ export class Aliases {
       number,
       author,
       isEncrypted,
+      encryptedSize,
       isEdit,
       isIncomplete: isIncompleteIn(history, cid, deployment),
       importOptions,

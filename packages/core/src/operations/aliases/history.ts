@@ -152,9 +152,10 @@ export class History {
     const state = this.#stateOf(version)
     const described = { version: versionId(version), cid, state, created, author: alias.author, name, metadata, reason }
     const chunker = new URLSearchParams(alias.importOptions).get('chunker')
-    const { isEncrypted, isEdit, isIncomplete, source } = alias
+    const { isEncrypted, encryptedSize, isEdit, isIncomplete, source } = alias
     const kind = {
       ...(isEncrypted && { isEncrypted }),
+      ...(encryptedSize && { encryptedSize }),
       ...(isEdit && { isEdit }),
       ...(isIncomplete && { isIncomplete })
     }

@@ -6,7 +6,7 @@ import { withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { ClusterContent } from '../../content/content.ts'
-import { isEncryptedDag } from '../../content/encrypted.ts'
+import { encryptionOf } from '../../content/encrypted.ts'
 
 /** Milliseconds to read the root directory and one file of at most 64 KiB. */
 const READ_TIMEOUT = 20_000
@@ -17,6 +17,8 @@ type Find = (segments: string[]) => Promise<CID | undefined>
 /** The result of inspecting the content of a version. */
 export interface Inspection {
   readonly isEncrypted: boolean
+  /** See `AliasVersion.encryptedSize`. */
+  readonly encryptedSize?: string | undefined
   /** Why a gateway would fail the routes of the site. */
   readonly problem?: string | undefined
 }
@@ -31,7 +33,8 @@ export async function inspect(
   return withDeadline(READ_TIMEOUT, options.signal, async (signal) => {
     const source = content.open(root, { signal })
     const blocks: BlockReader = { get: (cid) => source.getBlock(cid, { signal }) }
-    if (await isEncryptedDag(blocks, root, { signal })) return { isEncrypted: true }
+    const encryption = await encryptionOf(blocks, root, { signal })
+    if (encryption !== undefined) return { isEncrypted: true, ...encryption }
     return { isEncrypted: false, problem: await findSiteProblem(blocks, root, { signal }) }
   })
 }
