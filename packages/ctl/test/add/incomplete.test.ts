@@ -161,10 +161,16 @@ describe.each([
     const other = `add ${flags} --alias NAME-other --wait ~/out`
     const refused = await run(other)
     expect(refused).toMatchObject(outcome(2, 'was restored from an incomplete version'))
-    await succeed(/"ipfs-cluster-ctl (get .*? @\S+) /.exec(refused.stderr)![1]!)
+    expect(refused.stderr).toContain(`--output ${at('out')} ${version}`)
+
+    // Only a version of the alias fills the gaps.
+    mkdirSync(at('unrelated'))
+    writeFileSync(at('unrelated/note'), 'note')
+    await succeed(`get -o ~/out ${await succeed('add -Q -r ~/unrelated')}`)
+    expect(await run(other)).toMatchObject({ status: 2 })
+    await succeed(`get --archive -o ~/out ${String(complete.cid)}`)
     expect(readFileSync(at('out/bad'), 'utf8')).toBe('one')
     await succeed(other)
-    await succeed(`get -o ~/before ${String(complete.cid)}`)
   })
 
   it('is complete once the path of the warning is ignored', async () => {

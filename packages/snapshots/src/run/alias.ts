@@ -33,12 +33,14 @@ export function listVersions(client: ClusterClient, name: string, signal?: Abort
   })
 }
 
-/** Returns the aliases that may have a version with this root. Empty if the token or the peer cannot list aliases. */
-export function aliasesWith(client: ClusterClient, cid: CID, signal?: AbortSignal): Promise<Alias[]> {
-  return client.aliases.list({ cid, signal }).catch((error: unknown) => {
+/** Returns the aliases that have a version with this root. Empty if the token or the peer cannot list aliases. */
+export async function aliasesWith(client: ClusterClient, cid: CID, signal?: AbortSignal): Promise<Alias[]> {
+  const aliases = await client.aliases.list({ cid, signal }).catch((error: unknown) => {
     if (!(error instanceof ApiError && [403, 404].includes(error.status))) throw error
     return []
   })
+  // Earlier releases ignore the filter.
+  return aliases.filter(({ versions }) => versions.some((version) => version.cid.equals(cid)))
 }
 
 /** Returns the user of the token, or undefined for other credentials. */

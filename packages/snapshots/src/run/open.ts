@@ -72,15 +72,17 @@ export async function openSnapshot(client: ClusterClient, init: OpenSnapshotInit
 }
 
 /**
- * Lists the versions of the alias that a reader has named. For a bare CID, it finds the alias that has it as an
- * incomplete version, because plain content does not record that.
+ * Lists the versions of the alias that a reader has named. For a bare CID, it finds an alias that has it as a version,
+ * because plain content does not record that it is incomplete.
  */
 export async function describeAlias(
   { client, signal }: Session,
   { alias, cid }: OpenSnapshotInit
 ): Promise<Alias | undefined> {
   if (alias !== undefined) return listVersions(client, alias, signal)
-  return cid && aliasOfIncomplete(await aliasesWith(client, cid, signal), cid)
+  if (cid === undefined) return undefined
+  const aliases = await aliasesWith(client, cid, signal)
+  return aliasOfIncomplete(aliases, cid) ?? aliases[0]
 }
 
 export function warnOfIncomplete(session: Session, { message, advice = '' }: SnapshotError): void {

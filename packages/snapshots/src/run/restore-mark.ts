@@ -35,7 +35,7 @@ export type RestoreRequest = Omit<Unfinished, 'identity' | 'stage' | 'complete' 
 /** The content that a request has turned out to mean. */
 export interface ResolvedContent {
   readonly root: CID
-  /** Undefined if the token cannot list the versions, and for a CID that is no incomplete version. */
+  /** Undefined if the token cannot list the versions, and for a CID that is no version of an alias. */
   readonly described: Alias | undefined
   /** False if the reader has named a version. */
   readonly isCurrent: boolean
@@ -183,9 +183,9 @@ function covers(done: Unfinished, { described, isCurrent, isIncomplete }: Resolv
   if (below === undefined || other.path !== [done.path, below].filter(Boolean).join('/')) return false
   if (other.cid === done.cid) return true
   const versions = liveVersions(described)
-  const isOfAlias = isSameAlias(other.alias, done.alias) || versions.some(({ cid }) => cidToText(cid) === other.cid)
-  if (other.stage === 'incomplete' && !isIncomplete)
-    return isOfAlias || other.alias === undefined || done.alias === undefined
+  const isOfAlias =
+    isSameAlias(other.alias, done.alias ?? described?.name) || versions.some(({ cid }) => cidToText(cid) === other.cid)
+  if (other.stage === 'incomplete' && !isIncomplete) return isOfAlias || other.alias === undefined
   // After the newest version, an upload loses nothing.
   const [newest] = versions
   return isOfAlias && (isCurrent || (newest !== undefined && done.version === newest.version))
