@@ -147,7 +147,11 @@ export async function readState(
   // A trusted peer must not hide by declaring that it is a follower.
   const writers = all.flatMap(({ id, trust }) => (trust === 'trusted' ? id : []))
   const otherTrusted = [...new Set(listed).difference(new Set(writers))]
-  const followers = all.filter((peer) => isOptional(peer) && peer.state !== 'down')
+  const refused = components.recipients.refused()
+  const foreignMembers = peerTable.foreignMembers()
+  // Clusters that share a secret receive each other's pings. The `cluster_name` check reports a misnamed member.
+  const isStranger = ({ id }: PeerOverview): boolean => refused.get(id) === 'foreign' && !foreignMembers.has(id)
+  const followers = all.filter((peer) => isOptional(peer) && peer.state !== 'down' && !isStranger(peer))
   // Each peer repairs only the pins that it coordinates, so the progress of all trusted peers is combined.
   const repair = components.repair.progress()
   const others = replies.filter(({ peer }) => peer.id !== peerId && isTrusted(peer.id))
@@ -158,10 +162,10 @@ export async function readState(
     ...(otherTrusted.length > 0 && { otherTrusted }),
     facts,
     otherEpochs: components.facts.otherEpochs,
-    foreignMembers: peerTable.foreignMembers(),
+    foreignMembers,
     networks: new Map(members.map((peer) => [peer, pingOf(metrics, peer).ipfsNetwork])),
     refusing: new Set(members.filter((peer) => pingOf(metrics, peer).refusedNodes !== undefined)),
-    refused: components.recipients.refused(),
+    refused,
     settings: new Map(replies.map(({ peer, settings }) => [peer.id, settings])),
     writeFailures,
     peer: peerId,

@@ -230,6 +230,25 @@ describe('an overview', () => {
     expect(peers.find(({ id }) => id === PEER_A)).toMatchObject({ state: 'up', problems: {} })
   })
 
+  it('omits a peer of another cluster, unless it is expected to be a member', async () => {
+    const components = componentsOf({ [PEER_A]: { id: { peername: 'a' } } })
+    const { peerTable } = components
+    const row = { ...peerTable.get(PEER_A), trust: 'follower' } as const
+    const foreignMembers = new Map<PeerId, string>()
+    components.peerTable = {
+      get: (id) => (id === PEER_A ? row : peerTable.get(id)),
+      up: () => peerTable.up(),
+      members: () => peerTable.members(),
+      foreignMembers: () => foreignMembers
+    }
+    const followers = async (): Promise<PeerId[]> => (await readState(components, init)).followers.map(({ id }) => id)
+    expect(await followers()).toEqual([PEER_A])
+    components.recipients = { refused: () => new Map([[PEER_A, 'foreign']]) }
+    expect(await followers()).toEqual([])
+    foreignMembers.set(PEER_A, 'music')
+    expect(await followers()).toEqual([PEER_A])
+  })
+
   it('lists the members that a peer should trust but does not', async () => {
     const refusal = new ClusterError('ERR_NOT_TRUSTED', 'permission denied')
     const replies: Record<PeerId, Replies> = {
