@@ -311,10 +311,10 @@ export interface IpfsConnector extends Startable {
    * @param options - `isTrusted` marks them as nodes of trusted peers, which have priority over the nodes of followers
    */
   addMembers?(nodes: readonly PeerId[], options?: AbortOptions & { isTrusted?: boolean }): Promise<void>
-  /** True if the node is Kubo, and proves that it has a swarm key. If the method is absent, the node may be public. */
-  hasSwarmKey?(options?: AbortOptions): Promise<boolean>
   /** Undoes {@link addMembers}. A private node closes its connections to these nodes. */
   removeMembers?(nodes: readonly PeerId[], options?: AbortOptions): Promise<void>
+  /** True if the node is Kubo, and proves that it has a swarm key. If the method is absent, the node may be public. */
+  hasSwarmKey?(options?: AbortOptions): Promise<boolean>
   /** Returns the problems that the node has diagnosed. Empty for a node that does not diagnose its network. */
   networkProblems?(options?: AbortOptions): Promise<IpfsNetworkProblems>
   /** State of the node's S3 bucket at the last `repoStat`; undefined if the node uses no bucket. */

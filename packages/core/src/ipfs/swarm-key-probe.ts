@@ -2,10 +2,13 @@
  * Detects the `swarm.key` of Kubo, which its RPC API does not report. A file in its repository would prove nothing,
  * because Kubo reads it only when it starts. The handshake of the running node does: a private network encrypts even the
  * first bytes of a connection (https://github.com/libp2p/specs/blob/master/pnet/Private-Networks-PSK-V1.md).
+ *
+ * The result shows that the node has some key, and so publishes nothing. `Recipients` needs to know more: that it has
+ * the key of this peer.
  */
 import { isAscii } from 'node:buffer'
 import { connect } from 'node:net'
-import { multiaddrValue, parseMultiaddr } from '@ipfs-cluster/api'
+import { isLoopback, multiaddrValue, parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -56,8 +59,4 @@ async function hasEncryptedGreeting(host: string, port: number, signal: AbortSig
     if (reply.length >= NONCE_SIZE + GREETING.length) return reply.length === NONCE_SIZE + GREETING.length
   }
   return false
-}
-
-function isLoopback(host: string): boolean {
-  return /^(127\.|::1$|localhost$)/.test(host)
 }

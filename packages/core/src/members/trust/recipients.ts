@@ -185,7 +185,7 @@ export class Recipients {
     const { facts, ipfs } = this.#components
     const reply = this.refusesPublicNodes || facts.current.isPrivate ? await this.#query(peer) : undefined
     const ping = reply === undefined ? this.#lastPing(peer) : { ...this.#lastPing(peer), ...reply }
-    const needsProof = this.refusesPublicNodes && this.#hasSwarmKey && ping.ipfsNetwork === undefined
+    const needsProof = this.refusesPublicNodes && this.#hasOwnSwarmKey && ping.ipfsNetwork === undefined
     const refusal = this.#judge(peer, ping, needsProof && (await ipfs.swarmPeers(options)).includes(ping.ipfsId))
     if (refusal !== undefined) throw new ClusterError('ERR_PEER_EXCLUDED', this.#describe(peer, refusal))
   }
@@ -195,14 +195,14 @@ export class Recipients {
     if (!this.refusesPublicNodes) return
     for (const [peer, refusal] of this.refused()) {
       // A Kubo with the swarm key is unverified until the first dial. The health check reports one that stays so.
-      const isLasting = refusal === 'public' || (refusal === 'unverified' && !this.#hasSwarmKey)
+      const isLasting = refusal === 'public' || (refusal === 'unverified' && !this.#hasOwnSwarmKey)
       if (!isLasting || this.#logged.get(peer) === refusal) continue
       this.#logged.set(peer, refusal)
       this.#components.log.warn(this.#describe(peer, refusal))
     }
   }
 
-  get #hasSwarmKey(): boolean {
+  get #hasOwnSwarmKey(): boolean {
     return this.#init.ipfsNetwork === 'swarm-key'
   }
 
@@ -219,8 +219,9 @@ export class Recipients {
     if (ping.ipfsNetwork === 'public') return facts.current.isPrivate || this.refusesPublicNodes ? 'public' : undefined
     if (refusedNodes === undefined || ping.ipfsNetwork !== undefined) return undefined
     if (ping.declaration === undefined) return 'unknown'
-    // Kubo does not report its network, but it can connect to a node with a swarm key only if it has that key.
-    return refusedNodes === 'public' || (this.#hasSwarmKey && isNodeConnected) ? undefined : 'unverified'
+    // Kubo can connect to a node with a swarm key only if it has that same key. `hasSwarmKey` of the ping proves less:
+    // the key could be that of another private network, whose nodes must not get the content either.
+    return refusedNodes === 'public' || (this.#hasOwnSwarmKey && isNodeConnected) ? undefined : 'unverified'
   }
 
   /** Go peers and earlier versions declare no `cluster_name`, but the topic that they subscribe to reveals it. */
