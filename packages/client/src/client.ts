@@ -491,7 +491,7 @@ export class ClusterClient {
     return this.#requester.document('DELETE', target, RemovedPin, options)
   }
 
-  /** Lists the pinset, or the pins of some types. An empty filter means all types. */
+  /** Lists the pinset, or the pins of some types. @throws RangeError if the filter is empty */
   allocations(filter: readonly PinType[] = ['all'], options: SizeOptions = {}): AsyncIterable<SizedPin> {
     const path = `/allocations?${encodeQuery(Object.entries({ filter: typesOf(filter), ...detailsOf(options) }))}`
     return this.#requester.stream('GET', path, SizedPin, options)

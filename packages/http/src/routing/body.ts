@@ -56,7 +56,8 @@ export async function readStrict<T>(request: BodySource, type: StrictType<T>): P
 }
 
 /**
- * Parses a JSON object, and rejects unknown keys and empty values. A misspelled restriction must not grant more than was intended.
+ * Parses a JSON object, and rejects unknown keys and empty values. A misspelled restriction must not grant more than
+ * was intended.
  *
  * @param source - name of the text in error messages
  * @throws ClusterError `ERR_BAD_REQUEST` if the text is malformed, or has an unknown key or an invalid value

@@ -7,8 +7,9 @@ import type { Remedy } from '../errors.ts'
 import type { KeyFile } from '../format/key-file.ts'
 import { reportedExclusions, withExclusions } from '../trust/exclusion.ts'
 import type { ExclusionInputs } from '../trust/exclusion.ts'
-import { splitAliasName, writerKeys } from '../trust/record.ts'
+import { isSameAlias, splitAliasName, writerKeys } from '../trust/record.ts'
 import type { Exclusion, TrustRecord } from '../trust/record.ts'
+import { aliasKey } from './continuity.ts'
 import { recordedExclusions } from './records.ts'
 import type { AliasRecord } from './records.ts'
 import type { Session } from './session.ts'
@@ -51,11 +52,11 @@ export class ExcludedKeys {
     const reported = reportedFor(init, [...ownKeys, ...writerKeys(record.recipients), ...record.retired])
     if (reported.length > 0) await local?.update(({ excluded }) => ({ excluded: withExclusions(excluded, reported) }))
     function applies({ user, key, isTyped, alias: origin }: Found): boolean {
-      const isSameAlias = splitAliasName(origin).name === splitAliasName(alias).name
+      const isOfAlias = isSameAlias(origin, alias)
       // The peer alone cannot undo a cancellation that was typed on this machine.
-      if (described?.writers.includes(user) === true) return isSameAlias && isTyped
+      if (described?.writers.includes(user) === true) return isOfAlias && isTyped
       // A personal key is never shared, so one mistaken share must not stop the jobs of all other aliases.
-      return isSameAlias || keyFile?.isPersonal !== true || !ownKeys.includes(key)
+      return isOfAlias || keyFile?.isPersonal !== true || !ownKeys.includes(key)
     }
     const recorded = (await recordedExclusions(session.store)).filter(applies)
     return new ExcludedKeys(init, keyFile, [...reported.map((each) => ({ ...each, alias })), ...recorded])
@@ -100,8 +101,7 @@ export class ExcludedKeys {
     const { local, record } = this.#init
     const { keyFile: recorded } = record
     const isKnown = recorded !== undefined && recorded !== resolve(used.path) && !this.hasRecordedKey
-    if (isKnown)
-      return [{ text: 'To use the key file that this machine has last used for the alias', add: { keyFile: recorded } }]
+    if (isKnown) return [aliasKey(record, used)]
     const select = (text: string): Remedy => ({ text: `${text}. To use it`, add: { keyFile: '' } })
     if (!isOwner) return [select('Get a new key file from the owner of the alias')]
     if (isReplaced) return [select('The alias has moved to another key file. Copy it from your other machine')]

@@ -1,7 +1,7 @@
 import { reasonOf, SnapshotError } from '../errors.ts'
 import { upgradeRecord } from '../legacy/records.ts'
 import { withExclusions } from '../trust/exclusion.ts'
-import { NO_RECORD, RECIPIENT_STATES, splitAliasName, withStates, writerKeys } from '../trust/record.ts'
+import { isSameAlias, NO_RECORD, RECIPIENT_STATES, splitAliasName, withStates, writerKeys } from '../trust/record.ts'
 import type { Exclusion, RecipientState, TrustRecord } from '../trust/record.ts'
 import type { Entries, RecordStore } from './record-store.ts'
 
@@ -73,7 +73,7 @@ export class AliasRecord {
     const { name: shortName } = splitAliasName(this.name)
     const records = forms(this.name, shortName, reportedName)
     if (access === 'write') {
-      for (const each of records.filter(({ name }) => splitAliasName(name).name === shortName))
+      for (const each of records.filter(({ name }) => isSameAlias(name, this.name)))
         await each.update(({ excluded }) => ({ excluded: excluded?.filter((entry) => entry.user !== user) }))
       return this.update(({ typed, writers = [] }) => ({
         typed: typed.map(withoutCancellation(user)),

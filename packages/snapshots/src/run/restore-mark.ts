@@ -11,17 +11,10 @@ import { isConflict, restore } from '../restorer/restore.ts'
 import type { RestoreOptions } from '../restorer/restore.ts'
 import { newestComplete } from '../tree/incomplete.ts'
 import type { Selection } from '../tree/interface.ts'
+import { isSameAlias } from '../trust/record.ts'
 import { liveVersions, versionWith } from './alias.ts'
 import type { Session } from './session.ts'
-import {
-  isSameAlias,
-  isWaived,
-  locateUnfinished,
-  pathBelow,
-  readUnfinished,
-  realPath,
-  updateUnfinished
-} from './unfinished.ts'
+import { isWaived, locateUnfinished, pathBelow, readUnfinished, realPath, updateUnfinished } from './unfinished.ts'
 import type { Unfinished } from './unfinished.ts'
 
 /** The statuses below 500 with which a proxy or a peer reports a passing failure. */

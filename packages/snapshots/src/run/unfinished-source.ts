@@ -6,16 +6,9 @@ import type { Remedy, RemedyRestore, SnapshotError } from '../errors.ts'
 import { includesDirectory } from '../files/walk.ts'
 import type { Filters } from '../files/walk.ts'
 import { newestComplete } from '../tree/incomplete.ts'
+import { isSameAlias } from '../trust/record.ts'
 import type { RecordStore } from './record-store.ts'
-import {
-  isSameAlias,
-  isWaived,
-  locateUnfinished,
-  pathBelow,
-  readUnfinished,
-  realPath,
-  updateUnfinished
-} from './unfinished.ts'
+import { isWaived, locateUnfinished, pathBelow, readUnfinished, realPath, updateUnfinished } from './unfinished.ts'
 import type { Unfinished } from './unfinished.ts'
 
 export interface Job {

@@ -7,7 +7,6 @@ import { dirname, join, resolve } from 'node:path'
 import { identityOf, isSameIdentity } from '../files/source-id.ts'
 import type { Identity } from '../files/source-id.ts'
 import { splitUnfinished } from '../legacy/records.ts'
-import { splitAliasName } from '../trust/record.ts'
 import type { Entries, RecordStore } from './record-store.ts'
 
 /** The key in `seen-versions`. Every other key has a space, so earlier releases ignore this one. */
@@ -110,11 +109,6 @@ export function pathBelow(directory: string, path: string): string | undefined {
 /** True if the user has chosen to upload a source despite a mark. */
 export function isWaived({ waivedFor = [] }: Unfinished, source: string): boolean {
   return waivedFor.includes(source)
-}
-
-/** True if two names can mean one alias, as `NAME` and `OWNER:NAME` do. */
-export function isSameAlias(a: string | undefined, b: string | undefined): boolean {
-  return a !== undefined && b !== undefined && splitAliasName(a).name === splitAliasName(b).name
 }
 
 /** Resolves the symbolic links of a path that exists. */

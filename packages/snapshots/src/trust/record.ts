@@ -72,6 +72,11 @@ export function splitAliasName(alias: string): { owner: string | undefined; name
   return { owner: colon < 0 ? undefined : alias.slice(0, colon), name: alias.slice(colon + 1) }
 }
 
+/** True if two names can mean one alias, as `NAME` and `OWNER:NAME` do. */
+export function isSameAlias(a: string | undefined, b: string | undefined): boolean {
+  return a !== undefined && b !== undefined && splitAliasName(a).name === splitAliasName(b).name
+}
+
 /**
  * Records an index that this machine has written or authenticated, unless the recorded index is newer or from another
  * history.
