@@ -150,8 +150,8 @@ export async function readState(
   const refused = components.recipients.refused()
   const foreignMembers = peerTable.foreignMembers()
   // Clusters that share a secret receive each other's pings. The `cluster_name` check reports a misnamed member.
-  const isStranger = ({ id }: PeerOverview): boolean => refused.get(id) === 'foreign' && !foreignMembers.has(id)
-  const followers = all.filter((peer) => isOptional(peer) && peer.state !== 'down' && !isStranger(peer))
+  const isOfOtherCluster = ({ id }: PeerOverview): boolean => refused.get(id) === 'foreign' && !foreignMembers.has(id)
+  const followers = all.filter((peer) => isOptional(peer) && peer.state !== 'down' && !isOfOtherCluster(peer))
   // Each peer repairs only the pins that it coordinates, so the progress of all trusted peers is combined.
   const repair = components.repair.progress()
   const others = replies.filter(({ peer }) => peer.id !== peerId && isTrusted(peer.id))

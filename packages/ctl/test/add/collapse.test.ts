@@ -1,7 +1,7 @@
 /** Content that compresses to under the peer's threshold is guarded by the size of its plaintext. */
 import { randomUUID } from 'node:crypto'
 import { cpSync, rmSync } from 'node:fs'
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
+import { beforeEach, describe, expect, it } from '@jest/globals'
 import { ServedContent } from '../served-content.ts'
 import { Machine, outcome } from '../trust/machine.ts'
 
@@ -54,7 +54,6 @@ describe('a token that cannot read content, on a new machine for each run', () =
     name = `${owner.name}:${alias}`
     ;({ token } = await served.peer.cluster.access.createToken({ user: owner.name, scope: 'deploy' }))
   })
-  afterEach(() => void (served.tamper = (body) => body))
 
   function dump(content: string, flags = ''): ReturnType<Machine['run']> {
     const container = new Machine(served, randomUUID(), alias, { CLUSTER_TOKEN: token })
