@@ -51,7 +51,7 @@ export async function readStorage(
   const read = async (peer: PeerId): Promise<PeerStorage> => {
     const { repoSize, storageMax } = await components.repoStat(peer, options)
     if (repoSize > Number.MAX_SAFE_INTEGER) throw new RangeError(`it reports an invalid size of ${repoSize} bytes`)
-    const tags = domainsOf(peer).map((domain) => domain.slice('tag:'.length))
+    const tags = domainsOf(peer).flatMap((domain) => /^tag:([^=]*=.+)$/s.exec(domain)?.[1] ?? [])
     return {
       used: Number(repoSize),
       capacity: Number(storageMax),

@@ -209,16 +209,20 @@ export function groupOf({ type, reference }: Pin): CidKey | undefined {
  */
 export function whyNothing(loads: ReadonlyMap<PeerId, PeerStorage>, plan: RebalancePlan): Map<PeerId, string> {
   const receivers = new Set(plan.moves.map(({ to }) => to))
+  const sources = new Set(plan.moves.map(({ from }) => from))
+  const groups = Map.groupBy(loads.values(), ({ group }) => group)
   const after = new Map(Array.from(loads, ([peer, load]) => [peer, { ...load, used: plan.after.get(peer) ?? 0 }]))
   const inGroup = targetsOf(after)
   const inCluster = targetsOf(new Map(Array.from(after, ([peer, load]) => [peer, { ...load, group: '' }])))
   const reasonOf = (peer: PeerId, { used, group, obstacle }: PeerStorage): string => {
     const isBelow = (targets: ReadonlyMap<PeerId, number>): boolean => used + 1 <= (targets.get(peer) ?? 0)
     if (obstacle !== undefined) return obstacle
+    if (sources.has(peer)) return 'it gives up pins in this plan'
     if (!plan.isComplete) return 'the plan has reached its size limit'
     if (isBelow(inGroup))
       return 'each pin of the fuller peers is on it already, cannot move, or is too large to improve the balance'
-    return isBelow(inCluster)
+    const isAlone = groups.size > 1 && groups.get(group)?.length === 1
+    return isAlone || isBelow(inCluster)
       ? `storage is balanced only among peers with equal tags and trust, and none of those is fuller (${group})`
       : 'it already stores its share'
   }

@@ -179,9 +179,14 @@ describe('a peer that gets nothing', () => {
   const reasons = async (loads: Map<string, PeerStorage>, all = pins): Promise<Record<string, string>> =>
     Object.fromEntries(whyNothing(loads, await plan(all, loads)))
 
-  it('stores its share, or has other tags than the fuller peers', async () => {
+  it('stores its share', async () => {
+    const even = pins.map((pin) => ({ ...pin, allocations: ['a', 'b'] }))
+    expect(await reasons(loadsOf(even, TWO_PEERS), even)).toMatchObject({ a: 'it already stores its share' })
+  })
+
+  it('gives up pins, or has other tags than the fuller peers', async () => {
     expect(await reasons(loadsOf(pins, { ...TWO_PEERS, c: { capacity: 4096, group: 'trusted, region=eu' } }))).toEqual({
-      a: 'it already stores its share',
+      a: 'it gives up pins in this plan',
       c: expect.stringMatching(/only among peers with equal tags .*\(trusted, region=eu\)$/)
     })
   })

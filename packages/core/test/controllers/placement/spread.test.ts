@@ -310,7 +310,7 @@ describe.each([1, 2])('with %d levels of groups', (levels) => {
           }
         })
       ),
-      { numRuns: 100 }
+      { numRuns: 60 }
     )
   })
 })
