@@ -282,7 +282,7 @@ export class HeliaConnector implements IpfsConnector {
   async #pin(root: CID, type: PinType, options: IpfsPinOptions): Promise<void> {
     const pin = async (call: Call): Promise<void> => {
       const current = await this.#roots.get(root)
-      if (current === type) return
+      if (current === type) return options.onShortcut?.()
       if (current === 'recursive') throw new Error(`${cidToText(root)} already pinned recursively`)
       using lease = this.#index.lease()
       const inline = new FingerprintSet()

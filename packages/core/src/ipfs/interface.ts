@@ -45,6 +45,8 @@ export interface IpfsPinOptions extends AbortOptions {
    * called for an existing pin, for an update, or with Kubo before 0.40.
    */
   onBytes?: (bytes: number) => void
+  /** Called if the pin has succeeded without a visit of all its blocks: it existed already, or was an update. */
+  onShortcut?(): void
   /** Receives the reason while no block arrives, if the node reports one. */
   onStall?(reason: string): void
   /** Called if the node declares that it has fetched and verified every block during this call. */

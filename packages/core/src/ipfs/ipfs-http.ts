@@ -213,12 +213,13 @@ export class IpfsHttp implements IpfsConnector {
     // is aborted, the pin is lost.
     if (isPinnedAs(await this.#pinStatus(text, pin.maxDepth, options), pin.maxDepth)) {
       this.#log.debug(`already pinned: ${text}`)
-      return
+      return options.onShortcut?.()
     }
     this.#countChange()
     const stopConnecting = this.#connectOrigins(pin.origins ?? [])
     try {
-      if (!(await this.#pinByUpdate(pin, options))) {
+      if (await this.#pinByUpdate(pin, options)) options.onShortcut?.()
+      else {
         const acceptsLoss = options.acceptsLoss === true && (await this.isEmbedded(options))
         const call = this.#pinner.add(text, pin.maxDepth, { ...options, acceptsLoss })
         await (this.#metrics?.countPinAdd(call) ?? call)

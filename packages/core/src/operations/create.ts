@@ -30,6 +30,7 @@ import { Owners } from './removal/owners.ts'
 import { Removals } from './removal/removals.ts'
 import { TrashPeers } from './removal/trash-peers.ts'
 import { Trash } from './removal/trash.ts'
+import type { TrashComponents } from './removal/trash.ts'
 import { PinRequests, RecentUploads, Reservations, ReusableBlocks } from './requests/index.ts'
 import { Invitations } from './invitations.ts'
 import type { InvitationsComponents, InvitationsInit } from './invitations.ts'
@@ -89,7 +90,7 @@ export interface OperationsParts {
 
 export function createOperations(
   dependencies: OperationsDependencies,
-  parts: LowerParts & Pick<ClusterAdderComponents, 'recordSize'>,
+  parts: LowerParts & Pick<TrashComponents, 'recordSize'>,
   init: Partial<PinningInit> & {
     unpinAfter?: number | undefined
     ipnsLifetime?: number | undefined
@@ -197,7 +198,7 @@ export function createOperations(
   const removals = new Removals({ ...stores, policies, replacements, owners }, unpinAfter)
   const trashPeers = new TrashPeers({ ...dependencies, log, peers })
   const trash = new Trash(
-    { ...stores, ipfs, trashPeers, denials, table, aliases, owners, removals },
+    { ...stores, ipfs, trashPeers, denials, table, aliases, owners, removals, recordSize },
     { gracePeriod: unpinAfter, retention: dependencies.localTrash.retention }
   )
   const isMember = (peer: PeerId): boolean => peerTable.get(peer).liveness !== 'gone'

@@ -84,7 +84,7 @@ export interface UseCases
 export function createUseCases(components: PeerComponents, init: ClusterInit): UseCases {
   // `self`, `recordSize` and `reallocateLost` are the only calls from a directory to a later one.
   const self = (): Member => local
-  const recordSize = (root: CID, bytes: number): void => controllers.sizes.record(root, bytes)
+  const recordSize = (root: CID, bytes: number | undefined): void => controllers.sizes.record(root, bytes)
   const reallocateLost = async (cid: CID, options: ReallocateOptions): Promise<PeerId[]> => {
     operations.pinning.checkWritable()
     return controllers.repair.reallocateLost(cid, options)

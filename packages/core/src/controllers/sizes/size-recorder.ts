@@ -93,11 +93,28 @@ export class SizeRecorder {
    * Queues a size to be written.
    *
    * @param key - a pin key
-   * @param fetched - the pin whose fetch supplied the size. Its other allocated peers get the size too
+   * @param fetched - the pin whose fetch or measurement supplied the size. Its other allocated peers get the size too
    */
   record(key: string, bytes: number, fetched?: Pin): void {
     const dueAt = fetched === undefined ? 0 : this.#dueAt(fetched.cid, fetched.allocations)
-    this.#queue(key, { bytes, needsOwner: fetched !== undefined && isRequested(fetched), dueAt })
+    // A pin can be removed just before its fetch ends.
+    const isInDoubt = fetched !== undefined
+    this.#queue(key, { bytes, isInDoubt, needsOwner: isInDoubt && isRequested(fetched), dueAt })
+  }
+
+  /** The number of recorded sizes and their sum, without the sizes that wait for their removal. */
+  async total(): Promise<{ count: number; bytes: number }> {
+    const { records } = this.#components
+    const total = await records.index.sizes()
+    const removed = await this.#filterUnpinned(
+      [...this.#pending].flatMap(([key, { isInDoubt }]) => (isInDoubt ? key : []))
+    )
+    const sizes = removed.size === 0 ? [] : await records.getMany(SIZES, [...removed])
+    for (const { bytes } of sizes.filter((size) => size !== undefined)) {
+      total.count--
+      total.bytes -= bytes
+    }
+    return total
   }
 
   /** True if a size waits to be written. */

@@ -11,11 +11,11 @@ import { measureDag } from '../../ipfs/measure-dag.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import { isCodedPin, isRequested, notPinned } from '../../state/index.ts'
 import { operationFor } from '../../tracker/placement.ts'
-import type { Controller } from '../runtime/index.ts'
+import type { Controller, Queue } from '../runtime/index.ts'
 import { abandonedError, FetchGuard, isAbandoned } from './fetch-guard.ts'
 import type { ClusterSizes, SizesComponents } from './interface.ts'
 import { measureStored } from './measure.ts'
-import { measuringController } from './request-measurer.ts'
+import { measuringController } from './measurer.ts'
 import { SizeRecorder } from './size-recorder.ts'
 
 /** Minimum milliseconds between two scans for sharded pins. */
@@ -27,6 +27,8 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
   readonly #components: SizesComponents
   readonly #isFollower: boolean
   readonly #recorder: SizeRecorder
+  /** The queue of {@link controller}, while it runs. */
+  #unsized: Queue | undefined
   #sharded = { count: 0, unindexed: 0, at: -Infinity }
 
   constructor(components: SizesComponents, { followerMode = false }: { followerMode?: boolean | undefined } = {}) {
@@ -34,7 +36,13 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
     this.#components = components
     this.#isFollower = followerMode
     this.#recorder = new SizeRecorder(components)
-    this.controller = measuringController(components, this.#recorder)
+    this.controller = {
+      ...measuringController(components, this.#recorder),
+      watch: (queue) => {
+        this.#unsized = queue
+        return () => (this.#unsized = undefined)
+      }
+    }
   }
 
   start(): void {
@@ -46,9 +54,10 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
     await this.#recorder.stop()
   }
 
-  /** Records the size of content that this peer has added. */
-  record(cid: CID, bytes: number): void {
-    this.#recorder.record(pinKey(cid), bytes)
+  /** Records the size of content that this peer has added or restored. An unknown size is measured later. */
+  record(cid: CID, bytes: number | undefined): void {
+    if (bytes === undefined) this.#unsized?.add(pinKey(cid))
+    else this.#recorder.record(pinKey(cid), bytes)
   }
 
   /**
@@ -76,7 +85,8 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
     const onLoss = (): void => {
       size = undefined
     }
-    await ipfs.pin(pin, { ...options, signal: (guard ?? options).signal, onBytes, onLoss })
+    const onShortcut = (): void => this.record(pin.cid, undefined)
+    await ipfs.pin(pin, { ...options, signal: (guard ?? options).signal, onBytes, onLoss, onShortcut })
     if (size !== undefined) this.#recorder.record(pinKey(pin.cid), size, pin)
   }
 
@@ -94,12 +104,17 @@ export class Sizes extends RecordedSizes implements ClusterSizes {
     return total
   }
 
+  /** See `SizeRecorder.total`. */
+  recorded(): Promise<{ count: number; bytes: number }> {
+    return this.#recorder.total()
+  }
+
   /** The size of the pinset without child pins, from indexes. Undefined on a follower. */
   async total(options: AbortOptions = {}): Promise<SizeTotal | undefined> {
     if (this.#isFollower) return undefined
-    const { records, consensus } = this.#components
+    const { consensus } = this.#components
     const [sized, indexed, all] = await Promise.all([
-      records.index.sizes(),
+      this.recorded(),
       consensus.state.countByCreation(options),
       consensus.state.count()
     ])

@@ -51,8 +51,9 @@ const SERVICE = defineService('Trash', {
 })
 
 export function localHolder(trash: LocalTrash): TrashHolder {
-  const reported = ({ dueAt, owner: _, ...entry }: KeyedEntry): PeerEntry => ({
+  const reported = ({ dueAt, owner: _, shardedSize = 0, ...entry }: KeyedEntry): PeerEntry => ({
     ...entry,
+    bytes: entry.bytes || shardedSize,
     timeLeft: Math.min(NEVER, Math.max(0, dueAt - trash.now))
   })
   return {

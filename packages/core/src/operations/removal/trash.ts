@@ -14,6 +14,7 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { pMapIterable } from 'p-map'
 import type { Denials } from '../../access/denylist/index.ts'
+import { isMeasurable } from '../../allocation/recorded-sizes.ts'
 import { RELEASES, requestKey, REQUESTS } from '../../consensus/records/kinds.ts'
 import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
@@ -52,6 +53,8 @@ export interface TrashComponents
   requests: Pick<PinRequests, 'exclusively' | 'restore' | 'ofOwners' | 'join'>
   owners: Pick<Owners, 'exist'>
   removals: Pick<Removals, 'retire' | 'graceEnd'>
+  /** See `Sizes.record`. */
+  recordSize: (root: CID, bytes: number | undefined) => void
 }
 
 export interface TrashOptions extends AbortOptions {
@@ -196,6 +199,7 @@ export class Trash {
         ? this.#withoutPastExpiry({ ...asOperatorPin(pin), name })
         : asRequested(pin, policyNameOf(pin))
       await this.#content.put(revived.length > 0 ? sharedPin(owned, Infinity) : owned, trashed.childPins, current)
+      if (isMeasurable(pin)) this.#components.recordSize(cid, trashed.bytes)
     } else if (revived.length > 0) await pinning.pinRequested(cid, options)
     else if (isReleased(pin)) await pinning.change(cid, { name, expireAt: Time.ZERO }, options)
     else throw alreadyPinned(cid)

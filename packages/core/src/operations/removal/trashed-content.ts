@@ -48,15 +48,16 @@ export class TrashedContent {
     const entry = (await trashPeers.find([cid], options)).get(pinKey(cid))
     const pin = entry && trashedPin(cid, entry.pin)
     if (entry === undefined || pin === undefined || isChildPin(pin)) throw notInTrash(cid)
+    const bytes = entry.bytes || undefined
     if (pin.type !== 'meta-pin') {
       if (!entry.isHeld) throw notInTrash(cid)
-      return { pin, childPins: [], bytes: entry.bytes || undefined }
+      return { pin, childPins: [], bytes }
     }
     const parts = await this.#findParts(pin, options)
     const manifest = parts.size === 0 ? undefined : await readManifest(ipfs, pin, options)
     const childPins = [...parts.values()].flatMap((part) => part?.pin ?? [])
     const isReadable = isReadableFrom((each) => parts.get(pinKey(each))?.isHeld === true, childPins, manifest)
-    if (isReadable && childPins.length === parts.size) return { pin, childPins, bytes: undefined }
+    if (isReadable && childPins.length === parts.size) return { pin, childPins, bytes }
     throw notInTrash(cid, 'too many of its shards were purged, or are on peers that are down')
   }
 

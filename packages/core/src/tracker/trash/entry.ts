@@ -17,6 +17,8 @@ export interface LocalEntry {
   isHeld: boolean
   /** Size of the content; 0 if unknown. */
   bytes: number
+  /** The recorded size of sharded content, for its restore. Its shards have the `bytes`. */
+  shardedSize?: number | undefined
   /** The user whose removal ended the pin; empty for the operator. */
   owner: string
 }
@@ -30,13 +32,14 @@ export function encodeEntry(entry: LocalEntry): Uint8Array {
 
 export function decodeEntry(value: Uint8Array): LocalEntry {
   try {
-    const { pin, removedAt, dueAt, isHeld, bytes, owner, ...unknown } = JSON.parse(
+    const { pin, removedAt, dueAt, isHeld, bytes, shardedSize, owner, ...unknown } = JSON.parse(
       Buffer.from(value).toString()
     ) as Record<string, unknown>
     const hasNumbers = isAmount(removedAt) && isAmount(dueAt) && isAmount(bytes)
     if (!hasNumbers || typeof pin !== 'string' || typeof isHeld !== 'boolean' || typeof owner !== 'string')
       return DAMAGED
-    return { ...unknown, pin: Buffer.from(pin, 'base64'), removedAt, dueAt, isHeld, bytes, owner }
+    const optional = { ...unknown, ...(isAmount(shardedSize) && { shardedSize }) }
+    return { ...optional, pin: Buffer.from(pin, 'base64'), removedAt, dueAt, isHeld, bytes, owner }
   } catch {
     return DAMAGED
   }

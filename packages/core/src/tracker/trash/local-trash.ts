@@ -350,7 +350,8 @@ export class LocalTrash implements Startable {
     const release = isRequested(pin) ? await records.get(RELEASES, key) : undefined
     const owner = isChildPin(pin) ? SHARD_OWNER : (release?.requests?.[0]?.owner ?? '')
     const bytes = isHeld ? await this.#sizeOf(pin, options).catch(() => 0) : 0
-    const complete = { ...entry, isHeld, owner, bytes }
+    const sharded = pin.type === 'meta-pin' ? await records.get(SIZES, key) : undefined
+    const complete = { ...entry, isHeld, owner, bytes, ...(sharded && { shardedSize: sharded.bytes }) }
     await datastore.put(slotOf(key, entry), encodeEntry(complete))
     this.#usage = counted(this.#usage, complete, 1)
     this.#unreportedBytes += complete.bytes

@@ -54,14 +54,14 @@ afterEach(async () => {
   jest.useRealTimers()
 })
 
-/** Starts a peer whose fetches report 100 bytes. */
+/** Starts a peer whose fetches report 100 bytes, unless they are updates. */
 function startPeer(followerMode = false): { sizes: Sizes; consensus: FakeConsensus } {
   const consensus = new FakeConsensus()
   const events = new EventBus<ClusterEvents>()
   const peerId = PEERS[writers.length + 2]!
   consensus.hooks = { onPut() {}, onDelete: (cid) => events.emit('pin:delete', { cid }) }
   const ipfs: SizesComponents['ipfs'] = {
-    pin: async (_pin, options) => options?.onBytes?.(100),
+    pin: async ({ pinUpdate }, options) => (pinUpdate === null ? options?.onBytes?.(100) : options?.onShortcut?.()),
     pinStatus: async () => 'recursive',
     getBlock: (cid) => node.getBlock(cid)
   }
@@ -88,6 +88,11 @@ function startPeer(followerMode = false): { sizes: Sizes; consensus: FakeConsens
   return { sizes, consensus }
 }
 
+async function fetch({ sizes, consensus }: ReturnType<typeof startPeer>, pin: Pin): Promise<void> {
+  await consensus.logPin(pin)
+  await sizes.fetch(pin, {})
+}
+
 async function elapse(seconds: number): Promise<void> {
   for (let i = 0; i < 50; i++) {
     await jest.advanceTimersByTimeAsync(20 * seconds)
@@ -111,7 +116,7 @@ const sizeOf = async ({ cid }: Pin): Promise<number | undefined> => (await recor
 it('writes each size once, with one change for each holder', async () => {
   const pins = Array.from({ length: 90 }, () => newPin())
   const change = jest.spyOn(records, 'change')
-  for (const { sizes } of [startPeer(), startPeer(), startPeer()]) for (const pin of pins) await sizes.fetch(pin, {})
+  for (const peer of [startPeer(), startPeer(), startPeer()]) for (const pin of pins) await fetch(peer, pin)
   await elapse(20)
   expect(change).toHaveBeenCalledTimes(3)
   expect(change.mock.calls.flat(2)).toHaveLength(90)
@@ -119,16 +124,16 @@ it('writes each size once, with one change for each holder', async () => {
 })
 
 it('takes over from holders that report no size', async () => {
-  const { sizes } = startPeer()
+  const peer = startPeer()
   startPeer()
   startPeer()
-  for (let i = 0; i < 30; i++) await sizes.fetch(newPin(), {})
+  for (let i = 0; i < 30; i++) await fetch(peer, newPin())
   await elapse(20)
   expect((await records.index.sizes()).count).toBe(30)
 })
 
 it('writes nothing on a follower', async () => {
-  await startPeer(true).sizes.fetch(newPin(), {})
+  await fetch(startPeer(true), newPin())
   await elapse(20)
   expect(records.size).toBe(0)
 })
@@ -146,6 +151,43 @@ it('keeps a size until every peer has removed the pin', async () => {
   await second.consensus.logUnpin(pin)
   await elapse(20)
   expect(await records.index.sizes()).toEqual({ count: 0, bytes: 0 })
+})
+
+it('counts a removed pin in no total, although its size is still recorded', async () => {
+  const peer = startPeer()
+  const [kept, removed] = [newPin(), newPin()]
+  for (const pin of [kept, removed]) await fetch(peer, pin)
+  await elapse(5)
+  await peer.consensus.logUnpin(removed)
+  expect(await sizeOf(removed)).toBe(100)
+  expect(await peer.sizes.recorded()).toEqual({ count: 1, bytes: 100 })
+  await elapse(5)
+  expect(await peer.sizes.recorded()).toEqual({ count: 1, bytes: 100 })
+})
+
+it('records no size for a pin that was removed during its fetch', async () => {
+  const { sizes, consensus } = startPeer()
+  const pin = newPin()
+  await consensus.logPin(pin)
+  await consensus.logUnpin(pin)
+  await sizes.fetch(pin, {})
+  await elapse(5)
+  expect(await sizeOf(pin)).toBeUndefined()
+})
+
+it('measures the result of an update, and tries an incomplete replica only once', async () => {
+  const leaf = randomBlock(100)
+  const [root, incomplete] = [falseRoot([leaf, leaf]), falseRoot([randomBlock(100)])]
+  await node.putBlocks([root, leaf, incomplete])
+  const peer = startPeer()
+  await elapse(1)
+  const pins = [root, incomplete].map(({ cid }) => ({ ...newPin(cid), pinUpdate: leaf.cid }))
+  for (const pin of pins) await fetch(peer, pin)
+  await elapse(5)
+  expect(await Promise.all(pins.map(sizeOf))).toEqual([root.data.length + 100, undefined])
+  const getBlock = jest.spyOn(node, 'getBlock')
+  await elapse(100)
+  expect(getBlock).not.toHaveBeenCalled()
 })
 
 it('removes a size whose unpin was missed', async () => {

@@ -1,21 +1,25 @@
 /**
- * Measures the CIDs of pin requests whose size no add or fetch has supplied.
+ * Measures the pins whose size no add or fetch has supplied: those of pin requests, and those that `Sizes` queues, such
+ * as the result of a `pin update`.
  *
- * States: such a CID is *unsized*, and counts as in progress for the quota. It waits until a peer stores the content,
+ * States: a requested CID is *unsized*, and counts as in progress for the quota. It waits until a peer stores the content,
  * and is then measured. The allocated peers come first, because the others have to download it.
  *
  * Invariant: a download stops at the quotas of the owners, like a fetch.
  *
- * Restart: the record index lists the unsized CIDs.
+ * Restart: the record index lists the unsized CIDs of requests. Other pins are left to `pin measure`.
  */
-import { isHeld } from '@ipfs-cluster/api'
+import { cidToText, isHeld } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { messageOf } from '@ipfs-cluster/runtime'
+import type { AbortOptions, WorkResult } from '@ipfs-cluster/runtime'
 import { SIZES } from '../../consensus/records/index.ts'
+import { isNodeUnreachable } from '../../ipfs/index.ts'
 import { measureDag } from '../../ipfs/measure-dag.ts'
 import { pinKeyToCid } from '../../state/codec/index.ts'
+import { isRequested } from '../../state/index.ts'
 import { operationFor } from '../../tracker/index.ts'
-import type { Controller } from '../runtime/index.ts'
+import type { Attempt, Controller } from '../runtime/index.ts'
 import { FetchGuard } from './fetch-guard.ts'
 import type { SizesComponents } from './interface.ts'
 import { isMeasurable } from '../../allocation/recorded-sizes.ts'
@@ -27,6 +31,9 @@ const PAGE_SIZE = 1000
 
 /** Milliseconds that a peer that must download the content leaves to each peer before it. */
 const REMOTE_TAKEOVER = 600_000
+
+/** Milliseconds for which a restored pin may wait in a batch, before it is in the pinset. */
+const BATCH_WAIT = 60_000
 
 export function measuringController(components: SizesComponents, recorder: SizeRecorder): Controller {
   const { peerId, consensus, records, coordination } = components
@@ -45,9 +52,10 @@ export function measuringController(components: SizesComponents, recorder: SizeR
       cursor = keys[PAGE_SIZE - 1]
       yield* keys
     },
-    async reconcile(key, { signal, age, coordinates }) {
+    async reconcile(key, attempt) {
+      const { signal, age, coordinates } = attempt
       if (recorder.has(key) || (await records.get(SIZES, key)) !== undefined) return
-      if ((await records.index.owners(key)).length === 0) return
+      if ((await records.index.owners(key)).length === 0) return measureUnrequested(components, recorder, key, attempt)
       // Content can arrive at any time, so this delay stays far below the backoff after errors.
       const later = { after: Math.min(Math.max(age() / 4, 1000), 30_000) }
       const pin = await consensus.state.get(pinKeyToCid(key), { signal })
@@ -57,6 +65,29 @@ export function measuringController(components: SizesComponents, recorder: SizeR
       const bytes = await (isRemote ? measureRemote : measureStored)(components, pin, { signal })
       return bytes === undefined ? later : recorder.record(key, bytes)
     }
+  }
+}
+
+/** Measures a pin of the operator that this peer stores, or a sharded pin. It downloads no content. */
+async function measureUnrequested(
+  components: SizesComponents,
+  recorder: SizeRecorder,
+  key: string,
+  { signal, age, coordinates }: Attempt
+): Promise<WorkResult> {
+  const pin = await components.consensus.state.get(pinKeyToCid(key), { signal })
+  if (pin === undefined) return age() < BATCH_WAIT ? 'wait' : undefined
+  // A request that arrives after the size would escape the quota check.
+  if (!isMeasurable(pin) || isRequested(pin)) return undefined
+  // Every holder queues a replicated pin, but only one peer queues a sharded pin.
+  if (pin.type !== 'meta-pin' && !coordinates(pin.cid, pin.allocations)) return 'wait'
+  try {
+    const bytes = await measureStored(components, pin, { signal })
+    return bytes === undefined ? undefined : recorder.record(key, bytes, pin)
+  } catch (err) {
+    if (signal.aborted || isNodeUnreachable(err)) throw err
+    // A replica that lacks blocks would fail each retry.
+    return components.log.debug(`could not measure ${cidToText(pin.cid)}: ${messageOf(err)}`)
   }
 }
 
