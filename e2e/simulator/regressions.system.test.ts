@@ -1,5 +1,5 @@
 import { globSync } from 'node:fs'
-import { describeFailure, loadPlan, runBatch } from '@ipfs-cluster/simulator'
+import { describeFailure, excessExemptions, loadPlan, runBatch } from '@ipfs-cluster/simulator'
 import type { Outcome } from '@ipfs-cluster/simulator'
 import { beforeAll, expect, it } from '@jest/globals'
 import { BATCH_TIMEOUT, SCENARIOS } from './batches.shared.ts'
@@ -17,4 +17,8 @@ beforeAll(
 it.each(plans)('$description', (plan) => {
   const reports = outcomes.filter(({ run }) => plan.runs.includes(run)).map((each) => describeFailure(plan, each))
   expect(reports).toEqual(plan.runs.map(() => ''))
+})
+
+it('exempts no more than the stated shares of the checks', () => {
+  expect(excessExemptions(outcomes.map(({ checks }) => checks))).toEqual([])
 })

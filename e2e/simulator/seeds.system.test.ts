@@ -1,7 +1,10 @@
-import { loadPlan } from '@ipfs-cluster/simulator'
-import { expect, it } from '@jest/globals'
-import { BATCH_TIMEOUT, expectToPass, SCENARIOS } from './batches.shared.ts'
+import { excessExemptions, loadPlan } from '@ipfs-cluster/simulator'
+import { afterAll, expect, it } from '@jest/globals'
+import { BATCH_TIMEOUT, checksOfRuns, expectToPass, SCENARIOS } from './batches.shared.ts'
 import { expectCompaction, testFixedSeeds } from './seeds.shared.ts'
+
+// One scenario has too few checks of most invariants for a share.
+afterAll(() => expect(excessExemptions(checksOfRuns)).toEqual([]))
 
 // seeds.long.test.ts runs more seeds.
 testFixedSeeds({ model: 10, libp2p: 4, requests: 4 })

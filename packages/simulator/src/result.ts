@@ -70,6 +70,8 @@ export type Exemption = keyof typeof EXEMPTIONS
 export interface CheckCounts {
   made: Partial<Record<keyof typeof INVARIANTS, number>>
   exempted: Partial<Record<Exemption, number>>
+  /** The exempted checks again, by invariant. */
+  skipped: Partial<Record<keyof typeof INVARIANTS, number>>
 }
 
 export interface Violation {

@@ -110,7 +110,8 @@ ${table(['Name', 'Rule'], Object.entries(INVARIANTS))}
 
 ## Exemptions
 
-Each run counts its checks by invariant, and the checks that it skips or relaxes by reason. The final state counts once.
+Each run counts its checks by invariant, and the checks that it skips or relaxes by reason (\`exempted\`) and by
+invariant (\`skipped\`). The final state counts once.
 
 ${table(['Reason', 'Condition'], Object.entries(EXEMPTIONS))}
 

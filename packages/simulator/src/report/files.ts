@@ -5,11 +5,12 @@ import { stringify } from 'csv-stringify/sync'
 import { batchHash } from '../batch/batch.ts'
 import type { Outcome } from '../batch/batch.ts'
 import type { Plan } from '../batch/plan.ts'
+import { totalOf } from '../invariants/checks.ts'
 import { SERIES } from '../result.ts'
 import type { PlotSpec, Settings } from '../scenario/file.ts'
 import { commandOf, formatTimeline } from './failure.ts'
 import { renderPage } from './html.ts'
-import { MEASUREMENT_KEYS, totalOf } from './summary.ts'
+import { MEASUREMENT_KEYS } from './summary.ts'
 
 const REPORT_FILE = /^(report\.html|results\.json|(runs|samples)\.csv|plot-\d+\.svg|run-\d+-seed-\d+\.txt)$/
 

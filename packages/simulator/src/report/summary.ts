@@ -1,7 +1,7 @@
 import type { Outcome } from '../batch/batch.ts'
 import { labelOf } from '../batch/plan.ts'
 import type { Plan } from '../batch/plan.ts'
-import { sumOfChecks } from '../invariants/checks.ts'
+import { sumOfChecks, totalOf } from '../invariants/checks.ts'
 import { MEASUREMENTS } from '../result.ts'
 import type { Measurements } from '../result.ts'
 
@@ -25,14 +25,10 @@ export function tally({ runs }: Plan, outcomes: readonly Outcome[]): string {
   return `${length} passed, ${outcomes.length - length} failed${remaining > 0 ? `, ${remaining} not run` : ''}`
 }
 
-export function totalOf(counts: Readonly<Record<string, number>>): number {
-  return Object.values(counts).reduce((a, b) => a + b, 0)
-}
-
-/** Returns the checks of all runs by invariant, and their exemptions by reason, with a header row. */
+/** Returns the checks of all runs by invariant, and their exemptions by reason and by invariant, with a header row. */
 export function tableOfChecks(outcomes: readonly Outcome[]): string[][] {
   const sums = sumOfChecks(outcomes.map(({ checks }) => checks))
-  const rows = (['made', 'exempted'] as const).flatMap((part) =>
+  const rows = (['made', 'exempted', 'skipped'] as const).flatMap((part) =>
     [['total', totalOf(sums[part])] as const, ...Object.entries(sums[part]).sort(([, a], [, b]) => b - a)].map(
       ([name, count]) => [`${part}: ${name}`, formatNumber(count)]
     )

@@ -94,7 +94,7 @@ export class Runner implements AsyncDisposable {
         events: 0,
         virtualSeconds: time / 1000,
         measurements: {},
-        checks: { made: {}, exempted: {} },
+        checks: { made: {}, exempted: {}, skipped: {} },
         samples: [],
         timeline: []
       }

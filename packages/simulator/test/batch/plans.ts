@@ -26,7 +26,7 @@ export function outcomeOf(run: Run, result: Partial<RunResult>): Outcome {
     events: 1,
     virtualSeconds: 1,
     measurements: {},
-    checks: { made: {}, exempted: {} },
+    checks: { made: {}, exempted: {}, skipped: {} },
     samples: [],
     timeline: [],
     ...result

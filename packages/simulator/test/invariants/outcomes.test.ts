@@ -134,7 +134,11 @@ describe('surplus', () => {
     expect(checkAllocations(world, pinset)).toBeUndefined()
     store(OLD, b)
     expect(checkAllocations(world, pinset)).toContain('leaving peers')
-    expect(world.finalChecks.counts).toEqual({ made: { surplus: 1 }, exempted: { 'missing-replicas': 1 } })
+    expect(world.finalChecks.counts).toEqual({
+      made: { surplus: 1 },
+      exempted: { 'missing-replicas': 1 },
+      skipped: { surplus: 1 }
+    })
   })
 })
 

@@ -34,12 +34,20 @@ it('leaves failed runs and missing measurements out of means', async () => {
 
 it('sums the checks and exemptions of all runs', async () => {
   const { runs } = await planOf('seeds: 2')
-  const checks = { made: { health: 1, surplus: 4 }, exempted: { partition: 3 } }
+  const checks = { made: { health: 1, surplus: 4 }, exempted: { partition: 3 }, skipped: { surplus: 3 } }
   expect(
     tableOfChecks(runs.map((run) => outcomeOf(run, { checks })))
       .slice(1)
       .map((row) => row.join(' '))
-  ).toEqual(['made: total 10', 'made: surplus 8', 'made: health 2', 'exempted: total 6', 'exempted: partition 6'])
+  ).toEqual([
+    'made: total 10',
+    'made: surplus 8',
+    'made: health 2',
+    'exempted: total 6',
+    'exempted: partition 6',
+    'skipped: total 6',
+    'skipped: surplus 6'
+  ])
 })
 
 it('escapes text in the page, and counts the runs that are missing', async () => {
