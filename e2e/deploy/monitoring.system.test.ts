@@ -96,6 +96,8 @@ const NOT_FAULTS: Readonly<Record<string, Fault['series']>> = {
     ipfscluster_pins_pin_queued: '5x900',
     ipfscluster_pins_never_stored: '5x900'
   },
+  // Under-replicated pins have an alert of their own.
+  IpfsClusterCheckWarning: { ...failingCheck('replicas', 'warning'), ipfscluster_pins_under_replicated: '1x900' },
   // An outage of the IPFS node.
   IpfsClusterStorageFullSoon: { ipfscluster_informer_disk: '1000x300 0x60 1000x540' }
 }
@@ -117,6 +119,18 @@ needs('prometheus').describe('the alerts', () => {
     })
     expect(tests).toHaveLength(32)
     const file = { rule_files: [join(root, ALERTS)], evaluation_interval: '1m', tests }
+    expect(promtool(['test', 'rules'], file)).toContain('SUCCESS')
+  })
+
+  it('warn of the never-stored pins of a removed peer', () => {
+    const series = { ...failingCheck('replicas', 'warning'), ipfscluster_pins_under_replicated: '0x900' }
+    const expr = 'count(ALERTS{alertstate="firing",severity="warning",check="replicas"})'
+    const test = {
+      interval: '1m',
+      input_series: inputSeries(series),
+      promql_expr_test: [{ expr, eval_time: '30m', exp_samples: [{ labels: '{}', value: 1 }] }]
+    }
+    const file = { rule_files: [join(root, ALERTS)], evaluation_interval: '1m', tests: [test] }
     expect(promtool(['test', 'rules'], file)).toContain('SUCCESS')
   })
 

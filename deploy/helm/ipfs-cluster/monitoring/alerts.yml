@@ -262,7 +262,7 @@ groups:
           action: 'Run "ipfs-cluster-ctl health checks", and follow its advice.'
           runbook: docs/how-to/runbook.md#ipfsclustercheckcritical
       - alert: IpfsClusterCheckWarning
-        expr: max by (job, check) (ipfscluster_health_check{state="warning", check!~"replicas|shards|repair|policies|pins|queue|disk|deadlines"}) == 1 unless on (job, check) label_replace(ipfscluster_ipfs_full == 1, "check", "capacity", "", "")
+        expr: max by (job, check) (ipfscluster_health_check{state="warning", check!~"replicas|shards|repair|policies|pins|queue|disk|deadlines"}) == 1 unless on (job, check) label_replace(ipfscluster_ipfs_full == 1, "check", "capacity", "", "") or (max by (job, check) (ipfscluster_health_check{state="warning", check="replicas"}) == 1 unless on (job) ipfscluster_pins_under_replicated > 0)
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -41,9 +41,15 @@ export const PinsOverview = struct('PinsOverview', {
   /** Number of pins that have no replica, although they were stored before, or may have been. */
   unavailable: field('unavailable', integer),
   /**
-   * Number of pins that were requested by CID, and that no peer has fetched yet. They do not affect the health checks.
+   * Number of pins that were requested by CID, and that no peer has fetched yet. They do not affect the health checks,
+   * unless they are `doubted`.
    */
   neverStored: field('never_stored', integer),
+  /**
+   * Number of `never_stored` pins that were allocated to a peer that has been removed. They cause a warning, because
+   * that peer may have fetched them after its last report. Omitted if there are none.
+   */
+  doubted: optional('doubted', absentable(integer)),
   /** Number of pins that may be under-replicated, because some peers have not reported what they store. */
   uncertain: field('uncertain', integer),
   /** Number of replicas that are no longer allocated. Peers keep them until their replacements are confirmed. */

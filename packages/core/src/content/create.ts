@@ -16,7 +16,7 @@ import type { ClusterContent } from './content.ts'
 import { shardsOfClusterDag } from './meta-pins.ts'
 import type { AcceptedPinsComponents } from './replicas/accepted-pins.ts'
 import type { HoldingsWatchComponents } from './replicas/holdings-watch.ts'
-import { AcceptedPins, findNeverStored, HoldingsWatch, LostPins } from './replicas/index.ts'
+import { AcceptedPins, CompletedPins, findNeverStored, HoldingsWatch, LostPins } from './replicas/index.ts'
 import { Erasure, LocalShards, ShardFinder } from './shards/index.ts'
 import type { ErasureComponents } from './shards/index.ts'
 import type { CodedWatchComponents } from './shards/coded-watch.ts'
@@ -31,7 +31,7 @@ export type ContentPeers = Pick<
 > &
   Omit<ErasureComponents, 'logger' | 'state' | 'ipfs' | 'retainersOf' | 'holdings' | 'reallocateLost'> &
   Pick<VerifyComponents, 'everyPeer' | 'holder'> &
-  Pick<AcceptedPinsComponents, 'incarnationOf'> &
+  Pick<AcceptedPinsComponents, 'incarnationOf' | 'isRemoved'> &
   Pick<ClusterContent, 'fetchThroughBridge'>
 
 export interface ContentDependencies {
@@ -49,6 +49,7 @@ export interface ContentDependencies {
 /** Finds, reads, verifies and rebuilds the bytes in the IPFS nodes. */
 export interface ContentParts {
   readonly accepted: AcceptedPins
+  readonly completedPins: CompletedPins
   readonly lostPins: LostPins
   readonly holdings: HoldingsWatch
   /** Counts the failed pins of this peer whose content was never stored. Only their requester can fix them. */
@@ -84,8 +85,17 @@ export function createContent(
     peers
       .livePeers()
       .filter((peer) => peer === peers.peerId || (peers.isTrusted(peer) && !peers.volunteers().includes(peer)))
-  const { incarnationOf } = peers
-  const accepted = new AcceptedPins({ log, state, records, datastore, everywhere, incarnationOf })
+  const completedPins = new CompletedPins({ ...peers, log, state, records, events, datastore })
+  const accepted = new AcceptedPins({
+    ...peers,
+    log,
+    state,
+    records,
+    datastore,
+    everywhere,
+    completed: completedPins,
+    isFollower: followerMode
+  })
   const lostPins: LostPins = new LostPins({
     log,
     state,
@@ -95,10 +105,13 @@ export function createContent(
   })
   const onRound: HoldingsWatchComponents['onRound'] = async (holders, options) => {
     await accepted.review(holders, options)
+    await completedPins.review(holders, options)
     await lostPins.review(holders, options)
   }
-  const holdings = new HoldingsWatch(
-    { ...peers, log, state, events, datastore, heads: () => consensus.heads ?? [], onRound },
+  const onReport: HoldingsWatchComponents['onReport'] = (peer, report) =>
+    accepted.onReport(peer, report, () => holdings.latest())
+  const holdings: HoldingsWatch = new HoldingsWatch(
+    { ...peers, log, state, events, datastore, heads: () => consensus.heads ?? [], onRound, onReport },
     { interval, settleTime: pingTtl(interval), isFollower: followerMode, countsUntrusted: pinOnlyOnUntrustedPeers }
   )
   const neverStoredFailures = async (): Promise<number> =>
@@ -128,6 +141,7 @@ export function createContent(
     verifyPins({ ...peers, state, shardsOf, withDamaged }, cid, options)
   return {
     accepted,
+    completedPins,
     lostPins,
     holdings,
     neverStoredFailures,

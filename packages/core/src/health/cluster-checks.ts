@@ -60,8 +60,8 @@ const replicas: ClusterCheck = {
   severity: 'critical',
   ok: 'every pin has its minimum number of replicas',
   find({ pins, unfetched, peers, repinning }) {
-    const { unavailable, underReplicated, uncertain } = pins
-    if (unavailable + underReplicated === 0) return uncertain > 0 ? 'unknown' : undefined
+    const { unavailable, underReplicated, uncertain, doubted = 0 } = pins
+    if (unavailable + underReplicated + doubted === 0) return uncertain > 0 ? 'unknown' : undefined
     const lost = peers.filter(({ state, allocated }) => state !== 'up' && allocated > 0)
     const detail = unavailable > 0 ? neverStoredNote(unavailable, unfetched) : fewestReplicas(pins)
     const common = { ...(detail && { detail }), peers: idsOf(lost) }
@@ -73,6 +73,10 @@ const replicas: ClusterCheck = {
       const down = lost.filter(({ trust }) => trust !== 'revoked')
       const first = down.length === 0 ? '' : `restart ${namesOf(down)}. If that does not help, `
       return { state: 'critical', text, advice: first + inspect('unavailable'), ...common }
+    }
+    if (underReplicated === 0) {
+      const text = `${counted(doubted, 'pin')} ${has(doubted)} not been fetched, unless a removed peer had the content`
+      return { state: 'warning', text, advice: `${inspect('never_stored')}. Upload the content, or remove the pins` }
     }
     const text = `${counted(underReplicated, 'pin')} ${underReplicated === 1 ? 'is' : 'are'} under-replicated`
     if (lost.length === 0) return { state: 'warning', text, advice: inspect('under_replicated'), ...common }

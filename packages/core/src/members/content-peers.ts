@@ -21,7 +21,7 @@ import type { BridgesComponents } from './bridges.ts'
 export interface ContentPeersComponents extends Omit<BridgesComponents, 'peers'> {
   ipfs: Pick<IpfsConnector, 'getBlock' | 'swarmPeers'>
   metrics: ClusterMetrics
-  peerTable: Pick<PeerTable, 'get' | 'members'>
+  peerTable: Pick<PeerTable, 'get' | 'members' | 'isRemoved'>
 }
 
 /** Maximum number of peers whose recent reads are tracked. */
@@ -63,6 +63,7 @@ export function contentPeers(
     holder: member,
     nodeOf: (peer) => pingOf(metrics, peer).ipfsId,
     incarnationOf: (peer) => pingOf(metrics, peer).incarnation,
+    isRemoved: (peer) => peerTable.isRemoved(peer),
     domain: (peer) => {
       const domains = failureDomainsOf(metrics)(peer).filter((domain) => !domain.endsWith('='))
       return domains.join(', ').replaceAll('tag:', '')

@@ -45,7 +45,7 @@ export function createMembers(
   const { logger, events, consensus, metrics, facts, peerTable } = dependencies
   const { followerMode = false, peerWatchInterval: interval = DEFAULT_PEER_WATCH_INTERVAL } = init
   const { peerId, member, label, onCutOff, limits } = peers
-  const { holdings, erasure } = content
+  const { holdings, erasure, accepted } = content
   const log = logger.forComponent('cluster')
   const isFollower = (peer: PeerId): boolean => peerTable.get(peer).trust === 'follower'
   const down = (): PeerId[] => peerTable.members().flatMap((row) => (isDown(row) ? row.id : []))
@@ -57,7 +57,7 @@ export function createMembers(
     removalGate: new RemovalGate({ ...dependencies, log, peers }, { interval, isFollower: followerMode }),
     coordination: new Coordination({ peerId, consensus, peerTable, holdings }, pingTtl(init.monitorPingInterval)),
     statuses: new Statuses(
-      { log, peerId, state: consensus.state, metrics, consensus, erasure, member, onCutOff },
+      { log, peerId, state: consensus.state, metrics, consensus, erasure, accepted, member, onCutOff },
       { followerMode, limits }
     )
   }

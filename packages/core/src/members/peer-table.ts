@@ -296,6 +296,15 @@ export class PeerTable implements Startable {
     )
   }
 
+  /** True if an operator has removed a peer. Unlike {@link isForgotten}, a long absence is not enough. */
+  isRemoved(peer: PeerId): boolean {
+    const { peerId, peerset, schedulingStates } = this.#components
+    // Raft may not have loaded its members yet.
+    const members = this.#isSettled ? (peerset?.() ?? []) : []
+    if (members.includes(peerId) && !members.includes(peer)) return true
+    return schedulingStates.hasLeft(peer, this.#known.get(peer)?.lastSeen ?? 0)
+  }
+
   /** True if a peer is offline, and may still return: it is not {@link isForgotten}. */
   isDown(peer: PeerId, since: Time): boolean {
     return this.get(peer).liveness !== 'up' && !this.isForgotten(peer, since)

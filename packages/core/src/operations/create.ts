@@ -116,6 +116,7 @@ export function createOperations(
   // The replica of a follower is never the last trusted one, so a follower accepts the confirmation of any peer.
   const confirmations = new Confirmations({
     ...peers,
+    accepted,
     state,
     ipfs,
     ...(followerMode && { isTrustedToStore: () => true })

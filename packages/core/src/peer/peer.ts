@@ -102,6 +102,7 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
     tracking.localTrash,
     tracking.damaged,
     useCases.accepted,
+    useCases.completedPins,
     useCases.lostPins,
     useCases.tokenUse,
     useCases.webhooks.publisher.pins,

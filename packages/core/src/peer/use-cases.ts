@@ -154,7 +154,7 @@ function createReports(
   const {
     peers,
     allocation: { policies },
-    content: { accepted, lostPins, shards, replicas, damageReports, sampler, proofs, holdings, erasure },
+    content: { accepted, completedPins, lostPins, shards, replicas, damageReports, sampler, proofs, holdings, erasure },
     members: { trust, exclusion, removalGate },
     operations: { pinning, adder, childPins, aliasTable: aliases, owners },
     controllers: { repair, scrub, drainVerification, webhooks },
@@ -171,7 +171,8 @@ function createReports(
     ...components,
     member,
     accepted,
-    lostPins,
+    // Both list content that was stored once.
+    lostPins: { list: () => [...lostPins.list(), ...completedPins.list()] },
     shards,
     replicas,
     damageReports,

@@ -8,12 +8,14 @@ import { KeyedQueue } from '@ipfs-cluster/runtime'
  * `/ts/NAME/`. With `sync`, an entry is on disk before its write resolves.
  */
 const LEDGERS = {
-  /** Incomplete pins that this peer has accepted, by CID, with the peers that they were allocated to. */
+  /** Incomplete pins that a trusted peer has accepted by CID, with the peers that they were allocated to. */
   accepted: { sync: false },
   /** Added content whose pin has not arrived, by CID. */
   added: { sync: true },
   /** The ID by which backups show that the datastore was replaced. */
   backup: { sync: true },
+  /** Pins that this peer has seen complete, and that another peer may still list as accepted. */
+  completed: { sync: false },
   /** The damaged blocks of the IPFS node, by the pins that link them. */
   damaged: { sync: true },
   /** The progress of verifying, during a drain, the pins that are on every peer. */

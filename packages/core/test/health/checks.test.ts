@@ -289,6 +289,8 @@ describe('healthChecks', () => {
   it.each<[string, ClusterState]>([
     ['replicas unknown', state([node1], { uncertain: 1 })],
     ['replicas warning', state([node1], { uncertain: 1, underReplicated: 1 })],
+    ['replicas warning', state([node1], { neverStored: 1, doubted: 1 })],
+    ['replicas critical', state([node1], { neverStored: 1, doubted: 1, unavailable: 1 })],
     ['replicas critical', state([node1], { uncertain: 1, underReplicated: 1, unavailable: 1 })],
     ['shards unknown', { ...state([node1]), erasure: { ...NO_CODED_PINS, unknown: 1 } }],
     ['shards warning', { ...state([node1]), erasure: { ...NO_CODED_PINS, unknown: 1, reduced: 1 } }],

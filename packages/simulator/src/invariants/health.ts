@@ -55,7 +55,7 @@ export class Health {
       .filter(({ isDiscarded }) => isDiscarded !== true)
       .flatMap(({ root, unavailableSince = now }) => (unavailableSince < since ? cidToText(root) : []))
       .filter((cid) => pinset.has(cid))
-    const reported = safety.unavailable + safety.possiblyUnavailable
+    const reported = safety.unavailable + safety.possiblyUnavailable + (safety.pins.doubted ?? 0)
     if (reported >= unavailable.length) return undefined
     return `${machine.name} reports at most ${reported} unavailable pins, but these are: ${unavailable.slice(0, 10).join(' ')}`
   }

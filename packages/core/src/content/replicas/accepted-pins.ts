@@ -1,48 +1,58 @@
-/**
- * Distinguishes content that was never stored, such as a mistyped CID, from content that is lost. That takes two kinds
- * of evidence, which peers report with their holdings (docs/dev/spec/wire.md#28-holdings-and-release):
- *
- * - A trusted peer has accepted the pin by CID, when it was not in the pinset. The report names the peers that the pin
- *   was allocated to.
- * - Each of those peers reports that it has never completed the pin (`Holdings.unfetched`), and is still the
- *   incarnation that the trusted peer has seen. A peer that has lost its datastore cannot know what it has completed.
- *
- * A report of damage, or of `LostPins`, overrides both. Any pin without both counts as stored, so the loss of either
- * piece of evidence can only cause a false alarm.
- */
-import type { PeerId, Pin } from '@ipfs-cluster/api'
+import { isHeld } from '@ipfs-cluster/api'
+import type { PeerId, Pin, ReplicaStatus } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
+import pLimit from 'p-limit'
 import { SIZES } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
 import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import { isPinnedEverywhere, Ledger, LedgerMap } from '../../state/index.ts'
 import type { LedgerStore, PinState } from '../../state/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
+import type { CompletedPins } from './completed-pins.ts'
 import { replicationStateOf } from './holders.ts'
-import type { Holders } from './holders.ts'
+import type { Holders, HolderState } from './holders.ts'
 import type { AcceptedGroup, ClusterHoldings } from './interface.ts'
+import { entriesOf, LACKING, mergeHolders } from './never-stored.ts'
 import type { PastHolders } from './never-stored.ts'
+
+/** Number of entries from which no more are copied from other peers, so that this peer can still accept pins. */
+const MAX_COPIED = MAX_LISTED_HOLDINGS / 2
 
 export interface AcceptedPinsComponents {
   log: Logger
+  peerId: PeerId
+  /** A follower gets no reports of the trusted peers, so it could never drop its `CompletedPins`. */
+  isFollower: boolean
   state: Pick<PinState, 'get'>
   records: Pick<Records, 'getMany'>
   datastore: LedgerStore
+  completed: Pick<CompletedPins, 'add' | 'has' | 'delete'>
   /** Peers that store the pins for every peer. */
   everywhere(): readonly PeerId[]
+  isTrusted(peer: PeerId): boolean
   /** The incarnation in the ping of a peer. A peer can get a pin before its first holdings report. */
   incarnationOf: (peer: PeerId) => string | undefined
+  /** See `PeerTable.isRemoved`. */
+  isRemoved: (peer: PeerId) => boolean
 }
 
-/** The pins that this peer has accepted by CID, until one of their replicas is complete. */
+/**
+ * The pins that were accepted by CID, until one of their replicas is complete. They are evidence for `wasNeverStored`.
+ * Each peer copies the entries of the trusted peers, so that an entry outlasts the peer that has accepted its pin.
+ */
 export class AcceptedPins implements Startable {
   readonly #components: AcceptedPinsComponents
-  /** The allocated peers of each pin, as `PEER/INCARNATION` separated by spaces, by pin key. */
+  /** The allocated peers of each pin, as `PEER/INCARNATION/STATE` separated by spaces, by pin key. */
   readonly #pins: LedgerMap
+  readonly #inOrder = pLimit(1)
   /** Keys that the last review has found complete or absent. */
   #ending = new Set<string>()
+  /** Keys that are on disk, as of the last review. */
+  #saved = new Set<string>()
+  /** Keys that this peer has accepted since the last review, so that no other peer may know them. */
+  readonly #unshared = new Set<string>()
   #incarnation: string | undefined
 
   constructor(components: AcceptedPinsComponents) {
@@ -64,10 +74,18 @@ export class AcceptedPins implements Startable {
     // The ID is shortened, because reports repeat it for each group of accepted pins.
     this.#incarnation = id.slice(0, 8)
     await this.#pins.load()
+    this.#saved = new Set(this.#pins.keys())
   }
 
   stop(): Promise<void> {
-    return this.#pins.save()
+    return this.#inOrder(() => {
+      // No peer will watch the holders of these pins.
+      for (const key of this.#unshared) {
+        const past = this.#get(key)
+        if (past !== undefined) this.#set(key, { ...past, states: [] })
+      }
+      return this.#pins.save()
+    })
   }
 
   /**
@@ -79,14 +97,23 @@ export class AcceptedPins implements Startable {
     const key = pinKey(cid)
     this.#pins.set(key)
     this.#ending.delete(key)
+    this.#components.completed.delete(key)
     try {
       const pin = await write()
-      this.#addHolders(key, pin)
+      if (!this.has(key)) return pin
+      const peers = this.#allocated(pin).toSorted()
+      const incarnations = peers.map((peer) => this.#components.incarnationOf(peer) ?? '')
+      this.#set(key, { peers, incarnations, states: peers.map(() => LACKING) })
+      this.#unshared.add(key)
       return pin
     } catch (err) {
       this.#pins.delete(key)
       throw err
     }
+  }
+
+  has(key: string): boolean {
+    return this.#pins.size > 0 && this.#pins.get(key) !== undefined
   }
 
   /** Lists the accepted pins, grouped by their allocated peers, for this peer's holdings report. */
@@ -95,45 +122,98 @@ export class AcceptedPins implements Startable {
     return Array.from(groups, ([holders, keys]) => ({ ...parseHolders(holders), keys }))
   }
 
+  /** Takes in the status of a pin on a peer. That peer can be lost before a poll shows its replica. */
+  onStatus(key: string, peer: PeerId, status: ReplicaStatus): void {
+    if (this.#components.isFollower || !isHeld(status, { toleratesLoss: true })) return
+    if (this.#components.isTrusted(peer) || this.#get(key)?.peers.includes(peer) === true) this.#complete(key)
+  }
+
+  /** Takes in the report of a peer, which the next one can replace before a {@link review}. */
+  onReport(peer: PeerId, report: HolderState, latest: () => Holders): void {
+    if (report.node !== 'up') return
+    const { log, completed } = this.#components
+    const copied = [...(report.accepted?.keys() ?? [])].filter((key) => !this.has(key) && !completed.has(key))
+    const mayHold = (key: string): boolean => !report.missing.has(key) && this.#pins.get(key)?.includes(peer) === true
+    const keys = [...this.#pins.keys().filter(mayHold), ...(this.#pins.size < MAX_COPIED ? copied : [])]
+    if (keys.length === 0) return
+    const holders = latest()
+    this.#inOrder(async () => {
+      await this.#update(keys, holders, {})
+      await this.#pins.save((key) => this.#saved.has(key))
+    }).catch((err: unknown) => log.debug(`could not update the accepted pins: ${messageOf(err)}`))
+  }
+
   /**
    * Drops the pins that are complete or removed, and saves the others. A pin is dropped only after two consecutive
    * calls find it in that state, because a peer that has not received the pin yet does not report it as missing.
    */
-  async review(holders: Holders, options: AbortOptions): Promise<void> {
-    await this.#dropMeasured(options)
-    const ending = new Set<string>()
-    const incomplete = new Set<string>()
-    for (const key of this.#pins.keys()) {
-      const pin = await this.#components.state.get(pinKeyToCid(key), options)
-      if (pin !== undefined && holders.replicasOf(pin, key).held.length === 0) {
-        this.#addHolders(key, pin)
-        incomplete.add(key)
-      } else if (this.#ending.has(key)) this.#pins.delete(key)
-      else ending.add(key)
+  review(holders: Holders, options: AbortOptions): Promise<void> {
+    return this.#inOrder(async () => {
+      const keys = this.#pins.keys()
+      const { complete, absent } = await this.#update(keys, holders, options)
+      for (const key of this.#ending.intersection(complete)) this.#complete(key)
+      for (const key of this.#ending.intersection(absent)) this.#pins.delete(key)
+      this.#ending = complete.union(absent).difference(this.#ending)
+      const incomplete = new Set(keys).difference(complete).difference(absent)
+      this.#saved = new Set([...this.#saved.union(incomplete)].filter((key) => this.has(key)))
+      for (const key of this.#unshared) if (incomplete.has(key) || !this.has(key)) this.#unshared.delete(key)
+      await this.#pins.save((key) => this.#saved.has(key))
+    })
+  }
+
+  /** Updates or copies the entries of pins. Returns the keys that have a replica, and those that have no pin. */
+  async #update(
+    keys: readonly string[],
+    holders: Holders,
+    options: AbortOptions
+  ): Promise<Record<'complete' | 'absent', Set<string>>> {
+    const { peerId, state, records, completed, incarnationOf, isRemoved } = this.#components
+    const found = { complete: new Set<string>(), absent: new Set<string>() }
+    const sizes = keys.length === 0 ? [] : await records.getMany(SIZES, keys, options)
+    const others = new Map([...holders.peers].filter(([peer]) => peer !== peerId))
+    for (const [i, key] of keys.entries()) {
+      // A recorded size proves that a peer has completed the pin. That peer cannot report so itself if its whole
+      // machine returns to a snapshot, which keeps its incarnation.
+      if (sizes[i] !== undefined) {
+        this.#pins.delete(key)
+        continue
+      }
+      const pin = await state.get(pinKeyToCid(key), options)
+      if (pin === undefined) {
+        found.absent.add(key)
+        continue
+      }
+      const own = this.#get(key)
+      const entries = [...(own === undefined ? [] : [own]), ...entriesOf(others, key)]
+      const canCopy = this.#pins.size < MAX_COPIED && !completed.has(key) && entries.some(({ peers }) => peers[0])
+      if (own === undefined && !canCopy) continue
+      const replicas = holders.replicasOf(pin, key)
+      const allocated = this.#allocated(pin)
+      this.#set(
+        key,
+        mergeHolders(entries, { key, reports: holders.peers, replicas, allocated, incarnationOf, isRemoved })
+      )
+      if (replicas.held.length > 0) found.complete.add(key)
     }
-    this.#ending = ending
-    await this.#pins.save((key) => incomplete.has(key))
+    return found
   }
 
-  /**
-   * Drops the pins with a recorded size, which proves that a peer has completed them. That peer cannot report so
-   * itself if its whole machine returns to a snapshot, which keeps its incarnation.
-   */
-  async #dropMeasured(options: AbortOptions): Promise<void> {
-    const keys = [...this.#pins.keys()]
-    const sizes = keys.length === 0 ? [] : await this.#components.records.getMany(SIZES, keys, options)
-    for (const [i, key] of keys.entries()) if (sizes[i] !== undefined) this.#pins.delete(key)
+  #complete(key: string): void {
+    this.#components.completed.add(key)
+    this.#pins.delete(key)
   }
 
-  #addHolders(key: string, pin: Pin): void {
+  #allocated(pin: Pin): readonly PeerId[] {
+    return isPinnedEverywhere(pin) ? this.#components.everywhere() : (pin.allocations ?? [])
+  }
+
+  #get(key: string): PastHolders | undefined {
     const text = this.#pins.get(key)
-    if (text === undefined) return
-    const known = parseHolders(text)
-    const allocated = isPinnedEverywhere(pin) ? this.#components.everywhere() : (pin.allocations ?? [])
-    const peers = [...new Set([...known.peers, ...allocated])].sort()
-    const firstIncarnationOf = (peer: PeerId): string =>
-      known.incarnations[known.peers.indexOf(peer)] || (this.#components.incarnationOf(peer) ?? '')
-    this.#pins.set(key, peers.map((peer) => `${peer}/${firstIncarnationOf(peer)}`).join(' '))
+    return text === undefined ? undefined : parseHolders(text)
+  }
+
+  #set(key: string, { peers, incarnations, states = [] }: PastHolders): void {
+    this.#pins.set(key, peers.map((peer, i) => [peer, incarnations[i], states[i]].join('/')).join(' '))
   }
 }
 
@@ -196,6 +276,7 @@ export async function findUnfetched(
 }
 
 function parseHolders(text: string): PastHolders {
-  const pairs = text === '' ? [] : text.split(' ').map((pair) => pair.split('/'))
-  return { peers: pairs.map(([peer = '']) => peer), incarnations: pairs.map(([, incarnation = '']) => incarnation) }
+  const holders = text === '' ? [] : text.split(' ').map((holder) => holder.split('/'))
+  const column = (i: number): string[] => holders.map((fields) => fields[i] ?? '')
+  return { peers: column(0), incarnations: column(1), states: column(2) }
 }

@@ -6,6 +6,7 @@ import type { AllocationCounts, PinState, Placement } from '../../state/index.ts
 import type { Holders, Replicas } from './holders.ts'
 import { replicationStateOf, doubtOf } from './holders.ts'
 import type { LastReport } from './interface.ts'
+import { isDoubted } from './never-stored.ts'
 
 /** Number of pins that are read in one batch. */
 const READ_SIZE = 1000
@@ -57,6 +58,7 @@ export async function countReplicas(
   const affectsAll = after === holders || without.some((peer) => holders.peers.get(peer)?.node === 'unknown')
   let alreadyUnavailable = 0
   let damaged = 0
+  let doubted = 0
   // The index omits cluster DAGs, which are on every peer. A lost one makes its sharded pin unreadable, so it counts.
   const lostDags = clusterDags.filter(({ placement, key = '' }) => isClusterDagLost(holders, placement, key))
   for (const { placement, key, count } of [...classes, ...lostDags]) {
@@ -66,6 +68,7 @@ export async function countReplicas(
       alreadyUnavailable += count
       if (key !== undefined && holders.withDamaged(key).some((peer) => without.includes(peer))) damaged += count
     }
+    if (left.isNeverStored && isDoubted(holders.peers, key ?? '')) doubted += count
     untrusted.replicas += count * left.claimed.length
     const possible = [...left.held, ...left.presumed, ...left.unknown]
     if (possible.length > 0 && possible.every((peer) => holders.untrusted?.peers.has(peer))) untrusted.only += count
@@ -90,7 +93,7 @@ export async function countReplicas(
     else if (lost?.node === 'unknown') unaccounted += alreadyUnavailable
   }
   return {
-    pins: { ...pins, retained, allocatedEverywhere, untrusted },
+    pins: { ...pins, retained, allocatedEverywhere, untrusted, ...(doubted > 0 && { doubted }) },
     alreadyUnavailable,
     damaged,
     possiblyUnavailable: possiblyUnavailable + unaccounted

@@ -3,7 +3,7 @@ import type { Evidence, PeerId, Pin, Replica, ReplicationState } from '@ipfs-clu
 import type { StorageTrust } from '../../allocation/allocator/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
 import type { Placement } from '../../state/index.ts'
-import { wasNeverStored } from './never-stored.ts'
+import { hasRemovedHolder, wasNeverStored } from './never-stored.ts'
 import type { PastHolders } from './never-stored.ts'
 
 /** The last known state of the IPFS node of a peer that is online. Pins are given by their keys in the pinset. */
@@ -166,6 +166,7 @@ export class Holders {
         state.damaged ?? []
       ])
         for (const key of listed) keys.add(key)
+      for (const [key, past] of state.accepted ?? []) if (hasRemovedHolder(past)) keys.add(key)
     }
     return keys
   }

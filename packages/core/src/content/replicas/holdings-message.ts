@@ -7,6 +7,7 @@ const { absentable, boolean, int, list, optional, struct, text } = msgpack
 const acceptedGroupMsgpack = struct<AcceptedGroup>({
   peers: optional('p', list(text)),
   incarnations: optional('i', list(text)),
+  states: optional('s', absentable(list(text))),
   keys: optional('k', list(text))
 })
 

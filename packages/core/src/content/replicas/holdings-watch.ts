@@ -42,6 +42,8 @@ export interface HoldingsWatchComponents {
   datastore: LedgerStore
   /** Called before each background round, with the result of the last one. */
   onRound?: (holders: Holders, options: AbortOptions) => Promise<void>
+  /** Called with each report, when {@link HoldingsWatch.latest} includes it. */
+  onReport?: (peer: PeerId, report: HolderState) => void
 }
 
 /** Times in milliseconds. */
@@ -309,6 +311,7 @@ export class HoldingsWatch implements ClusterHoldings, Startable {
       watched.failed = undefined
     } else if (report !== undefined) watched.downSince ??= performance.now()
     this.#snapshot = undefined
+    this.#components.onReport?.(peer, watched.state)
     if (this.#recent.length === 0) return
     const oldest = Math.min(
       ...this.#watched.values().map(({ state, changes }) => (state.node === 'up' ? changes : Infinity))
@@ -427,6 +430,8 @@ function stateOf({ holdings, stamp }: Report, maxKeys: number): HolderState {
 }
 
 function acceptedIn(groups: readonly AcceptedGroup[]): Map<string, PastHolders> {
-  const entries = groups.values().flatMap(({ keys, ...holders }) => keys.map((key) => [key, holders] as const))
+  const entries = groups
+    .values()
+    .flatMap(({ keys, ...holders }) => keys.filter(isPinKey).map((key) => [key, holders] as const))
   return new Map(entries.take(MAX_LISTED_HOLDINGS))
 }

@@ -11,6 +11,8 @@
  */
 export { LostPins } from './lost-pins.ts'
 export { AcceptedPins, findNeverStored, findUnfetched } from './accepted-pins.ts'
+export { CompletedPins } from './completed-pins.ts'
+export { isDoubted } from './never-stored.ts'
 export { countReplicas, findLastReplicas } from './count-replicas.ts'
 export type { ReplicaCounts } from './count-replicas.ts'
 export { Holders } from './holders.ts'

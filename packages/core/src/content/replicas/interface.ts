@@ -40,13 +40,13 @@ export interface PeerHoldings extends Holdings {
    * again, and lists them as unfetched although it may have completed them before.
    */
   incarnation?: string | undefined
-  /** Keys of `LostPins`. @default none */
+  /** Keys of the pins whose content was stored once: `LostPins` and `CompletedPins`. @default none */
   lost?: string[] | undefined
   /** Unix seconds of the accepted losses that no pin on the peer needs, not even in its trash. @default none */
   unusedLosses?: number[] | undefined
 }
 
-/** Incomplete pins that a peer has accepted by CID. */
+/** Incomplete pins that were accepted by CID. */
 export interface AcceptedGroup extends PastHolders {
   keys: string[]
 }

@@ -32,6 +32,10 @@ const PRIVATE = 'this cluster is private, so it does not search the public IPFS 
 export const MAYBE_NEVER_STORED =
   'no peer has recorded a complete replica, so this content may never have been stored. A peer that is down can still have it'
 
+/** Qualifies the {@link neverStoredReason} of a pin that was allocated to a removed peer. */
+export const REMOVED_HOLDER =
+  'A removed peer never reported this content, but may have fetched it just before it was lost'
+
 /**
  * Advises an upload that keeps the options of the pin, which a plain `add` would replace.
  *

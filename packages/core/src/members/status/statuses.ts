@@ -14,7 +14,7 @@ import { isRefusal } from '@ipfs-cluster/gorpc'
 import { isTimeout, messageOf, WaitBudget, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { pinKeyToCid } from '../../state/codec/index.ts'
+import { pinKey, pinKeyToCid } from '../../state/codec/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
 import { trustAdvice } from '../../consensus/trust-advice.ts'
 import { UNPIN_DISABLED } from '../../ipfs/index.ts'
@@ -23,6 +23,7 @@ import type { ListPinsOptions } from '../../tracker/interface.ts'
 import type { StatusEntry } from '../../tracker/listing/status-entry.ts'
 import { mergeSorted } from '../../tracker/listing/status-entry.ts'
 import { pinInfo } from '../../tracker/status.ts'
+import type { AcceptedPins } from '../../content/replicas/index.ts'
 import type { Erasure } from '../../content/shards/index.ts'
 import { isCodedPin, isPinnedEverywhere, listViews } from '../../state/index.ts'
 import type { PinState } from '../../state/interface.ts'
@@ -46,6 +47,8 @@ export interface StatusesComponents {
   metrics: ClusterMetrics
   consensus: Pick<Consensus, 'peers' | 'isTrusted' | 'quorum'>
   erasure: Pick<Erasure, 'conditions' | 'conditionOf'>
+  /** Learns of the complete replicas in the replies, before a client does. */
+  accepted: Pick<AcceptedPins, 'has' | 'onStatus'>
   member(peer: PeerId): Member
   /** Logs once that a call to an untrusted member was cut off. */
   onCutOff(peer: PeerId, reason: string): void
@@ -128,7 +131,7 @@ export class Statuses {
     const listing =
       members.length === 1 && only !== undefined
         ? this.#listOnly(only, filter, { ...options, brief })
-        : this.#listMerged(members, filter, options)
+        : this.#noteAccepted(this.#listMerged(members, filter, options))
     const showsCoded = !this.#followerMode && concernsCodedPins(filter)
     const all = showsCoded ? await this.#components.erasure.conditions(options) : new Map<string, never>()
     if (all.size === 0) {
@@ -160,6 +163,18 @@ export class Statuses {
 
   #codedInfos(pin: Pin, members: readonly PeerId[], { status, error }: CodedStatus): PinInfo[] {
     return members.toSorted(compareText).map((peer) => ({ ...this.#assumed(pin, peer, status, pin.timestamp), error }))
+  }
+
+  async *#noteAccepted(listing: AsyncIterable<readonly StatusEntry[]>): AsyncGenerator<readonly StatusEntry[]> {
+    const { accepted } = this.#components
+    for await (const entries of listing) {
+      for (const { key, peers } of entries.filter((entry) => accepted.has(entry.key))) {
+        for (const each of peers)
+          if (each.info === undefined) accepted.onStatus(key, each.source.peerId, each)
+          else accepted.onStatus(key, each.info.peer, each.info)
+      }
+      yield entries
+    }
   }
 
   /** Lists the pins of the only member. */
@@ -315,6 +330,7 @@ export class Statuses {
       try {
         const member = this.#components.member(peer)
         const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => query(member, { signal }))
+        this.#components.accepted.onStatus(pinKey(pin.cid), peer, info)
         return [this.#isTrusted(peer) ? info : withPin(info, pin)]
       } catch (err) {
         options.signal?.throwIfAborted()

@@ -14,6 +14,8 @@ import { rolesOf } from '../../members/status/counted-peers.ts'
 import type { RoleSources } from '../../members/status/counted-peers.ts'
 import type { MetaPinSources } from '../../content/meta-pins.ts'
 import { shardsOfClusterDag } from '../../content/meta-pins.ts'
+import type { AcceptedPins } from '../../content/replicas/index.ts'
+import { pinKey } from '../../state/codec/index.ts'
 
 /** The number of shards whose peers are queried at the same time. */
 const SHARDS_AT_ONCE = 8
@@ -54,6 +56,7 @@ export interface ConfirmationsComponents extends MetaPinSources, RoleSources {
   /** Peers that are online, this one first. */
   livePeers(): readonly PeerId[]
   member(peer: PeerId): Pick<Member, 'status'>
+  accepted: Pick<AcceptedPins, 'onStatus'>
   /** Name of a peer for messages. */
   nameOf(peer: PeerId): string
 }
@@ -150,6 +153,7 @@ export class Confirmations {
       const member = this.#components.member(peer)
       const { proof = 'sample' } = options
       const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => member.status(cid, { proof, signal }))
+      if (info.cid.equals(cid)) this.#components.accepted.onStatus(pinKey(cid), peer, info)
       // An untrusted peer could report progress forever, so only the progress of trusted peers counts.
       if (isTrusted && !isHeld(info, options)) options.onProgress?.(peer, info.detail?.blocks ?? 0)
       return info.cid.equals(cid) ? info : { ...DOWN, error: 'returned the status of another CID' }

@@ -2,9 +2,15 @@ import { isHeld } from '@ipfs-cluster/api'
 import type { GlobalPinInfo, PeerId } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { findUnfetched } from '../../content/replicas/index.ts'
+import { findUnfetched, isDoubted } from '../../content/replicas/index.ts'
 import { pingOf } from '../../members/metrics.ts'
-import { MAYBE_NEVER_STORED, missingRootReason, neverStoredReason, uploadAdvice } from '../../members/status/explain.ts'
+import {
+  MAYBE_NEVER_STORED,
+  missingRootReason,
+  neverStoredReason,
+  REMOVED_HOLDER,
+  uploadAdvice
+} from '../../members/status/explain.ts'
 import { pinKey } from '../../state/codec/index.ts'
 import type { PinState } from '../../state/index.ts'
 import type { UseCases } from '../use-cases.ts'
@@ -27,8 +33,10 @@ export async function explainNeverStored(
   const pin = await consensus.state.get(cid, options)
   if (pin === undefined) return undefined
   const holders = await holdings.refresh(options)
-  if (holders.replicasOf(pin, pinKey(cid)).isNeverStored)
-    return neverStoredReason(uploadAdvice(cid, isOwner), isPrivate(useCases))
+  if (holders.replicasOf(pin, pinKey(cid)).isNeverStored) {
+    const reason = neverStoredReason(uploadAdvice(cid, isOwner), isPrivate(useCases))
+    return isDoubted(holders.peers, pinKey(cid)) ? `${reason}. ${REMOVED_HOLDER}` : reason
+  }
   const unfetched = await findUnfetched(useCases, trustedPeers(useCases), { ...options, only: pinKey(cid) })
   return unfetched.length > 0 ? MAYBE_NEVER_STORED : undefined
 }

@@ -29,6 +29,7 @@ beforeEach(() => {
   asked = []
   answers = {}
   confirmations = new Confirmations({
+    accepted: { onStatus() {} },
     state,
     ipfs,
     livePeers: () => live,

@@ -5,13 +5,15 @@ const NO_CODED_PINS: CodedOverview = { total: 0, reduced: 0, critical: 0, lost: 
 
 /** Number of pins by their replicas. */
 export function pinsSummary(pins: PinsOverview): string[] {
+  const { doubted = 0 } = pins
   const counts = listCounts([
     [pins.everywhere, 'on every peer'],
     [pins.complete, 'healthy'],
     [pins.reduced, 'with reduced redundancy'],
     [pins.underReplicated, 'under-replicated'],
     [pins.unavailable, 'unavailable'],
-    [pins.neverStored, 'not fetched yet'],
+    [pins.neverStored - doubted, 'not fetched yet'],
+    [doubted, 'not fetched unless by a removed peer'],
     [pins.uncertain, 'uncertain']
   ])
   const retained = `Peers retain ${countOf(pins.retained, 'old replica')} until the new replicas are confirmed. See "ipfs-cluster-ctl peers release --help".`
