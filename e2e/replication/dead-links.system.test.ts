@@ -46,7 +46,8 @@ it.each(['crdt', 'raft'])(
       await pinDeadLink(first, '--replication=-1')
     ]
     await untilNotFetched(first, dead.length)
-    const [recursive, direct] = [await putBlock(lost), await putBlock(lost)]
+    const recursive = await putBlock(lost)
+    const direct = await putBlock(lost)
     await ctl(first, `pin add --wait ${only(lost)} ${recursive}`)
     await ctl(first, `pin add --wait --mode=direct ${only(lost)} ${direct}`)
     await lost.killWithNode()

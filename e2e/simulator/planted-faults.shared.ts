@@ -112,7 +112,7 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   },
   {
     name: 'lost content counts as never stored once it is pinned again',
-    file: 'core/src/content/replicas/holders.ts',
+    file: 'core/src/content/replicas/never-stored.ts',
     from: ' || state.lost?.has(key)',
     to: '',
     invariant: 'health',

@@ -155,7 +155,8 @@ it('keeps a size until every peer has removed the pin', async () => {
 
 it('counts a removed pin in no total, although its size is still recorded', async () => {
   const peer = startPeer()
-  const [kept, removed] = [newPin(), newPin()]
+  const kept = newPin()
+  const removed = newPin()
   for (const pin of [kept, removed]) await fetch(peer, pin)
   await elapse(5)
   await peer.consensus.logUnpin(removed)
@@ -177,7 +178,8 @@ it('records no size for a pin that was removed during its fetch', async () => {
 
 it('measures the result of an update, and tries an incomplete replica only once', async () => {
   const leaf = randomBlock(100)
-  const [root, incomplete] = [falseRoot([leaf, leaf]), falseRoot([randomBlock(100)])]
+  const root = falseRoot([leaf, leaf])
+  const incomplete = falseRoot([randomBlock(100)])
   await node.putBlocks([root, leaf, incomplete])
   const peer = startPeer()
   await elapse(1)
