@@ -27,7 +27,7 @@ const DENIED = 'bafkqaald'
 const OWNED = 'bafkqaale'
 const GUARDED = 'bafkqaalf'
 const VERSION = 'bafkqaalg'
-const STRANGER = '12D3KooWQ4gyJHKpUJXkaHt6BcyyGz9vuyZ7Ws61ApmaUHX7cTZc'
+const UNKNOWN_PEER = '12D3KooWQ4gyJHKpUJXkaHt6BcyyGz9vuyZ7Ws61ApmaUHX7cTZc'
 
 /** Replaced by the CIDs of sharded content, which the tests add. */
 const ROOT = 'ROOT'
@@ -48,16 +48,16 @@ function upload(content: string | Buffer<ArrayBuffer>): { body: FormData } {
 /** The refusals of each route, by its name. An empty list means that only a lack of permission refuses it. */
 const REFUSALS: Record<ApiName, Record<string, Refusal[]>> = {
   rest: {
-    peerAdd: [['POST /peers', { body: { peer_id: STRANGER } }]],
+    peerAdd: [['POST /peers', { body: { peer_id: UNKNOWN_PEER } }]],
     peerInvite: [['POST /peers/invitations', { body: {} }]],
     peersUpgrade: [],
-    peerChange: [[`PATCH /peers/${STRANGER}/membership`, { body: { trust: true, tags: { 'not a tag': 'x' } } }]],
-    peerRemove: [[`DELETE /peers/${PEER}`], [`DELETE /peers/${PEER}?revoke=true`], [`DELETE /peers/${STRANGER}`]],
+    peerChange: [[`PATCH /peers/${UNKNOWN_PEER}/membership`, { body: { trust: true, tags: { 'not a tag': 'x' } } }]],
+    peerRemove: [[`DELETE /peers/${PEER}`], [`DELETE /peers/${PEER}?revoke=true`], [`DELETE /peers/${UNKNOWN_PEER}`]],
     peerMaintenance: [[`POST /peers/${PEER}/maintenance?for=-1h`]],
     peerCordon: [],
     peerDrain: [],
     peerUncordon: [],
-    peerRelease: [[`DELETE /peers/${STRANGER}/retained`]],
+    peerRelease: [[`DELETE /peers/${UNKNOWN_PEER}/retained`]],
     add: [
       ['POST /add?replication=2', upload('new')],
       ['POST /add?replication-min=1&replication-max=3', upload('guarded')],
@@ -269,7 +269,7 @@ describe('a production cluster', () => {
   it('does not trust a peer that it fails to add', async () => {
     await production.cluster.access.addUser('dana', {})
     const before = await stateOf(production)
-    expect(await production.root.rest('POST /peers', { peer_id: STRANGER })).toMatchObject({ status: 500 })
+    expect(await production.root.rest('POST /peers', { peer_id: UNKNOWN_PEER })).toMatchObject({ status: 500 })
     expect(await stateOf(production)).toEqual(before)
   })
 })
