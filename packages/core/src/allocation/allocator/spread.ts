@@ -1,6 +1,5 @@
 /** The one rule that spreads the replicas of a pin over the groups of `allocate_by`. */
-import type { PeerId } from '@ipfs-cluster/api'
-import type { AllocatorComponents } from './interface.ts'
+import type { Metric, PeerId } from '@ipfs-cluster/api'
 
 /**
  * Returns the nested groups of a peer, outermost first, such as `['eu', 'rack-1']`. The list ends at the first group
@@ -11,14 +10,17 @@ export type GroupsOf = (peer: PeerId) => readonly string[]
 /** For a cluster without groups. */
 export const NO_GROUPS: GroupsOf = () => []
 
+/** See `AllocatorComponents`. */
+interface GroupSource {
+  metrics: { latest(name: string): Metric[]; history?(name: string, peer: PeerId): Metric[] }
+  knownTags?: () => ReadonlyMap<PeerId, Readonly<Record<string, string>>>
+}
+
 /**
  * Reads the groups from the leading metrics of `allocate_by` that form groups. Expired metrics count, because a peer
  * that is down for a moment keeps its replicas.
  */
-export function groupsBy(
-  allocateBy: readonly string[],
-  { metrics, knownTags }: Pick<AllocatorComponents, 'metrics' | 'knownTags'>
-): GroupsOf {
+export function groupsBy(allocateBy: readonly string[], { metrics, knownTags }: GroupSource): GroupsOf {
   const groupOf = (name: string, peer: PeerId): string | undefined => {
     const published = metrics.history?.(name, peer) ?? metrics.latest(name).filter((each) => each.peer === peer)
     const metric = published.find(({ valid }) => valid)

@@ -13,6 +13,5 @@ export type {
   RepairInit,
   RepairProgress
 } from './interface.ts'
-export type { PeerStorage } from './peer-loads.ts'
-export type { Move, RebalancePlan } from './rebalance-planner.ts'
+export type { Move, PeerStorage, RebalancePlan } from './rebalance-planner.ts'
 export { Repair } from './repair.ts'

@@ -6,21 +6,7 @@ import { obstacleOf, replicaSize } from '../../allocation/allocator/index.ts'
 import { failureDomainsOf } from '../../allocation/failure-domains.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
 import type { RepairComponents } from './interface.ts'
-
-/** Storage of a peer in bytes. */
-export interface PeerStorage {
-  readonly used: number
-  readonly capacity: number
-  /** The free space that the IPFS node reports. */
-  readonly free: number
-  /**
-   * The trust and the tags of the peer, as text. Storage is balanced only within a group, so that the distribution of
-   * replicas over failure domains does not change.
-   */
-  readonly group: string
-  /** The reason why the allocator gives the peer no pins, as a clause. The peer can still give up pins. */
-  readonly obstacle?: string | undefined
-}
+import type { PeerStorage } from './rebalance-planner.ts'
 
 export interface ClusterStorage {
   /** The schedulable peers that report their storage. */

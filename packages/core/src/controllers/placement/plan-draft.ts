@@ -3,8 +3,7 @@ import { replicaSize } from '../../allocation/allocator/index.ts'
 import { keyOfCid } from '../../state/cid-key.ts'
 import type { CidKey } from '../../state/cid-key.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
-import type { PeerStorage } from './peer-loads.ts'
-import type { Move, RebalancePlan } from './rebalance-planner.ts'
+import type { Move, PeerStorage, RebalancePlan } from './rebalance-planner.ts'
 
 /** One stage of a rebalancing plan. The next stage starts from the pins and the storage that these moves result in. */
 export class PlanDraft {

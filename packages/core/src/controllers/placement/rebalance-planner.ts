@@ -4,7 +4,21 @@ import { replicaSize } from '../../allocation/allocator/index.ts'
 import { keyOfCid } from '../../state/cid-key.ts'
 import type { CidKey } from '../../state/cid-key.ts'
 import { MAX_MOVES, MAX_PLAN_SCANS } from './defaults.ts'
-import type { PeerStorage } from './peer-loads.ts'
+
+/** Storage of a peer in bytes. */
+export interface PeerStorage {
+  readonly used: number
+  readonly capacity: number
+  /** The free space that the IPFS node reports. */
+  readonly free: number
+  /**
+   * The trust and the tags of the peer, as text. Storage is balanced only within a group, so that the distribution of
+   * replicas over failure domains does not change.
+   */
+  readonly group: string
+  /** The reason why the allocator gives the peer no pins, as a clause. The peer can still give up pins. */
+  readonly obstacle?: string | undefined
+}
 
 /** Move of one replica of a pin. */
 export interface Move {

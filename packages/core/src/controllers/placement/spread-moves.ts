@@ -3,10 +3,9 @@ import { replicaSize, Spread } from '../../allocation/allocator/index.ts'
 import type { GroupsOf, StorageTrust } from '../../allocation/allocator/index.ts'
 import { isMoving, isReplicated } from '../../state/index.ts'
 import { MAX_MOVES } from './defaults.ts'
-import type { PeerStorage } from './peer-loads.ts'
 import { PlanDraft } from './plan-draft.ts'
 import { planMoves } from './rebalance-planner.ts'
-import type { Move, PlannedPins, RebalancePlan } from './rebalance-planner.ts'
+import type { Move, PeerStorage, PlannedPins, RebalancePlan } from './rebalance-planner.ts'
 
 /** The state of the cluster that a plan depends on. */
 export interface SpreadPlanInput {
