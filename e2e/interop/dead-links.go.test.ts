@@ -24,7 +24,7 @@ needs('root', 'kubo', 'go-release').it(
     await untilAlarm([ours], { check: 'critical', unavailable: [dead], doubted: [] })
     const stored = await putBlock(go)
     await ctl(ours, `pin add --wait ${only(go)} ${stored}`)
-    await go.kill()
+    await Promise.all([go.kill(), kubo.kill()])
     await ctl(ours, `peers rm --revoke ${go.id}`)
     await untilAlarm([ours], { check: 'critical', unavailable: [stored], doubted: [dead] })
   }

@@ -27,7 +27,8 @@ async function add(content: Uint8Array<ArrayBuffer>, query: string): Promise<str
   const body = new FormData()
   body.append('file', new Blob([content]), 'file')
   const lines = await (await fetch(`${peer.rest}/add?${query}`, { method: 'POST', body })).text()
-  const { cid } = JSON.parse(lines.trim().split('\n').at(-1)!) as { cid: string }
+  const root = lines.split('\n').find((line) => line.includes('"name":"file"'))
+  const { cid } = JSON.parse(root!) as { cid: string }
   if (!query.includes('no-pin'))
     await until(async () => !/QUEUED|PINNING|UNPINNED/.test(await ctl(peer, `status ${cid}`)))
   return cid
