@@ -10,8 +10,8 @@ import type { Globals } from './globals.ts'
 import { reportFailure } from './output/failure.ts'
 import { openOutput } from './output/output.ts'
 import type { Output } from './output/output.ts'
-import { factorHint } from './pin/factor-flags.ts'
-import type { FactorHint } from './pin/factor-flags.ts'
+import { factorHint } from './factor-hint.ts'
+import type { FactorHint } from './factor-hint.ts'
 import { presented } from './snapshot-errors.ts'
 
 /** A command that sends requests to a peer. */

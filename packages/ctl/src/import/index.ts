@@ -38,7 +38,7 @@ const MODES = { direct: 1, recursive: 2 } as const
  * unavailable
  */
 export async function importPins(init: ImportInit): Promise<void> {
-  const inventory = await Inventory.read(init)
+  const inventory = await Inventory.read(init.destination, init.source.label, init.placement, init.report)
   const run: ImportRun = { ...init, inventory, listed: new FingerprintSet(), failed: new FingerprintSet() }
   await using work = new Spool()
   for await (const pin of distinctPins(run)) {

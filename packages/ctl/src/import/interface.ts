@@ -1,6 +1,6 @@
 import type { PinOptions } from '@ipfs-cluster/api'
 import type { FingerprintSet } from '@ipfs-cluster/dag'
-import type { FactorHint } from '../pin/factor-flags.ts'
+import type { FactorHint } from '../factor-hint.ts'
 import type { Destination } from './destination.ts'
 import type { Gateway } from './gateway.ts'
 import type { Inventory } from './inventory.ts'

@@ -1,9 +1,11 @@
 import { FingerprintSet } from '@ipfs-cluster/dag'
 import type { CID } from 'multiformats/cid'
-import type { ImportInit } from './interface.ts'
+import type { Destination } from './destination.ts'
 import { changesIfListed, covers, isListedBy, isTemporary } from './ownership.ts'
+import type { Placement } from './placement.ts'
 import { ReplicaCheck } from './replicas.ts'
 import type { Verdict } from './replicas.ts'
+import type { Report } from './report.ts'
 import type { SourcePin } from './sources/interface.ts'
 
 /** The strongest mode in which a source can list a pin without causing a change. */
@@ -20,7 +22,7 @@ export class Inventory {
   readonly #temporary = new FingerprintSet()
   readonly #incomplete = new FingerprintSet()
 
-  static async read({ destination, source: { label }, placement, report }: ImportInit): Promise<Inventory> {
+  static async read(destination: Destination, label: string, placement: Placement, report: Report): Promise<Inventory> {
     const inventory = new Inventory()
     const check = new ReplicaCheck()
     for await (const pin of destination.pins()) {

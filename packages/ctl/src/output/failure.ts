@@ -1,7 +1,7 @@
 import { ClusterError, escapeControls, HINTED_CODES, plainReason } from '@ipfs-cluster/api'
 import { ApiError, TransportError, TruncatedError } from '@ipfs-cluster/client'
 import { EXIT } from '../exit-status.ts'
-import type { FactorHint } from '../pin/factor-flags.ts'
+import type { FactorHint } from '../factor-hint.ts'
 import { formatJson } from './form.ts'
 import type { Encoding } from './form.ts'
 

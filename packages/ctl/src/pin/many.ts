@@ -18,7 +18,7 @@ import { EXIT } from '../exit-status.ts'
 import { batchPrinter } from '../output/operator.ts'
 import type { Output } from '../output/output.ts'
 import { namesFor } from '../peer-names.ts'
-import type { FactorHint } from './factor-flags.ts'
+import type { FactorHint } from '../factor-hint.ts'
 import type { Line } from './lines.ts'
 import { pinAt } from './overwritten.ts'
 

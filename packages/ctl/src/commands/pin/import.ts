@@ -4,7 +4,7 @@ import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import { replicationFlags, waitFlags } from '../../arguments/flags.ts'
 import { policyFlag, withPolicy } from '../../arguments/policy.ts'
 import { CtlCommand } from '../../command.ts'
-import { givenFactors } from '../../pin/factor-flags.ts'
+import { givenFactors } from '../../factor-hint.ts'
 import { givenOptions } from '../../pin/options.ts'
 
 const MAX_CONCURRENCY = 64
