@@ -255,3 +255,9 @@ export async function ctl(peer: Peer, command: string | readonly string[]): Prom
   if (code !== 0) throw new Error(`${words.join(' ')}: ${stdout}${stderr}`)
   return stdout.trim()
 }
+
+/** Runs {@link ctl} with `--enc=json`, and parses the indented values that it prints one after the other. */
+export async function printed<T>(peer: Peer, command: string): Promise<T[]> {
+  const text = await ctl(peer, `--enc=json ${command}`)
+  return text.split(/(?<=^[}\]])\n/m).flatMap((each) => (each === '' ? [] : (JSON.parse(each) as T | T[])))
+}

@@ -22,6 +22,14 @@ export async function addRandomFile(peer: Peer, path: string, options: readonly 
   return stdout.trim()
 }
 
+/** Stores a random file of three leaves in the IPFS node of a peer, without a pin. Returns its CID. */
+export async function addUnpinned(peer: Peer): Promise<string> {
+  const body = new FormData()
+  body.append('file', new Blob([randomBytes(3000)]))
+  const response = await peer.callNode('add?pin=false&chunker=size-1000&cid-version=1', { body })
+  return ((await response.json()) as { Hash: string }).Hash
+}
+
 /** Pin of a shard. */
 export interface ShardPin {
   cid: string

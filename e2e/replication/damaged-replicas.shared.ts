@@ -110,22 +110,26 @@ export class DamageBed implements AsyncDisposable {
   }
 
   async damage(peer: Peer, cid: CID, isLost = false): Promise<void> {
-    const data = await read(peer, cid)
     const garage = this.#buckets.get(peer)
-    if (garage !== undefined) return damageBucket(peer, garage, data, isLost)
-    const key = base32upper.baseEncode(cid.multihash.bytes)
-    const flatfs = this.#flatfs.get(peer)
-    const directory = flatfs === undefined ? join(peer.directory, 'peer/ipfs/blocks') : join(flatfs, key.slice(-3, -1))
-    const hasBlock = (name: string): boolean =>
-      name === `${key}.data` || (name.endsWith('.car') && readFileSync(join(directory, name)).includes(data))
-    const file = join(directory, readdirSync(directory).find(hasBlock)!)
-    if (isLost && flatfs !== undefined) rmSync(file)
-    else writeFileSync(file, spoil(readFileSync(file), data, isLost), { flag: 'r+' })
+    if (garage !== undefined) return damageBucket(peer, garage, await read(peer, cid), isLost)
+    return damageOnDisk(peer, cid, isLost, this.#flatfs.get(peer))
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.#stack.disposeAsync()
   }
+}
+
+/** @param flatfs - the directory with the blocks of a Kubo; absent for an embedded node */
+export async function damageOnDisk(peer: Peer, cid: CID, isLost = false, flatfs?: string): Promise<void> {
+  const data = await read(peer, cid)
+  const key = base32upper.baseEncode(cid.multihash.bytes)
+  const directory = flatfs === undefined ? join(peer.directory, 'peer/ipfs/blocks') : join(flatfs, key.slice(-3, -1))
+  const hasBlock = (name: string): boolean =>
+    name === `${key}.data` || (name.endsWith('.car') && readFileSync(join(directory, name)).includes(data))
+  const file = join(directory, readdirSync(directory).find(hasBlock)!)
+  if (isLost && flatfs !== undefined) rmSync(file)
+  else writeFileSync(file, spoil(readFileSync(file), data, isLost), { flag: 'r+' })
 }
 
 export async function blockAt(peer: Peer, root: CID, path: readonly number[]): Promise<CID> {
