@@ -50,6 +50,8 @@ export async function countedStatus(
   )
   const replicas = replicasOf({ ...info, allocations: pin?.allocations ?? null, peerRoles })
   const counted = { ...info, peerRoles, countedPeers: listed.filter((id) => replicas.some(({ peer }) => peer === id)) }
-  if (pin?.type !== 'meta-pin' || !statuses.has('sharded')) return counted
+  // As in the Go release, the root of shards with a replication factor is `remote` on every peer.
+  const isSharded = statuses.has('sharded') || statuses.values().every((status) => status === 'remote')
+  if (pin?.type !== 'meta-pin' || !isSharded) return counted
   return { ...counted, shards: (await checkShards(pin, options)) ?? { state: 'stored', reason: '' } }
 }
