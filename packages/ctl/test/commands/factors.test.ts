@@ -108,10 +108,10 @@ it('refuses factors beside an erasure code, and for the role user', async () => 
   expect(await placementOf(cid)).toBe('1/3')
 })
 
-it('refuses factors and --wait for a sharded pin before any change, and prints the commands that convert it', async () => {
+it('refuses factors for a sharded pin before any change, and prints the commands that convert it', async () => {
   await served.root.add('sharded', 'shard=true&shard-size=1000000&meta-policy=named')
   const cid = String((await Array.fromAsync(served.cluster.state.list())).find(({ type }) => type === 'meta-pin')?.cid)
-  expect(await ctl(`pin set --wait --name changed ${cid}`)).toMatchObject({ status: 1 })
+  expect(await ctl(`pin set --wait --metadata a=b ${cid}`)).toMatchObject({ status: 0 })
   const outcome = await ctl(`pin set --name changed --rmin 1 --rmax 3 ${cid}`)
   expect(await pinOf(cid)).toMatchObject({ type: 'meta-pin', name: '' })
   await follow(outcome)

@@ -1,4 +1,4 @@
-import { cidToText, hasFactors, POLICY_KEY } from '@ipfs-cluster/api'
+import { cidToText, POLICY_KEY } from '@ipfs-cluster/api'
 import type { Pin, PinChanges } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, LiveLine, string, strings } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
@@ -80,9 +80,7 @@ remaining pins, and exits with status 2.
       const placement = new Set([...given].filter((flag) => flag !== 'policy' || flags.policy !== ''))
       const changes = await withPlacement(client, requested, flags, placement)
       if (!flags.all && !isMany && cid !== undefined) {
-        const target = readCid(cid, 'parsing cid')
-        if (flags.wait) checkAwaitable(await client.allocation(target), changes)
-        const pin = await client.pinSet(target, changes)
+        const pin = await client.pinSet(readCid(cid, 'parsing cid'), changes)
         output.print(pinPrinter(await namesFor(client, output)), pin)
         output.end()
         printWarning(this.context.stderr, pin)
@@ -106,14 +104,6 @@ remaining pins, and exits with status 2.
     const line = new LiveLine(this.context.stderr)
     await waitFor(client, pin.cid, { target: 'pinned', pin, limit: pin.replicationFactorMin, timeout, line })
   }
-}
-
-/** @throws ExitError for a sharded pin, unless the peer refuses the changes with better advice */
-function checkAwaitable({ cid, type }: Pin, changes: PinChanges): void {
-  if (type !== 'meta-pin' || hasFactors(changes)) return
-  throw new ExitError(
-    `error : --wait does not support shards. Omit it, and check them with "status --why ${cidToText(cid)}"`
-  )
 }
 
 /** @throws ExitError for a value that cannot be used */
