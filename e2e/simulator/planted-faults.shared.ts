@@ -168,8 +168,8 @@ export const PLANTED_FAULTS: PlantedFault[] = [
   {
     name: 'safe release counts a download in progress as a replica',
     file: 'core/src/operations/pin/confirmations.ts',
-    from: "info.status === 'pinned'",
-    to: "info.status.startsWith('pin')",
+    from: 'return info.cid.equals(cid) ? info',
+    to: "return info.status.startsWith('pin') ? { status: 'pinned' } : info.cid.equals(cid) ? info",
     invariant: 'durability'
   },
   {

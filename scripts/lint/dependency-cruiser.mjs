@@ -33,7 +33,7 @@ const DIRECTORIES = {
     'rpc'
   ],
   snapshots: ['cache', 'files', 'format', 'tree', 'trust', 'legacy', 'restorer', 'writer', 'run'],
-  ctl: ['output', 'connection', 'arguments', 'pin', 'import', 'add', 'get', 'alias', 'webdav', 'commands']
+  ctl: ['output', 'connection', 'arguments', 'wait', 'pin', 'import', 'add', 'get', 'alias', 'webdav', 'commands']
 }
 
 /** The readers of earlier formats. Unless the order of a package lists them, they serve all its directories. */
@@ -183,7 +183,7 @@ export default {
       comment: 'Every directory can import the files in ctl/src, so they must not import a feature.',
       severity: 'error',
       from: { path: '^packages/ctl/src/[^/]+$', pathNot: '/program\\.ts$' },
-      to: { path: '^packages/ctl/src/[^/]+/', pathNot: '^packages/ctl/src/(output|connection|arguments|legacy)/' }
+      to: { path: '^packages/ctl/src/[^/]+/', pathNot: '^packages/ctl/src/(output|connection|arguments|wait|legacy)/' }
     },
     {
       name: 'ctl-printers',

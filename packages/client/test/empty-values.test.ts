@@ -15,12 +15,10 @@ beforeAll(async () => {
 afterAll(() => client.close())
 
 const CALLS: ((client: ClusterClient) => Promise<unknown> | AsyncIterable<unknown>)[] = [
-  ...[{ name: '' }, { owner: ' ' }, { peer: '' }, { replicas: [] }, { metadata: { '': 'a' } }].flatMap(
-    (options) => [
-      (c: ClusterClient) => c.allocationPage(['all'], options),
-      (c: ClusterClient) => c.statusPage(0, options)
-    ]
-  ),
+  ...[{ name: '' }, { owner: ' ' }, { peer: '' }, { replicas: [] }, { metadata: { '': 'a' } }].flatMap((options) => [
+    (c: ClusterClient) => c.allocationPage(['all'], options),
+    (c: ClusterClient) => c.statusPage(0, options)
+  ]),
   (c) => c.allocations([]),
   (c) => c.allocationPage([]),
   (c) => c.events({ types: [] }),

@@ -12,10 +12,11 @@ import type { LedgerStore, PinState } from '../../state/index.ts'
 import { MAX_LISTED_HOLDINGS } from '../../tracker/index.ts'
 import type { CompletedPins } from './completed-pins.ts'
 import { replicationStateOf } from './holders.ts'
-import type { Holders, HolderState } from './holders.ts'
+import type { HolderState } from './holder-state.ts'
+import type { Holders } from './holders.ts'
 import type { AcceptedGroup, ClusterHoldings } from './interface.ts'
 import { entriesOf, LACKING, mergeHolders } from './never-stored.ts'
-import type { PastHolders } from './never-stored.ts'
+import type { PastHolders } from './holder-state.ts'
 
 /** Number of entries from which no more are copied from other peers, so that this peer can still accept pins. */
 const MAX_COPIED = MAX_LISTED_HOLDINGS / 2

@@ -5,7 +5,7 @@ import type { NodePinning } from '../../ipfs/index.ts'
 import type { Block } from '../../ipfs/interface.ts'
 import type { Holdings, MemberEntry } from '../../tracker/index.ts'
 import type { Holders } from './holders.ts'
-import type { PastHolders } from './never-stored.ts'
+import type { PastHolders } from './holder-state.ts'
 
 /** A peer's report about its IPFS node. The lists are empty unless the node is `up`. */
 export interface PeerHoldings extends Holdings {

@@ -2,7 +2,8 @@ import type { ReplicationState } from '@ipfs-cluster/api'
 import { byPlacement, filterLines, isReplicated } from '../../state/index.ts'
 import type { LineOptions, PinLines, PinState, PinView } from '../../state/index.ts'
 import { countReplicas, isClusterDagLost } from './count-replicas.ts'
-import type { Holders, Replicas } from './holders.ts'
+import type { Replicas } from './holder-state.ts'
+import type { Holders } from './holders.ts'
 import { replicationStateOf } from './holders.ts'
 
 /**

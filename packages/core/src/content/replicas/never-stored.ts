@@ -14,16 +14,7 @@
  * stored, so the loss of evidence can only cause a false alarm.
  */
 import type { PeerId } from '@ipfs-cluster/api'
-import type { HoldersInit, HolderState, Replicas } from './holders.ts'
-
-/** The peers that an accepted pin has been allocated to. */
-export interface PastHolders {
-  peers: PeerId[]
-  /** The incarnation that each of those peers had then, or an empty string. See `PeerHoldings.incarnation`. */
-  incarnations: string[]
-  /** {@link LACKING} or {@link REMOVED} for each of those peers. Any other state means that it may have stored the pin. */
-  states?: string[] | undefined
-}
+import type { HoldersInit, HolderState, PastHolders, Replicas } from './holder-state.ts'
 
 /** The state of a past holder that no report has shown with the pin. */
 export const LACKING = 'lacking'
