@@ -159,3 +159,23 @@ it('does not count leaving peers while it waits for a pin with a policy', async 
   const { stdout } = await run(['--host', peer.host, 'pin', 'add', '--wait', CID])
   expect(stdout).toMatch(/peer1 +: PINNED/)
 })
+
+describe('replicas that do not count', () => {
+  const entry = (peername: string, node: string): object => ({ peername, status: 'pinned', ipfs_peer_id: node })
+  const [first = '', second = ''] = PEERS
+
+  it.each([
+    ['a shared node', { [first]: entry('a', first), [second]: entry('b', first) }, {}, '1/2', 'shares its IPFS node'],
+    ['an untrusted peer', { [first]: entry('a', first) }, { [first]: 'untrusted' }, '0/1', 'an untrusted peer']
+  ])('on %s fail the wait, and show in the table', async (_, peerMap, roles, count, reason) => {
+    const allocations = Object.keys(peerMap)
+    const pin = { cid: CID, allocations, replication_factor_min: allocations.length }
+    await using peer = await cannedPeer(() => ({ document: { ...pin, peer_map: peerMap, peer_roles: roles } }))
+    expect(await run(['--host', peer.host, 'pin', 'add', '--wait', CID])).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining(reason)
+    })
+    const { stdout } = await run(['--host', peer.host, '--enc', 'wide', 'status', CID])
+    expect(stdout).toMatch(new RegExp(`partial +${count} .*not counted \\(${reason}`))
+  })
+})

@@ -1,5 +1,5 @@
 import { cidToText, escapeControls, parseStatusFilter, STATUS_FILTER_WORDS } from '@ipfs-cluster/api'
-import type { GlobalPinInfo, StatusFilter } from '@ipfs-cluster/api'
+import type { CountedPinInfo, GlobalPinInfo, StatusFilter } from '@ipfs-cluster/api'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { pMapIterable } from 'p-map'
 import { CtlCommand } from '../command.ts'
@@ -60,10 +60,17 @@ ${[...STATUS_FILTER_WORDS]
       const [first] = cids
       if (why && (first === undefined || cids.length > 1)) throw new ExitError('error : --why needs one CID')
       if (first !== undefined || flags.watch) refuseSelection(given, flags.watch ? '--watch' : 'CIDs')
+      // Only a table counts replicas. A peer that cannot report roles must still list its statuses.
+      const roles = async (): Promise<CountedPinInfo['peerRoles']> =>
+        output.isTable ? client.peerRoles().catch(() => undefined) : undefined
       const printer = async (isFiltered = false): Promise<Printer<GlobalPinInfo>> =>
         local
           ? statusPrinter(undefined, 'local')
-          : statusPrinter(await namesFor(client, output), isFiltered ? 'filtered' : 'all')
+          : statusPrinter(
+              await namesFor(client, output),
+              isFiltered ? 'filtered' : 'all',
+              isFiltered ? undefined : await roles()
+            )
       const named = (infos: AsyncIterable<GlobalPinInfo>): AsyncIterable<GlobalPinInfo> =>
         output.isTable
           ? pMapIterable(infos, (info) => withOwnerName(client, info), { concurrency: CONCURRENCY })

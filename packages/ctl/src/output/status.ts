@@ -5,9 +5,12 @@ import {
   GlobalPinInfo,
   isHeld,
   PinCountsInfo,
-  plainReason
+  plainReason,
+  replicasOf,
+  UNCOUNTED,
+  verdictOf
 } from '@ipfs-cluster/api'
-import type { PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
+import type { CountedPinInfo, PinInfoShort, TrackerStatus } from '@ipfs-cluster/api'
 import { byId } from '../peer-names.ts'
 import type { NameOf } from '../peer-names.ts'
 import { padEnd } from './text/columns.ts'
@@ -40,15 +43,21 @@ const SUMMARIES: readonly (readonly [summary: string, ...statuses: TrackerStatus
 /** Peers that a response covers: all of them, only the peers with certain statuses, or only the contacted peer. */
 export type StatusScope = 'all' | 'filtered' | 'local'
 
-/** Replacements for the statuses that would hide an allocated peer without a status. */
+const NOT_COUNTED = 'not counted'
+
+/** Replacements for the statuses that would hide an allocated peer that has no status, or does not count. */
 const INCOMPLETE: Readonly<Record<string, string>> = { pinned: 'partial', remote: 'unknown' }
 
 /** Prints the status of a pin: in text with a line for each peer, and in a table as one row. */
-export function statusPrinter(nameOf: NameOf = byId, scope: StatusScope = 'all'): FullPrinter<GlobalPinInfo> {
+export function statusPrinter(
+  nameOf: NameOf = byId,
+  scope: StatusScope = 'all',
+  peerRoles?: CountedPinInfo['peerRoles']
+): FullPrinter<GlobalPinInfo> {
   return {
     text: statusText,
     json: GlobalPinInfo.toJSON,
-    view: (info) => [{ columns: COLUMNS, rows: [statusRow(info, nameOf, scope)] }],
+    view: (info) => [{ columns: COLUMNS, rows: [statusRow({ peerRoles, ...info }, nameOf, scope)] }],
     reasons: failureReasons
   }
 }
@@ -89,12 +98,15 @@ interface PeerStatus {
   readonly error: string
 }
 
-function statusRow(info: GlobalPinInfo, nameOf: NameOf, scope: StatusScope): Cell[] {
+function statusRow(info: CountedPinInfo, nameOf: NameOf, scope: StatusScope): Cell[] {
   const entries = reportedStatuses(info, nameOf)
   const [reported = 'unknown'] =
-    SUMMARIES.find((statuses) => entries.some(({ status }) => statuses.includes(status))) ?? []
+    SUMMARIES.find((statuses) =>
+      entries.some(({ status }) => statuses.includes(status === NOT_COUNTED ? 'pinned' : status))
+    ) ?? []
   const missing = scope === 'local' || reported === 'sharded' ? [] : missingPeers(info)
-  const summary = missing.length === 0 ? reported : (INCOMPLETE[reported] ?? reported)
+  const isComplete = missing.length === 0 && entries.every(({ status }) => status !== NOT_COUNTED)
+  const summary = isComplete ? reported : (INCOMPLETE[reported] ?? reported)
   const absence = scope === 'filtered' ? 'no status (filtered out or down)' : 'no status (the peer may be down)'
   const holders = entries
     .filter(({ status }) => status !== 'remote')
@@ -102,7 +114,8 @@ function statusRow(info: GlobalPinInfo, nameOf: NameOf, scope: StatusScope): Cel
     .sort((a, b) => compareNames(a.name, b.name))
   const others = holders.filter((each) => !isHeld(each))
   const isUniform =
-    summary !== 'error' && holders.every(({ status }) => status === holders[0]?.status && status !== absence)
+    !['error', 'partial'].includes(summary) &&
+    holders.every(({ status }) => status === holders[0]?.status && status !== absence)
   const pinned = holders.length - others.length
   // A filter may have hidden the peers that store the content, so a count of 0 is shown as `?`.
   const count = `${scope === 'filtered' && missing.length > 0 && pinned === 0 ? '?' : pinned}/${holders.length}`
@@ -121,7 +134,18 @@ function statusRow(info: GlobalPinInfo, nameOf: NameOf, scope: StatusScope): Cel
   ]
 }
 
-function reportedStatuses({ peerMap, allocations }: GlobalPinInfo, nameOf: NameOf): PeerStatus[] {
+/** The reasons why complete replicas do not count, by peer. A pin for every peer needs no particular number. */
+function uncountedOf(info: CountedPinInfo): Map<string, string | undefined> {
+  const { count, replicas } = verdictOf({ replicationFactorMin: 1 }, info.allocations?.length ? replicasOf(info) : [])
+  const uncounted = replicas.filter(({ standing, evidence }) =>
+    standing === 'claimed' ? count === 0 : standing === 'shared' && evidence === 'held'
+  )
+  return new Map(uncounted.map(({ peer, standing }) => [peer, UNCOUNTED[standing]]))
+}
+
+function reportedStatuses(info: CountedPinInfo, nameOf: NameOf): PeerStatus[] {
+  const { peerMap, allocations } = info
+  const uncounted = uncountedOf(info)
   const all = Object.entries(peerMap)
   // A peer that is down reports an error for every pin, even for pins that are allocated elsewhere, so such errors are
   // hidden.
@@ -130,6 +154,8 @@ function reportedStatuses({ peerMap, allocations }: GlobalPinInfo, nameOf: NameO
   )
   return (allocated.length > 0 ? allocated : all).map(([peer, { peername, status, error }]) => {
     const name = peername === '' || peername === peer ? nameOf(peer) : peername
+    const reason = uncounted.get(peer)
+    if (reason !== undefined) return { name, status: NOT_COUNTED, error: reason }
     return { name, status, error: plainReason(error).replaceAll(peer, () => name) }
   })
 }

@@ -20,6 +20,7 @@ export interface Outcome {
   readonly causes: readonly string[]
 }
 
+const SHARED_ADVICE = 'Give each peer its own IPFS node, in ipfs_connector.ipfshttp.node_multiaddress, and restart it.'
 const TRUST_ADVICE =
   'To keep pins on trusted peers, set cluster.pin_only_on_trusted_peers. To rely on a peer, name it in --allocations.'
 
@@ -33,7 +34,8 @@ export function outcomeOf(info: CountedPinInfo, { target, limit, pin }: WaitGoal
   const peers = info.allocations?.length ? Object.keys(info.peerMap).length : replicas.length
   const replicationFactorMin = limit <= 0 ? minimum : Math.min(limit, Math.max(peers, minimum))
   const verdict = verdictOf({ replicationFactorMin, needsAll: limit <= 0 }, replicas)
-  const advice = verdict.count === 0 && peersWith(verdict, 'claimed').length > 0 ? [TRUST_ADVICE] : []
+  const advice = peersWith(verdict, 'shared').length > 0 ? [SHARED_ADVICE] : []
+  if (verdict.count === 0 && peersWith(verdict, 'claimed').length > 0) advice.push(TRUST_ADVICE)
   const progress = `pinned on ${verdict.count} of ${verdict.needed} peers`
   return { state: verdict.state, progress, causes: [...advice, ...obstaclesOf(verdict)] }
 }
