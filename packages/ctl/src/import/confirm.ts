@@ -28,13 +28,15 @@ export async function confirm(run: ImportRun): Promise<void> {
   report.progress('Checking replicas', 0)
   if (wait === undefined) return census.take(true)
   const signal = wait.timeout > 0 ? AbortSignal.timeout(wait.timeout) : undefined
-  for (let delay = MIN_DELAY; ; delay = Math.min(2 * delay, MAX_DELAY)) {
-    const before = performance.now()
-    // A listing can take longer than any fixed limit, so only the timer of the destination ends a request.
-    await untilReply(() => census.take(false), { signal }).catch((error: unknown) => {
+  // A listing can take longer than any fixed limit, so only the timer of the destination ends a request.
+  const take = (isFinal: boolean): Promise<void> =>
+    untilReply(() => census.take(isFinal), { signal }).catch((error: unknown) => {
       if (signal?.aborted !== true) throw error
       throw new ExitError('error : --wait-timeout has passed, and the peer does not respond', EXIT.timedOut)
     })
+  for (let delay = MIN_DELAY; ; delay = Math.min(2 * delay, MAX_DELAY)) {
+    const before = performance.now()
+    await take(false)
     const now = performance.now()
     report.progress('Replicating', counts.complete, counts.listed)
     if (counts.complete + run.failed.size === counts.listed) return
@@ -43,7 +45,7 @@ export async function confirm(run: ImportRun): Promise<void> {
     // pin.
     await sleep(Math.min(Math.max(delay, 3 * (now - before)), deadline - now))
   }
-  await census.take(true)
+  await take(true)
   if (counts.pending > 0)
     report.fail(`the wait ended with ${countOf(counts.pending)} pending. The peers keep fetching`, {
       status: EXIT.timedOut

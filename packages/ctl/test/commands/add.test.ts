@@ -25,7 +25,7 @@ async function add(
 ): Promise<{ status: number; stdout: string; requests: string }> {
   await using peer = await cannedPeer((request) => {
     if (request.startsWith('POST')) return { stream: [FIRST, LAST], ...(error === undefined ? {} : { error }) }
-    return { document: { cid: LAST.cid, replication_factor_min: -1 } }
+    return { document: { cid: LAST.cid, replication_factor_min: -1, peer_map: { peer: { status: 'pinned' } } } }
   })
   const { status, stdout } = await run([
     ...flags.filter((flag) => flag === '--enc=json'),

@@ -45,6 +45,8 @@ Raft, it counts toward the quorum until you remove it.
       const peer = await resolvePeer(client, args.peer)
       if (flags.cancel) return client.peerUncordon(peer, 'drain')
       if (!flags.status) await client.peerDrain(peer, { toMinimum: flags['to-minimum'] })
+      // A wait repeats failed requests, so it begins only once the peer has been reached.
+      else if (flags.wait) await client.peerDrainProgress(peer)
       const nameOf = await namesFor(client, output)
       const waited = flags.wait ? this.#wait(client, peer, nameOf, flags['wait-timeout']) : undefined
       output.print(drainPrinter(nameOf), await (waited ?? client.peerDrainProgress(peer)))
