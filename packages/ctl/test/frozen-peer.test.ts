@@ -51,15 +51,15 @@ describe('a frozen peer', () => {
     expect(other.requests).toEqual([])
   })
 
-  it('fails --wait', async () => {
-    await using peer = await cannedPeer(freezeAtStatus)
-    const { status, stderr } = await runWithStall(
-      ['--host', peer.host, 'pin', 'add', '--wait', CID],
-      peer,
-      /GET \/pins/
+  it('delays --wait until it recovers', async () => {
+    const pinned = { document: { cid: CID, peer_map: { [PEER]: { status: 'pinned' } } } }
+    const statusRequests = (): number => peer.requests.filter((each) => each.startsWith('GET /pins')).length
+    await using peer: CannedPeer = await cannedPeer((request) =>
+      statusRequests() > 1 ? pinned : freezeAtStatus(request)
     )
-    expect(status).toBe(1)
-    expect(stderr).toMatch(/^error waiting for pin status: .*no response for 60 seconds.*\nhint: The peer is frozen/)
+    const argv = ['--host', peer.host, 'pin', 'add', '--wait', CID]
+    expect(await runWithStall(argv, peer, /GET \/pins/)).toMatchObject({ status: 0 })
+    expect(statusRequests()).toBe(2)
   })
 
   it('delays only one poll of --wait if there is another host', async () => {

@@ -21,7 +21,8 @@ it.each([
 
 it.each([
   [[], [CID]],
-  [['unexpectedly_unpinned'], []]
+  [[{ status: 'unexpectedly_unpinned' }], []],
+  [[{ status: 'pin_error', acceptedLoss: 1 }], [CID]]
 ])('with the local statuses %j, reports the settled pins %j', async (statuses, expected) => {
   const serve = jest.fn<NodeLinkComponents['node']['serve']>()
   const pins = { reduced: 0, underReplicated: 0, unavailable: 0, uncertain: 0 }
@@ -31,7 +32,7 @@ it.each([
     waitingFor: jest.fn(),
     members: { safety: async () => ({ pins, erasure: { reduced: 0, critical: 0, lost: 0, unknown: 0 } }) },
     state: { list: () => [{ cid: parseCid(CID), timestamp: new Time(1) }] },
-    local: { list: () => [statuses] }
+    local: { list: () => [statuses.map((info) => ({ peers: [{ info }] }))] }
   }
   new NodeLink({ node: { serve }, cluster } as unknown as NodeLinkComponents).start()
   expect(await serve.mock.lastCall?.[0]?.settledPins(5000)).toEqual(expected)
