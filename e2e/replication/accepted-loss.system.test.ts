@@ -19,7 +19,7 @@ async function listed(peer: Peer, status: string): Promise<string[]> {
 }
 
 async function untilAccepted(peer: Peer, cid: string): Promise<void> {
-  await until(async () => /PINNED.*the loss of 1 block is accepted/.test(await run(peer, 'status', cid)))
+  await until(async () => /PIN_ERROR.*the loss of 1 block is accepted/.test(await run(peer, 'status', cid)))
 }
 
 async function followAcceptance(store: Store): Promise<void> {

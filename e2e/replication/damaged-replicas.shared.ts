@@ -240,7 +240,7 @@ export async function acceptLoss(cell: Cell): Promise<void> {
   await restart(target)
   await until(async () => (await target.ctl('health', 'checks')).code === 0)
   for (const cid of reachable) expect(await storesIntact(target, cid)).toBe(true)
-  expect(await run(target, 'status', text)).toMatch(/PINNED.*the loss of 1 block is accepted/)
+  expect(await run(target, 'status', text)).toMatch(/PIN_ERROR.*the loss of 1 block is accepted/)
   expect(await run(target, 'verify', text)).toContain('1 lost block (accepted)')
   if (reachable.length > 0) {
     const restored = join(bed.directory, 'restored')

@@ -116,7 +116,9 @@ needs('kubo', 'namespaces').describe('a damaged replica', () => {
       await upgrade(peer)
       await run(peer, 'verify', '--accept-loss', String(second))
       await run(peer, 'trash', 'restore', String(first))
-      await until(async () => (await run(peer, 'status')).match(/PINNED.*loss of 1 block is accepted/g)?.length === 2)
+      await until(
+        async () => (await run(peer, 'status')).match(/PIN_ERROR.*loss of 1 block is accepted/g)?.length === 2
+      )
     })
 
     it('becomes whole from a replica with other damage, whose loss cannot be accepted', async () => {
