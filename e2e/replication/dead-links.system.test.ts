@@ -87,7 +87,8 @@ it(
     const late = rawCid('arrives late').toString()
     await ctl(accepting, `pin add --no-status --mode=direct ${only(lost)} ${late}`)
     const dead = await pinDeadLink(accepting, only(lost))
-    for (const peer of [accepting, witness]) await untilNotFetched(peer, 2)
+    // The accepting peer polls last, and so learns that the witness watches the pins.
+    for (const peer of [witness, accepting]) await untilNotFetched(peer, 2)
     await accepting.stop()
     await putBlock(lost, 'arrives late')
     await ctl(lost, `recover --local ${late}`)

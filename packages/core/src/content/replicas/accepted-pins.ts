@@ -132,7 +132,8 @@ export class AcceptedPins implements Startable {
   /** Takes in the report of a peer, which the next one can replace before a {@link review}. */
   onReport(peer: PeerId, report: HolderState, latest: () => Holders): void {
     if (report.node !== 'up') return
-    const { log, completed } = this.#components
+    const { log, peerId, completed } = this.#components
+    if (peer !== peerId) for (const key of this.#unshared) if (report.accepted?.has(key)) this.#unshared.delete(key)
     const copied = [...(report.accepted?.keys() ?? [])].filter((key) => !this.has(key) && !completed.has(key))
     const mayHold = (key: string): boolean => !report.missing.has(key) && this.#pins.get(key)?.includes(peer) === true
     const keys = [...this.#pins.keys().filter(mayHold), ...(this.#pins.size < MAX_COPIED ? copied : [])]
