@@ -89,12 +89,8 @@ it.each([
   expect(await ctl(`pin add ${flags} ${newCid()}`)).toMatchObject({ status: 2, stderr: expect.stringMatching(text) })
 })
 
-it('refuses factors beside an erasure code, and for the role user', async () => {
+it('refuses factors for the role user', async () => {
   const { cid, file } = await added()
-  expect(await ctl(`add --redundancy standard --rmin 1 ${file}`)).toMatchObject({
-    status: 2,
-    stderr: expect.stringContaining('Omit either')
-  })
   const { token } = await served.user()
   const asUser = (line: string): Promise<Outcome> => ctlAt(served, line, { login: ['--force-http', '--token', token] })
   expect(await asUser(`pin add ${cid}`)).toMatchObject({ status: 0 })

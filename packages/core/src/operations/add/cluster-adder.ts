@@ -1,4 +1,4 @@
-import { ClusterError, defaultAddParams, hasFactors, pinWithOptions, quote, UNDEFINED_CID } from '@ipfs-cluster/api'
+import { ClusterError, defaultAddParams, pinWithOptions, quote, UNDEFINED_CID } from '@ipfs-cluster/api'
 import type {
   AddedOutput,
   AddParams,
@@ -260,11 +260,6 @@ export class ClusterAdder {
     { isRequested, signal }: AbortOptions & { isRequested: boolean }
   ): Promise<AddParams> {
     const { policies, pinning, peerId } = this.#components
-    if (requested.redundancy !== 'none' && hasFactors(requested))
-      throw new ClusterError(
-        'ERR_BAD_REQUEST',
-        'erasure coding stores shards instead of replicas. Omit either the redundancy or the replication factors'
-      )
     const params = await policies.select(requested, undefined, { signal })
     const policy = policies.find(policyNameOf(params))
     if (policy === undefined) return params

@@ -64,9 +64,7 @@ export function checkRepin(pin: Pin, existing: Pin): void {
  * @throws ClusterError `ERR_BAD_REQUEST` if the pin has replication options or is not recursive
  */
 export function checkCodedRepin(desired: Pin, rootPin: Pin): void {
-  if (desired.mode !== 'recursive')
-    throw new ClusterError('ERR_BAD_REQUEST', 'this CID is erasure-coded, so the pin mode does not apply. Omit it')
-  if (hasFactors(desired) || (desired.userAllocations ?? []).length > 0)
+  if (desired.mode !== 'recursive' || hasFactors(desired) || (desired.userAllocations ?? []).length > 0)
     throw new ClusterError('ERR_BAD_REQUEST', shardedRefusal(rootPin, desired))
 }
 
