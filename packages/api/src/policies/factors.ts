@@ -85,7 +85,7 @@ function explainPair(min: number, max: number, names: FactorNames): string | und
  * there are any.
  */
 export function replicationCommand(pin: Pin, given: GivenFactors): string {
-  const set = (flags: string): string => `ipfs-cluster-ctl pin set ${flags.trim()} ${cidToText(pin.cid)}`
+  const set = (flags: string): string => ['ipfs-cluster-ctl pin set', flags.trim(), cidToText(pin.cid)].join(' ')
   const policy = pin.metadata?.[POLICY_KEY] === undefined ? '' : "--policy ''"
   const factors = hasFactors(given) ? factorFlags(pin, given) : ''
   if (pin.type !== 'meta-pin') return set(`${policy} ${factors}`)

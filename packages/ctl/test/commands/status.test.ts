@@ -187,6 +187,7 @@ describe('status --watch', () => {
     const states = ['pinning', 'pinned']
     await using peer = await cannedPeer((request) => {
       if (request === 'GET /peers/known') return { document: [] }
+      if (request.endsWith('counted=true')) return { document: { cid: CID, peer_roles: {} } }
       const status = states.shift()
       return status === undefined
         ? { document: { code: 500, message: 'over' }, status: 500 }

@@ -45,16 +45,20 @@ Raft, it counts toward the quorum until you remove it.
       const peer = await resolvePeer(client, args.peer)
       if (flags.cancel) return client.peerUncordon(peer, 'drain')
       if (!flags.status) await client.peerDrain(peer, { toMinimum: flags['to-minimum'] })
-      // A wait repeats failed requests, so it begins only once the peer has been reached.
-      else if (flags.wait) await client.peerDrainProgress(peer)
       const nameOf = await namesFor(client, output)
-      const waited = flags.wait ? this.#wait(client, peer, nameOf, flags['wait-timeout']) : undefined
+      const limits = { timeout: flags['wait-timeout'], isFirstRequest: flags.status }
+      const waited = flags.wait ? this.#wait(client, peer, nameOf, limits) : undefined
       output.print(drainPrinter(nameOf), await (waited ?? client.peerDrainProgress(peer)))
     })
   }
 
   /** Waits until no pins are left on the peer, and prints each reason for a delay once. */
-  async #wait(client: ClusterClient, peer: PeerId, nameOf: NameOf, timeout: number): Promise<DrainProgressInfo> {
+  async #wait(
+    client: ClusterClient,
+    peer: PeerId,
+    nameOf: NameOf,
+    limits: { timeout: number; isFirstRequest: boolean }
+  ): Promise<DrainProgressInfo> {
     const line = new LiveLine(this.context.stderr)
     const reported = new Set<string>()
     const report = (reason: string, key = reason): void => {
@@ -66,7 +70,7 @@ Raft, it counts toward the quorum until you remove it.
     let last = { left: Infinity, at: 0 }
     return poll(
       'the drain',
-      { timeout, line },
+      { ...limits, line },
       (options) => client.peerDrainProgress(peer, options),
       (progress) => {
         if (progress.isInactive) throw new ExitError(`error : ${nextStep(progress, nameOf)}`, EXIT.refused)
