@@ -166,7 +166,7 @@ describe('after the removal of its holder, a pin', () => {
   it.each([
     ['has accepted it', watched, 'never_stored'],
     ['of an earlier version has accepted it', acceptor('b'), 'unavailable']
-  ])('has the right state if a peer that is gone too %s', async (_, report, state) => {
+  ])('has the right state if a peer that is down too %s', async (_, report, state) => {
     const store = scratchDatastore()
     const pins = await open(store, () => pinOn('b'), surroundings)
     pins.onReport('x', report, () => holdersOf({ x: report, b: UNKNOWN }))
