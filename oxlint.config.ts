@@ -68,7 +68,14 @@ const NO_PACKED_STATEMENTS = [
   }
 ]
 
-const RESTRICTED_SYNTAX = [...NO_COINED_WORDS, ...NO_PACKED_STATEMENTS]
+/** It is easy to multiply the counts of `statfs` by the wrong one of its two block sizes. */
+const NO_STATFS = {
+  selector:
+    ':matches(ImportSpecifier > .imported, MemberExpression > .property, Property > .key)[name=/^statfs(Sync)?$/]',
+  message: 'Measure a file system with diskSpace of @ipfs-cluster/runtime.'
+}
+
+const RESTRICTED_SYNTAX = [...NO_COINED_WORDS, ...NO_PACKED_STATEMENTS, NO_STATFS]
 
 /** A condition around `skip` hides a test on exactly the machines on which it is not noticed. */
 const NO_SKIPS = ['describe', 'it', 'test'].flatMap((object) =>

@@ -1,16 +1,7 @@
 import { execFileSync } from 'node:child_process'
-import {
-  closeSync,
-  ftruncateSync,
-  mkdirSync,
-  openSync,
-  renameSync,
-  rmSync,
-  statfsSync,
-  statSync,
-  writeFileSync
-} from 'node:fs'
+import { closeSync, ftruncateSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { diskSpace } from '@ipfs-cluster/runtime'
 import { Program, runProgram } from './process.ts'
 import { until } from './until.ts'
 
@@ -69,9 +60,9 @@ export class VirtualDisk implements Disposable {
 
   /** Takes all free space, as another program would. */
   async fill(): Promise<void> {
-    const { blocks, bsize } = statfsSync(this.path)
+    const { total } = await diskSpace(this.path)
     // It fails, and keeps what it has allocated.
-    await runProgram('fallocate', ['--length', String(blocks * bsize), this.#ballast])
+    await runProgram('fallocate', ['--length', String(total), this.#ballast])
   }
 
   /** Frees the space that {@link fill} has taken. */

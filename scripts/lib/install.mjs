@@ -2,6 +2,7 @@
 // the system's Node. install.d.mts documents the exports.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+// oxlint-disable-next-line eslint-js/no-restricted-syntax -- The packages are not installed yet.
 import { existsSync, readFileSync, rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
@@ -92,9 +93,9 @@ async function npmCi(directory, dev) {
 /** Returns the cause of a failed install with the next step, or undefined if the install is complete. */
 function diagnose(directory, dev, { status, log }) {
   const [missing] = findUninstalled(directory, { dev })
-  const { bavail, bsize } = statfsSync(directory)
+  const { bavail, frsize } = statfsSync(directory)
   // npm reports a file that it could not write as a warning, and can still exit with 0.
-  if (DISK_FULL.test(log) || (status === 0 && missing !== undefined && bavail * bsize < LOW_DISK_SPACE)) {
+  if (DISK_FULL.test(log) || (status === 0 && missing !== undefined && bavail * frsize < LOW_DISK_SPACE)) {
     return `the disk is full. Free 1.5 GB for ${directory} and the npm cache, then run the command again.`
   }
   if (status === null) return 'the install was interrupted. Run the command again.'

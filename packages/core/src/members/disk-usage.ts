@@ -1,5 +1,5 @@
-import { statfs } from 'node:fs/promises'
 import type { Datastore } from '@ipfs-cluster/datastore'
+import { diskSpace } from '@ipfs-cluster/runtime'
 
 /** Disk usage of the datastore, in bytes. */
 export interface DiskUsage {
@@ -22,11 +22,10 @@ export async function diskUsageOf(
 ): Promise<DiskUsage> {
   const [size, own, raft] = await Promise.all([
     datastore.approximateSize({ prefix: '/' }),
-    statfs(location),
-    statfs(raftDirectory)
+    diskSpace(location),
+    diskSpace(raftDirectory)
   ])
-  const { bavail, blocks, bsize } = raft.bavail * raft.bsize < own.bavail * own.bsize ? raft : own
-  return { datastore: size, free: bavail * bsize, total: blocks * bsize }
+  return { datastore: size, ...(raft.free < own.free ? raft : own) }
 }
 
 /** The state of the files of the datastore. */

@@ -1,4 +1,4 @@
-import { statfs } from 'node:fs/promises'
+import { diskSpace } from '@ipfs-cluster/runtime'
 import { ClassicLevel } from 'classic-level'
 import { codeOf, StartError } from '../errors.ts'
 
@@ -71,8 +71,8 @@ export class Database {
    * again.
    */
   async #reopen(): Promise<void> {
-    const { bavail, bsize } = await statfs(this.path)
-    if (bavail * bsize < MIN_FREE_BYTES) throw this.#failure
+    const { free } = await diskSpace(this.path)
+    if (free < MIN_FREE_BYTES) throw this.#failure
     await this.#level.close()
     await this.#level.open()
     this.#failure = undefined

@@ -1,8 +1,8 @@
 import { statSync } from 'node:fs'
-import type { Stats, StatsFs } from 'node:fs'
-import { mkdir, open, readdir, readFile, rename, stat, statfs, unlink } from 'node:fs/promises'
+import type { Stats } from 'node:fs'
+import { mkdir, open, readdir, readFile, rename, stat, unlink } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
-import { replaceFile, syncDirectory } from '@ipfs-cluster/runtime'
+import { diskSpace, replaceFile, syncDirectory } from '@ipfs-cluster/runtime'
 import { codeOf } from '../errors.ts'
 
 /** Every file operation on the directory of the blocks. The tests make each of them fail in turn. */
@@ -19,7 +19,7 @@ export const disk = {
   stat: (path: string): Promise<Stats> => stat(path),
   // The call is synchronous: a starting node makes it for each file, and a worker thread costs many times as much.
   size: async (path: string): Promise<number> => statSync(path).size,
-  statfs: (path: string): Promise<StatsFs> => statfs(path),
+  space: diskSpace,
   readdir: (path: string): Promise<string[]> => readdir(path),
   mkdir: (path: string): Promise<unknown> => mkdir(path, { recursive: true }),
   rename: (from: string, to: string): Promise<void> => rename(from, to),

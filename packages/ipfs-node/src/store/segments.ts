@@ -206,10 +206,10 @@ export class Segments {
 
   /** Free bytes of the file system, less the reserve. */
   async available(): Promise<number> {
-    const { bavail, blocks, bsize } = await disk.statfs(this.#init.directory)
+    const { free, total } = await disk.space(this.#init.directory)
     const { share, min, max } = DISK_RESERVE
-    const reserve = this.#init.reserve ?? Math.min(max, Math.max(min, Math.ceil(blocks * bsize * share)))
-    return Math.max(0, bavail * bsize - reserve)
+    const reserve = this.#init.reserve ?? Math.min(max, Math.max(min, Math.ceil(total * share)))
+    return Math.max(0, free - reserve)
   }
 
   async #begin(): Promise<Segment> {

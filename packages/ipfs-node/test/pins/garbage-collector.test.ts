@@ -1,6 +1,7 @@
-import { readdir, statfs, utimes } from 'node:fs/promises'
+import { readdir, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codecByCode } from '@ipfs-cluster/dag/read'
+import { diskSpace } from '@ipfs-cluster/runtime'
 import { openStore } from '@ipfs-cluster/testing/ipfs-node/store/support'
 import {
   after,
@@ -235,10 +236,9 @@ describe('the capacity of a node', () => {
   const storageMax = async ({ client }: TestNode): Promise<number> => Number((await client.repo.stat()).storageMax)
 
   it('is the free space of its file system less the reserve, even with a higher limit', async () => {
-    const { bavail, bsize } = await statfs(await temporaryDirectory())
+    const { free } = await diskSpace(await temporaryDirectory())
     // Other programs write to the same file system.
-    const free = bavail * bsize
-    const diskReserve = Math.floor((bavail * bsize) / 2)
+    const diskReserve = Math.floor(free / 2)
     const capacity = await storageMax(await startNode({ diskReserve, storageLimit: 2 * free }))
     expect(Math.abs(capacity - diskReserve)).toBeLessThan(free / 4)
     expect(await storageMax(await startNode({ diskReserve: 2 * free }))).toBe(0)

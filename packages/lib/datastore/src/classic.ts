@@ -1,6 +1,7 @@
-import { mkdir, statfs } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
+import { diskSpace } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Histogram } from '@ipfs-cluster/runtime'
 import { ClassicLevel } from 'classic-level'
 import {
@@ -192,7 +193,6 @@ export class ClassicDatastore extends LevelDatastore<ClassicLevel<string, Uint8A
   }
 
   async #freeBytes(): Promise<number> {
-    const { bavail, bsize } = await statfs(this.location)
-    return bavail * bsize
+    return (await diskSpace(this.location)).free
   }
 }

@@ -1,7 +1,7 @@
-import { stat, statfs } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { MIN_FREE_DISK } from '@ipfs-cluster/core/internal-do-not-import/health'
 import { adviceFor, checkCurrent, findDatastore, hasOtherWriters, StoreGuard } from '@ipfs-cluster/daemon'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { diskSpace, messageOf } from '@ipfs-cluster/runtime'
 import { fail, ok, warn } from './finding.ts'
 import type { Finding, CheckContext } from './finding.ts'
 
@@ -29,8 +29,7 @@ export async function checkModes({ directory }: CheckContext): Promise<Finding[]
 /** Checks that the pinset can grow. */
 export async function checkDisk({ directory }: CheckContext): Promise<Finding[]> {
   try {
-    const { bavail, bsize } = await statfs(directory.path)
-    const free = bavail * bsize
+    const { free } = await diskSpace(directory.path)
     const message = `${Math.floor(free / MIB)} MiB free in ${directory.path}`
     if (free < NO_SPACE)
       return [fail('disk', message, 'Free disk space now. The peer cannot store pinset changes on a full disk.')]
