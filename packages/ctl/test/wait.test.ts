@@ -76,6 +76,16 @@ it.each([
   expect(outcomeOf(status, { target: 'pinned', limit }).state).toBe(expected)
 })
 
+it.each([
+  [['pin_error', 'pinned', 'pinned'], 'unknown'],
+  [['pinning', 'pinned', 'pinned'], 'pending'],
+  [['pinned', 'pinning', 'pinned'], 'stored']
+] as const)('a limit that needs followers still needs a trusted replica: %j is %s', (statuses, expected) => {
+  const peerRoles = { [PEERS[1]!]: 'untrusted', [PEERS[2]!]: 'supplementary' } as const
+  const status = { ...info(...statuses), allocations: [], peerRoles }
+  expect(outcomeOf(status, { target: 'pinned', limit: 2 }).state).toBe(expected)
+})
+
 describe('pin add --wait', () => {
   const pinning = ['pinning', 'pinned', 'pinned']
   const pinned = ['pinned', 'pinned', 'pinned']

@@ -51,15 +51,21 @@ export type ReportedPin = AllocatedPin & {
   readonly peerRoles?: Readonly<Record<PeerId, PeerRole>> | undefined
 }
 
+interface ReplicaOptions extends EvidenceOptions {
+  /** Includes the peers whose roles would exclude them. Their replicas stay untrusted. @default false */
+  readonly includesFollowers?: boolean
+}
+
 /** The replicas that count in the status of a pin. An allocated peer without a status is `unknown`. */
-export function replicasOf(info: ReportedPin, options?: EvidenceOptions): Replica[] {
+export function replicasOf(info: ReportedPin, options: ReplicaOptions = {}): Replica[] {
   const { allocations, peerMap, peerRoles } = info
   // A Go peer reports no roles. There, only the status `remote` shows that a volunteer skips a pin for every peer.
-  const isOrdinary = (peer: PeerId): boolean => (peerRoles ? !peerRoles[peer] : peerMap[peer]?.status !== 'remote')
+  const isOrdinary = (peer: PeerId): boolean =>
+    peerRoles && !options.includesFollowers ? !peerRoles[peer] : peerMap[peer]?.status !== 'remote'
   return [...new Set(allocations?.length ? allocations : Object.keys(peerMap).filter(isOrdinary))].flatMap((peer) => {
     const role = peerRoles?.[peer] ?? 'optional'
     const isTrusted = role === 'optional' || controlOf(info).chosen?.includes(peer) === true
-    if (!isTrusted && role !== 'untrusted') return []
+    if (!isTrusted && role !== 'untrusted' && !options.includesFollowers) return []
     const { status = 'no status', error = '', ipfsPeerId: node = '', peername: name = '' } = peerMap[peer] ?? {}
     const evidence = evidenceOf(peerMap[peer], options)
     return { peer, node, isTrusted, evidence, name, reason: plainReason(error) || status }

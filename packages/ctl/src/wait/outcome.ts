@@ -29,8 +29,8 @@ export function outcomeOf(info: CountedPinInfo, { target, limit, pin }: WaitGoal
   if (info.shards) return { ...info.shards, progress: info.shards.reason, causes: [info.shards.reason] }
   const minimum = pin?.replicationFactorMin ?? 0
   // A higher `--wait-limit` waits for the replicas of followers too. As in the Go release, it ends at all peers.
-  const isRaised = limit > Math.max(replicasOf(info).length, minimum)
-  const replicas = replicasOf(isRaised ? { ...info, peerRoles: undefined } : info)
+  const includesFollowers = limit > Math.max(replicasOf(info).length, minimum)
+  const replicas = replicasOf(info, { includesFollowers })
   const peers = info.allocations?.length ? Object.keys(info.peerMap).length : replicas.length
   const replicationFactorMin = limit <= 0 ? minimum : Math.min(limit, Math.max(peers, minimum))
   const verdict = verdictOf({ replicationFactorMin, needsAll: limit <= 0 }, replicas)
