@@ -35,6 +35,7 @@ async function followAcceptance(store: Store): Promise<void> {
   await run(peer, 'verify', '--accept-loss', first)
   for (const cid of [first, second]) await untilAccepted(peer, cid)
   await until(async () => (await unavailable(peer)) === 0)
+  await until(async () => (await peer.ctl('overview')).stdout.includes('2 with an accepted loss'))
   // The namespace of Kubo does not forward the port of this API.
   if (store === 'embedded') {
     await until(async () => (await listed(peer, 'failed')).length === 2)

@@ -30,6 +30,10 @@ describe('the verdict', () => {
     ],
     [{ neverStored: 10 }, { kind: 'empty' }],
     [
+      { complete: 9, acceptedLoss: 1 },
+      { kind: 'acceptedLoss', pins: 1 }
+    ],
+    [
       { complete: 8, reduced: 2 },
       { kind: 'reduced', pins: 2 }
     ],

@@ -34,6 +34,11 @@ export const PinsOverview = struct('PinsOverview', {
   everywhere: field('everywhere', integer),
   /** Number of pins that are allocated to specific peers and have all their replicas. */
   complete: field('complete', integer),
+  /**
+   * Number of pins that have all their replicas, but lack blocks whose loss is accepted. They raise no alarm, and are
+   * not included in `complete` or `everywhere`. Omitted if there are none.
+   */
+  acceptedLoss: optional('accepted_loss', absentable(integer)),
   /** Number of pins that have at least their minimum number of replicas, but fewer than were allocated. */
   reduced: field('reduced', integer),
   /** Number of pins that have at least one replica, but fewer than their minimum. */

@@ -3,7 +3,10 @@ import type { HealthCheck, Overview } from '@ipfs-cluster/api'
 /** The answer to "is my data safe?": the worst health of any pin. */
 export type Verdict =
   | { readonly kind: 'empty' }
-  | { readonly kind: 'safe' | 'uncertain' | 'reduced' | 'atRisk' | 'unavailable'; readonly pins: number }
+  | {
+      readonly kind: 'safe' | 'acceptedLoss' | 'uncertain' | 'reduced' | 'atRisk' | 'unavailable'
+      readonly pins: number
+    }
 
 /** Health of a pin, whether it is replicated or erasure-coded. */
 export type Health = Exclude<Verdict['kind'], 'empty'>
@@ -20,18 +23,20 @@ const SEVERITIES = ['critical', 'warning', 'unknown', 'ok'] as const
 const SEVERITY_OF: Readonly<Record<Verdict['kind'], Severity>> = {
   empty: 'ok',
   safe: 'ok',
+  acceptedLoss: 'ok',
   reduced: 'ok',
   uncertain: 'unknown',
   atRisk: 'warning',
   unavailable: 'critical'
 }
 
-const WORST_FIRST = ['unavailable', 'atRisk', 'uncertain', 'reduced', 'safe'] as const
+const WORST_FIRST = ['unavailable', 'atRisk', 'uncertain', 'reduced', 'acceptedLoss', 'safe'] as const
 
 /** Counts the stored pins by health, the best first. A pin of unknown health never counts as safe. */
 export function pinsByHealth({ pins, erasure }: Pick<Overview, 'pins' | 'erasure'>): Record<Health, number> {
   const coded = erasure ?? { total: 0, reduced: 0, critical: 0, lost: 0, unknown: 0 }
   const others = {
+    acceptedLoss: pins.acceptedLoss ?? 0,
     reduced: pins.reduced + coded.reduced,
     uncertain: pins.uncertain + coded.unknown,
     atRisk: pins.underReplicated + coded.critical,

@@ -66,6 +66,7 @@ export function registerGauges(metrics: Metrics, components: GaugesComponents): 
   gauge('pins_never_stored', async () => (await safety()).pins.neverStored)
   gauge('pins_never_stored_errors', () => useCases.neverStoredFailures())
   gauge('pins_under_replicated', async () => (await safety()).underReplicated)
+  gauge('pins_accepted_loss', async () => (await safety()).pins.acceptedLoss ?? 0)
   gauge('pins_uncertain', async () => (await safety()).pins.uncertain)
   gauge('pins_untrusted_only', async () => (await safety()).pins.untrusted.only)
   gauge('replicas_untrusted', async () => (await safety()).pins.untrusted.replicas)

@@ -20,6 +20,7 @@ groups:
 
   - on every peer: The pin is replicated to all trusted peers that are up.
   - healthy: The pin has all of its replicas.
+  - accepted loss: All replicas exist, but lack blocks whose loss is accepted.
   - reduced redundancy: Some replicas are missing, but the minimum is met.
   - under-replicated: The pin has fewer replicas than its minimum.
   - unavailable: No replica is available.

@@ -42,6 +42,10 @@ export const FAMILY_GROUPS: Readonly<Record<string, Readonly<Record<string, Fami
         'Number of pins with fewer replicas than their minimum, plus erasure-coded pins that cannot tolerate ' +
         'another peer failure.'
     },
+    ipfscluster_pins_accepted_loss: {
+      type: 'gauge',
+      help: 'Number of pins that have all their replicas, but lack blocks whose loss is accepted.'
+    },
     ipfscluster_pins_uncertain: {
       type: 'gauge',
       help:

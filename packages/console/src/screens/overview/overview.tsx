@@ -26,6 +26,7 @@ import { Work } from './work.tsx'
 
 const HEALTH_LABELS = {
   safe: 'healthy',
+  acceptedLoss: 'with an accepted loss',
   reduced: 'with reduced redundancy',
   uncertain: 'unknown',
   atRisk: 'under-replicated',
@@ -144,6 +145,8 @@ function sentenceOf(verdict: Verdict, { pins }: Overview): string {
       return pins.neverStored > 0 ? 'Nothing is stored yet.' : 'Nothing is pinned yet.'
     case 'safe':
       return `${counted(verdict.pins, 'pin is', 'pins are')} fully replicated.`
+    case 'acceptedLoss':
+      return `${counted(verdict.pins, 'pin lacks', 'pins lack')} blocks whose loss is accepted.`
     case 'reduced':
       return `${counted(verdict.pins, 'pin has', 'pins have')} fewer replicas than desired.`
     case 'uncertain':

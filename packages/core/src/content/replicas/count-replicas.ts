@@ -74,7 +74,8 @@ export async function countReplicas(
     const possible = [...left.held, ...left.presumed, ...left.unknown]
     if (possible.length > 0 && possible.every((peer) => holders.untrusted?.peers.has(peer))) untrusted.only += count
     const isAffected = affectsAll || possibleOf(left) < possibleOf(now)
-    tally.add({ replicas: left, count, isEverywhere: isPinnedEverywhere(placement), isAffected })
+    const hasAcceptedLoss = key !== undefined && holders.hasAcceptedLoss(key)
+    tally.add({ replicas: left, count, isEverywhere: isPinnedEverywhere(placement), isAffected, hasAcceptedLoss })
   }
   if (uncounted > 0) tally.addUncounted(uncounted, await uncountedLosses(state, allocations, after, options))
   const reports = holders.reliable().values()
@@ -241,6 +242,7 @@ interface Counted {
   readonly isEverywhere: boolean
   /** False if the pins keep all of their replicas in the loss that is assessed. */
   readonly isAffected: boolean
+  readonly hasAcceptedLoss?: boolean
 }
 
 /** Returns a sort key that is smallest for the pins that are most at risk without their presumed replicas. */
@@ -256,9 +258,10 @@ function marginOf({ replicas: { held, min, wanted }, isAffected }: Counted): num
  * because all missing replicas may belong to the pins of any one state.
  */
 class Tally {
-  readonly #counts: Record<ReplicationState | 'complete' | 'everywhere', number> = {
+  readonly #counts: Record<ReplicationState | 'complete' | 'everywhere' | 'acceptedLoss', number> = {
     everywhere: 0,
     complete: 0,
+    acceptedLoss: 0,
     reduced: 0,
     under_replicated: 0,
     unavailable: 0,
@@ -299,18 +302,21 @@ class Tally {
         this.#count({ ...pins, count: pins.count - doubtful }, true)
       }
     }
-    const { under_replicated: underReplicated, never_stored: neverStored, ...counts } = this.#counts
+    const { under_replicated: underReplicated, never_stored: neverStored, acceptedLoss, ...counts } = this.#counts
     const total = Object.values(this.#counts).reduce((sum, count) => sum + count, 0)
     const pins = { ...counts, underReplicated, neverStored, total, byReplicas: this.#byReplicas }
-    return { pins, possiblyUnavailable: this.#possiblyUnavailable }
+    return {
+      pins: { ...pins, ...(acceptedLoss > 0 && { acceptedLoss }) },
+      possiblyUnavailable: this.#possiblyUnavailable
+    }
   }
 
-  #count({ replicas, count, isEverywhere, isAffected }: Counted, isPresuming: boolean): void {
+  #count({ replicas, count, isEverywhere, isAffected, hasAcceptedLoss }: Counted, isPresuming: boolean): void {
     if (count === 0) return
     const state = replicationStateOf(replicas, isPresuming)
     const known = replicas.held.length + (isPresuming ? replicas.presumed.length : 0)
     const shown = state === 'complete' && isEverywhere ? 'everywhere' : state
-    this.#counts[shown] += count
+    this.#counts[state === 'complete' && hasAcceptedLoss ? 'acceptedLoss' : shown] += count
     if (!['uncertain', 'everywhere', 'never_stored'].includes(shown))
       this.#byReplicas[known] = (this.#byReplicas[known] ?? 0) + count
     if (shown === 'uncertain' && known === 0 && isAffected) this.#possiblyUnavailable += count

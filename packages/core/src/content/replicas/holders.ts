@@ -85,7 +85,8 @@ export class Holders {
         state.unverified,
         state.retained,
         state.provisional ?? [],
-        state.damaged ?? []
+        state.damaged ?? [],
+        state.acceptedLoss ?? []
       ])
         for (const key of listed) keys.add(key)
       for (const [key, past] of state.accepted ?? []) if (hasRemovedHolder(past)) keys.add(key)

@@ -311,3 +311,13 @@ describe('findLastReplicas, for a drained peer that is down', () => {
     expect(await count(state, [C], [])).toBe(0)
   })
 })
+
+it('does not count a pin with an accepted loss as healthy', async () => {
+  const state = new FakeState()
+  state.put(testPin(testCid(1), allocated([A, B])))
+  state.put(testPin(testCid(2), allocated([A, B])))
+  state.put(testPin(testCid(3), { replicationFactorMin: -1, replicationFactorMax: -1, allocations: [] }))
+  const report = nodeUp({ acceptedLoss: new Set([keyOf(2), keyOf(3)]) })
+  const { pins } = await countReplicas(state, holdersOf({ [A]: report, [B]: report }))
+  expect(pins).toMatchObject({ total: 3, complete: 1, everywhere: 0, acceptedLoss: 2, unavailable: 0 })
+})

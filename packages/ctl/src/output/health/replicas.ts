@@ -5,10 +5,11 @@ const NO_CODED_PINS: CodedOverview = { total: 0, reduced: 0, critical: 0, lost: 
 
 /** Number of pins by their replicas. */
 export function pinsSummary(pins: PinsOverview): string[] {
-  const { doubted = 0 } = pins
+  const { doubted = 0, acceptedLoss = 0 } = pins
   const counts = listCounts([
     [pins.everywhere, 'on every peer'],
     [pins.complete, 'healthy'],
+    [acceptedLoss, 'with an accepted loss'],
     [pins.reduced, 'with reduced redundancy'],
     [pins.underReplicated, 'under-replicated'],
     [pins.unavailable, 'unavailable'],

@@ -893,6 +893,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "PinsOverview.allocated_everywhere": "Number of pins allocated to every peer. These pins are also included in the other counts.",
   "PinsOverview.everywhere": "Number of pins that are allocated to every peer and stored on all trusted peers that are up.",
   "PinsOverview.complete": "Number of pins that are allocated to specific peers and have all their replicas.",
+  "PinsOverview.accepted_loss": "Number of pins that have all their replicas, but lack blocks whose loss is accepted. They raise no alarm, and are not included in `complete` or `everywhere`. Omitted if there are none.",
   "PinsOverview.reduced": "Number of pins that have at least their minimum number of replicas, but fewer than were allocated.",
   "PinsOverview.under_replicated": "Number of pins that have at least one replica, but fewer than their minimum.",
   "PinsOverview.unavailable": "Number of pins that have no replica, although they were stored before, or may have been.",
