@@ -22,7 +22,7 @@ x-settings: &settings
   CLUSTER_TRASHRETENTION: ${CLUSTER_TRASHRETENTION:-24h}
 
 x-kubo: &kubo
-  image: ${KUBO_IMAGE:-ipfs/kubo:v0.40.1}
+  image: ${KUBO_IMAGE:-ipfs/kubo:v0.43.2}
   restart: unless-stopped
 
 services:

@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { parse } from 'yaml'
 import { root } from '../lib/project.ts'
 import { NAMES } from '../lib/release/names.ts'
-import { KUBO_VERSION } from '../lib/testing/prerequisites.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
@@ -16,10 +15,10 @@ function imagesOf(path: string): string[] {
   return [...new Set(Object.values(services).map(({ image }) => image))]
 }
 
-it('the chart and the Compose file use the Kubo of the tests', () => {
-  expect(chart.ipfs.image).toMatchObject({ repository: 'ipfs/kubo', tag: `v${KUBO_VERSION}` })
+it('the chart and the Compose file use the same release of Kubo', () => {
+  expect(chart.ipfs.image).toMatchObject({ repository: 'ipfs/kubo', tag: expect.stringMatching(/^v\d+\.\d+\.\d+$/) })
   const images = imagesOf('compose.yaml').filter((image) => image.includes('kubo'))
-  expect(images).toEqual([`\${KUBO_IMAGE:-ipfs/kubo:v${KUBO_VERSION}}`])
+  expect(images).toEqual([`\${KUBO_IMAGE:-ipfs/kubo:${chart.ipfs.image.tag}}`])
 })
 
 it('the chart uses the published image', () => {

@@ -164,7 +164,7 @@ ipfs:
   embedded: false
   image:
     repository: ipfs/kubo
-    tag: v0.40.1
+    tag: v0.43.2
     pullPolicy: IfNotPresent
   # -- Kubo configuration profile to pass to `ipfs init`, such as `server` or `pebbleds`.
   profile: ''

@@ -10,8 +10,8 @@ import { findBun, installTool, isInstalled, toolDirectory } from '../tools.ts'
 /** Directory, relative to the repository, for tools that Debian does not package. Each has a subdirectory. */
 const TOOLS = '.tools'
 
-/** The Kubo of the tests, the Helm chart and the Compose file. */
-export const KUBO_VERSION = '0.40.1'
+/** The newest Kubo on conda-forge. The Helm chart and the Compose file can have a later one. */
+const KUBO_VERSION = '0.40.1'
 
 /** Full hash of the commit that the gate upgrades from. See docs/dev/releasing.md#the-previous-main. */
 const PREVIOUS_MAIN = '65a8d08d594e0091d778498dcfcf033af636ede1'
