@@ -131,6 +131,8 @@ export class KuboRpc {
     onData: ((chunk: Buffer) => void) | undefined
   ): Promise<CollectedResponse> {
     const timeout = this.#timeoutOf(path, options)
+    // The caller's own timeout can have ended already, and would then emit no event.
+    timeout.signal.throwIfAborted()
     const collector = new ResponseCollector({ limits: RESPONSE_LIMITS, onData })
     this.#pool.dispatch({ method: 'POST', path: API + path, headers: this.#headers() }, collector)
     const onAbort = (): void => collector.cancel(timeout.signal.reason as Error)

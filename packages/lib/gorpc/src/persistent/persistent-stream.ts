@@ -53,6 +53,9 @@ export class PersistentStream {
   begin(): ByteStream {
     this.#isReceiving = true
     this.#exchange = new Exchange(this.#carrier)
+    // A broken stream still yields its buffered frames, which can begin an exchange. No later event would end it.
+    const { broken } = this.#stream
+    if (broken.aborted) this.#exchange.fail(broken.reason)
     return this.#exchange
   }
 
@@ -78,6 +81,8 @@ export class PersistentStream {
       this.closeIfIdle()
     } catch (err) {
       this.#stream.abort(toError(err))
+      // A stream that was broken from the start emits no event.
+      this.#onClosed()
     }
   }
 

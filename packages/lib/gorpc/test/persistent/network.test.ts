@@ -16,12 +16,15 @@ let isSupported: boolean
 let connection: string
 /** Answers the calls that hang. */
 let release: (() => void)[]
+/** Number of streaming calls that the server is running. */
+let streaming: number
 
 beforeEach(async () => {
   network = new MemoryNetwork()
   isSupported = true
   connection = 'first'
   release = []
+  streaming = 0
   const persistent = (peer: string): ReturnType<typeof persistentNetwork> =>
     persistentNetwork({ network: network.of(peer), supports: () => isSupported, connectionId: () => connection })
   server = rpcServer()({
@@ -35,7 +38,12 @@ beforeEach(async () => {
           return argument
         },
         async *St(args) {
-          for await (const argument of args) yield argument
+          streaming++
+          try {
+            for await (const argument of args) yield argument
+          } finally {
+            streaming--
+          }
         }
       })
     ]
@@ -105,6 +113,17 @@ describe('calls between peers with persistent streams', () => {
     await expect(aborted).rejects.toThrow('changed my mind')
     expect(await client.call(PEER, Slow.Do, 'next')).toBe('next')
     expect(opened()).toBe(2)
+  })
+
+  it('do not stay open if the reset arrives together with the request', async () => {
+    const request = '1582a44e616d65a4536c6f77a64d6574686f64a25374'
+    for (let i = 0; i <= MAX_SERVED_PER_PEER; i++) {
+      const stream = await network.of(OTHER_PEER).open(PEER, PERSISTENT_PREFIX + RPC_PROTOCOL)
+      void stream.write(Buffer.from(request, 'hex'))
+      stream.abort(new Error('changed my mind'))
+    }
+    expect(await client.call(PEER, Slow.Do, 'next')).toBe('next')
+    expect(streaming).toBe(0)
   })
 
   it('can be repeated after the server has stopped and started', async () => {
