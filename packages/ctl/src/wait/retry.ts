@@ -18,7 +18,7 @@ const GATEWAY_STATUSES = new Set([502, 503, 504])
 export class NoReplyError extends ExitError {
   constructor(cause: unknown) {
     super(`the peer has not replied for 5 minutes: ${escapeControls(messageOf(cause))}`, 1, {
-      hints: ['The request was accepted, so the cluster may still complete it. Check the peer, and the network.']
+      hints: ['The cluster may still complete the work. Check the peer, and the network.']
     })
   }
 }
