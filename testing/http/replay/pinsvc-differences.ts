@@ -32,6 +32,11 @@ export const PINSVC_DIFFERENCES: readonly Difference[] = [
     }
   },
   {
+    reason: 'A pin that needs a peer whose IPFS node is down is still being pinned, since the others have replicas',
+    cases: ['ipfsdown-pinsvc'],
+    correct: (response) => withBody(response, response.body.replace('"status":"failed"', '"status":"pinning"'))
+  },
+  {
     reason: 'The status of a request to pin is 202',
     cases: ({ request, response }) => request.method === 'POST' && response.body.includes('"requestid"'),
     correct: (response) => ({ ...response, status: response.status === 200 ? 202 : response.status })
