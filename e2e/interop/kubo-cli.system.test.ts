@@ -16,7 +16,15 @@ import type { Peer } from '../harness/peer.ts'
 import { runProgram } from '../harness/process.ts'
 import type { Outcome } from '../harness/process.ts'
 import { proxyPort } from '../api/proxy.shared.ts'
-import { CONVERSIONS, FAILING, INVALID_CONVERSIONS, OWN_STATE, REFUSED, SAME } from './kubo-commands.shared.ts'
+import {
+  CONVERSIONS,
+  FAILING,
+  INVALID_CONVERSIONS,
+  OWN_STATE,
+  REFUSED,
+  SAME,
+  SAME_IF_KNOWN
+} from './kubo-commands.shared.ts'
 import { files, flatten, objectsOf, rpc, store } from './kubo-rpc.shared.ts'
 import type { Command } from './kubo-rpc.shared.ts'
 
@@ -168,7 +176,7 @@ needs('kubo', 'namespaces').describe('a peer with the embedded node, compared wi
   afterAll(() => stack.disposeAsync())
 
   it('is tested with every option of every command that the node runs', () => {
-    const lines = [...SAME, ...Object.keys(OWN_STATE), ...Object.keys(REFUSED), 'swarm connect']
+    const lines = [...SAME, ...SAME_IF_KNOWN, ...Object.keys(OWN_STATE), ...Object.keys(REFUSED), 'swarm connect']
     const served: Partial<Record<string, OptionRules>> = COMMAND_OPTIONS
     const untested = [...commands].flatMap(([command, options]) => {
       if (!(command in COMMANDS)) return []
@@ -218,6 +226,20 @@ needs('kubo', 'namespaces').describe('a peer with the embedded node, compared wi
     const [ours, kubos] = await runOnBoth(line)
     expect(kubos).toMatchObject({ code: 0 })
     expect(ours).toEqual(kubos)
+  })
+
+  it.each(SAME_IF_KNOWN)('prints the same as a Kubo that has the options of: %s', async (line) => {
+    const [ours, kubos] = await runOnBoth(line)
+    expect(kubos.code === 0 || kubos.stderr.includes('unknown option')).toBe(true)
+    expect(ours).toEqual(kubos)
+  })
+
+  // Kubo 0.40 accepts both, and Kubo 0.43 neither.
+  it('accepts an integer that is too long, and refuses NaN', async () => {
+    const put = (hex: string): string => `dag put --input-codec=dag-cbor < 0x${hex}`
+    expect(await convert(peer.ipfsProxy, put('1801'))).toBe(await convert(kubo.rpc, put('01')))
+    const { code, stderr } = await run(proxyPort(peer), put('f97e00'))
+    expect([code, stderr]).toEqual([1, expect.stringContaining('does not have the number NaN')])
   })
 
   it.each(CONVERSIONS)('returns the same bytes for: %s', async (line) => {

@@ -13,8 +13,8 @@ const JSON_VALUES = [
   '[]'
 ]
 const INVALID_JSON = ['9223372036854775808', '1e400', '{"a":1,"a":2}', '{"/":"x"}', '1 2', '']
-/** A float of 16 bits, the largest integer, an integer that is too long, unsorted keys, a byte order mark, and a link. */
-const CBOR_VALUES = ['f94000', '1bffffffffffffffff', '1801', 'a2616201616102', '64efbbbf61', 'd82a450001550000']
+/** A float of 16 bits, the largest integer, unsorted keys, a byte order mark, and a link. */
+const CBOR_VALUES = ['f94000', '1bffffffffffffffff', 'a2616201616102', '64efbbbf61', 'd82a450001550000']
 const PB =
   '{"Data":{"/":{"bytes":"CAE"}},"Links":[{"Hash":{"/":"bafkqaaa"},"Name":"b"},{"Hash":{"/":"bafkqaaa"},"Name":"a","Tsize":1}]}'
 const CODECS = ['dag-cbor', 'dag-json', 'cbor', 'json']
@@ -71,6 +71,12 @@ export const SAME: readonly string[] = [
   'resolve --cid-base=base32 $TREE/a',
   'swarm disconnect /p2p/12D3KooWJYeYrbKAhxF46izqpN5vdt8u1TLb8Fz8f8fRAqTnwTCd',
   'version --number --commit --repo --all'
+]
+
+/** Like {@link SAME}, with options that the oldest Kubo of the tests lacks. */
+export const SAME_IF_KNOWN: readonly string[] = [
+  'dag export --progress=false --local-only $PARTIAL',
+  'ls --human --sort-size $TREE/sub $TREE'
 ]
 
 /** The same bytes result from these. They are sent as HTTP requests, which is faster than starting the CLI. */
@@ -143,7 +149,6 @@ export const REFUSED: Readonly<Record<string, RegExp>> = {
   'dag import --pin-roots=false --fast-provide-root < $CAR': /announces new pins/,
   'dag import --pin-roots=false --fast-provide-wait --fast-provide-root=false < $CAR': /announces new pins/,
   'dag put --input-codec=dag-cbor < 0x61ff': /not valid UTF-8/,
-  'dag put --input-codec=dag-cbor < 0xf97e00': /does not have the number NaN/,
   'files stat /': /no mutable file system/,
   'name resolve --recursive=false site.example': /always resolves a name to a CID/,
   'name resolve --dht-record-count=1 site.example': /decides how many records/,

@@ -99,11 +99,19 @@ export const ls: Command<ReadContext> = {
     stream: 'bool',
     s: '=stream',
     long: 'bool',
-    l: '=long'
+    l: '=long',
+    // The client formats the sizes.
+    human: 'bool',
+    H: '=human',
+    'sort-size': 'bool',
+    S: '=sort-size'
   },
   async run(context) {
     const { args, givenArgs, options, reply, read } = context
     const stream = options.bool('stream') === true
+    const sortsBySize = options.bool('sort-size') === true
+    if (sortsBySize && stream) throw new KuboError('cannot use --sort-size with --stream')
+    if (sortsBySize && options.bool('size') === false) throw new KuboError('cannot use --sort-size with --size=false')
     const objects: { Hash: string; Links: LsLink[] }[] = []
     let collected = 0
     for (const [i, path] of args.entries()) {
@@ -121,7 +129,7 @@ export const ls: Command<ReadContext> = {
         // The response copies the entry as text, and as bytes.
         read.memory?.charge(2 * size)
       }
-      links.sort(compareNames)
+      links.sort((a, b) => (sortsBySize ? b.Size - a.Size : 0) || compareNames(a, b))
       objects.push({ Hash, Links: links })
     }
     if (!stream) await reply.once({ Objects: objects })
