@@ -11,7 +11,8 @@ interface CarForm {
   root: string
   bytes: Buffer
   go: boolean
-  kubo: boolean
+  /** Undefined if it depends on the version. */
+  kubo: boolean | undefined
 }
 
 const withDigest = (text: string, code: number, digest: Uint8Array): Block => ({
@@ -59,7 +60,10 @@ export const CAR_FORMS: readonly CarForm[] = [
   form('CARv2 followed by zeros', 'kubo', Buffer.concat([asVersion2(plain), Buffer.alloc(100)])),
   form('unsorted header keys', 'both', withHeader(`a2${VERSION}01${ROOTS}81${ROOT}`)),
   form('a header with a long integer', 'both', withHeader(`a2${ROOTS}81${ROOT}${VERSION}1801`)),
-  form('a header of indefinite length', 'both', withHeader(`bf${ROOTS}9f${ROOT}ff${VERSION}01ff`)),
+  {
+    ...form('a header of indefinite length', 'go', withHeader(`bf${ROOTS}9f${ROOT}ff${VERSION}01ff`)),
+    kubo: undefined
+  },
   form('a long varint', 'go', Buffer.concat([Buffer.from([plain[0]! | 0x80, 0]), plain.subarray(1)])),
   form('duplicate blocks', 'both', await carOf([leaf, leaf])),
   form('an unreferenced block', 'both', await carOf([leaf, blockOf('other')])),

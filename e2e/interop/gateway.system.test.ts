@@ -101,9 +101,12 @@ needs('namespaces', 'kubo').describe("the gateway, compared with Kubo's", () => 
     const cids = await add({ ...FORMATS, ...named })
     const root = `/ipfs/${cids.get('')}`
     expect(await describeResponse(peer.gateway, ['', `/ipfs/${cids.get('svg')}`])).toContain('200 image/svg+xml')
+    // Kubo has sent both the old and the registered type of Matroska.
+    expect(await describeResponse(peer.gateway, ['', `/ipfs/${cids.get('mkv')}`])).toContain('200 video/x-matroska')
+    const formats = Object.keys(FORMATS).filter((name) => name !== 'mkv')
     expect(
       await differences([
-        ...Object.keys(FORMATS).map((name): Probe => [name, `/ipfs/${cids.get(name)}`]),
+        ...formats.map((name): Probe => [name, `/ipfs/${cids.get(name)}`]),
         ...Object.keys(named).map((name): Probe => [name, `${root}/${name}`]),
         ['no extension', `${root}/svg`],
         ['a range', `/ipfs/${cids.get('mp4')}`, { range: 'bytes=0-3' }],

@@ -206,6 +206,6 @@ needs('kubo', 'namespaces').describe('imports', () => {
       kubo: (await ipfs('dag', 'import', path).catch(() => '')).includes(car.root),
       cluster: await accepts(`${peer.rest}/add?format=car&stream-channels=false`, car),
       node: await accepts(`${peer.ipfsRpc}/dag/import`, car)
-    }).toEqual({ kubo: car.kubo, cluster: car.kubo || car.go, node: car.kubo || car.go })
+    }).toEqual({ kubo: car.kubo ?? expect.any(Boolean), cluster: car.kubo || car.go, node: car.kubo || car.go })
   })
 })

@@ -196,7 +196,7 @@ export const RELAYED_COMMANDS: Readonly<Record<string, string>> = {
   'swarm/peers': 'direction identify latency streams verbose',
   'swarm/resources': '',
   update: '',
-  'update/check': '',
+  'update/check': 'pre',
   'update/clean': '',
   'update/install': 'allow-downgrade pre',
   'update/revert': '',
