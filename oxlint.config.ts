@@ -188,6 +188,14 @@ const USES_PINNED = [
   '{config,ipfs-node,simulator}/src/**'
 ].map((files) => `packages/${files}`)
 
+const OUTBOUND_RULE = 'Connect through lib/runtime/src/outbound (docs/architecture.md#outbound-connections).'
+
+/** Ways to connect that the rules on imports cannot see. Node gives up on an address after half a second. */
+const NO_BARE_CONNECTIONS = [
+  "CallExpression[callee.name='tcp']:not(CallExpression[callee.name='withAddressRace'] > *)",
+  ":matches(ImportExpression, CallExpression[callee.property.name='getBuiltinModule']) > Literal[value=/^(undici|node:(net|tls|https?|http2))$/]"
+].map((selector) => ({ selector, message: OUTBOUND_RULE }))
+
 /** Later overrides replace the options of earlier ones, so each file gets its complete list. */
 const SOURCE_OVERRIDES = ['*/src/**', 'core/src/**', ...new Set(REMOVALS.flatMap(({ files }) => files))].flatMap(
   (file): OxlintOverride[] => {
@@ -196,7 +204,7 @@ const SOURCE_OVERRIDES = ['*/src/**', 'core/src/**', ...new Set(REMOVALS.flatMap
       ({ property }) => ({ selector: `CallExpression[callee.property.name='${property}']`, message })
     )
     const files = [file.endsWith('**') ? `packages/${file}` : `packages/core/src/${file}`]
-    const restricted = [...RESTRICTED_SYNTAX, ...forbidden]
+    const restricted = [...RESTRICTED_SYNTAX, ...NO_BARE_CONNECTIONS, ...forbidden]
     return [
       { files, rules: { 'eslint-js/no-restricted-syntax': ['error', ...restricted] } },
       {
@@ -208,7 +216,10 @@ const SOURCE_OVERRIDES = ['*/src/**', 'core/src/**', ...new Set(REMOVALS.flatMap
   }
 )
 
-/** HTTP clients that would bypass the proxy variables. `fetch` and undici's `request` follow them. */
+/**
+ * Clients that would bypass the race of addresses, the `User-Agent` or the proxy variables. `fetch` and undici's
+ * `request` have all three.
+ */
 const NO_DIRECT_CLIENTS = [
   { name: 'undici', allowImportNames: ['request', 'getGlobalDispatcher', 'interceptors', 'util'] },
   ...['node:http', 'node:https'].map((name) => ({
@@ -216,11 +227,14 @@ const NO_DIRECT_CLIENTS = [
     allowImportNames: ['createServer', 'Server', 'STATUS_CODES']
   })),
   { name: 'node:http2' },
+  { name: 'node:net', allowImportNames: ['createServer', 'BlockList', 'isIP', 'isIPv4', 'isIPv6'] },
+  { name: 'node:tls', allowImportNames: ['createSecureContext', 'Server'] },
+  { name: '@smithy/node-http-handler' },
   { name: '@ipfs-cluster/client/socket', importNames: ['socketTransport'] }
 ].map((path) => ({
   ...path,
   allowTypeImports: true,
-  message: 'Follow the proxy variables with fetch, openPool or openTransport (docs/architecture.md#outbound-http).'
+  message: OUTBOUND_RULE
 }))
 
 /** With the wrong options, the window of a stream never grows, and a transfer from a distant peer crawls. */
@@ -256,16 +270,29 @@ export default defineConfig({
     },
     ...SOURCE_OVERRIDES,
     {
+      // This transport loads the network modules on demand, and connects with `raceAddresses`.
+      files: ['packages/client/src/transport/socket/{connect,exchange}.ts'],
+      rules: { 'eslint-js/no-restricted-syntax': ['error', ...RESTRICTED_SYNTAX] }
+    },
+    {
+      files: ['packages/lib/*/src/**'],
+      excludeFiles: ['packages/lib/runtime/src/outbound/**'],
+      rules: { 'eslint-js/no-restricted-syntax': ['error', ...RESTRICTED_SYNTAX, ...NO_BARE_CONNECTIONS] }
+    },
+    {
       files: ['packages/*/src/**', 'packages/lib/*/src/**'],
       excludeFiles: [
-        'packages/lib/runtime/src/proxy-dispatcher.ts',
+        'packages/lib/runtime/src/outbound/**',
         'packages/ctl/src/connection/proxy.ts',
         'packages/ipfs-node/src/bucket/request-handler.ts',
         // The callers of this library choose the proxy.
         'packages/client/src/transport/**',
         // These connect only to the API of their own peer.
-        'packages/follow/src/api.ts',
-        'packages/service/src/doctor/health-checks.ts'
+        'packages/ctl/src/connection/local-socket.ts',
+        'packages/follow/src/{api,api-socket}.ts',
+        'packages/service/src/doctor/{health-checks,ports}.ts',
+        // This replaces the network.
+        'packages/simulator/src/platform/platform.ts'
       ],
       rules: { 'no-restricted-imports': ['error', { paths: NO_DIRECT_CLIENTS }] }
     },

@@ -6,6 +6,9 @@ const GO_RELEASE = '1.1.6'
 /** Version that the programs and `/version` report: the compatible Go release, then the release of this project. */
 export const VERSION = `${GO_RELEASE}+ts.${manifest.version}`
 
+/** Value of the `User-Agent` header of outgoing requests. */
+export const USER_AGENT = `ipfs-cluster/${VERSION}`
+
 /**
  * Returns a message, without a final period, that reports data as too new for this program.
  *

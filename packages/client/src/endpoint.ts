@@ -11,6 +11,8 @@ export interface Endpoint {
   readonly unixPath?: string
   /** The only address family that a DNS name may resolve to. */
   readonly family?: 4 | 6
+  /** IP addresses of the name in order of preference, for the socket transport. @default looked up for each connection */
+  readonly addresses?: readonly string[]
   /** True if `host` is a DNS name. */
   readonly isName: boolean
 }

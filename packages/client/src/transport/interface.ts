@@ -30,6 +30,12 @@ export function isRead(request: TransportRequest): boolean {
   return request.isRead ?? request.method === 'GET'
 }
 
+/**
+ * Some servers and proxies send this status when they close an idle connection. They have not processed a request that
+ * was on its way then, so it can be repeated on a new connection (RFC 9110, section 15.5.9).
+ */
+export const REQUEST_TIMEOUT = 408
+
 /** An HTTP response. Occupies its connection until the iteration of `body` has ended. */
 export interface TransportResponse {
   readonly status: number

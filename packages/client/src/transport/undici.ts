@@ -8,11 +8,14 @@
  */
 import { Readable } from 'node:stream'
 import * as nodeTls from 'node:tls'
+import { USER_AGENT } from '@ipfs-cluster/api'
+import { connector } from '@ipfs-cluster/runtime/dispatcher'
 import { Agent, request as send } from 'undici'
 import type { Dispatcher } from 'undici'
 import { authority, originOf } from '../endpoint.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { bodyFailed, requestFailed } from './failure.ts'
+import { isRead, REQUEST_TIMEOUT } from './interface.ts'
 import type { Transport, TransportRequest, TransportResponse } from './interface.ts'
 import { followRedirects } from './redirect.ts'
 import { withStallTimeout } from './stall.ts'
@@ -30,16 +33,22 @@ export interface UndiciTransportInit {
 
 const DEFAULT_CONNECTIONS = 16
 
+/** Milliseconds for a connection. A failover waits this long for a peer that is down. */
+const CONNECT_TIMEOUT = 10_000
+
 /** A pool of connections to one endpoint: see {@link undiciTransport}. */
 class UndiciTransport implements Transport {
   readonly origin: string
   readonly #endpoint: Endpoint
   readonly #url: string
   readonly #agent: Agent
+  readonly #direct: Transport
 
-  constructor(init: UndiciTransportInit) {
+  /** @param direct - sends each request on a new connection */
+  constructor(init: UndiciTransportInit, direct: Transport) {
     const { endpoint, tls = {}, connections = DEFAULT_CONNECTIONS } = init
     this.#endpoint = endpoint
+    this.#direct = direct
     this.origin = originOf(endpoint)
     this.#url = `${endpoint.scheme}://${authority(endpoint)}`
     const verified = endpoint.scheme === 'https' ? verification(nodeTls, tls) : {}
@@ -50,22 +59,29 @@ class UndiciTransport implements Transport {
       connections,
       bodyTimeout: 0,
       headersTimeout: 0,
-      connect: { ...verified, ...socketPath, ...family }
+      connect: connector({ timeout: CONNECT_TIMEOUT, ...verified, ...socketPath, ...family })
     })
   }
 
   async request(request: TransportRequest): Promise<TransportResponse> {
+    const answer = await this.#send(request)
+    const canRepeat = request.body === undefined || isRead(request)
+    if (answer.statusCode !== REQUEST_TIMEOUT || !canRepeat) return toResponse(answer, request.signal)
+    answer.body.on('error', () => {}).destroy()
+    return this.#direct.request(request)
+  }
+
+  async #send(request: TransportRequest): Promise<Dispatcher.ResponseData> {
     const { method, path, headers, body, signal } = request
     try {
       request.onSend?.()
-      const answer = await send(this.#url + path, {
+      return await send(this.#url + path, {
         dispatcher: this.#agent,
         method,
-        headers,
+        headers: { 'user-agent': USER_AGENT, ...headers },
         body: body === undefined ? null : Readable.from(body, { objectMode: false }),
         ...(signal === undefined ? {} : { signal })
       })
-      return toResponse(answer, signal)
     } catch (error) {
       throw requestFailed(error, this.origin, this.#endpoint, request)
     }
@@ -80,7 +96,7 @@ export function undiciTransport(init: UndiciTransportInit): Transport {
   const { endpoint, tls = {} } = init
   const direct = (to: Endpoint): Transport => new SocketTransport({ endpoint: to, tls })
   // Probes bypass the pool, which slow requests can fill.
-  const transport = withStallTimeout(new UndiciTransport(init), direct(endpoint))
+  const transport = withStallTimeout(new UndiciTransport(init, direct(endpoint)), direct(endpoint))
   return followRedirects(transport, endpoint, (other) => withStallTimeout(direct(other)))
 }
 

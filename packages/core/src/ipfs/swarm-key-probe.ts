@@ -7,11 +7,12 @@
  * the key of this peer.
  */
 import { isAscii } from 'node:buffer'
-import { connect } from 'node:net'
+import { addAbortSignal } from 'node:stream'
 import { isLoopback, multiaddrValue, parseMultiaddr } from '@ipfs-cluster/api'
 import type { Multiaddr } from '@ipfs-cluster/api'
 import { withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { dial } from '@ipfs-cluster/runtime/dial'
 import type { Endpoint } from './endpoint.ts'
 
 /** The first message of both sides of a libp2p connection. */
@@ -48,7 +49,7 @@ export async function probeSwarmKey(
 }
 
 async function hasEncryptedGreeting(host: string, port: number, signal: AbortSignal): Promise<boolean> {
-  const socket = connect({ host, port, signal })
+  const socket = addAbortSignal(signal, await dial({ host, port }, signal))
   // A public node that shares its port between transports waits for the first bytes.
   socket.write(GREETING)
   let reply = Buffer.of()

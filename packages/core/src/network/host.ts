@@ -4,7 +4,13 @@ import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { lazyTls } from '@ipfs-cluster/p2p/encryption'
-import { BoundedDatastore, ownAddresses, RelayReservation, staleConnections } from '@ipfs-cluster/p2p/libp2p'
+import {
+  BoundedDatastore,
+  ownAddresses,
+  RelayReservation,
+  staleConnections,
+  withAddressRace
+} from '@ipfs-cluster/p2p/libp2p'
 import { limitMultiaddrValues } from '@ipfs-cluster/p2p/multiaddr'
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { identify, identifyPush } from '@libp2p/identify'
@@ -85,7 +91,7 @@ export async function createHost(
     metrics: () => new BandwidthMetrics(bandwidth, metrics),
     nodeInfo: { userAgent: init.agentVersion ?? DEFAULT_AGENT_VERSION },
     addresses: addressOptions(init),
-    transports: [tcp(), await webSocketTransport(listen), circuitRelayTransport()],
+    transports: [withAddressRace(tcp()), await webSocketTransport(listen), circuitRelayTransport()],
     connectionProtector: () => protector,
     ...(init.connectionGater && { connectionGater: init.connectionGater }),
     connectionEncrypters: [noise(), lazyTls()],

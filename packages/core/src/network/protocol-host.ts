@@ -2,7 +2,7 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { AddressListener } from '@ipfs-cluster/runtime'
 import { lazyTls } from '@ipfs-cluster/p2p/encryption'
-import { BoundedDatastore } from '@ipfs-cluster/p2p/libp2p'
+import { BoundedDatastore, withAddressRace } from '@ipfs-cluster/p2p/libp2p'
 import { libp2pByteStream } from '@ipfs-cluster/p2p'
 import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import type { ByteStream } from '@ipfs-cluster/p2p'
@@ -86,7 +86,7 @@ async function createHost(listen: readonly Multiaddr[], privateKey: PrivateKey):
     start: false,
     datastore: new BoundedDatastore(),
     nodeInfo: { userAgent: DEFAULT_AGENT_VERSION },
-    transports: [tcp(), await webSocketTransport(listen)],
+    transports: [withAddressRace(tcp()), await webSocketTransport(listen)],
     connectionEncrypters: [noise(), lazyTls()],
     // Clients open streams as soon as they are connected, possibly before we have set up the connection.
     streamMuxers: [createYamux({ maxInboundStreams: MAX_CLIENT_STREAMS, maxEarlyStreams: MAX_CLIENT_STREAMS })],

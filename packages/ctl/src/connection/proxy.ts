@@ -17,6 +17,9 @@ export function proxyServerFor(endpoint: Endpoint, env: Env): ProxyServer | unde
   const url = URL.parse(`${endpoint.scheme}://${authority(endpoint)}`)
   // A link-local address with a zone has no URL, and no proxy could reach it.
   if (endpoint.unixPath !== undefined || url === null) return undefined
+  // An exception can name the address of a host instead of its name.
+  const { addresses: [address] = [], ...unresolved } = endpoint
+  if (address !== undefined && proxyServerFor({ ...unresolved, host: address }, env) === undefined) return undefined
   try {
     const proxy = proxyFor(url, env)
     return proxy && { endpoint: endpointOf(proxy.url), authorization: proxy.authorization }

@@ -4,7 +4,6 @@ import type { BasicAuth, BearerAuth, ClusterClient, Endpoint, Transport } from '
 import type { TlsTrust } from '@ipfs-cluster/client/socket'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { CommandContext, Io, TextSink } from '@ipfs-cluster/cli-kit'
-import { useProxyEnvironment } from '@ipfs-cluster/runtime/global-proxy'
 import { debugLog } from '../debug.ts'
 import type { DebugLog } from '../debug.ts'
 import { DEFAULT_HOST } from '../globals.ts'
@@ -205,7 +204,7 @@ async function openTransports(settings: Settings, { tls, log, env }: TransportOp
       transports.push(await openPeerTransport(host, settings.secret))
       continue
     }
-    for (const endpoint of await resolve(host)) {
+    for (const endpoint of await resolve(host, env)) {
       const proxy = proxyServerFor(endpoint, env)
       if (proxy !== undefined) log(`${originOf(endpoint)} through the proxy ${authority(proxy.endpoint)}`)
       transports.push(openTransport(endpoint, env, { tls }))
@@ -217,8 +216,9 @@ async function openTransports(settings: Settings, { tls, log, env }: TransportOp
 async function openPeerTransport({ address }: PeerHost, secret: Uint8Array | undefined): Promise<Transport> {
   // libp2p is loaded lazily, because loading it takes longer than everything else.
   const { libp2pTransport } = await import('@ipfs-cluster/client/libp2p')
-  // WebSocket addresses must honor the proxy variables.
-  await useProxyEnvironment()
+  // WebSocket addresses use the dispatcher of the process.
+  const { installDispatcher } = await import('@ipfs-cluster/runtime/dispatcher')
+  installDispatcher()
   try {
     return libp2pTransport({ address, ...(secret && { secret }) })
   } catch (error) {
@@ -234,14 +234,15 @@ function isPeerHost(host: Host): host is PeerHost {
   return 'address' in host
 }
 
-/**
- * Resolves a name to all of its addresses, which are tried in turn. With TLS the name is kept, to verify the
- * certificate.
- */
-async function resolve(endpoint: Endpoint): Promise<readonly Endpoint[]> {
+/** Returns an endpoint for each address of a name without TLS, as in the Go release. The addresses may be different peers. */
+async function resolve(endpoint: Endpoint, env: Io['env']): Promise<readonly Endpoint[]> {
   if (!endpoint.isName || endpoint.scheme === 'https') return [endpoint]
   const { resolveEndpoint } = await import('./resolve.ts')
-  return resolveEndpoint(endpoint)
+  return resolveEndpoint(endpoint).catch((error: unknown) => {
+    // Behind a proxy, only the proxy may be able to resolve the name.
+    if (proxyServerFor(endpoint, env) !== undefined) return [endpoint]
+    throw error
+  })
 }
 
 /** Certificates in `SSL_CERT_FILE`, which Go programs trust too. */

@@ -117,8 +117,7 @@ export class Remote implements Transport {
       this.#transport.request({
         method,
         path: this.basePath + path,
-        // Many hosted services reject requests without a user agent.
-        headers: { 'user-agent': 'ipfs-cluster-ctl', ...headers, ...(authorization && { authorization }) },
+        headers: { ...headers, ...(authorization && { authorization }) },
         signal: signal === undefined ? timer.signal : AbortSignal.any([signal, timer.signal])
       })
     )

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import type { AgentOptions } from 'node:https'
+import type { Agent } from 'node:http'
 import { envDetector, detectResources, resourceFromAttributes } from '@opentelemetry/resources'
 import { ParentBasedSampler, TraceIdRatioBasedSampler, TracerProvider } from '@opentelemetry/sdk-trace'
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http'
@@ -8,7 +8,8 @@ import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { TracingConfig } from '@ipfs-cluster/config'
 import { abortable, withDeadline } from '@ipfs-cluster/runtime'
 import type { Logger, Startable, Tracer } from '@ipfs-cluster/runtime'
-import { agentOptionsFor } from '@ipfs-cluster/runtime/proxy'
+import { nodeAgent } from '@ipfs-cluster/runtime/node-agent'
+import { proxyFor } from '@ipfs-cluster/runtime/proxy'
 import { OtelTracer } from './otel-tracer.ts'
 import { spanQueue } from './span-queue.ts'
 
@@ -57,7 +58,9 @@ export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonl
       'service.instance.id': init.peerId
     }).merge(detectResources({ detectors: [envDetector] })),
     sampler: new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(ratio) }),
-    spanProcessors: [spanQueue(new OTLPTraceExporter({ ...collector, ...throughProxy(target, env) }), log, delay)]
+    spanProcessors: [
+      spanQueue(new OTLPTraceExporter({ ...collector, httpAgentOptions: agentFactory(target, env) }), log, delay)
+    ]
   })
   return {
     tracer: new OtelTracer(provider.getTracer('ipfs-cluster', VERSION), { isPublic: init.publicEndpoint }),
@@ -69,15 +72,16 @@ export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonl
   }
 }
 
-/** Options for a collector behind a proxy. They replace the agent that the exporter creates with its TLS variables. */
-function throughProxy(collector: string | URL, env: TracerInit['env']): { httpAgentOptions?: AgentOptions } {
-  const { proxyEnv } = agentOptionsFor(collector, env)
-  if (proxyEnv === undefined) return {}
-  const [ca, cert, key] = ['CERTIFICATE', 'CLIENT_CERTIFICATE', 'CLIENT_KEY'].map((name) => {
-    const path = env[`OTEL_EXPORTER_OTLP_TRACES_${name}`] || env[`OTEL_EXPORTER_OTLP_${name}`]
-    return path ? readFileSync(path) : undefined
-  })
-  return { httpAgentOptions: { keepAlive: true, proxyEnv, ca, cert, key } }
+/** Replaces the agent that the exporter creates, and therefore also reads its TLS variables. */
+function agentFactory(collector: string | URL, env: TracerInit['env']): (protocol: string) => Agent {
+  const proxy = proxyFor(collector, env)
+  return (protocol) => {
+    const [ca, cert, key] = ['CERTIFICATE', 'CLIENT_CERTIFICATE', 'CLIENT_KEY'].map((name) => {
+      const path = env[`OTEL_EXPORTER_OTLP_TRACES_${name}`] || env[`OTEL_EXPORTER_OTLP_${name}`]
+      return path && protocol === 'https:' ? readFileSync(path) : undefined
+    })
+    return nodeAgent(protocol, proxy, { keepAlive: true, ca, cert, key })
+  }
 }
 
 /** Parses the number in a variable; undefined if there is none. */

@@ -70,7 +70,7 @@ describe('the CORS settings of the proxy', () => {
     await proxy.send('id', { headers })
     const seen = proxy.node.requests.map(({ headers: each }) => [each.origin, each.referer, each['user-agent']])
     expect(seen).toEqual([
-      [undefined, undefined, undefined],
+      [undefined, undefined, expect.stringMatching(/^ipfs-cluster\//)],
       [undefined, headers.Referer, headers['User-Agent']]
     ])
     expect((await proxy.send('pin/ls', { headers })).status).toBe(403)

@@ -1,7 +1,8 @@
-import { Agent as HttpAgent } from 'node:http'
-import { Agent as HttpsAgent } from 'node:https'
-import { agentOptionsFor, ProxyError, proxyFor } from '@ipfs-cluster/runtime/proxy'
+import { nodeAgent } from '@ipfs-cluster/runtime/node-agent'
+import { ProxyError, proxyFor } from '@ipfs-cluster/runtime/proxy'
+import type { HttpProxy } from '@ipfs-cluster/runtime/proxy'
 import { NodeHttpHandler } from '@smithy/node-http-handler'
+import type { NodeHttpHandlerOptions } from '@smithy/node-http-handler'
 import { codeOf } from '../errors.ts'
 
 /** Codes of a failure to connect. With a proxy, they concern the proxy and not the service. */
@@ -15,13 +16,17 @@ export class ProxyAwareHandler extends NodeHttpHandler {
   /** Handlers by the name of the environment variable that configures their proxy. */
   readonly #proxied = new Map<string, NodeHttpHandler>()
 
+  constructor() {
+    super(agentsFor(undefined))
+  }
+
   /** @throws ProxyError if the proxy is unsupported or the connection through it fails */
   override async handle(...args: Parameters<NodeHttpHandler['handle']>): ReturnType<NodeHttpHandler['handle']> {
     const [{ protocol, hostname, port }] = args
     const origin = `${protocol}//${hostname}:${port ?? ''}`
     const proxy = proxyFor(origin)
     if (proxy === undefined) return super.handle(...args)
-    const handler = this.#proxied.get(proxy.variable) ?? handlerFor(origin)
+    const handler = this.#proxied.get(proxy.variable) ?? new NodeHttpHandler(agentsFor(proxy))
     this.#proxied.set(proxy.variable, handler)
     try {
       return await handler.handle(...args)
@@ -41,8 +46,8 @@ export class ProxyAwareHandler extends NodeHttpHandler {
 }
 
 /** Passes agents instead of their options, which the SDK would drop for a large upload (`Expect: 100-continue`). */
-function handlerFor(origin: string): NodeHttpHandler {
+function agentsFor(proxy: HttpProxy | undefined): NodeHttpHandlerOptions {
   // `keepAlive` and `maxSockets` repeat the defaults of the SDK.
-  const options = { ...agentOptionsFor(origin), keepAlive: true, maxSockets: 50 }
-  return new NodeHttpHandler({ httpAgent: new HttpAgent(options), httpsAgent: new HttpsAgent(options) })
+  const options = { keepAlive: true, maxSockets: 50 }
+  return { httpAgent: nodeAgent('http:', proxy, options), httpsAgent: nodeAgent('https:', proxy, options) }
 }

@@ -1,5 +1,5 @@
 import { lazyTls, privateStream } from '@ipfs-cluster/p2p/encryption'
-import { BoundedDatastore, ownAddresses, staleConnections } from '@ipfs-cluster/p2p/libp2p'
+import { BoundedDatastore, ownAddresses, staleConnections, withAddressRace } from '@ipfs-cluster/p2p/libp2p'
 import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import { limitMultiaddrValues } from '@ipfs-cluster/p2p/multiaddr'
 import { identify, identifyPush } from '@libp2p/identify'
@@ -75,7 +75,7 @@ export async function startHost({ privateKey, log }: HostComponents, options: Pr
       privateKey,
       datastore: new BoundedDatastore(),
       nodeInfo: { userAgent: AGENT_VERSION },
-      transports: [tcp(), ...(options.transports ?? [])],
+      transports: [withAddressRace(tcp()), ...(options.transports ?? [])],
       connectionEncrypters: [lazyTls(), noise()],
       // The pings of the connection monitor keep a connection alive.
       streamMuxers: [createYamux({ maxWindow: MAX_STREAM_WINDOW })],

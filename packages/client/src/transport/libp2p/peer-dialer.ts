@@ -1,4 +1,4 @@
-import { withWebSocketErrors } from '@ipfs-cluster/p2p/libp2p'
+import { withWebSocketErrors, withAddressRace } from '@ipfs-cluster/p2p/libp2p'
 import { libp2pByteStream } from '@ipfs-cluster/p2p'
 import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import type { ByteStream } from '@ipfs-cluster/p2p'
@@ -47,7 +47,7 @@ export class PeerDialer {
     limitMultiaddrValues()
     const libp2p = await createLibp2p({
       addresses: { listen: [] },
-      transports: [tcp(), withWebSocketErrors(webSockets())],
+      transports: [withAddressRace(tcp()), withWebSocketErrors(webSockets())],
       connectionProtector: () => protector,
       ...(init.dns !== undefined && { dns: init.dns }),
       connectionEncrypters: [noise()],

@@ -1,5 +1,7 @@
 import type { Socket } from 'node:net'
 import type * as Tls from 'node:tls'
+import { opened, raceAddresses } from '@ipfs-cluster/runtime/dial'
+import type { Attempt } from '@ipfs-cluster/runtime/dial'
 import { portOrDefault } from '../../endpoint.ts'
 import type { Endpoint } from '../../endpoint.ts'
 
@@ -18,17 +20,21 @@ export interface TlsTrust {
 
 /** Opens a connection with `node:net`, or `node:tls` for HTTPS. */
 export async function connect(endpoint: Endpoint, trust: TlsTrust, signal: AbortSignal | undefined): Promise<Socket> {
-  const target = targetOf(endpoint)
   // The network modules are loaded on demand, because they take much of the start-up time of a short-lived program.
-  if (endpoint.scheme === 'http') {
-    const net = await import('node:net')
-    signal?.throwIfAborted()
-    return opened(net.connect(target), 'connect', signal)
+  const tls = endpoint.scheme === 'https' ? await import('node:tls') : undefined
+  const open = (target: Target, attempt: Partial<Attempt>): Promise<Socket> => {
+    if (tls === undefined) return opened(process.getBuiltinModule('node:net').connect(target), 'connect', attempt)
+    const socket = tls.connect({ ...target, ...serverName(endpoint), ...verification(tls, trust) })
+    return opened(socket, 'secureConnect', attempt)
   }
-  const tls = await import('node:tls')
+  const { unixPath: path, host, isName } = endpoint
+  const port = portOrDefault(endpoint)
   signal?.throwIfAborted()
-  const socket = tls.connect({ ...target, ...serverName(endpoint), ...verification(tls, trust) })
-  return opened(socket, 'secureConnect', signal)
+  const socket = isName
+    ? await raceAddresses(endpoint, signal, (address, attempt) => open({ host: address, port }, attempt))
+    : await open(path === undefined ? { host, port } : { path }, { signal })
+  // With Nagle's algorithm, the body of a request would wait a round trip for the acknowledgment of its head.
+  return socket.setNoDelay()
 }
 
 /** Starts TLS on a tunnel through a proxy. */
@@ -46,7 +52,7 @@ export async function secure(
     ...serverName(endpoint),
     ...verification(tls, trust)
   })
-  return opened(socket, 'secureConnect', signal)
+  return opened(socket, 'secureConnect', { signal })
 }
 
 /** Caches TLS contexts, because parsing the system store for each connection is too slow. */
@@ -69,36 +75,4 @@ function serverName({ isName, host }: Endpoint): { servername?: string } {
   return isName ? { servername: host } : {}
 }
 
-type Target = { path: string } | { host: string; port: number; family?: number }
-
-function targetOf(endpoint: Endpoint): Target {
-  if (endpoint.unixPath !== undefined) return { path: endpoint.unixPath }
-  const { host, family } = endpoint
-  return { host, port: portOrDefault(endpoint), ...(family === undefined ? {} : { family }) }
-}
-
-async function opened(
-  socket: Socket,
-  event: 'connect' | 'secureConnect',
-  signal: AbortSignal | undefined
-): Promise<Socket> {
-  const abort = (): void => {
-    socket.destroy()
-  }
-  signal?.addEventListener('abort', abort, { once: true })
-  try {
-    await new Promise<void>((resolve, reject) => {
-      socket.once(event, resolve)
-      socket.once('error', reject)
-      socket.once('close', () => reject(new Error('connection closed')))
-    })
-    signal?.throwIfAborted()
-  } catch (error) {
-    socket.destroy()
-    throw error
-  } finally {
-    signal?.removeEventListener('abort', abort)
-  }
-  // With Nagle's algorithm, the body of a request would wait a round trip for the acknowledgment of its head.
-  return socket.setNoDelay()
-}
+type Target = { path: string } | { host: string; port: number }

@@ -1,5 +1,6 @@
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http'
 import type { Duplex } from 'node:stream'
+import { USER_AGENT } from '@ipfs-cluster/api'
 import { TransportError, TruncatedError } from '../../errors.ts'
 import { bodyFailed, isTimeout } from '../failure.ts'
 import type { TransportRequest, TransportResponse } from '../interface.ts'
@@ -31,7 +32,7 @@ export async function exchange(
 ): Promise<TransportResponse> {
   const { method, path, body, signal } = request
   const framing = { ...(body && { 'transfer-encoding': 'chunked' }), connection: onIdle ? 'keep-alive' : 'close' }
-  const headers = { host, ...request.headers, ...framing }
+  const headers = { host, 'user-agent': USER_AGENT, ...request.headers, ...framing }
   request.onSend?.()
   const exchanged = new Exchange(connection, signal, onIdle)
   const response = await exchanged.send({ method, path, headers }, body)

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { USER_AGENT } from '@ipfs-cluster/api'
 import type { Endpoint } from '../../endpoint.ts'
 import { authority, originOf, portOrDefault } from '../../endpoint.ts'
 import { TransportError } from '../../errors.ts'
@@ -35,7 +36,7 @@ export async function openTunnel(
   signal: AbortSignal | undefined
 ): Promise<void> {
   const target = authority({ ...endpoint, port: portOrDefault(endpoint) })
-  const headers = { host: target, connection: 'keep-alive', ...credentials(proxy) }
+  const headers = { host: target, 'user-agent': USER_AGENT, connection: 'keep-alive', ...credentials(proxy) }
   const exchange = new Exchange(connection, signal)
   // In TLS the client sends first, so no bytes follow the head of the response.
   const { statusCode: status } = await exchange.send({ method: 'CONNECT', path: target, headers })

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import { authority, originOf } from '../../endpoint.ts'
 import type { Endpoint } from '../../endpoint.ts'
 import { requestFailed } from '../failure.ts'
-import { isRead } from '../interface.ts'
+import { isRead, REQUEST_TIMEOUT } from '../interface.ts'
 import type { Transport, TransportRequest, TransportResponse } from '../interface.ts'
 import { exchange } from './exchange.ts'
 import { connect, secure } from './connect.ts'
@@ -38,7 +38,8 @@ export class SocketTransport implements Transport {
     this.#endpoint = init.endpoint
     this.#trust = init.tls ?? {}
     this.#proxy = init.proxy?.(init.endpoint)
-    this.origin = originOf(init.endpoint)
+    // As in the Go release, messages name the address, which tells the peers behind one name apart.
+    this.origin = originOf({ ...init.endpoint, host: init.endpoint.addresses?.[0] ?? init.endpoint.host })
   }
 
   async request(request: TransportRequest): Promise<TransportResponse> {
@@ -56,8 +57,12 @@ export class SocketTransport implements Transport {
       request.signal?.throwIfAborted()
       const idle = pool?.take()
       const response = idle && (await sendOn(idle).catch(() => undefined))
+      if (response !== undefined) {
+        if (response.status !== REQUEST_TIMEOUT) return response
+        idle?.destroy()
+      }
       // The body stays unread until the connection is open, so that a failover can still send it to another peer.
-      return response ?? (await sendOn(await this.#open(request.signal)))
+      return await sendOn(await this.#open(request.signal))
     } catch (error) {
       // Connection errors concern the proxy, TLS errors the server.
       const dialled = { ...(proxy?.endpoint ?? this.#endpoint), scheme: this.#endpoint.scheme }

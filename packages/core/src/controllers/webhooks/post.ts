@@ -1,5 +1,5 @@
 import { unescape } from 'node:querystring'
-import { redactUrlIn, VERSION } from '@ipfs-cluster/api'
+import { redactUrlIn, USER_AGENT } from '@ipfs-cluster/api'
 import type { Webhook, WebhookAttempt } from '@ipfs-cluster/api'
 import { abortable, isTimeout, messageOf, plainLine, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -24,7 +24,7 @@ export async function post(
 ): Promise<Attempt> {
   const headers = {
     'content-type': 'application/json',
-    'user-agent': `ipfs-cluster/${VERSION}`,
+    'user-agent': USER_AGENT,
     ...basicAuth(new URL(url)),
     ...signatureHeaders(secret, message)
   }

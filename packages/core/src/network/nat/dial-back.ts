@@ -1,6 +1,7 @@
 import { createYamux } from '@ipfs-cluster/p2p/muxer'
 import type { ConnectionGater, ConnectionProtector } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
+import { withAddressRace } from '@ipfs-cluster/p2p/libp2p'
 import { tcp } from '@libp2p/tcp'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
@@ -28,7 +29,7 @@ export async function dialBack(
 ): Promise<Multiaddr | undefined> {
   const host = await createLibp2p({
     logger: libp2pLogger,
-    transports: [tcp(), await webSocketTransport([])],
+    transports: [withAddressRace(tcp()), await webSocketTransport([])],
     connectionProtector: () => protector,
     connectionGater,
     connectionEncrypters: [noise()],

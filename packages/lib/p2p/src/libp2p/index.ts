@@ -3,6 +3,7 @@
  *
  * libp2p services that both the host of a cluster peer and the embedded IPFS node use.
  */
+export { withAddressRace } from './address-race.ts'
 export { BoundedDatastore, MAX_RECORDS } from './bounded-datastore.ts'
 export { clientOnly } from './client-only.ts'
 export { lazyTransport } from './lazy-transport.ts'

@@ -42,22 +42,6 @@ export function proxyFor(target: string | URL, env: Environment = process.env): 
   return parseProxy(variable, env[variable] ?? '')
 }
 
-/** True if the environment names a proxy for any request. */
-export function hasProxy(env: Environment): boolean {
-  return variableFor(false, env) !== undefined || variableFor(true, env) !== undefined
-}
-
-/**
- * Options for an `Agent` of `node:http` or `node:https` that sends requests to one origin.
- *
- * @throws ProxyError if the proxy variable is invalid
- */
-export function agentOptionsFor(target: string | URL, env?: Environment): { proxyEnv?: Record<string, string> } {
-  const href = proxyFor(target, env)?.url.href
-  // Node's own rules for NO_PROXY differ, so it gets only the result.
-  return href === undefined ? {} : { proxyEnv: { HTTP_PROXY: href, HTTPS_PROXY: href } }
-}
-
 function variableFor(isSecure: boolean, env: Environment): string | undefined {
   // In a CGI script, `HTTP_PROXY` is a request header of the client, so it is ignored there.
   const plain = env['REQUEST_METHOD'] ? ['http_proxy'] : ['HTTP_PROXY', 'http_proxy']

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { proxyFor } from '../src/proxy.ts'
+import { proxyFor } from '../../src/outbound/proxy.ts'
 
 describe('proxyFor', () => {
   it.each<[url: string, exceptions: string, isProxied: boolean]>([
