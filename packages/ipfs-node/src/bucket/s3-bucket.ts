@@ -17,7 +17,17 @@ import { BucketError } from '../errors.ts'
 import { bucketUrls } from './addressing.ts'
 import type { Bucket, GetOptions, PruneOptions, S3Init } from './interface.ts'
 import { ProxyAwareHandler } from './request-handler.ts'
-import { adviceFor, errorCode, faultOf, isRejection, isWrongAddress, NOT_A_LISTING, statusOf } from './s3-errors.ts'
+import {
+  adviceFor,
+  errorCode,
+  faultOf,
+  isRejection,
+  isWrongAddress,
+  NOT_A_LISTING,
+  statusOf,
+  TRUNCATED_LISTING
+} from './s3-errors.ts'
+import { readAtMost, s3Failure, verifyResponses } from './s3-responses.ts'
 import { NULL_VERSION, Versions } from './versions.ts'
 import type { Version } from './versions.ts'
 
@@ -25,8 +35,6 @@ import type { Version } from './versions.ts'
 const TIMEOUT = 15_000
 /** Lowest transfer rate that meets the deadline, in bytes per millisecond. */
 const MIN_RATE = 200
-/** Maximum number of bytes to read from the listing that probes a URL. */
-const MAX_PROBE_SIZE = 64 << 10
 
 type Send<T> = (client: S3Client, options: { abortSignal: AbortSignal }) => Promise<T>
 
@@ -68,9 +76,11 @@ export class S3Bucket implements Bucket {
     const command = new GetObjectCommand({ ...this.#key(name), Range: `bytes=${offset}-${offset + length - 1}` })
     return this.#request(`read ${name}`, { length, signal }, async (client, { abortSignal }) => {
       try {
-        const { Body, VersionId } = await client.send(command, { abortSignal })
+        const { Body, VersionId, ContentRange, $metadata } = await client.send(command, { abortSignal })
         this.#versions.observe(VersionId)
-        return await readAtMost(addAbortSignal(abortSignal, Body as Readable), length)
+        // A server may ignore the range, and send the whole object (RFC 9110, section 14.2).
+        const start = $metadata.httpStatusCode === 200 && ContentRange === undefined ? offset : 0
+        return (await readAtMost(addAbortSignal(abortSignal, Body as Readable), start + length)).subarray(start)
       } catch (err) {
         const { name: code } = err as Error
         if (code === 'NoSuchKey') return undefined
@@ -105,6 +115,7 @@ export class S3Bucket implements Bucket {
       const page = await this.#request('list objects', options, (client, abort) => client.send(command, abort))
       for (const { Key = '' } of page.Contents ?? []) yield Key.slice(this.#prefix.length)
       token = page.NextContinuationToken
+      if (page.IsTruncated === true && !token) throw this.#truncated('list objects')
     } while (token)
   }
 
@@ -151,6 +162,7 @@ export class S3Bucket implements Bucket {
       for (const each of page.Versions ?? [])
         yield { ...decode(each), content: { size: each.Size ?? 0, etag: each.ETag } }
       position = page.IsTruncated ? { KeyMarker: page.NextKeyMarker, VersionIdMarker: page.NextVersionIdMarker } : {}
+      if (page.IsTruncated === true && !position.KeyMarker) throw this.#truncated('list versions')
     } while (position.KeyMarker)
   }
 
@@ -179,10 +191,10 @@ export class S3Bucket implements Bucket {
     for (const [url, client] of this.#candidates) {
       try {
         const { Name = this.#bucket } = await sendInTime(client, { signal }, (_, abort) =>
-          client.send(this.#probe(), abort)
+          client.send(new ListObjectsV2Command({ ...this.#query(), MaxKeys: 1 }), abort)
         )
         // A service may take the path of a guessed URL for the name of another bucket, so the name is verified.
-        if (errors.size > 0 && Name !== this.#bucket) throw notTheListing()
+        if (errors.size > 0 && Name !== this.#bucket) throw s3Failure(NOT_A_LISTING)
         return client
       } catch (err) {
         signal?.throwIfAborted()
@@ -196,21 +208,11 @@ export class S3Bucket implements Bucket {
     throw this.#failure('list objects', all.find((err) => !isWrongAddress(err)) ?? all[0], codes)
   }
 
-  /** A listing that verifies its response. The SDK would take a list of buckets, or a web page, for an empty bucket. */
-  #probe(): ListObjectsV2Command {
-    const command = new ListObjectsV2Command({ ...this.#query(), MaxKeys: 1 })
-    command.middlewareStack.add(
-      (next) => async (args) => {
-        const result = await next(args)
-        const response = result.response as { statusCode: number; body: Readable | Buffer }
-        if (response.statusCode >= 300) return result
-        response.body = await readAtMost(response.body as Readable, MAX_PROBE_SIZE)
-        if (response.body.includes('ListBucketResult')) return result
-        throw notTheListing()
-      },
-      { step: 'deserialize', priority: 'low' }
-    )
-    return command
+  /** A part of a listing must not pass for all of it, because the node would forget the other objects. */
+  #truncated(action: string): BucketError {
+    // The service would respond alike again, so this counts as a request that it does not implement.
+    const cause = Object.assign(s3Failure(TRUNCATED_LISTING), { $metadata: { httpStatusCode: 501 } })
+    return this.#failure(action, cause, TRUNCATED_LISTING)
   }
 
   #failure(action: string, cause: unknown, codes: string): BucketError {
@@ -223,7 +225,7 @@ export class S3Bucket implements Bucket {
 
 /** @param url - URL of the bucket. By default, the SDK derives the Amazon S3 URL */
 function createClient(region: string | undefined, url?: string): S3Client {
-  return new S3Client({
+  const client = new S3Client({
     requestHandler: new ProxyAwareHandler(),
     ...(url !== undefined && { endpointProvider: () => ({ url: new URL(url) }) }),
     region: region || process.env.AWS_REGION || 'us-east-1',
@@ -231,10 +233,7 @@ function createClient(region: string | undefined, url?: string): S3Client {
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED'
   })
-}
-
-function notTheListing(): Error {
-  return Object.assign(new Error('the response does not list the bucket'), { name: NOT_A_LISTING })
+  return verifyResponses(client)
 }
 
 function sendInTime<T>(client: S3Client, { length = 0, signal }: Partial<GetOptions>, send: Send<T>): Promise<T> {
@@ -242,15 +241,4 @@ function sendInTime<T>(client: S3Client, { length = 0, signal }: Partial<GetOpti
   return withDeadline(TIMEOUT + length / MIN_RATE, signal, (abortSignal) =>
     abortable(send(client, { abortSignal }), { signal: abortSignal })
   )
-}
-
-async function readAtMost(body: AsyncIterable<Buffer>, limit: number): Promise<Buffer> {
-  const chunks: Buffer[] = []
-  let length = 0
-  for await (const chunk of body) {
-    chunks.push(chunk)
-    length += chunk.length
-    if (length > limit) break
-  }
-  return Buffer.concat(chunks, Math.min(length, limit))
 }

@@ -8,6 +8,9 @@ type S3Error = Error & Partial<Pick<S3ServiceException, '$metadata'>>
 /** Code of a successful response that is not the listing of the bucket. */
 export const NOT_A_LISTING = 'NotABucketListing'
 
+/** Code of a listing that is incomplete, but does not say where to continue. */
+export const TRUNCATED_LISTING = 'TruncatedListing'
+
 /** Codes with which Alibaba OSS, Tencent COS, Huawei OBS and Volcengine TOS reject the path style. */
 const PATH_STYLE_REJECTED = /DomainForbidden|VirtualHostDomainRequired|InvalidPathAccess/
 
@@ -21,6 +24,11 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/NoSuchBucket/, 'Create the bucket, or correct ipfs_node.s3.bucket'],
   [/Redirect|Region|AuthorizationHeaderMalformed/, 'Set ipfs_node.s3.region to the region of the bucket'],
   [/MaxVersions/, 'Delete the noncurrent versions of the object, and add a lifecycle rule that expires them'],
+  [/InvalidObjectState/, 'The object is archived. Restore it, and remove the lifecycle rule that archives objects'],
+  [
+    new RegExp(TRUNCATED_LISTING),
+    'The service returns only a part of the listing. Use one that supports ListObjectsV2'
+  ],
   [/RequestTimeTooSkewed/, 'Correct the clock of this machine'],
   [
     /ALTNAME/,
