@@ -20,6 +20,9 @@ import {
 /** Characters of the addresses of a gateway that are kept as its key. */
 const MAX_KEY_LENGTH = 256
 
+/** Addresses of one gateway that are tried for a block. */
+const MAX_ADDRESSES = 3
+
 export interface GatewaysInit {
   /**
    * Milliseconds for a gateway to send a block.
@@ -140,7 +143,9 @@ export class Gateways {
     // Without this stub, the broker would search for providers of every block.
     const routing: Pick<Routing, 'findProviders'> = {
       async *findProviders() {
-        yield { id: id.toCID(), multiaddrs, router: 'search', fallback: false }
+        // The broker uses only the first address of a provider, which can have an IP version that this node lacks.
+        for (const address of multiaddrs.filter((each) => isHttp(each) && isTls(each)).slice(0, MAX_ADDRESSES))
+          yield { id: id.toCID(), multiaddrs: [address], router: 'search', fallback: false }
       }
     }
     // A redirect could lead to a service in the network of this node.
@@ -154,4 +159,8 @@ export class Gateways {
 /** True for the address of an HTTP server. */
 export function isHttp(address: Multiaddr): boolean {
   return address.getComponents().some(({ name }) => name === 'http' || name === 'https')
+}
+
+function isTls(address: Multiaddr): boolean {
+  return address.getComponents().some(({ name }) => name === 'tls' || name === 'https')
 }

@@ -2,10 +2,14 @@ import type { Libp2p, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isPrivate } from '@libp2p/utils'
 import { multiaddr } from '@multiformats/multiaddr'
+import type { Multiaddr } from '@multiformats/multiaddr'
 import type { CID } from 'multiformats/cid'
 import { MAX_ROUTER_RESPONSE } from './defaults.ts'
 
 const NOT_FOUND = 'HTTP status 404: either it has no record, or its URL in ipfs_node.routers is wrong'
+
+/** The transfer protocols that this node speaks. */
+const PROTOCOLS = new Set(['transport-bitswap', 'transport-ipfs-gateway-http'])
 
 /** Finds the providers of a block. */
 export interface Router {
@@ -33,7 +37,7 @@ export function delegatedRouter(url: string, log: (message: string) => void = ()
     name: url,
     async *findProviders(cid, { signal }) {
       const headers = { accept: 'application/x-ndjson, application/json;q=0.8' }
-      const response = await fetch(`${url.replace(/\/$/, '')}/routing/v1/providers/${cid.toString()}`, {
+      const response = await fetch(`${url.replace(/\/$/, '')}/routing/v1/providers/${cid.toV1().toString()}`, {
         headers,
         signal
       })
@@ -77,13 +81,32 @@ function parseJson(text: string): unknown[] {
   }
 }
 
-/** @returns no provider for a malformed record, or one of an unknown schema */
+/** A provider record. The legacy schemas have `Protocol` instead of `Protocols`. */
+interface ProviderRecord {
+  ID: string
+  Addrs?: string[] | null
+  Protocols?: string[] | null
+  Protocol?: string
+}
+
+/** @returns no provider for a malformed record, or one that offers only other protocols, such as Graphsync */
 function parseRecord(record: unknown): PeerInfo[] {
   try {
-    const { ID, Addrs } = record as { ID: string; Addrs?: string[] | null }
+    const { ID, Addrs, Protocols, Protocol } = record as ProviderRecord
+    const transports = (Protocols ?? [Protocol ?? '']).map((name) => name.toLowerCase())
+    const isOther = (name: string): boolean => name.startsWith('transport-') && !PROTOCOLS.has(name)
+    if (transports.length > 0 && transports.every(isOther)) return []
+    return [{ id: peerIdFromString(ID), multiaddrs: (Addrs ?? []).flatMap(parseAddress) }]
+  } catch {
+    return []
+  }
+}
+
+/** @returns nothing for an address with an unknown protocol, which must not hide the other addresses of its provider */
+function parseAddress(text: string): Multiaddr[] {
+  try {
     // A record must not make this node dial hosts of its own network.
-    const multiaddrs = (Addrs ?? []).map((address) => multiaddr(address)).filter((address) => !isPrivate(address))
-    return [{ id: peerIdFromString(ID), multiaddrs }]
+    return [multiaddr(text)].filter((address) => !isPrivate(address))
   } catch {
     return []
   }

@@ -58,6 +58,13 @@ describe('HTTP gateways', () => {
     await expect(gateways.fetch(gateway('hostile'), cid, signal)).rejects.toThrow('skipped for now')
   })
 
+  it('are asked at their next address if one fails', async () => {
+    const dead: Behavior = (body) => body.error(new Error('network is unreachable'))
+    const { gateways, signal } = setUp({ dead, alive: respondWith(bytes) }, {})
+    const multiaddrs = [...gateway('dead').multiaddrs, multiaddr('/dns/alive.example.org/tcp/443/tls/http')]
+    expect(Buffer.from(await gateways.fetch({ ...gateway('dead'), multiaddrs }, cid, signal))).toEqual(bytes)
+  })
+
   it('are cut off after the maximum size of a block', async () => {
     let sent = 0
     const endless: Behavior = (body) => {

@@ -253,13 +253,14 @@ describe('a delegated router', () => {
 
   async function* search(
     respond: (response: ServerResponse) => unknown,
-    signal = new AbortController().signal
+    signal = new AbortController().signal,
+    cid = CID.parse('bafkqaaa')
   ): AsyncGenerator<string> {
     const server = createServer((_request, response) => void respond(response)).listen(0, '127.0.0.1')
     after(async () => server.close().closeAllConnections())
     await once(server, 'listening')
     const router = delegatedRouter(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
-    for await (const { id, multiaddrs } of router.findProviders(CID.parse('bafkqaaa'), { signal })) {
+    for await (const { id, multiaddrs } of router.findProviders(cid, { signal })) {
       yield [id, ...multiaddrs].join(' ')
     }
   }
@@ -270,6 +271,24 @@ describe('a delegated router', () => {
   ])('yields the public addresses of the valid records in %s', async (type, body) => {
     const found = search((response) => response.writeHead(200, { 'content-type': type }).end(body))
     expect(await Array.fromAsync(found)).toEqual([`${ID} ${ADDRESS}`])
+  })
+
+  it.each<[string, object, number]>([
+    ['an address with an unknown protocol', { Addrs: ['/ip4/44.0.0.1/udp/1/future', ADDRESS] }, 1],
+    ['Bitswap among its protocols', { Protocols: ['transport-graphsync-filecoinv1', 'transport-bitswap'] }, 1],
+    ['an empty list of protocols', { Protocols: [] }, 1],
+    ['only Graphsync', { Protocols: ['transport-graphsync-filecoinv1'] }, 0],
+    ['the legacy schema of Graphsync', { Protocol: 'transport-graphsync-filecoinv1' }, 0]
+  ])('judges a provider with %s', async (_name, fields, count) => {
+    const found = search((response) => response.end(JSON.stringify({ Providers: [{ ...RECORD, ...fields }] })))
+    expect(await Array.fromAsync(found)).toEqual(Array(count).fill(`${ID} ${ADDRESS}`))
+  })
+
+  it('is asked for the CIDv1 of a block', async () => {
+    const cid = CID.parse('QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn')
+    const paths: unknown[] = []
+    await Array.fromAsync(search((response) => paths.push(response.end('{}').req.url), undefined, cid))
+    expect(paths).toEqual([`/routing/v1/providers/${cid.toV1().toString()}`])
   })
 
   it('can be aborted during a streamed response', async () => {
