@@ -32,15 +32,20 @@ needs('systemd', 'python').describe('the systemd units', () => {
     expect([status, stderr]).toEqual([0, ''])
   })
 
-  it('find the follower of a user without root', () => {
+  it.each([
+    ['friends', 'friends'],
+    ['my-friends', 'my-friends'],
+    ['my\\x2dold\\x20friends', 'my-old friends']
+  ])('run the instance %s of a user without root', (instance, name) => {
     using home = temporaryDirectory()
     mkdirSync(join(home.path, '.local/bin'), { recursive: true })
     symlinkSync('/bin/echo', join(home.path, '.local/bin/ipfs-cluster-follow'))
     const [, line = ''] =
       /^ExecStart=(.*)$/m.exec(readFileSync(join(UNITS, 'ipfs-cluster-follow@.service'), 'utf8')) ?? []
-    const command = line.replaceAll('$$', () => '$').replace('%I', 'friends')
+    const unescaped = execFileSync('systemd-escape', ['--unescape', instance], { encoding: 'utf8' }).trim()
+    const command = line.replaceAll('$$', () => '$').replace('%I', `'${unescaped}'`)
     const env = { HOME: home.path, PATH: '/usr/bin:/bin' }
-    expect(execFileSync('sh', ['-c', command], { env, encoding: 'utf8' })).toBe('friends run\n')
+    expect(execFileSync('sh', ['-c', command], { env, encoding: 'utf8' })).toBe(`${name} run\n`)
   })
 
   it('sandbox the peer', () => {

@@ -142,7 +142,7 @@ const PREREQUISITES = {
   samba: { ...programs(['smbd', 'smbnetfs'], { packages: ['samba', 'smbnetfs'] }), implies: ['namespaces'] },
   schemathesis: programs(['schemathesis'], pypi('schemathesis', '4.32.5')),
   strace: { ...debian('strace'), isPossible: isLinux },
-  systemd: { ...debian('systemd', 'systemd-analyze', 'systemd-notify'), isPossible: isLinux },
+  systemd: { ...debian('systemd', 'systemd-analyze', 'systemd-escape', 'systemd-notify'), isPossible: isLinux },
   tar: debian('tar'),
   time: { ...debian('time'), isPossible: isLinux },
   'verified-fetch': toolFile('verified-fetch', 'main.mjs')
