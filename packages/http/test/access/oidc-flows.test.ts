@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import type { JsonObject } from '@ipfs-cluster/api'
-import { afterAll, beforeAll, beforeEach, expect, it } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, expect, it, jest } from '@jest/globals'
 import { SignJWT } from 'jose'
 import { oidcIssuers } from '../../../config/src/sections/oidc.ts'
 import { Issuers } from '../../src/rest/oidc/issuers.ts'
@@ -22,6 +22,8 @@ type Canned = readonly [status: number, body: object | string, headers?: Record<
 
 let issuer: string
 let metadata: object
+/** If true, the provider refuses a client without a Basic header. */
+let requiresBasic: boolean
 let responses: Record<string, Canned>
 let requests: Record<string, Record<string, string | undefined>>
 
@@ -36,7 +38,9 @@ async function respond(request: IncomingMessage, response: ServerResponse): Prom
     token_endpoint: `${issuer}/token`,
     id_token_signing_alg_values_supported: ['ES256']
   }
-  const [status, body, more] = responses[url] ?? [200, { issuer, ...defaults, ...metadata }]
+  const isRefused = requiresBasic && request.method === 'POST' && headers.authorization === undefined
+  const refusal: Canned = [401, { error: 'invalid_client' }]
+  const [status, body, more] = (isRefused ? refusal : responses[url]) ?? [200, { issuer, ...defaults, ...metadata }]
   response.writeHead(status, { 'content-type': 'application/json', ...more })
   response.end(typeof body === 'string' ? body : JSON.stringify(body))
 }
@@ -47,6 +51,7 @@ beforeAll(async () => {
 })
 beforeEach(() => {
   metadata = {}
+  requiresBasic = false
   requests = {}
   responses = { '/device': [200, { ...DEVICE, verification_uri: issuer }] }
 })
@@ -100,6 +105,43 @@ it.each([
   expect(requests['/token']).toMatchObject(expected)
   await deviceLogin()
   expect(requests).toMatchObject({ '/device': expected, '/token': expected })
+})
+
+it('authenticates with the method that its client has registered, if the provider offers both', async () => {
+  metadata = { token_endpoint_auth_methods_supported: ['client_secret_basic', 'client_secret_post'] }
+  requiresBasic = true
+  const jwt = await sign({})
+  responses['/token'] = tokens(jwt)
+  expect([await browserLogin(), await deviceLogin()]).toEqual([jwt, jwt])
+})
+
+it('continues the device flow more slowly after a timeout', async () => {
+  const provider = providerOf()
+  const login = await provider.authorizeDevice()
+  using _timeout = jest
+    .spyOn(AbortSignal, 'timeout')
+    .mockReturnValueOnce(AbortSignal.abort(new DOMException('', 'TimeoutError')))
+  await expect(provider.redeemDevice(login)).rejects.toMatchObject({ code: 'ERR_RATE_LIMIT' })
+})
+
+it.each<[claims: object, isAccepted: boolean]>([
+  [{ aud: ['web'] }, true],
+  [{ aud: ['web', 'project'], azp: 'web' }, true],
+  [{ aud: ['cluster', 'other'], azp: 'other' }, true],
+  [{ aud: ['web', 'other'], azp: 'other' }, false],
+  [{ aud: ['web', 'other'] }, false]
+])('accepts a JWT with %j: %j', async (claims, isAccepted) => {
+  const verified = providerOf({ audience: 'cluster' }).verify(await sign(claims))
+  const outcome = await verified.then(({ sub }) => sub).catch((error: Error) => error.message)
+  expect(outcome).toMatch(isAccepted ? 'ann' : 'issued to another client')
+})
+
+it('discovers an issuer that ends with a slash', async () => {
+  metadata = { issuer: `${issuer}/tenant/` }
+  await issuersOf({ issuer: `${issuer}/tenant/` })
+    .provider(`${issuer}/tenant/`)
+    .authorizeDevice()
+  expect(Object.keys(requests)).toEqual(['/tenant/.well-known/openid-configuration', '/device'])
 })
 
 it('follows the device flow of Google, with a separate client', async () => {

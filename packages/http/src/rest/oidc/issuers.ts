@@ -15,7 +15,7 @@ const ALGORITHMS = ['RS', 'PS', 'ES']
 
 /** Tolerated clock skew, and the timeout of a request to the provider, both in seconds. */
 const CLOCK_TOLERANCE = 60
-const REQUEST_TIMEOUT = 5
+const REQUEST_TIMEOUT = 15
 /** Seconds between two attempts to redeem a device code, unless the provider sets them (RFC 8628, section 3.2). */
 const POLL_INTERVAL = 5
 
@@ -31,6 +31,8 @@ const FIXES = new Map([
   ['invalid_request', 'Check that access.oidc matches the settings of the client at the provider'],
   ['invalid_scope', 'Check the scopes in access.oidc']
 ])
+
+type Flow = 'browser' | 'device'
 
 /** The issuers that this peer trusts. Import this module lazily, because it loads the libraries. */
 export class Issuers {
@@ -73,6 +75,8 @@ class Issuer {
   readonly #fetch = withStandardResponses(providerFetch())
   #metadata: Promise<openid.ServerMetadata> | undefined
   #keys: jose.JWTVerifyGetKey | undefined
+  /** The flows whose client the provider has last refused with the secret in the body. */
+  readonly #needsBasic = new Set<Flow>()
 
   constructor(config: OidcIssuerConfig) {
     this.config = config
@@ -90,6 +94,7 @@ class Issuer {
         clockTolerance: CLOCK_TOLERANCE
       })
       if (typeof payload.sub !== 'string' || payload.sub === '') throw new Error('missing required "sub" claim')
+      this.#checkParty(payload)
       return { ...payload, iss: issuer, sub: payload.sub }
     } catch (error) {
       throw error instanceof ClusterError ? error : unauthorized(jwtProblem(error))
@@ -117,10 +122,12 @@ class Issuer {
     if (!URL.canParse(url) || state === '' || codeVerifier === '') {
       throw unauthorized('the login is incomplete. Send url, state and code_verifier')
     }
-    const client = await this.#client('browser')
     const checks = { expectedState: state, pkceCodeVerifier: codeVerifier, idTokenExpected: true }
     try {
-      return (await openid.authorizationCodeGrant(client, new URL(url), checks)).id_token ?? ''
+      return (
+        (await this.#send('browser', (client) => openid.authorizationCodeGrant(client, new URL(url), checks)))
+          .id_token ?? ''
+      )
     } catch (error) {
       throw this.#failure(error)
     }
@@ -128,8 +135,7 @@ class Issuer {
 
   /** Starts the device flow. RFC 8628 has no PKCE, but Keycloak can require it, and other providers ignore it. */
   async authorizeDevice(): Promise<OidcDeviceLogin> {
-    const client = await this.#client('device')
-    if (client.serverMetadata().device_authorization_endpoint === undefined) {
+    if ((await this.#client('device')).serverMetadata().device_authorization_endpoint === undefined) {
       throw this.#unavailable(
         'it does not offer the device flow',
         'Log in to the web console, and create a token there'
@@ -137,7 +143,8 @@ class Issuer {
     }
     const codeVerifier = openid.randomPKCECodeVerifier()
     try {
-      const device = await openid.initiateDeviceAuthorization(client, await this.#parameters(codeVerifier))
+      const parameters = await this.#parameters(codeVerifier)
+      const device = await this.#send('device', (client) => openid.initiateDeviceAuthorization(client, parameters))
       return {
         issuer: this.config.issuer,
         url: device.verification_uri_complete ?? device.verification_uri,
@@ -155,26 +162,66 @@ class Issuer {
   /**
    * Tries once to redeem a device code. Returns the ID token, or undefined if the person has not confirmed the login.
    *
-   * @throws ClusterError `ERR_RATE_LIMIT` if the provider demands a longer interval
+   * @throws ClusterError `ERR_RATE_LIMIT` if the provider demands a longer interval, or is slow
    */
   async redeemDevice({ deviceCode, codeVerifier }: OidcDeviceLogin): Promise<string | undefined> {
     if (deviceCode === '' || codeVerifier === '') {
       throw unauthorized('the login is incomplete. Send device_code and code_verifier')
     }
-    const client = await this.#client('device')
     let jwt
     try {
       const parameters = { device_code: deviceCode, code_verifier: codeVerifier }
-      jwt = (await openid.genericGrantRequest(client, DEVICE_GRANT, parameters)).id_token
+      jwt = (await this.#send('device', (client) => openid.genericGrantRequest(client, DEVICE_GRANT, parameters)))
+        .id_token
     } catch (error) {
-      const code = error instanceof openid.ResponseBodyError ? error.error : undefined
+      const code = oauthCode(error)
       if (code === 'authorization_pending') return undefined
       if (code === 'slow_down') throw new ClusterError('ERR_RATE_LIMIT', 'the provider is polled too often. Slow down')
+      // After a timeout, the client must poll less often, but the login continues (RFC 8628, section 3.5).
+      if (error instanceof openid.ClientError && error.code === 'OAUTH_TIMEOUT')
+        throw new ClusterError('ERR_RATE_LIMIT', 'the provider has not responded in time. Slow down')
       throw this.#failure(error)
     }
     if (jwt === undefined)
       throw unauthorized('the provider returned no ID token. Allow the scope "openid" for the client')
     return jwt
+  }
+
+  /**
+   * Refuses a JWT that another client has obtained, and that only lists one of ours among its audiences (OpenID Connect
+   * Core 1.0, section 3.1.3.7). Any client may request a JWT for the configured `audience`.
+   */
+  #checkParty({ aud, azp }: jose.JWTPayload): void {
+    const { audience, clientId, deviceClientId } = this.config
+    if (!Array.isArray(aud) || (audience !== '' && aud.includes(audience))) return
+    const isOurs = (id: unknown): boolean => id !== '' && (id === clientId || id === deviceClientId)
+    if (aud.every(isOurs) || isOurs(azp)) return
+    throw unauthorized('the JWT was issued to another client. To accept such JWTs, set audience in access.oidc')
+  }
+
+  /**
+   * Sends a request that authenticates the client. The metadata lists the methods of all clients, but providers such as
+   * Authelia accept only the one that a client has registered (OpenID Connect Core 1.0, section 9).
+   */
+  async #send<T>(flow: Flow, request: (client: openid.Configuration) => Promise<T>): Promise<T> {
+    const wasBasic = this.#needsBasic.has(flow)
+    const client = await this.#client(flow, wasBasic)
+    try {
+      return await request(client)
+    } catch (error) {
+      const methods = client.serverMetadata().token_endpoint_auth_methods_supported ?? []
+      const hasChoice = methods.includes('client_secret_post') && methods.includes('client_secret_basic')
+      if (oauthCode(error) !== 'invalid_client' || !hasChoice || this.#credentials(flow).secret === '') throw error
+      if (wasBasic) this.#needsBasic.delete(flow)
+      else this.#needsBasic.add(flow)
+      return request(await this.#client(flow, !wasBasic))
+    }
+  }
+
+  #credentials(flow: Flow): { id: string; secret: string } {
+    const { clientId, clientSecret, deviceClientId, deviceClientSecret } = this.config
+    const isSeparate = flow === 'device' && deviceClientId !== ''
+    return isSeparate ? { id: deviceClientId, secret: deviceClientSecret } : { id: clientId, secret: clientSecret }
   }
 
   /** The parameters that start any flow. */
@@ -202,28 +249,27 @@ class Issuer {
     }
   }
 
-  async #client(flow: 'browser' | 'device'): Promise<openid.Configuration> {
-    const { issuer, clientId, clientSecret, deviceClientId, deviceClientSecret } = this.config
+  async #client(flow: Flow, needsBasic = false): Promise<openid.Configuration> {
+    const { issuer } = this.config
     const metadata = await this.#discover()
     // The issuer must match exactly. The library tolerates some differences, but the ID token would then be rejected
     // after the person has logged in.
     if (metadata.issuer !== issuer) throw this.#wrongIssuer(metadata.issuer)
-    const isSeparate = flow === 'device' && deviceClientId !== ''
-    const [id, secret] = isSeparate ? [deviceClientId, deviceClientSecret] : [clientId, clientSecret]
+    const { id, secret } = this.#credentials(flow)
     const options = { [openid.clockTolerance]: CLOCK_TOLERANCE }
-    const client = new openid.Configuration(metadata, id, options, this.#authentication(metadata, secret))
+    const client = new openid.Configuration(metadata, id, options, this.#authentication(metadata, secret, needsBasic))
     client.timeout = REQUEST_TIMEOUT
     client[openid.customFetch] = this.#fetch
     if (issuer.startsWith('http:')) openid.allowInsecureRequests(client)
     return client
   }
 
-  #authentication(metadata: openid.ServerMetadata, secret: string): openid.ClientAuth {
+  #authentication(metadata: openid.ServerMetadata, secret: string, needsBasic: boolean): openid.ClientAuth {
     if (secret === '') return openid.None()
     // OpenID Connect Discovery 1.0, section 3, defines this default.
     const methods = metadata.token_endpoint_auth_methods_supported ?? ['client_secret_basic']
     // Providers disagree on whether the credentials in a Basic header are percent-encoded, so POST is preferred.
-    if (methods.includes('client_secret_post')) return openid.ClientSecretPost(secret)
+    if (methods.includes('client_secret_post') && !needsBasic) return openid.ClientSecretPost(secret)
     if (methods.includes('client_secret_basic')) return openid.ClientSecretBasic(secret)
     throw this.#unavailable(
       'it supports neither client_secret_post nor client_secret_basic',
@@ -249,6 +295,7 @@ class Issuer {
 
   /** Converts the error of a step of a flow. */
   #failure(error: unknown): ClusterError {
+    if (error instanceof ClusterError) return error
     if (error instanceof openid.AuthorizationResponseError || error instanceof openid.ResponseBodyError) {
       const { error: code, error_description: description } = error
       let text = typeof description === 'string' ? `${code}: ${description}` : code
@@ -275,6 +322,10 @@ class Issuer {
     const message = `cannot use the provider ${this.config.issuer}: ${causeOf(error)}. ${fix}`
     return new ClusterError('ERR_OIDC_PROVIDER', message)
   }
+}
+
+function oauthCode(error: unknown): string | undefined {
+  return error instanceof openid.ResponseBodyError ? error.error : undefined
 }
 
 /** The issuer in the metadata, if the discovery failed because it is not the expected one. */
