@@ -256,7 +256,7 @@ export class TestPeer {
     const freshness = new Freshness({ consensus, records })
     const shared = { peerId: PEER, datastore, events, consensus: consensus as Consensus, freshness, ipfs }
     const localTrash = new LocalTrash(
-      { ...shared, state: consensus.state, records, isProvisional: () => false, track: () => {} },
+      { ...shared, state: consensus.state, records, isProvisional: () => false, track: () => {}, untrack: () => {} },
       0
     )
     const blockWriter = new ProvisionalPins({

@@ -19,7 +19,7 @@ export interface DenyResult extends Infer<typeof DenyResult> {}
 export const DenyResult = struct('DenyResult', {
   /** The stored entry. */
   denial: field('denial', Denial),
-  /** Pins of the content that were removed. */
+  /** Pins of the content that were removed from the pinset. Their status shows whether the peers have unpinned them. */
   unpinned: field('unpinned', list(cid)),
   /** Pins of the content that remain. Pins that only contain the content are not listed. */
   pinned: field('pinned', list(cid))

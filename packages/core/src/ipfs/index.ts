@@ -18,6 +18,7 @@ import type { IpfsConnector, IpfsHttpComponents, IpfsHttpInit } from './interfac
 
 export { Capacity } from './watch/capacity.ts'
 export { NodeWatch } from './watch/node-watch.ts'
+export { Refusals, RefusedCidError } from './rpc/refusals.ts'
 export { overrideConnector } from './watch/override.ts'
 export type { NodeAvailability, NodePinning, NodeState } from './watch/node-state.ts'
 export { IPFS_HTTP_DEFAULTS } from './defaults.ts'

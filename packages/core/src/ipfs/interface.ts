@@ -188,6 +188,13 @@ export interface IpnsRouting {
 export interface FindPinsOptions extends AbortOptions {
   /** Also find pins that have lost blocks. The embedded node hides them, but keeps their other blocks. @default false */
   incomplete?: boolean
+  /**
+   * Receives each CID that the node refuses to look up although it works, for example because of its denylist. The
+   * result reports that CID as not pinned.
+   *
+   * @default the status of such a CID is taken from a listing of all pins, which can take long
+   */
+  onRefused?: ((cid: string, error: Error) => void) | undefined
 }
 
 /** Options of {@link IpfsConnector.checkPinning}. */
@@ -222,7 +229,8 @@ export interface ContentSource {
  * Connection of a peer to its IPFS node.
  *
  * Every method throws ClusterError `ERR_IPFS_UNAVAILABLE` if the node cannot be reached, and `ERR_IPFS` with the node's
- * message if it returns an error.
+ * message if it returns an error. `pin`, `unpin` and `pinName` throw the subclass `RefusedCidError` if the node works,
+ * but refuses the CID.
  */
 export interface IpfsConnector extends Startable {
   /** Direct transfers, which require the embedded node. If absent, blocks reach other nodes through their peers. */

@@ -1,8 +1,6 @@
-import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError, cidToText, parseIpfsPath, plainReason } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
-import { rawBlock } from '@ipfs-cluster/dag'
 import { abortable, Backlog, backoff, messageOf, nullLogger } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, WaitOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -38,7 +36,10 @@ import { ChannelCalls } from './node-channel.ts'
 import { firstPinStatus, isPinnedAs, parsePinList } from './pin-status.ts'
 import { Pinner } from './pinner.ts'
 import { PinningProbe } from './probe.ts'
+import { readFailureOf } from './read-failure.ts'
 import type { CallPath } from './rpc/calls.ts'
+import { isErrorResponse, randomCid, refusalOf, RefusedCidError } from './rpc/refusals.ts'
+import { RefusedPins } from './rpc/refused-pins.ts'
 import type {
   Block,
   BlockTransfers,
@@ -123,6 +124,7 @@ export class IpfsHttp implements IpfsConnector {
   readonly #rpc: KuboRpc
   readonly #writer: BlockWriter
   readonly #pinner: Pinner
+  readonly #refused: RefusedPins
   readonly #reads = new Backlog()
   readonly #wantlist: WantlistWatch
   readonly #probe: PinningProbe
@@ -157,6 +159,7 @@ export class IpfsHttp implements IpfsConnector {
       tracer: components.tracer
     })
     this.#writer = new BlockWriter(this.#rpc)
+    this.#refused = new RefusedPins(this.#rpc)
     this.#wantlist = new WantlistWatch({
       rpc: this.#rpc,
       has: async (cids, options) =>
@@ -226,6 +229,8 @@ export class IpfsHttp implements IpfsConnector {
       }
       this.#metrics?.pins.increment()
       this.#log.debug(`pinned ${text}`)
+    } catch (err) {
+      throw err instanceof KuboError && readFailureOf(err) === 'denied' ? new RefusedCidError(text, err) : err
     } finally {
       stopConnecting()
       this.#countChange()
@@ -241,18 +246,34 @@ export class IpfsHttp implements IpfsConnector {
     if (this.#settings.unpinDisable) {
       throw new ClusterError('ERR_UNPIN_DISABLED', UNPIN_DISABLED)
     }
+    const text = cidToText(cid)
     try {
-      await this.#rpc.bytes(`pin/rm?arg=${cidToText(cid)}`, options)
+      await this.#rpc.bytes(`pin/rm?arg=${text}`, options)
+      this.#refused.forget(text)
       this.#metrics?.pins.decrement()
-      this.#log.debug(`unpinned ${cidToText(cid)}`)
+      this.#log.debug(`unpinned ${text}`)
     } catch (err) {
-      if (!(err instanceof KuboError) || !err.isNotPinned) throw err
+      if (!isErrorResponse(err)) throw err
+      if (!err.isNotPinned) await this.#checkAbsent(text, err, options)
       options.onAbsent?.()
-      this.#log.debug(`not pinned: ${cidToText(cid)}`)
+      this.#log.debug(`not pinned: ${text}`)
     }
   }
 
-  pinStatus(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: AbortOptions = {}): Promise<IpfsPinStatus> {
+  /**
+   * Resolves if a call has failed because the node refuses its CID, and the node has no such pin.
+   *
+   * @throws the error of the call, as a `RefusedCidError` if the node has the pin
+   */
+  async #checkAbsent(cid: string, error: KuboError, { signal }: AbortOptions): Promise<void> {
+    let isRefused = false as boolean
+    await this.#pinStatus(cid, -1, { signal, onRefused: () => (isRefused = true) }).catch(() => {})
+    if (!isRefused) throw error
+    const [status] = await this.#refused.statusesOf([cid], { signal })
+    if (status !== 'unpinned') throw new RefusedCidError(cid, error)
+  }
+
+  pinStatus(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: FindPinsOptions = {}): Promise<IpfsPinStatus> {
     return this.#pinStatus(cidToText(pin.cid), pin.maxDepth, options)
   }
 
@@ -261,32 +282,49 @@ export class IpfsHttp implements IpfsConnector {
       const path = `pin/ls?stream=true&arg=${cidToText(cid)}&type=${type}&names=true` as const
       const { status, body } = await this.#rpc.response(path, options)
       if (status !== 200 && isNotPinnedResponse(body)) continue
-      if (status !== 200) throw responseError(path, status, body)
+      if (status !== 200) {
+        const error = responseError(path, status, body)
+        if (!isErrorResponse(error)) throw error
+        await this.#checkAbsent(cidToText(cid), error, options)
+        break
+      }
       const [pin] = parseObjects<{ Name?: unknown }>(path, new JsonObjects(), body)
       return typeof pin?.Name === 'string' ? pin.Name : ''
     }
     return ''
   }
 
-  async #pinStatus(cid: string, maxDepth: number, options: AbortOptions): Promise<IpfsPinStatus> {
+  async #pinStatus(cid: string, maxDepth: number, options: FindPinsOptions): Promise<IpfsPinStatus> {
     const mode = maxDepth === 0 ? 'direct' : 'recursive'
     const isPinned = this.#channel && (await this.#channel.isPinned({ cid, mode }, options))
     if (isPinned !== undefined) return isPinned ? mode : 'unpinned'
     const path = `pin/ls?stream=true&arg=${cid}&type=${mode}` as const
     const { status, body } = await this.#rpc.response(path, options)
-    if (status === 200) return firstPinStatus(path, body)
-    // This is the usual response for a new pin, so no error object is created for it.
-    if (isNotPinnedResponse(body)) return 'unpinned'
-    throw responseError(path, status, body)
+    // "Not pinned" is the usual response for a new pin, so no error object is created for it.
+    if (status === 200 || isNotPinnedResponse(body)) {
+      this.#refused.forget(cid)
+      return status === 200 ? firstPinStatus(path, body) : 'unpinned'
+    }
+    const refusal = await refusalOf(this.#rpc, cid, responseError(path, status, body), options)
+    options.onRefused?.(cid, refusal)
+    const [listed] = options.onRefused === undefined ? await this.#refused.statusesOf([cid], options) : []
+    return listed === mode ? mode : 'unpinned'
   }
 
   async findPins(
     type: 'recursive' | 'direct',
     cids: readonly string[],
-    { incomplete = false, ...options }: FindPinsOptions = {}
+    { incomplete = false, onRefused, ...options }: FindPinsOptions = {}
   ): Promise<ReadonlySet<string>> {
     const filter = `type=${type}${incomplete && (await this.isEmbedded(options)) ? '&incomplete=true' : ''}`
-    return findPins(this.#rpc, filter, cids, options)
+    const refused: string[] = []
+    const pinned = await findPins(this.#rpc, filter, cids, {
+      ...options,
+      onRefused: onRefused ?? ((cid) => refused.push(cid))
+    })
+    const statuses = refused.length === 0 ? [] : await this.#refused.statusesOf(refused, options)
+    for (const [i, cid] of refused.entries()) if (statuses[i] === type) pinned.add(cid)
+    return pinned
   }
 
   async *pins(
@@ -344,10 +382,7 @@ export class IpfsHttp implements IpfsConnector {
    * a CID that is not pinned.
    */
   async isCluster(options: AbortOptions = {}): Promise<boolean> {
-    const { body } = await this.#rpc.response(
-      `pin/ls?arg=${cidToText(rawBlock(randomBytes(16)).cid)}&type=recursive`,
-      options
-    )
+    const { body } = await this.#rpc.response(`pin/ls?arg=${cidToText(randomCid())}&type=recursive`, options)
     return Buffer.from(body).includes(notPinned().message)
   }
 

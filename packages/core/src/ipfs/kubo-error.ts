@@ -11,11 +11,16 @@ const NOT_PINNED: readonly string[] = ['not pinned or pinned indirectly', 'pin i
 export class KuboError extends ClusterError {
   /** Message of the node. */
   readonly kuboMessage: string
+  readonly path: string
+  /** HTTP status of the node's response. */
+  readonly kuboStatus: number
 
   /** @param path - path of the call after `/api/v0/`, including the query */
   constructor(path: string, status: number, kuboMessage: string) {
     super('ERR_IPFS', `IPFS error (${path}). Code: ${status}. Message: ${kuboMessage}`)
     this.kuboMessage = kuboMessage
+    this.path = path
+    this.kuboStatus = status
   }
 
   /** True if Kubo, or the IPFS proxy of a cluster, reports that there is no such pin. */

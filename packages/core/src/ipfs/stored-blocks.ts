@@ -6,6 +6,7 @@ import pMap from 'p-map'
 import { CIDS_PER_CALL, PARALLEL_CALLS } from './defaults.ts'
 import { invalidResponse, KuboError, parseResponseCid } from './kubo-error.ts'
 import type { KuboRpc } from './rpc/kubo-rpc.ts'
+import { isErrorResponse, randomCid } from './rpc/refusals.ts'
 import { dagSize, dagStat, isDagSize } from './dag-size.ts'
 import type { Comparison, DagSizes, Versions } from './interface.ts'
 
@@ -22,8 +23,29 @@ export async function hasBlocks(
 ): Promise<boolean[]> {
   const starts = Array.from({ length: Math.ceil(cids.length / CIDS_PER_CALL) }, (_, i) => i * CIDS_PER_CALL)
   const ask = (start: number): Promise<boolean[]> =>
-    (isEmbedded ? askEmbedded : askKubo)(rpc, cids.slice(start, start + CIDS_PER_CALL), options)
+    withoutRefused(cids.slice(start, start + CIDS_PER_CALL), (some) =>
+      (isEmbedded ? askEmbedded : askKubo)(rpc, some, options)
+    )
   return (await pMap(starts, ask, { concurrency: PARALLEL_CALLS })).flat()
+}
+
+/**
+ * Halves a query that fails because of some of its CIDs, which then count as missing. The query for a random CID shows
+ * that the node works.
+ */
+async function withoutRefused(
+  cids: readonly CID[],
+  ask: (cids: readonly CID[]) => Promise<boolean[]>
+): Promise<boolean[]> {
+  try {
+    return await ask(cids)
+  } catch (err) {
+    if (!isErrorResponse(err)) throw err
+    await ask([randomCid()])
+    if (cids.length === 1) return [false]
+    const half = Math.floor(cids.length / 2)
+    return [...(await withoutRefused(cids.slice(0, half), ask)), ...(await withoutRefused(cids.slice(half), ask))]
+  }
 }
 
 async function askEmbedded(rpc: KuboRpc, cids: readonly CID[], options: AbortOptions): Promise<boolean[]> {
@@ -35,14 +57,18 @@ async function askEmbedded(rpc: KuboRpc, cids: readonly CID[], options: AbortOpt
 
 /**
  * Uses `refs`, because `block/stat` takes only one CID. `refs` takes many, lists no links at depth 0, and reports each
- * missing root in an error that ends with its CID. After any other error, all blocks count as missing.
+ * missing root in an error that ends with its CID. Any other error may not name its root, so it fails the query.
  */
 async function askKubo(rpc: KuboRpc, cids: readonly CID[], options: AbortOptions): Promise<boolean[]> {
   const path = `refs?offline=true&recursive=true&max-depth=0&${argumentsOf(cids)}` as const
   const errors = (await Array.fromAsync(rpc.objects<RefObject>(path, options))).flatMap(({ Err }) => Err || [])
-  const missing = errors.flatMap((error) => tryParseCid(/could not find (\w+)$/.exec(error)?.[1] ?? '') ?? [])
+  const missing = errors.map((error) => {
+    const cid = tryParseCid(/could not find (\w+)$/.exec(error)?.[1] ?? '')
+    if (cid === undefined) throw new KuboError('refs', 200, error)
+    return cid
+  })
   const keys = new Set(missing.map(blockKey))
-  return cids.map((cid) => missing.length === errors.length && !keys.has(blockKey(cid)))
+  return cids.map((cid) => !keys.has(blockKey(cid)))
 }
 
 /** See `StoredBlocks.hasDags`. An error does not name its root, so a batch that fails is halved. */

@@ -190,6 +190,7 @@ export function createTracking(
       records,
       ipfs,
       track,
+      untrack: (cid) => tracker.untrack(cid),
       isProvisional: (cid) => blockWriter.has(cid),
       onGrowth: triggerInformers
     },

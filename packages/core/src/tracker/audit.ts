@@ -6,6 +6,7 @@ import { AUDIT_SIZE } from './defaults.ts'
 import { findLacking } from './holdings.ts'
 import type { Operations } from './queue/operations.ts'
 import type { PinsetListing } from './listing/pinset-listing.ts'
+import { isRefusedInfo } from './status.ts'
 
 export interface AuditComponents {
   state: Pick<PinState, 'listStored' | 'get'>
@@ -66,6 +67,8 @@ export class Audit {
     const pins = await Array.fromAsync(pinset.listSome(FILTER, [...new Set([...first, ...next])].sort(), options))
     for (const { key, peers } of pins.flat()) {
       const [status] = peers
+      // A refused pin is no evidence of a loss. The periodic recovery compares it with the listing of all pins.
+      if (status.info !== undefined && isRefusedInfo(status.info)) continue
       if (status.info !== undefined) throw new ClusterError('ERR_IPFS', status.info.error)
       if (status.status !== 'unexpectedly_unpinned') continue
       await this.#components.onMissing(key, options)

@@ -186,3 +186,6 @@ export function limitsOf(init: PinTrackerInit): OperationLimits {
     confirmation: { initial: Math.min(FIRST_CONFIRMATION_RETRY, recoverInterval), max: recoverInterval }
   }
 }
+
+/** Number of pins that listings report as refused by the IPFS node. Each costs a few calls for each listing. */
+export const MAX_REFUSED_PINS = 1000

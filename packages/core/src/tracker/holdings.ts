@@ -74,7 +74,8 @@ export async function listHoldings(
 
 /**
  * Returns the operations whose CIDs the IPFS node has not pinned, or has pinned only directly where the whole DAG is
- * wanted.
+ * wanted. If the node refuses a CID, a retained replica counts as held, as it was at the last check, and any other as
+ * lacking.
  */
 export async function findLacking(
   operations: readonly Operation[],
@@ -82,8 +83,11 @@ export async function findLacking(
   options: AbortOptions
 ): Promise<Operation[]> {
   const lacking = new Map(operations.map((operation) => [cidBytesToText(bytesOfKey(operation.key)), operation]))
+  const onRefused = (cid: string): void => {
+    if (lacking.get(cid)?.retainedAt !== undefined) lacking.delete(cid)
+  }
   const find = async (type: 'recursive' | 'direct'): Promise<Iterable<string>> =>
-    lacking.size === 0 ? [] : sources.ipfs.findPins(type, [...lacking.keys()], options)
+    lacking.size === 0 ? [] : sources.ipfs.findPins(type, [...lacking.keys()], { ...options, onRefused })
   for (const cid of await find('recursive')) lacking.delete(cid)
   for (const cid of await find('direct')) {
     const key = lacking.get(cid)?.key

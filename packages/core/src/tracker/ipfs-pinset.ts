@@ -1,9 +1,11 @@
 import { cidBytesToText, ClusterError } from '@ipfs-cluster/api'
 import { isTimeout, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import { LRUCache } from 'lru-cache'
 import { isPinnedAs } from '../ipfs/pin-status.ts'
 import type { CidKey } from '../state/cid-key.ts'
 import { bytesOfKey } from '../state/cid-key.ts'
+import { MAX_REFUSED_PINS } from './defaults.ts'
 import { ObservedPins } from './observed-pins.ts'
 import { ResponsivePins } from './responsive-pins.ts'
 import type { PinLister } from './responsive-pins.ts'
@@ -31,6 +33,11 @@ export interface SnapshotOptions {
  * moment, so a pin that is made or removed while a snapshot is open is not reported as missing.
  */
 export class IpfsPinset {
+  /**
+   * The CIDs that the IPFS node has refused at their last lookup. Its listing of all pins does not reveal them, so
+   * listings look them up again.
+   */
+  readonly refused: LRUCache<string, true> = new LRUCache({ maxSize: MAX_REFUSED_PINS, sizeCalculation: () => 1 })
   readonly #ipfs: PinLister
   readonly #responsive: ResponsivePins
   readonly #open = new Set<ObservedPins>()
@@ -43,8 +50,9 @@ export class IpfsPinset {
 
   /** Records in all open snapshots that a pin was made, or no longer belongs to this peer. */
   onChange(key: CidKey): void {
-    if (this.#open.size === 0) return
+    if (this.#open.size === 0 && this.refused.size === 0) return
     const cid = cidBytesToText(bytesOfKey(key))
+    this.refused.delete(cid)
     for (const held of this.#open) held.record(cid, 'changed')
   }
 
@@ -64,7 +72,7 @@ export class IpfsPinset {
       held = this.#shared
     }
     this.#open.add(held)
-    return new IpfsPinsetSnapshot(isAutomatic ? this.#ipfs : this.#responsive, held, () => {
+    return new IpfsPinsetSnapshot(isAutomatic ? this.#ipfs : this.#responsive, held, this.refused, () => {
       this.#open.delete(held)
       if (this.#shared === held) this.#shared = undefined
     })
@@ -88,9 +96,19 @@ export class IpfsPinsetSnapshot implements Disposable {
   readonly #generation: number
   readonly #dropTable: () => void
   readonly #closed = new AbortController()
+  readonly #refusedBefore: IpfsPinset['refused']
+  /** The error for each CID that the node has refused to look up. */
+  readonly #refusals = new Map<string, string>()
   #failure: unknown
+  #isLoaded = false
 
-  constructor(ipfs: Pick<PinLister, 'pins' | 'findPins'>, held: ObservedPins, dropTable: () => void) {
+  constructor(
+    ipfs: Pick<PinLister, 'pins' | 'findPins'>,
+    held: ObservedPins,
+    refusedBefore: IpfsPinset['refused'],
+    dropTable: () => void
+  ) {
+    this.#refusedBefore = refusedBefore
     this.#ipfs = ipfs
     this.#held = held
     this.#generation = held.join()
@@ -113,6 +131,7 @@ export class IpfsPinsetSnapshot implements Disposable {
         }
       }
       this.#failure = undefined
+      this.#isLoaded = true
     } catch (err) {
       options.signal?.throwIfAborted()
       throw ipfsPinsetError(err)
@@ -132,15 +151,33 @@ export class IpfsPinsetSnapshot implements Disposable {
     const { recursive = [], direct = [] } = Object.groupBy(pins, ({ maxDepth }) =>
       isPinnedAs('direct', maxDepth) ? 'direct' : 'recursive'
     )
+    const onRefused = (cid: string, error: Error): void => {
+      this.#refusals.set(cid, error.message)
+      this.#refusedBefore.set(cid, true)
+    }
     try {
       for (const [type, demanded] of [['recursive', recursive] as const, ['direct', direct] as const]) {
         const cids = demanded.map(({ cid }) => cid)
-        for (const cid of await this.#ipfs.findPins(type, cids, options)) this.#held.record(cid, type, this.#generation)
+        for (const cid of await this.#ipfs.findPins(type, cids, { ...options, onRefused }))
+          this.#held.record(cid, type, this.#generation)
+        if (this.#refusedBefore.size === 0) continue
+        for (const cid of cids) if (!this.#refusals.has(cid)) this.#refusedBefore.delete(cid)
       }
     } catch (err) {
       options.signal?.throwIfAborted()
       this.#failure = err
     }
+  }
+
+  /** True if the node has refused a CID in {@link find}. Only {@link load} then shows whether it has that pin. */
+  get hasRefusals(): boolean {
+    return this.#refusals.size > 0
+  }
+
+  /** The error with which the node has refused a pin in {@link find}, unless it is known to lack that pin. */
+  refusalOf(pin: PinDemand): string | undefined {
+    if (!this.hasRefusals || (this.#isLoaded && !this.has(pin))) return undefined
+    return this.#refusals.get(pin.cid)
   }
 
   /** True if the CID is pinned with the given depth. */

@@ -1,6 +1,6 @@
 import { DeadPeerDetection, endIfDead } from '@ipfs-cluster/runtime'
 import type { AbortOptions, DeadPeerDetectionInit } from '@ipfs-cluster/runtime'
-import type { IpfsConnector, IpfsPin } from '../ipfs/interface.ts'
+import type { FindPinsOptions, IpfsConnector, IpfsPin } from '../ipfs/interface.ts'
 
 /** The calls that list the pins of the IPFS node, and `ready`, which the node answers at once. */
 export type PinLister = Pick<IpfsConnector, 'pins' | 'findPins' | 'ready'>
@@ -26,10 +26,10 @@ export class ResponsivePins implements Pick<PinLister, 'pins' | 'findPins'> {
   async findPins(
     type: 'recursive' | 'direct',
     cids: readonly string[],
-    options: AbortOptions
+    { onRefused, ...options }: FindPinsOptions
   ): Promise<ReadonlySet<string>> {
     using detection = new DeadPeerDetection({ ...this.#detection, ...options })
     detection.resume()
-    return await this.#ipfs.findPins(type, cids, { signal: detection.signal })
+    return await this.#ipfs.findPins(type, cids, { signal: detection.signal, onRefused })
   }
 }

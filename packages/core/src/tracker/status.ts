@@ -3,6 +3,7 @@ import { Time, TrackerStatusBits } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { IpfsPinStatus } from '../ipfs/interface.ts'
 import { isPinnedAs } from '../ipfs/pin-status.ts'
+import { settledDetail } from './explain.ts'
 import type { Operation } from './queue/operation.ts'
 import type { OperationView } from './queue/operations.ts'
 
@@ -40,6 +41,19 @@ export function settledInfo(pin: Pin, source: StatusSource, status: TrackerStatu
   const info = pinInfo(pin, source, status)
   if (status === 'unexpectedly_unpinned') info.error = NOT_PINNED_IN_IPFS
   return info
+}
+
+const REFUSED = 'the IPFS node of this peer works, but refuses this CID'
+
+/** Status of a pin without an operation whose CID the IPFS node refuses. */
+export function refusedInfo(pin: Pin, source: StatusSource, error: string): PinInfo {
+  const detail = { ...settledDetail('cluster_error', error), reason: REFUSED }
+  return { ...pinInfo(pin, source, 'cluster_error'), error, detail }
+}
+
+/** True for a result of {@link refusedInfo}. */
+export function isRefusedInfo({ detail }: PinInfo): boolean {
+  return detail?.reason === REFUSED
 }
 
 /** Adapts a filter for a peer that reports missing pins as queued. */

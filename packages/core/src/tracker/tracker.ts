@@ -64,6 +64,7 @@ import {
   listsPinset,
   operationInfo,
   pinInfo,
+  refusedInfo,
   unpinnedInfo,
   withMissingQueued
 } from './status.ts'
@@ -386,17 +387,32 @@ export class StatelessTracker implements PinTracker {
       const known = this.#operationInfo(cid, pin)
       if (known !== undefined) return known
       if (found === 'damaged') throw unreadablePin(cid)
-      if (pin === undefined) return unpinnedInfo(cid, this.#source(), Time.now())
+      if (pin === undefined) {
+        const info = unpinnedInfo(cid, this.#source(), Time.now())
+        // A removed pin leaves the pinset shortly before its unpin exists.
+        return this.#retryStore?.awaitsUnpin(cid) === true ? { ...info, status: 'unpin_queued' } : info
+      }
       const info = this.#infoWithoutIpfs(pin)
       if (info !== undefined) return info
-      const held = await this.#components.ipfs.pinStatus(pin, options)
+      const settled = await this.#lookUp(pin, options)
       // A new pin is in the pinset shortly before its operation exists, so the operation is looked up again.
-      return this.#operationInfo(cid, pin) ?? ipfsInfo(pin, this.#source(), held)
+      return this.#operationInfo(cid, pin) ?? settled
     } catch (err) {
       options.signal?.throwIfAborted()
       const info = pin === undefined ? unpinnedInfo(cid, this.#source(), Time.now()) : this.#info(pin, 'undefined')
       return { ...info, status: 'cluster_error', error: messageOf(err) }
     }
+  }
+
+  /** Status of a pin without an operation that is allocated to this peer. */
+  async #lookUp(pin: Pin, options: AbortOptions): Promise<PinInfo> {
+    let refused = undefined as PinInfo | undefined
+    const onRefused = (cid: string, { message }: Error): void => {
+      this.#ipfsPinset.refused.set(cid, true)
+      refused = refusedInfo(pin, this.#source(), message)
+    }
+    const held = await this.#components.ipfs.pinStatus(pin, { ...options, onRefused })
+    return refused ?? ipfsInfo(pin, this.#source(), held)
   }
 
   async *statusAll(filter: StatusFilter, options: AbortOptions = {}): AsyncIterable<PinInfo> {
@@ -444,15 +460,20 @@ export class StatelessTracker implements PinTracker {
       return
     }
     const matches = (operation: Operation): boolean => matchesFilter(this.#statusOf(operation), filter)
+    // A listing that compares the pinset with the IPFS node finds the refused pins by itself.
+    const needsRefused = filter !== 0 && (filter & IPFS_STATUSES) === 0 && matchesFilter('cluster_error', filter)
+    const refused = needsRefused && this.#ipfsPinset.refused.size > 0 ? this.#pinset.listRefused(options) : undefined
     if (!listsPinset(filter) && (brief || !(await this.#areMostPins(matches)))) {
-      yield* brief ? this.#listBriefly(matches, options) : this.#listOperations(matches, options)
+      const operations = brief ? this.#listBriefly(matches, options) : this.#listOperations(matches, options)
+      yield* refused === undefined ? operations : mergeSorted(operations, refused)
       return
     }
     // A listing of the pinset includes failed unpins, but not running ones.
     const shown = filter === 0 ? TrackerStatusBits.unpin_error : filter
     const isShown = (operation: Operation): boolean =>
       operation.kind === 'unpin' && matchesFilter(this.#statusOf(operation), shown)
-    yield* mergeSorted(this.#pinset.list(filter, options), this.#listRemoved(isShown, options))
+    const listing = mergeSorted(this.#pinset.list(filter, options), this.#listRemoved(isShown, options))
+    yield* refused === undefined ? listing : mergeSorted(listing, refused)
   }
 
   /** True if a scan of the pinset takes less time than sorting these operations and reading their pins one by one. */
@@ -520,7 +541,7 @@ export class StatelessTracker implements PinTracker {
     if (this.#runner.operations.outage === undefined) return
     try {
       const signal = withTimeout(PROBE_TIMEOUT, options.signal)
-      await this.#components.ipfs.pinStatus({ cid, maxDepth: -1 }, { signal })
+      await this.#components.ipfs.pinStatus({ cid, maxDepth: -1 }, { signal, onRefused: () => {} })
       this.#runner.step({ type: 'answering' })
     } catch (err) {
       options.signal?.throwIfAborted()

@@ -3,7 +3,8 @@ import type { AbortOptions } from '@ipfs-cluster/runtime'
 import pMap from 'p-map'
 import { PARALLEL_CALLS } from '../ipfs/defaults.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
-import { isMissingBlock } from '../ipfs/read-failure.ts'
+import { KuboError } from '../ipfs/kubo-error.ts'
+import { readFailureOf } from '../ipfs/read-failure.ts'
 import { cidTextOfKey, pinKeyToCid } from '../state/codec/index.ts'
 import type { PinState } from '../state/interface.ts'
 import type { MemberEntry } from './listing/status-entry.ts'
@@ -64,9 +65,12 @@ export async function storedWithoutPin<T extends { readonly key: string }>(
   entries: readonly T[],
   options: AbortOptions
 ): Promise<T[]> {
-  // Any failure other than a missing block leaves open whether the node stores it, so it counts as stored.
+  // Most failures leave open whether the node stores the block, so it counts as stored. A denied block can never be
+  // pinned again, and would stop all collections.
+  const mayBeWanted = (err: unknown): boolean =>
+    readFailureOf(err) !== 'missing' && !(err instanceof KuboError && readFailureOf(err) === 'denied')
   const hasRoot = ({ key }: T): Promise<boolean> =>
-    ipfs.getBlock(pinKeyToCid(key), { ...options, isLocal: true }).then(Boolean, (err) => !isMissingBlock(err))
+    ipfs.getBlock(pinKeyToCid(key), { ...options, isLocal: true }).then(Boolean, mayBeWanted)
   const isStored = await pMap(entries, hasRoot, { ...options, concurrency: PARALLEL_CALLS })
   const stored = new Map(entries.filter((_, i) => isStored[i]).map((entry) => [cidTextOfKey(entry.key), entry]))
   for (const type of ['recursive', 'direct'] as const)

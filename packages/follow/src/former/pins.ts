@@ -11,6 +11,7 @@ import { ledgerPrefix } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { pinNameOf, ShareLedger, undoPin } from '@ipfs-cluster/core/internal-do-not-import/tracker/volunteer'
 import type { LedgerEntry } from '@ipfs-cluster/core/internal-do-not-import/tracker/volunteer'
 import { overrideConnector } from '@ipfs-cluster/core/ipfs'
+import { Refusals } from '@ipfs-cluster/core/ipfs'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { isRemotePin } from '@ipfs-cluster/core/pintracker'
 import { levelDatastore } from '@ipfs-cluster/datastore'
@@ -108,10 +109,12 @@ export async function removeFormerPins(
   options: RemovalOptions
 ): Promise<Removal> {
   const removal: Removal = { removed: [], foreign: [] }
+  const refusals = new Refusals()
   for (const pin of pins) {
-    const outcome = await removeIfOwn(pin, ipfs, options)
+    const outcome = await removeIfOwn(pin, ipfs, options).catch(refusals.skip)
     if (outcome !== undefined) removal[outcome].push(pin.cid)
   }
+  refusals.throwIfAny()
   return removal
 }
 

@@ -421,9 +421,11 @@ export class DamageRecord {
   /** @returns the keys of the pins that the node holds, complete or not */
   async findHeld(cids: readonly CID[], options: AbortOptions): Promise<string[]> {
     if (cids.length === 0) return []
-    const find = (type: 'recursive' | 'direct'): Promise<ReadonlySet<string>> =>
-      this.#components.ipfs.findPins(type, cids.map(cidToText), { ...options, incomplete: true })
-    const held = new Set([...(await find('recursive')), ...(await find('direct'))])
+    const held = new Set<string>()
+    // A refused pin counts as held, so that its damage stays on record.
+    const query = { ...options, incomplete: true, onRefused: (cid: string) => held.add(cid) }
+    for (const type of ['recursive', 'direct'] as const)
+      for (const cid of await this.#components.ipfs.findPins(type, cids.map(cidToText), query)) held.add(cid)
     return cids.filter((cid) => held.has(cidToText(cid))).map(pinKey)
   }
 

@@ -137,7 +137,7 @@ export class ProvisionalPins implements Controller, Startable {
       const pin = await state.lookup(parseCid(text), options)
       if (typeof pin === 'object' && !this.#isForThisPeer(pin)) cids.push(text)
     }
-    const pinned = cids.length === 0 ? [] : await ipfs.findPins('recursive', cids, options)
+    const pinned = cids.length === 0 ? [] : await ipfs.findPins('recursive', cids, { ...options, onRefused: () => {} })
     return Array.from(pinned, (text) => pinKey(parseCid(text)))
   }
 

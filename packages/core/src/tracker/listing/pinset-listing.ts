@@ -1,9 +1,10 @@
-import { decodeBase32, matchesFilter } from '@ipfs-cluster/api'
+import { decodeBase32, matchesFilter, parseCid } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinInfo, StatusFilter, TrackerStatus } from '@ipfs-cluster/api'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { byPlacement, isPinnedEverywhere, listViews } from '../../state/index.ts'
 import type { PinState, PinView } from '../../state/index.ts'
 import { keyOfBytes } from '../../state/cid-key.ts'
+import { pinKey } from '../../state/codec/index.ts'
 import { LOOKUP_SIZE, MAX_BUFFERED_PINSET, MIN_LOOKUP_PINSET } from '../defaults.ts'
 import type { PinShare } from '../interface.ts'
 import type { IpfsPinset, IpfsPinsetSnapshot, PinDemand, SnapshotOptions } from '../ipfs-pinset.ts'
@@ -13,14 +14,14 @@ import type { Operation } from '../queue/operation.ts'
 import type { Operations } from '../queue/operations.ts'
 import type { StatusSource } from '../status.ts'
 import type { SettledCounts, Tally } from './settled-counts.ts'
-import { IPFS_STATUSES, pinInfo } from '../status.ts'
+import { IPFS_STATUSES, isRefusedInfo, pinInfo, refusedInfo } from '../status.ts'
 
 /** Components that a listing uses. */
 export interface PinsetListingComponents {
   peerId: PeerId
   share?: PinShare | undefined
   state: Pick<PinState, 'count' | 'listLines' | 'pinsPerPeer' | 'allocationCounts'>
-  ipfsPinset: Pick<IpfsPinset, 'openSnapshot'>
+  ipfsPinset: Pick<IpfsPinset, 'openSnapshot' | 'refused'>
   operations: Pick<Operations, 'size' | 'get'>
   settledCounts: Pick<SettledCounts, 'newTally'>
   /** Current identity of this peer. */
@@ -80,9 +81,12 @@ export class PinsetListing {
         if (looksUp && loading === undefined) {
           await held.find(this.#demandsOf(batch), options)
           loading = load()
-          if (held.error !== undefined) await loading
+          if (held.error !== undefined || held.hasRefusals) await loading
         } else {
           await loading
+          const { refused } = ipfsPinset
+          if (asksIpfs && refused.size > 0)
+            await held.find(this.#demandsOf(batch.filter(({ cid }) => refused.has(cid))), options)
         }
         // Direct pins are loaded on demand, because few pinsets contain any, and the calls dominate the time of a small
         // listing.
@@ -130,15 +134,24 @@ export class PinsetListing {
     }
   }
 
+  /** Yields the pins that the IPFS node is known to refuse, sorted by key, without a scan of the pinset. */
+  async *listRefused(options: AbortOptions): AsyncGenerator<MemberEntry, void, undefined> {
+    const keys = Array.from(this.#components.ipfsPinset.refused.keys(), (cid) => pinKey(parseCid(cid))).sort()
+    for await (const entries of this.listSome(0, keys, options))
+      yield* entries.filter(({ peers: [own] }) => own.info !== undefined && isRefusedInfo(own.info))
+  }
+
   /**
-   * Returns the status of a pin: a plain `TrackerStatus` if the pin has no operation. `cluster_error` means that the
-   * pin cannot be decoded.
+   * Returns the status of a pin: a plain `TrackerStatus` if the pin has no operation. A plain `cluster_error` means
+   * that the pin cannot be decoded.
    */
   statusOf(pin: PinView, held: IpfsPinsetSnapshot): TrackerStatus | PinInfo {
     if (pin.isDamaged) return 'cluster_error'
     const operation = this.#operationOf(pin)
     if (operation !== undefined) return this.#components.infoOf(operation, pin.decode())
     if (!this.#isWanted(pin)) return pin.type === 'meta-pin' ? 'sharded' : 'remote'
+    const refusal = held.refusalOf(pin)
+    if (refusal !== undefined) return refusedInfo(pin.decode(), this.#components.source(), refusal)
     if (held.has(pin)) return 'pinned'
     if (held.error === undefined) return 'unexpectedly_unpinned'
     return { ...pinInfo(pin.decode(), this.#components.source(), 'cluster_error'), error: held.error }
@@ -149,7 +162,7 @@ export class PinsetListing {
     for (const pin of pins) {
       const status = this.statusOf(pin, held)
       const word = typeof status === 'string' ? status : status.status
-      if (word === status || word === 'remote') tally?.add(word)
+      if (word === status || word === 'remote' || word === 'cluster_error') tally?.add(word)
       if (!matchesFilter(word, filter)) continue
       entries.push(typeof status === 'string' ? new LazyKeyEntry(pin, settled(status)) : detailedEntry(pin.key, status))
     }

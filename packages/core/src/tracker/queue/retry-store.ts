@@ -104,6 +104,11 @@ export class RetryStore {
     return this.#pendingUnpins.size > 0 && this.#pendingUnpins.delete(keyOfCid(cid))
   }
 
+  /** True if a change has removed the pin from this peer, and the tracker has not been notified yet. */
+  awaitsUnpin(cid: CID): boolean {
+    return this.#pendingUnpins.size > 0 && this.#pendingUnpins.has(keyOfCid(cid))
+  }
+
   /**
    * Resolves when all acknowledged changes of the pinset are on disk. Changes of other peers are merged without a sync.
    * If a power cut undid a change after the IPFS node had pinned its content, nothing would ever unpin that content.

@@ -22,7 +22,7 @@ import { identity } from 'multiformats/hashes/identity'
 import { pMapIterable } from 'p-map'
 import type { Records } from '../../consensus/records/index.ts'
 import { blockId, DENIALS, RELEASES, SIZES } from '../../consensus/records/kinds.ts'
-import { isPinnedAs } from '../../ipfs/index.ts'
+import { isPinnedAs, Refusals, RefusedCidError } from '../../ipfs/index.ts'
 import { measureDag } from '../../ipfs/measure-dag.ts'
 import { isChildPin } from '../../state/child-pin-metadata.ts'
 import { isRequested } from '../../state/control.ts'
@@ -67,6 +67,8 @@ export interface LocalTrashComponents {
   isProvisional(cid: CID): boolean
   /** Hands content that is in the pinset again to the pin tracker. */
   track(pin: Pin): void
+  /** Hands an unpin to the pin tracker, which reports and retries it. */
+  untrack(cid: CID): void
   /** Called after the trash has grown. */
   onGrowth?(): void
 }
@@ -234,7 +236,7 @@ export class LocalTrash implements Startable {
     key: string,
     { ifDue = false, ...options }: AbortOptions & { ifDue?: boolean }
   ): Promise<LocalEntry | undefined> {
-    const { ipfs, state } = this.#components
+    const { state } = this.#components
     const cid = pinKeyToCid(key)
     return this.#locks.run(key, async () => {
       const entry = await this.get(key)
@@ -245,7 +247,7 @@ export class LocalTrash implements Startable {
         // node stores the content.
         await this.#components.datastore.batch([unpinRecord(key)])
         this.#components.track(pin)
-      } else if (!(await state.has(cid)) && !this.#components.isProvisional(cid)) await ipfs.unpin(cid, options)
+      } else if (!(await state.has(cid)) && !this.#components.isProvisional(cid)) await this.#unpin(key, entry, options)
       const holder = holderOf(cid).cid
       if (!ifDue && (await this.get(pinKey(holder))) !== undefined) await this.purge(pinKey(holder), options)
       await this.#delete(key, entry)
@@ -253,12 +255,42 @@ export class LocalTrash implements Startable {
     })
   }
 
-  /** Purges entries now. @param keys - pin keys; an empty list purges all entries */
+  /** A refused unpin leaves the trash for the pin tracker. It gets a status there, and cannot stall evictions. */
+  async #unpin(key: string, entry: LocalEntry, options: AbortOptions): Promise<void> {
+    const { ipfs, datastore, state } = this.#components
+    const cid = pinKeyToCid(key)
+    try {
+      await ipfs.unpin(cid, options)
+    } catch (err) {
+      if (!(err instanceof RefusedCidError)) throw err
+      await datastore.batch([unpinRecord(key)])
+      await this.#delete(key, entry)
+      // The CID may have been pinned again meanwhile.
+      if (!(await state.has(cid))) this.#components.untrack(cid)
+      throw err
+    }
+  }
+
+  /**
+   * Purges entries now.
+   *
+   * @param keys - pin keys; an empty list purges all entries
+   * @throws KuboError if the IPFS node fails for an entry, after all other entries are purged
+   */
   async empty(keys: readonly string[], options: AbortOptions): Promise<TrashUsage> {
+    const refusals = new Refusals()
+    const freed = await this.#purgeAll(keys, refusals, options)
+    refusals.throwIfAny()
+    return freed
+  }
+
+  async #purgeAll(keys: readonly string[], { skip }: Refusals, options: AbortOptions): Promise<TrashUsage> {
     let freed: TrashUsage = { pins: 0, bytes: 0 }
     const batches = keys.length > 0 ? [keys.map((key) => ({ key }))] : this.entries(options)
     for await (const batch of batches) {
-      const purged = pMapIterable(batch, ({ key }) => this.purge(key, options), { concurrency: CONCURRENCY })
+      const purged = pMapIterable(batch, ({ key }) => this.purge(key, options).catch(skip), {
+        concurrency: CONCURRENCY
+      })
       for await (const entry of purged) freed = counted(freed, entry, 1)
     }
     return freed
@@ -292,7 +324,11 @@ export class LocalTrash implements Startable {
       return left <= 0
     })
     const keys = oldest.slice(0, last < 0 ? undefined : last + 1).map(({ key }) => key)
-    return keys.length > 0 ? this.empty(keys, options) : { pins: 0, bytes: 0 }
+    if (keys.length === 0) return { pins: 0, bytes: 0 }
+    const refusals = new Refusals()
+    const freed = await this.#purgeAll(keys, refusals, options)
+    if (freed.pins === 0) refusals.throwIfAny()
+    return freed
   }
 
   /** Yields the keys that are due, updates {@link usage}, and saves the running time. */

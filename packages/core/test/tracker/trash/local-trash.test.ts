@@ -31,7 +31,16 @@ const isStored = async (n: number): Promise<boolean> => (await ipfs.pinStatus(pi
 
 async function restart(retention = HOUR): Promise<void> {
   trash = new LocalTrash(
-    { peerId: PEER, datastore, state, records, ipfs, isProvisional: () => isUploading, track: () => {} },
+    {
+      peerId: PEER,
+      datastore,
+      state,
+      records,
+      ipfs,
+      isProvisional: () => isUploading,
+      track: () => {},
+      untrack: () => {}
+    },
     retention
   )
   await trash.start()

@@ -1,8 +1,13 @@
-import { arg, bool, string } from '@ipfs-cluster/cli-kit'
+import { cidToText } from '@ipfs-cluster/api'
+import { arg, bool, LiveLine, string } from '@ipfs-cluster/cli-kit'
 import { readCid } from '../../arguments/parse.ts'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
 import { denyResultPrinter } from '../../output/denylist.ts'
+import { waitFor } from '../../wait/pin-wait.ts'
+
+/** Milliseconds for which --unpin waits for the peers. */
+const UNPIN_TIMEOUT = 60_000
 
 export class DenylistAddCommand extends CtlCommand {
   static override summary = 'Refuse to pin and to serve a CID'
@@ -11,8 +16,10 @@ Adds a CID to the denylist of the cluster. The entry applies to all CIDs with
 the same multihash. Trusted peers then reject new pins and downloads of the
 content. Their embedded IPFS nodes neither serve, fetch nor announce it.
 
-Existing pins stay unless you add --unpin. Kubo nodes and followers need the
-file from "denylist export". To undo this command, run "denylist rm".
+Existing pins stay unless you add --unpin, which waits up to a minute until
+all peers have unpinned the content. Kubo nodes and followers need the file
+from "denylist export". Unpin first: Kubo cannot unpin content that it denies.
+To undo this command, run "denylist rm".
 `
   static override args = { cid: arg({ description: 'CID to deny', required: true }) }
   static override flags = {
@@ -26,7 +33,18 @@ file from "denylist export". To undo this command, run "denylist rm".
     return this.ask(async (client, output) => {
       await requireExtended(client, 'deny content')
       const options = { reason: flags.reason || undefined, unpin: flags.unpin }
-      output.print(denyResultPrinter, await client.denylist.add(cid, options))
+      const result = await client.denylist.add(cid, options)
+      // The pinset may have lost the pin in an earlier run, in which an IPFS node has refused to unpin it.
+      const awaited = flags.unpin ? new Map([cid, ...result.unpinned].map((each) => [cidToText(each), each])) : []
+      const line = new LiveLine(this.context.stderr)
+      try {
+        for (const [, each] of awaited)
+          await waitFor(client, each, { target: 'unpinned', limit: 0, timeout: UNPIN_TIMEOUT, line })
+      } catch (err) {
+        output.print(denyResultPrinter, { ...result, unpinned: [] })
+        throw err
+      }
+      output.print(denyResultPrinter, result)
     })
   }
 }
