@@ -202,6 +202,21 @@ describe('--prune', () => {
     expect(outcome).toMatchObject({ ...failure(1, 'not ready'), added: 1, pruned: 0 })
   })
 
+  it('does nothing if Kubo shuts down during a listing, which then ends without an error', async () => {
+    const [listed, omitted] = [newCid(), newCid()]
+    await imported('--label closing', [listed, omitted])
+    let isClosed = false
+    await using source = await cannedPeer((request) => {
+      if (request.endsWith('/id')) return { document: {} }
+      if (isClosed) return reply(500, '{"Message":"pinner closed"}')
+      isClosed = request.includes('recursive')
+      return { stream: isClosed ? [{ Cid: listed }] : [] }
+    })
+    const outcome = await imported(`--from kubo=${urlOf(source)} --label closing --prune --force`)
+    expect(outcome).toMatchObject({ ...failure(1, 'pinner closed'), listing_complete: false })
+    expect(await expires(omitted)).toBe(false)
+  })
+
   const cid = newCid()
   const line = `{"Cid":"${cid}"}\n`
   const result = { requestid: '1', created: new Date().toISOString(), pin: { cid } }
