@@ -33,7 +33,9 @@ export const ipfshttpSection = section({
       doc:
         'How long the peer waits after startup before it connects its IPFS node to the other IPFS nodes in the ' +
         'cluster. Use 0 to disable these connections. Followers and peers with an embedded IPFS node connect ' +
-        'immediately.'
+        'immediately. Unless this is 0, the peer also keeps the nodes of up to 256 trusted peers that are online on ' +
+        "Kubo's peering list, so that Kubo asks them for blocks without a DHT. Your own entries and Kubo's " +
+        'configuration file stay unchanged.'
     }),
     ipfs_request_timeout: option(duration, {
       default: 300_000,

@@ -185,6 +185,16 @@ export interface IpnsRouting {
   put(name: string, record: Uint8Array, options: AbortOptions): Promise<void>
 }
 
+/** The nodes that Kubo stays connected to, and asks for every block. Changes last until Kubo restarts. */
+export interface IpfsPeering {
+  /** Returns the addresses of each entry; undefined if the node is not Kubo. */
+  list(options: AbortOptions): Promise<ReadonlyMap<PeerId, readonly Multiaddr[]> | undefined>
+  /** Adds entries without addresses. */
+  add(nodes: readonly PeerId[], options: AbortOptions): Promise<void>
+  /** Removes entries, except those in the configuration of Kubo. */
+  remove(nodes: readonly PeerId[], options: AbortOptions): Promise<void>
+}
+
 export interface FindPinsOptions extends AbortOptions {
   /** Also find pins that have lost blocks. The embedded node hides them, but keeps their other blocks. @default false */
   incomplete?: boolean
@@ -323,6 +333,8 @@ export interface IpfsConnector extends Startable {
   addMembers?(nodes: readonly PeerId[], options?: AbortOptions & { isTrusted?: boolean }): Promise<void>
   /** Undoes {@link addMembers}. A private node closes its connections to these nodes. */
   removeMembers?(nodes: readonly PeerId[], options?: AbortOptions): Promise<void>
+  /** If absent, the node is expected to ask all connected members for blocks. */
+  readonly peering?: IpfsPeering | undefined
   /** True if the node is Kubo, and proves that it has a swarm key. If the method is absent, the node may be public. */
   hasSwarmKey?(options?: AbortOptions): Promise<boolean>
   /** Returns the problems that the node has diagnosed. Empty for a node that does not diagnose its network. */

@@ -38,6 +38,7 @@ import { Pinner } from './pinner.ts'
 import { PinningProbe } from './probe.ts'
 import { readFailureOf } from './read-failure.ts'
 import type { CallPath } from './rpc/calls.ts'
+import { kuboPeering } from './rpc/peering.ts'
 import { isErrorResponse, randomCid, refusalOf, RefusedCidError } from './rpc/refusals.ts'
 import { RefusedPins } from './rpc/refused-pins.ts'
 import type {
@@ -50,6 +51,7 @@ import type {
   IpfsHttpComponents,
   IpfsHttpInit,
   IpfsNetworkProblems,
+  IpfsPeering,
   IpfsPin,
   IpfsPinOptions,
   IpfsPinStatus,
@@ -118,6 +120,7 @@ export class IpfsHttp implements IpfsConnector {
       await Array.fromAsync(this.#rpc.stream(path, { ...options, upload: uploadOf([[[record]]]) }))
     }
   }
+  readonly peering: IpfsPeering
   readonly #components: IpfsHttpComponents
   readonly #settings: Required<IpfsHttpInit>
   readonly #log: Logger
@@ -159,6 +162,7 @@ export class IpfsHttp implements IpfsConnector {
       tracer: components.tracer
     })
     this.#writer = new BlockWriter(this.#rpc)
+    this.peering = kuboPeering(this.#rpc, (options) => this.#isKubo(options))
     this.#refused = new RefusedPins(this.#rpc)
     this.#wantlist = new WantlistWatch({
       rpc: this.#rpc,
@@ -494,9 +498,13 @@ export class IpfsHttp implements IpfsConnector {
     await this.#rpc.bytes(`cluster/members?${args}&${change}`, options)
   }
 
-  async hasSwarmKey(options: AbortOptions = {}): Promise<boolean> {
+  async #isKubo(options: AbortOptions): Promise<boolean> {
     const { agentVersion, features } = await this.#currentIdentity(options)
-    if (!agentVersion.startsWith('kubo/') || features.length > 0) return false
+    return agentVersion.startsWith('kubo/') && features.length === 0
+  }
+
+  async hasSwarmKey(options: AbortOptions = {}): Promise<boolean> {
+    if (!(await this.#isKubo(options))) return false
     const { Strings } = await this.#rpc.json<{ Strings?: string[] | null }>('swarm/addrs/listen', options)
     return probeSwarmKey(Strings ?? [], parseEndpoint(this.#settings.nodeMultiaddress), options)
   }

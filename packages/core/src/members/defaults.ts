@@ -79,6 +79,9 @@ export const MAX_PARALLEL_SWARM_DIALS = 8
 /** Number of addresses that are tried per IPFS node. A node with many network interfaces has about twenty. */
 export const MAX_SWARM_ADDRESSES = 32
 
+/** Number of nodes that a peer adds to the peering list of Kubo, which sends each of them all its wants. */
+export const MAX_PEERED_NODES = 256
+
 /** Times until a member is checked again for whether it trusts this peer. That rarely changes. */
 export const TRUST_RECHECK_INTERVALS = { refused: 60_000, trusted: 10 * 60_000 } as const
 

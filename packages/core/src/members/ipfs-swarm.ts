@@ -59,7 +59,7 @@ interface Link {
 
 /**
  * Keeps the IPFS node of this peer connected to the nodes of the other members, so that they find each other's blocks
- * without a DHT. Nodes that are offline, or keep closing the connection, are dialed with backoff.
+ * without a DHT. Kubo also needs `KuboPeering` for that. Nodes that are offline, or keep closing the connection, are dialed with backoff.
  */
 export class IpfsSwarm implements Startable {
   readonly #components: IpfsSwarmComponents
@@ -101,6 +101,12 @@ export class IpfsSwarm implements Startable {
   /** Connects to the IPFS node of a member that has come online, unless the initial delay is not over. */
   memberReached(): void {
     if (this.#hasBegun) this.#task?.runNow()
+  }
+
+  /** Checks the connections to the nodes of trusted peers now, for example because the IPFS node has restarted. */
+  recheck(): void {
+    for (const link of this.#links.values()) if (this.#components.isTrusted(link.peer)) link.dueAt = -Infinity
+    this.memberReached()
   }
 
   /**

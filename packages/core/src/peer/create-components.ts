@@ -23,6 +23,7 @@ import { diskUsageOf } from '../members/disk-usage.ts'
 import type { ClusterEvents } from '../members/events.ts'
 import { IpfsIdentity } from '../members/ipfs-identity.ts'
 import { IpfsSwarm } from '../members/ipfs-swarm.ts'
+import { KuboPeering } from '../members/trust/kubo-peering.ts'
 import { NeighborSearch } from '../members/neighbor-search.ts'
 import { PeerTable } from '../members/peer-table.ts'
 import { NO_NETWORK } from '../members/member.ts'
@@ -82,6 +83,8 @@ interface Monitoring extends Pick<
   metrics: Monitor
   allocator: StartupAllocator
   swarm: IpfsSwarm
+  /** Undefined with the embedded node, and if `connect_swarms_delay` is 0. */
+  peering: KuboPeering | undefined
   /** Undefined unless this peer is a follower. */
   neighbors: NeighborSearch | undefined
 }
@@ -322,6 +325,11 @@ export function createMonitoring(
     { log, peerId, metrics: pings, ipfs, isTrusted, recipients, member, connectedAddresses },
     { delay, interval, hasRelay: init.connections?.relayPeer !== undefined }
   )
+  const onAdded = (): void => swarm.recheck()
+  const peering =
+    delay === 0 || init.limits?.isEmbedded === true
+      ? undefined
+      : new KuboPeering({ log, peerId, datastore, metrics: pings, ipfs, recipients, isTrusted, onAdded }, interval)
   const neighbors =
     followerMode && connections
       ? new NeighborSearch(
@@ -344,6 +352,7 @@ export function createMonitoring(
     peerTable,
     recipients,
     swarm,
+    peering,
     neighbors,
     clocks: () => metrics.clockWarnings(),
     configuredPeers: async () => [...(await namedPeers(init)), ...facts.listedPeers]

@@ -122,6 +122,7 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
     lifecycle,
     useCases.webhooks.publisher,
     ipfsSwarm,
+    monitoring.peering,
     monitoring.neighbors,
     ...(connections && init.connections
       ? servers(init.connections, {

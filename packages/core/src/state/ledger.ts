@@ -30,6 +30,8 @@ const LEDGERS = {
   lost: { sync: false },
   /** The known members, so that missing ones are noticed. */
   members: { sync: true },
+  /** The IPFS nodes that this peer has added to the peering list of Kubo. */
+  peering: { sync: false },
   /** The progress of the periodic verification. */
   scrub: { sync: false },
   /** The time at which each token was last used on this peer. */

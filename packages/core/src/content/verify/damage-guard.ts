@@ -46,6 +46,7 @@ const TREATMENTS = {
   isCluster: 'unaffected',
   isEmbedded: 'unaffected',
   networkProblems: 'unaffected',
+  peering: 'unaffected',
   pinName: 'unaffected',
   ready: 'unaffected',
   removeBlocks: 'unaffected',

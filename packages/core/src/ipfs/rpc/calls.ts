@@ -41,6 +41,7 @@ export const CALL_LIMITS = {
   'block/put': SHORT,
   'block/rm': SHORT,
   'block/stat': SHORT,
+  config: SHORT,
   'dag/export': STREAMED,
   'dag/import': STREAMED,
   'dag/stat': STREAMED,
@@ -51,6 +52,9 @@ export const CALL_LIMITS = {
   'routing/put': SHORT,
   'swarm/addrs/listen': SHORT,
   'swarm/connect': SHORT,
+  'swarm/peering/add': SHORT,
+  'swarm/peering/ls': SHORT,
+  'swarm/peering/rm': SHORT,
   'swarm/peers': SHORT,
   // Only the embedded node supports the following commands.
   'cluster/accepted-losses': SHORT,
