@@ -2,6 +2,8 @@ import { once } from 'node:events'
 import { createServer, request as send } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 
 /**
@@ -20,6 +22,8 @@ const ERROR = JSON.stringify({ Message: 'input/output error', Code: 0, Type: 'er
 export class FaultyRpc implements AsyncDisposable {
   /** The fault of each command, such as `pin/add`. Removing a fault does not resume the calls that it has stopped. */
   readonly faults = new Map<string, RpcFault>()
+  /** By command, texts or bytes that fail a call if its URL or its body contains one of them. */
+  readonly refused = new Map<string, readonly (string | Buffer)[]>()
   /** All commands that were called. */
   readonly called = new Set<string>()
   /** The commands that have met a fault. */
@@ -56,6 +60,7 @@ export class FaultyRpc implements AsyncDisposable {
     const command = new URL(request.url ?? '', 'http://ipfs').pathname.replace('/api/v0/', '')
     const fault = this.faults.get(command)
     this.called.add(command)
+    if (this.refused.has(command)) return void this.#screen(command, request, response).catch(() => response.destroy())
     if (fault !== undefined) this.hit.add(command)
     if (fault === undefined || fault === 'stall') return this.#forward(request, response, fault === 'stall')
     request.resume()
@@ -63,14 +68,23 @@ export class FaultyRpc implements AsyncDisposable {
     if (fault === 'absent') response.writeHead(404).end('404 page not found')
   }
 
-  #forward(request: IncomingMessage, response: ServerResponse, stalls: boolean): void {
+  async #screen(command: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const body = await buffer(request)
+    const call = Buffer.concat([Buffer.from(request.url ?? ''), body])
+    if (this.refused.get(command)?.some((each) => call.includes(each)) !== true)
+      return this.#forward(request, response, false, Readable.from([body]))
+    this.hit.add(command)
+    response.writeHead(500, { 'content-type': 'application/json' }).end(ERROR)
+  }
+
+  #forward(request: IncomingMessage, response: ServerResponse, stalls: boolean, body: Readable = request): void {
     const { method, url: path, headers } = request
     const upstream = send({ host: '127.0.0.1', port: this.#nodePort, agent: false, method, path, headers })
     upstream.on('error', () => response.headersSent || response.destroy())
     upstream.once('response', (reply) => void relay(reply, response, stalls).catch(() => response.destroy()))
     response.once('close', () => upstream.destroy())
     upstream.flushHeaders()
-    request.pipe(upstream)
+    body.pipe(upstream)
   }
 }
 

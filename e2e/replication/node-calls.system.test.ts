@@ -1,6 +1,7 @@
 /**
  * Sweeps the table of calls to an IPFS node. Each command meets each fault, with Kubo and with the embedded node. Only the
- * setting in its row is short, so an operation ends only if it obeys that row.
+ * setting in its row is short, so an operation ends only if it obeys that row. Each command that takes a CID also fails
+ * for only one CID.
  */
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { randomUUID } from 'node:crypto'
@@ -101,6 +102,8 @@ async function transfer(sender: IpfsConnector, receiver: IpfsConnector, from: st
 const getRecord: Case['run'] = async ({ ipfs, direct }) =>
   ipfs.ipns.get(await publish(direct), {}).catch(ignoreIsolation)
 
+const endPeering: Case['run'] = async ({ ipfs, other }) => ipfs.peering!.remove([(await other.id()).id], {})
+
 const CASES: Readonly<Record<NodeCommand, Case>> = {
   id: { run: ({ ipfs }) => ipfs.id() },
   'pin/add': { stopsPinning: true, run: ({ ipfs, stored }) => ipfs.pin(emptyPin(stored.cid)) },
@@ -128,15 +131,16 @@ const CASES: Readonly<Record<NodeCommand, Case>> = {
   },
   'block/get': { run: ({ ipfs, pinned }) => ipfs.getBlock(pinned.cid) },
   'block/put': {
-    run({ ipfs, proxy }) {
+    run({ ipfs, proxy, stored }) {
       proxy.faults.set('dag/import', 'absent')
-      return ipfs.putBlocks([newBlock()])
+      return ipfs.putBlocks([stored])
     }
   },
   'block/rm': { run: ({ ipfs, stored }) => ipfs.removeBlocks([stored.cid]) },
   'block/stat': { run: ({ ipfs, pinned }) => ipfs.dagSize(pinned.cid) },
+  config: { only: 'Kubo', run: endPeering },
   'dag/export': { run: ({ ipfs, pinned }) => Array.fromAsync(ipfs.exportDag(pinned.cid)) },
-  'dag/import': { run: ({ ipfs }) => ipfs.putBlocks([{ ...newBlock(), pin: true }]) },
+  'dag/import': { run: ({ ipfs, stored }) => ipfs.putBlocks([{ ...stored, pin: true }]) },
   'dag/stat': { run: ({ ipfs, pinned }) => ipfs.dagSize(pinned.cid) },
   'files/stat': {
     only: 'Kubo',
@@ -151,8 +155,8 @@ const CASES: Readonly<Record<NodeCommand, Case>> = {
   },
   refs: { run: ({ ipfs, pinned }) => Array.fromAsync(ipfs.stored.refs(pinned.cid, {})) },
   resolve: {
-    async run({ ipfs, direct }) {
-      const { cid, data } = linkTo(newBlock())
+    async run({ ipfs, direct, stored }) {
+      const { cid, data } = linkTo(stored)
       await direct.putBlocks([{ cid, data }])
       await ipfs.resolve(`/ipfs/${cid.toString()}/link`)
     }
@@ -161,6 +165,9 @@ const CASES: Readonly<Record<NodeCommand, Case>> = {
   'routing/put': { only: 'Kubo', run: ({ ipfs }) => publish(ipfs) },
   'swarm/addrs/listen': { only: 'Kubo', run: ({ ipfs }) => ipfs.hasSwarmKey() },
   'swarm/connect': { run: async ({ ipfs, other }) => ipfs.swarmConnect((await other.id()).addresses ?? []) },
+  'swarm/peering/add': { only: 'Kubo', run: async ({ ipfs, other }) => ipfs.peering!.add([(await other.id()).id], {}) },
+  'swarm/peering/ls': { only: 'Kubo', run: ({ ipfs }) => ipfs.peering!.list({}) },
+  'swarm/peering/rm': { only: 'Kubo', run: endPeering },
   'swarm/peers': { run: ({ ipfs }) => ipfs.swarmPeers() },
   'cluster/accepted-losses': { only: 'embedded', run: ({ ipfs }) => ipfs.setAcceptedLosses([]) },
   'cluster/compare': { only: 'embedded', run: ({ ipfs, pinned }) => ipfs.stored.compare({ root: pinned.cid }, {}) },
@@ -189,11 +196,13 @@ async function withNewBlocks(context: Omit<Context, 'pinned' | 'stored'>): Promi
   return { ...context, pinned, stored }
 }
 
-async function meetFault(nodes: Nodes, command: NodeCommand, fault: RpcFault): Promise<void> {
-  const { run, isOptional = false, stopsPinning = false } = CASES[command]
-  await using stack = new AsyncDisposableStack()
+/** Creates a watched connector behind a proxy. */
+async function watched(
+  stack: AsyncDisposableStack,
+  nodes: Nodes,
+  timeouts: IpfsHttpInit
+): Promise<{ watch: NodeWatch; proxy: FaultyRpc; context: Omit<Context, 'pinned' | 'stored'> }> {
   const proxy = stack.use(await FaultyRpc.start(nodes.url))
-  const timeouts = { ...LONG_TIMEOUTS, [OPTIONS[CALL_LIMITS[command].setting]]: SHORT }
   const connector = ipfsHttp({ nodeMultiaddress: proxy.multiaddress, ...timeouts })({})
   stack.defer(async () => connector.stop?.())
   const watch = new NodeWatch(
@@ -201,7 +210,14 @@ async function meetFault(nodes: Nodes, command: NodeCommand, fault: RpcFault): P
     { isEmbedded: nodes.kind === 'embedded', times: { interval: 300, retry: 100, timeout: 2 * SHORT } }
   )
   stack.defer(() => watch.stop())
-  const context = { ...nodes, proxy, ipfs: watch.ipfs as Required<IpfsConnector> }
+  return { watch, proxy, context: { ...nodes, proxy, ipfs: watch.ipfs as Required<IpfsConnector> } }
+}
+
+async function meetFault(nodes: Nodes, command: NodeCommand, fault: RpcFault): Promise<void> {
+  const { run, isOptional = false, stopsPinning = false } = CASES[command]
+  await using stack = new AsyncDisposableStack()
+  const timeouts = { ...LONG_TIMEOUTS, [OPTIONS[CALL_LIMITS[command].setting]]: SHORT }
+  const { watch, proxy, context } = await watched(stack, nodes, timeouts)
 
   proxy.faults.set(command, fault)
   const operation = run(await withNewBlocks(context))
@@ -216,6 +232,44 @@ async function meetFault(nodes: Nodes, command: NodeCommand, fault: RpcFault): P
   await until(async () => watch.state.pinning === 'ok')
   await run(await withNewBlocks(context))
   expect(Object.keys(CALL_LIMITS)).toEqual(expect.arrayContaining([...proxy.called]))
+}
+
+/** Commands that name no content of a pin. A new command is swept with a refused CID unless it matches. */
+const WITHOUT_CID =
+  /^(id|config|files\/stat|(repo|bitswap|routing|swarm)\/.*|cluster\/(accepted-losses|ipns-.*|members|network|receive|send))$/
+
+/** Fails a command for the blocks in the middle of a batch, and checks that nothing else notices. */
+async function meetRefusal(nodes: Nodes, command: NodeCommand): Promise<void> {
+  const { run } = CASES[command]
+  await using stack = new AsyncDisposableStack()
+  const { watch, proxy, context } = await watched(stack, nodes, LONG_TIMEOUTS)
+  const { ipfs } = context
+  const batch = await Promise.all(Array.from({ length: 7 }, () => withNewBlocks(context)))
+  const bad = batch[3]!
+  const others = batch.filter((each) => each !== bad)
+  const refused = [bad.pinned, bad.stored, linkTo(bad.stored)]
+  proxy.refused.set(
+    command,
+    refused.flatMap(({ cid, data }) => [cid.toString().slice(8), Buffer.from(data)])
+  )
+  watch.start()
+
+  const cids = batch.flatMap(({ pinned, stored }) => [pinned.cid, stored.cid])
+  const pins = new Set(batch.map(({ pinned }) => pinned.cid.toString()))
+  expect(await ipfs.findPins('recursive', cids.map(String))).toEqual(pins)
+  const isOther = (_: boolean, i: number): boolean => batch[Math.floor(i / 2)] !== bad
+  for (const query of ['has', 'hasDags'] as const)
+    expect((await ipfs.stored[query](cids, {})).filter(isOther)).toEqual(Array(2 * others.length).fill(true))
+
+  // The operation of the refused CID may fail, but it has to end.
+  await run(bad).catch(() => {})
+  if (command === 'pin/ls') await ipfs.pinStatus(emptyPin(bad.pinned.cid))
+  expect(proxy.hit).toContain(command)
+  for (const each of others) await run(each)
+  // The failure has made the node suspect, so it gets a thorough probe.
+  proxy.called.delete('pin/rm')
+  await until(async () => proxy.called.has('pin/rm'))
+  expect(watch.state.pinning).toBe('ok')
 }
 
 it('has a case for each call', () => {
@@ -272,5 +326,11 @@ needs('kubo', 'namespaces').describe('a call that hangs, fails or stalls', () =>
       )
     )
     expect(failures.flat()).toEqual([])
+  })
+
+  const withCid = (Object.keys(CALL_LIMITS) as NodeCommand[]).filter((command) => !WITHOUT_CID.test(command))
+  it.each(withCid)('%s fails for one CID of a batch, and for no other', async (command) => {
+    const { only } = CASES[command]
+    for (const nodes of all.filter(({ kind }) => kind === (only ?? kind))) await meetRefusal(nodes, command)
   })
 })

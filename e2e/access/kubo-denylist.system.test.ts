@@ -1,0 +1,80 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { rawBlock } from '@ipfs-cluster/dag'
+import { expect, it } from '@jest/globals'
+import { CID } from 'multiformats/cid'
+import { needs, pathOf } from '../../scripts/jest/needs.ts'
+import { TestCluster } from '../harness/cluster.ts'
+import { temporaryDirectory } from '../harness/directory.ts'
+import { startKubo } from '../harness/ipfs.ts'
+import { Namespace } from '../harness/namespace.ts'
+import { ctl, OUR_BINS } from '../harness/peer.ts'
+import { LONG_TRASH_RETENTION } from '../harness/safeguards.ts'
+import { until } from '../harness/until.ts'
+
+/** Kubo reports a collected block by its multihash, as a raw CID. */
+function rawBlockOf(text: string): string {
+  return CID.createV1(0x55, CID.parse(text).multihash).toString()
+}
+
+needs('kubo', 'namespaces').describe('the denylist of Kubo', () => {
+  it('affects only the pins that Kubo denies, and the guide removes them', async () => {
+    using directory = temporaryDirectory()
+    await using namespace = await Namespace.open()
+    await using resources = new AsyncDisposableStack()
+    const kubo = resources.adopt(await startKubo(pathOf('kubo'), directory.path, namespace), (node) => node.stop())
+    await using cluster = new TestCluster({ namespace, env: LONG_TRASH_RETENTION })
+    const peer = await cluster.add(OUR_BINS, { ipfsPort: kubo.port })
+    await cluster.settled()
+    const add = (name: string, ...flags: string[]): Promise<string> => {
+      writeFileSync(join(directory.path, name), name)
+      return ctl(peer, ['add', '-Q', '--rmin', '1', '--rmax', '1', ...flags, join(directory.path, name)])
+    }
+    const [denied = '', trashed = '', other = '', removed = ''] = await Promise.all(
+      ['denied', 'trashed', 'other', 'removed'].map((name) => add(name, '--wait'))
+    )
+    const absent = rawBlock(Buffer.from('absent')).cid.toString()
+    for (const cid of [trashed, removed]) await ctl(peer, ['pin', 'rm', '--wait', cid])
+    const restartWith = async (cids: string[]): Promise<void> => {
+      mkdirSync(join(directory.path, 'ipfs', 'denylists'), { recursive: true })
+      writeFileSync(join(directory.path, 'ipfs', 'denylists', 'a.deny'), cids.map((cid) => `/ipfs/${cid}\n`).join(''))
+      await kubo.stop()
+      await kubo.start()
+    }
+    const inKubo = async (): Promise<string> => (await peer.callNode('pin/ls?type=recursive')).text()
+    await restartWith([denied, trashed, absent])
+
+    // The audit finds the pin, without a request for its status.
+    await until(async () => (await peer.ctl('status', '--filter', 'error')).stdout.includes(denied))
+    for (const command of ['status', `status ${denied}`, `status --why ${denied}`])
+      expect((await peer.ctl(...command.split(' '))).stdout).toContain(`ipfs-cluster-ctl recover ${denied}`)
+    await add('new', '--wait')
+    for (const command of ['recover', 'safety', `verify ${other}`]) await ctl(peer, command)
+
+    // A denied CID that Kubo has never pinned neither stops a collection, nor lingers after its removal.
+    expect(await peer.ctl('pin', 'add', '--wait', absent)).toMatchObject({
+      stderr: expect.stringContaining('denylist')
+    })
+    await ctl(peer, 'ipfs gc')
+    await ctl(peer, ['pin', 'rm', '--wait', absent])
+
+    expect((await peer.ctl('trash', 'empty', '--force')).code).not.toBe(0)
+    expect(await inKubo()).not.toContain(removed)
+    for (const cid of [denied, denied, trashed]) {
+      const { code, stdout, stderr } = await peer.ctl('denylist', 'add', '--unpin', cid)
+      expect([code, stdout]).toEqual([2, `Denied ${cid}.\n`])
+      expect(stderr).toContain(`ipfs-cluster-ctl recover ${cid}`)
+    }
+
+    await restartWith([])
+    for (const cid of [denied, trashed]) {
+      await ctl(peer, ['recover', cid])
+      await ctl(peer, ['denylist', 'add', '--unpin', cid])
+      expect(await inKubo()).not.toContain(cid)
+    }
+    expect(await ctl(peer, ['denylist', 'add', '--unpin', other])).toContain(`Unpinned ${other}.`)
+    expect(await inKubo()).not.toContain(other)
+    await restartWith([denied, trashed, other])
+    expect(await ctl(peer, 'ipfs gc')).toContain(rawBlockOf(denied))
+  })
+})
