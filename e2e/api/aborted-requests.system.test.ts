@@ -20,7 +20,7 @@ import { startKubo } from '../harness/ipfs.ts'
 import type { Kubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { ctl, OUR_BINS } from '../harness/peer.ts'
-import { until } from '../harness/until.ts'
+import { untilEqual } from '../harness/until.ts'
 
 const PHASES = ['before its first block', 'midway', 'at its end'] as const
 type Phase = (typeof PHASES)[number] | 'after its response'
@@ -168,11 +168,7 @@ needs('kubo', 'namespaces').describe('an aborted request', () => {
   afterAll(() => resources.disposeAsync())
 
   async function expectNothingOpen(): Promise<void> {
-    for (const kubo of kubos) {
-      let open: string[] = []
-      await until(async () => (open = await openCalls(kubo)).length === 0, 20_000).catch(() => {})
-      expect(open).toEqual([])
-    }
+    for (const kubo of kubos) await untilEqual(() => openCalls(kubo), [], 20_000)
     const signal = AbortSignal.timeout(20_000)
     const response = await fetch(`${cluster.at(0).rest}/ipfs/gc`, { method: 'POST', signal })
     const { peer_map } = (await response.json()) as { peer_map: Record<string, { error?: string }> }

@@ -102,7 +102,7 @@ async function transfer(sender: IpfsConnector, receiver: IpfsConnector, from: st
 const getRecord: Case['run'] = async ({ ipfs, direct }) =>
   ipfs.ipns.get(await publish(direct), {}).catch(ignoreIsolation)
 
-const endPeering: Case['run'] = async ({ ipfs, other }) => ipfs.peering!.remove([(await other.id()).id], {})
+const endPeering: Case['run'] = async ({ ipfs, other }) => ipfs.peering.remove([(await other.id()).id], {})
 
 const CASES: Readonly<Record<NodeCommand, Case>> = {
   id: { run: ({ ipfs }) => ipfs.id() },
@@ -165,8 +165,8 @@ const CASES: Readonly<Record<NodeCommand, Case>> = {
   'routing/put': { only: 'Kubo', run: ({ ipfs }) => publish(ipfs) },
   'swarm/addrs/listen': { only: 'Kubo', run: ({ ipfs }) => ipfs.hasSwarmKey() },
   'swarm/connect': { run: async ({ ipfs, other }) => ipfs.swarmConnect((await other.id()).addresses ?? []) },
-  'swarm/peering/add': { only: 'Kubo', run: async ({ ipfs, other }) => ipfs.peering!.add([(await other.id()).id], {}) },
-  'swarm/peering/ls': { only: 'Kubo', run: ({ ipfs }) => ipfs.peering!.list({}) },
+  'swarm/peering/add': { only: 'Kubo', run: async ({ ipfs, other }) => ipfs.peering.add([(await other.id()).id], {}) },
+  'swarm/peering/ls': { only: 'Kubo', run: ({ ipfs }) => ipfs.peering.list({}) },
   'swarm/peering/rm': { only: 'Kubo', run: endPeering },
   'swarm/peers': { run: ({ ipfs }) => ipfs.swarmPeers() },
   'cluster/accepted-losses': { only: 'embedded', run: ({ ipfs }) => ipfs.setAcceptedLosses([]) },

@@ -203,7 +203,8 @@ describe('--prune', () => {
   })
 
   it('does nothing if Kubo shuts down during a listing, which then ends without an error', async () => {
-    const [listed, omitted] = [newCid(), newCid()]
+    const listed = newCid()
+    const omitted = newCid()
     await imported('--label closing', [listed, omitted])
     let isClosed = false
     await using source = await cannedPeer((request) => {

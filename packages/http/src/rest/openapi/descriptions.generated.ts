@@ -442,7 +442,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "Denial.created": "Time at which the CID was denied.",
   "DenyResult": "The result of denying a CID.",
   "DenyResult.denial": "The stored entry.",
-  "DenyResult.unpinned": "Pins of the content that were removed.",
+  "DenyResult.unpinned": "Pins of the content that were removed from the pinset. Their status shows whether the peers have unpinned them.",
   "DenyResult.pinned": "Pins of the content that remain. Pins that only contain the content are not listed.",
   "IpnsSettings": "The key with which to publish an alias.",
   "IpnsSettings.key": "An Ed25519 key: a file of `ipfs key export`, in Base64. The default is the previous key of the alias, or a new one.",
