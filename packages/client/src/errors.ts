@@ -19,14 +19,16 @@ const CODE = /^ERR_[A-Z0-9_]{1,64}$/
 export class ApiError extends ClusterError {
   /** The error code. An unknown code from a newer peer is preserved unchanged. */
   override readonly code: ErrorCode
-  /** HTTP status of the response; 500 for an error at the end of a stream. */
+  /** HTTP status of the response; for an error at the end of a stream, 413 if it is `ERR_TOO_LARGE`, or else 500. */
   override readonly status: number
   /** Suggested fix that overrides the general advice for the error code. */
   readonly advice: string | undefined
 
   constructor(status: number, message: string, { code = '', ...options }: ApiErrorOptions = {}) {
     const inferred = inferCode(status, message)
-    super(inferred, message, options)
+    // A proxy may respond with nothing but a status.
+    const reason = message.trim() === '' ? `the server has responded with status ${status} and no message` : message
+    super(inferred, reason, options)
     this.name = 'ApiError'
     this.code = CODE.test(code) ? (code as ErrorCode) : inferred
     this.status = status
