@@ -406,6 +406,8 @@ export const ERRORS = {
   },
   /** The request did not finish within its timeout. */
   ERR_TIMEOUT: { status: 0, next: 'Increase the timeout, or check whether the peer is overloaded.' },
+  /** An input exceeds one of the [limits](limits.md). */
+  ERR_TOO_LARGE: { status: 413, next: 'Shorten or split the input that the error message names.' },
   /** The TLS handshake failed, or the client does not trust the server certificate. */
   ERR_TLS: {
     status: 0,

@@ -21,7 +21,10 @@ const BY_STATUS: Readonly<Record<number, ErrorCode>> = {
   403: 'ERR_FORBIDDEN',
   404: 'ERR_NO_ROUTE',
   405: 'ERR_BAD_METHOD',
+  413: 'ERR_TOO_LARGE',
+  414: 'ERR_TOO_LARGE',
   429: 'ERR_RATE_LIMIT',
+  431: 'ERR_TOO_LARGE',
   503: 'ERR_NOT_READY'
 }
 

@@ -211,7 +211,7 @@ function framed(options: RequestOptions): RequestOptions {
 async function* streamBody(response: TransportResponse): AsyncGenerator<Uint8Array, void, void> {
   const isFramed = response.header('content-type')?.startsWith(FRAMED_STREAM_TYPE) === true
   const { errors, code } = yield* isFramed ? unframe(response.body) : untilTrailers(response)
-  if (errors.length > 0) throw new ApiError(500, errors.join('; '), { code })
+  if (errors.length > 0) throw new ApiError(code === 'ERR_TOO_LARGE' ? 413 : 500, errors.join('; '), { code })
 }
 
 async function* untilTrailers(response: TransportResponse): AsyncGenerator<Uint8Array, ClosingRecord, void> {

@@ -1,3 +1,4 @@
+import { LIMITS } from '@ipfs-cluster/api'
 import manifest from '../package.json' with { type: 'json' }
 
 /** The name by which embedded nodes recognize each other. */
@@ -35,6 +36,6 @@ export const SEGMENT_SIZE = 64 << 20
 export const DISK_RESERVE = { share: 0.05, min: 64 << 20, max: 1 << 30 } as const
 
 /** Maximum size of a block that other nodes accept, in bytes. */
-export const MAX_BLOCK_SIZE = 2 << 20
+export const MAX_BLOCK_SIZE: number = LIMITS.block
 /** Milliseconds for the gateway to find the requested content, and then to send each further part of it. */
 export const GATEWAY_TIMEOUT_MS = 60_000

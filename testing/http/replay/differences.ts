@@ -13,8 +13,19 @@ const ALLOWED: readonly [path: RegExp, methods: string][] = [
   [/^\/(?:id|version|pins|allocations(?:\/[^/]+)?|health(?:\/.*)?|monitor\/metrics(?:\/.*)?)$/, 'GET']
 ]
 
+/** A difference of all APIs. */
+export const HEADER_LIMIT_DIFFERENCE: Difference = {
+  reason: 'The refusal of large headers continues with the limit and its option',
+  cases: ({ response }) => response.status === 431,
+  correct: (response) => ({
+    ...response,
+    body: `${response.body}: the URL and the headers exceed 8192 bytes. Shorten the name, metadata or arguments, or raise max_header_bytes of this API in service.json`
+  })
+}
+
 /** Differences of the HTTP layer, independent of the cluster. */
 export const HTTP_DIFFERENCES: readonly Difference[] = [
+  HEADER_LIMIT_DIFFERENCE,
   {
     reason: 'A wrong method on a known path is 405 with an Allow header, never 404',
     cases: (recorded) => recorded.request.method !== 'BREW' && isWrongMethod(recorded),

@@ -1,4 +1,4 @@
-import { withErrorStatus, withoutHeader } from './differences.ts'
+import { HEADER_LIMIT_DIFFERENCE, withErrorStatus, withoutHeader } from './differences.ts'
 import type { Difference } from './replay.ts'
 import type { Case, Recorded } from './vectors.ts'
 
@@ -28,6 +28,7 @@ export function isOfNode({ name }: Case): boolean {
 
 /** Differences of the IPFS proxy. */
 export const PROXY_DIFFERENCES: readonly Difference[] = [
+  HEADER_LIMIT_DIFFERENCE,
   {
     reason: 'Preflight responses of the embedded node have no Vary header to copy',
     isOfEmbeddedNode: true,

@@ -2,6 +2,7 @@ import { absentable, boolean, emptyMeans, list, nullable, text, unsigned } from 
 import { cid, peerId } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
+import { LIMITS } from '../limits.ts'
 import type { AliasTarget } from './alias.ts'
 import type { ImportOptions } from './import-options.ts'
 import type { PinOptions } from '../pins/pin.ts'
@@ -43,7 +44,7 @@ export const Privacy = struct('Privacy', {
 })
 
 /** Maximum number of CIDs in one {@link BlockQuery}. */
-export const MAX_QUERIED_BLOCKS = 1000
+export const MAX_QUERIED_BLOCKS: number = LIMITS.queriedBlocks
 
 /** Blocks that a client is about to upload. */
 export interface BlockQuery extends Infer<typeof BlockQuery> {}

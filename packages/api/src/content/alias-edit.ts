@@ -3,9 +3,7 @@ import { absentable, choice, text } from '../json/codec.ts'
 import { cid } from '../json/kinds.ts'
 import { field, optional, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
-
-/** Limits on the path of an edit: its length in characters, and its number of names. */
-const MAX_PATH = { length: 4096, names: 256 }
+import { LIMITS } from '../limits.ts'
 
 /** A change to one path of a plain alias, without an upload. */
 export interface AliasEdit extends Infer<typeof AliasEdit> {}
@@ -23,9 +21,6 @@ export const AliasEdit = struct('AliasEdit', {
   ifCid: optional('if_cid', absentable(cid))
 })
 
-/** Maximum length of a name in bytes, so that common file systems can restore it. */
-const MAX_NAME = 255
-
 /**
  * Splits the path of an edit into its names.
  *
@@ -39,11 +34,11 @@ export function splitEditPath(path: string): string[] {
     // An empty name is refused. Otherwise, an unset variable in a script would select the parent.
     [names.includes(''), 'has an empty name. Remove the extra slash'],
     [
-      names.some((name) => new TextEncoder().encode(name).length > MAX_NAME),
-      `has a name of more than ${MAX_NAME} bytes. Shorten it`
+      names.some((name) => new TextEncoder().encode(name).length > LIMITS.editName),
+      `has a name of more than ${LIMITS.editName} bytes. Shorten it`
     ],
-    [path.length > MAX_PATH.length, `has more than ${MAX_PATH.length} characters. Shorten it`],
-    [names.length > MAX_PATH.names, `has more than ${MAX_PATH.names} names. Shorten it`],
+    [path.length > LIMITS.editPath, `has more than ${LIMITS.editPath} characters. Shorten it`],
+    [names.length > LIMITS.editDepth, `has more than ${LIMITS.editDepth} names. Shorten it`],
     [names.includes('..') || names.includes('.'), 'contains "." or "..". Write it from the root of the alias'],
     [/[\0\p{Surrogate}]/u.test(path), 'is not UTF-8, or has a NUL character. Replace its directory instead']
   ]

@@ -1,3 +1,4 @@
+import { isStackOverflow, LIMITS } from '../limits.ts'
 import { parseEscapedKeys } from './escaped-keys.ts'
 import type { JsonValue } from './value.ts'
 
@@ -18,7 +19,11 @@ const INTEGER = /^-?\d+$/
  */
 export function parseJSON(text: string): JsonValue {
   const reviver = LONG_NUMBER.test(text) ? reviveInteger : undefined
-  return text.includes('\\') ? parseEscapedKeys(text, reviver) : (JSON.parse(text, reviver) as JsonValue)
+  try {
+    return text.includes('\\') ? parseEscapedKeys(text, reviver) : (JSON.parse(text, reviver) as JsonValue)
+  } catch (cause) {
+    throw isStackOverflow(cause) ? new SyntaxError(`the JSON is nested more than ${LIMITS.nesting} levels deep`) : cause
+  }
 }
 
 function reviveInteger(_key: string, value: unknown, context?: ReviverContext): unknown {

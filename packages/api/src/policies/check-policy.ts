@@ -2,15 +2,13 @@ import { ClusterError } from '../errors.ts'
 import { asObject, join } from '../json/codec.ts'
 import type { JsonFields } from '../json/struct.ts'
 import { quote } from '../json/value.ts'
+import { LIMITS } from '../limits.ts'
 import { Policy, PolicyReplicas, PolicySpread, PolicyTransition } from './policy.ts'
 
 /** The form of the name of a policy. */
 export const POLICY_NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/
 
 const MAX_REPLICAS = 1000
-
-/** Maximum length of a policy as JSON, in characters. Every trusted peer keeps all policies in memory. */
-const MAX_LENGTH = 8192
 
 /** Minimum age for a transition, in milliseconds. Pins store their timestamp in seconds. */
 const MIN_AGE = 1000
@@ -44,7 +42,7 @@ export function findPolicyError(policy: Policy): string | undefined {
   const { name, after, changesPerHour = 1 } = policy
   if (!POLICY_NAME.test(name))
     return 'name: use up to 63 lowercase letters, digits and characters of "._-", and start with a letter or a digit'
-  if (Policy.toText(policy).length > MAX_LENGTH) return `it exceeds ${MAX_LENGTH} characters`
+  if (Policy.toText(policy).length > LIMITS.policy) return `it exceeds ${LIMITS.policy} characters`
   if (after !== undefined && after.age < MIN_AGE) return 'after.age: use a duration of at least 1s, such as 90d'
   if (after !== undefined && !POLICY_NAME.test(after.policy)) return 'after.policy: specify the name of a policy'
   if (changesPerHour < 1) return 'changes_per_hour: use a positive number'

@@ -1,6 +1,7 @@
 import { base64url } from 'multiformats/bases/base64'
 import { nameFromBytes, nameToBytes } from '../content/names.ts'
 import { ClusterError } from '../errors.ts'
+import { LIMITS } from '../limits.ts'
 import { getInteger, getText, invalidParameter } from './query.ts'
 import type { QueryParams } from './query.ts'
 
@@ -8,7 +9,7 @@ import type { QueryParams } from './query.ts'
 export const CAR_SCOPES = ['all', 'listing', 'path'] as const
 
 /** Maximum number of entries in a {@link CarSelection}. */
-export const MAX_CAR_ENTRIES = 256
+export const MAX_CAR_ENTRIES: number = LIMITS.selectedEntries
 
 /**
  * Selects the blocks of a CAR download (docs/dev/spec/rest.md#verified-downloads). Names are encoded by

@@ -1,12 +1,11 @@
 import { hash } from 'node:crypto'
-import { ClusterError, quote } from '@ipfs-cluster/api'
+import { ClusterError, LIMITS, quote } from '@ipfs-cluster/api'
 import type { CreatedToken } from '@ipfs-cluster/api'
 import { KeyedQueue } from '@ipfs-cluster/runtime'
 import { IDENTITIES, IDENTITY_SUFFIX_LENGTH, REMOVED_USERS, USERS } from '../consensus/records/index.ts'
 import type { Records } from '../consensus/records/index.ts'
 import type { ClusterAccess, IdentityGrant } from './interface.ts'
 import { OIDC_TOKEN_PREFIX } from './token-use.ts'
-import { MAX_NAME_LENGTH } from './tokens.ts'
 import type { Tokens } from './tokens.ts'
 import type { Users } from './users.ts'
 
@@ -47,7 +46,7 @@ export class Identities {
       }
       return changes.createToken({
         user: name,
-        name: (OIDC_TOKEN_PREFIX + subject).slice(0, MAX_NAME_LENGTH),
+        name: (OIDC_TOKEN_PREFIX + subject).slice(0, LIMITS.tokenName),
         scope,
         expiresIn
       })

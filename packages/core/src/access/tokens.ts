@@ -2,6 +2,7 @@ import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
 import {
   ClusterError,
   creatorsOf,
+  LIMITS,
   quote,
   StoredToken,
   Time,
@@ -29,8 +30,6 @@ const EXPIRED_RETENTION = 86_400_000
 
 /** The user name under which an invitation is stored if its creator is an administrator without a user record. */
 export const NO_USER = ''
-
-export const MAX_NAME_LENGTH = 255
 
 /** The maximum lifetime of a token in seconds. Timestamps allow only four digits for the year. */
 const MAX_LIFETIME = 100 * 365 * 86_400
@@ -337,7 +336,7 @@ function settingsProblem(
   { name = '', scope = 'full', maxBytes = 0, expiresIn = 1 }: TokenSettings,
   role: Role
 ): string | undefined {
-  if (name.length > MAX_NAME_LENGTH) return `use a name of at most ${MAX_NAME_LENGTH} characters`
+  if (name.length > LIMITS.tokenName) return `use a name of at most ${LIMITS.tokenName} characters`
   if (!(expiresIn >= 1 && expiresIn <= MAX_LIFETIME)) return 'use a lifetime between 1 second and 100 years'
   if (scope in UPLOAD_SCOPES && role !== 'user') return `the scope "${scope}" requires a user with the role "user"`
   return maxBytes > 0 && scope !== 'add-only' ? 'a size limit requires the scope "add-only"' : undefined

@@ -4,7 +4,16 @@ import type { ChangeOptions } from '@ipfs-cluster/merkle-crdt'
 import type { CID } from 'multiformats/cid'
 import { isSamePin } from '../state/codec/pin.ts'
 import { checkStorable, whyUnstorable } from '../state/codec/storable.ts'
-import { asNewRequest, restamped, withRequestTimeOf, withUnknownControl } from '../state/index.ts'
+import {
+  addNameOf,
+  asNewRequest,
+  checkPinSize,
+  isChildPin,
+  isOversized,
+  restamped,
+  withRequestTimeOf,
+  withUnknownControl
+} from '../state/index.ts'
 import type { Cause, Consensus, PutOptions, UnpinOptions } from './interface.ts'
 
 /**
@@ -26,12 +35,14 @@ export interface UpdateOptions extends ChangeOptions {
   isRequest?: boolean | undefined
   /** The removed version of a pin that the update brings back. Its accepted losses still cover it. @default none */
   restores?: Pin | undefined
+  /** True if the pin comes from a backup or the trash, so that it may exceed the size limit. @default if `restores` is set */
+  isRestore?: boolean | undefined
 }
 
 /**
  * The only code that changes the pinset; lint forbids other callers of the consensus. `put` and `remove` are
  * unconditional and can be batched, as in the Go release. Everything else is a compare-and-swap that reports its
- * result. A pin that could not be read back is refused with `ERR_BAD_REQUEST`.
+ * result. A pin that could not be read back is refused with `ERR_BAD_REQUEST`, and one that grows beyond its size limit with `ERR_TOO_LARGE`.
  */
 export class PinWriter {
   readonly #consensus: Pick<Consensus, 'state' | 'logPin' | 'swapPin' | 'logUnpin'>
@@ -55,6 +66,9 @@ export class PinWriter {
   /** Adds a pin for a client, and replaces any existing pin of its CID. */
   async put(pin: Pin, options?: PutOptions): Promise<void> {
     this.#checkWritable()
+    // A child pin has the labels of its sharded pin, with a longer name.
+    const sized = isChildPin(pin) ? { ...pin, name: addNameOf(pin) ?? pin.name } : pin
+    if (isOversized(sized)) checkPinSize(sized, await this.#consensus.state.get(pin.cid, options))
     checkStorable(pin)
     return this.#consensus.logPin(asNewRequest(pin, this.#lastLoss()), options)
   }
@@ -81,7 +95,7 @@ export class PinWriter {
     cid: CID,
     cause: Cause | ((before: Pin | undefined, after: Pin) => Cause),
     edit: (pin: Pin | undefined) => P | Promise<P>,
-    { isRequest = false, restores, ...options }: UpdateOptions = {}
+    { isRequest = false, restores, isRestore = restores !== undefined, ...options }: UpdateOptions = {}
   ): Promise<Outcome<P>> {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const before = await this.#consensus.state.get(cid, options)
@@ -93,6 +107,7 @@ export class PinWriter {
       const wanted = typeof cause === 'string' ? cause : cause(before, pin)
       if (wanted !== 'keep' && isSamePin(before, pin)) return { pin, isWritten: false }
       this.#checkWritable(before)
+      if (!isRestore) checkPinSize(pin, before)
       // The check is skipped if the stored pin already fails it. A Go peer can have written such a pin, which must
       // still be repaired and moved.
       if (before === undefined || whyUnstorable(before) === undefined) checkStorable(pin)

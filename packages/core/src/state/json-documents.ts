@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, LIMITS } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 
 /** A JSON object in a text with many of them. */
@@ -7,11 +7,6 @@ export interface JsonDocument<T> {
   /** The line on which the object starts, from 1. */
   readonly line: number
 }
-
-/**
- * The longest object in characters; a pin takes a few hundred. Without a limit, a file of `{` would fill the memory.
- */
-const MAX_DOCUMENT_SIZE = 16 * 1024 * 1024
 
 /** Longest line that is parsed as a whole. */
 const MAX_LINE_SIZE = 64 * 1024
@@ -190,7 +185,11 @@ class DocumentReader<T> {
 
   #keep(text: string): void {
     this.#text += text
-    if (this.#text.length > MAX_DOCUMENT_SIZE) throw badFile(this.#startLine, 'the object that starts here is too long')
+    if (this.#text.length > LIMITS.importedPin)
+      throw badFile(
+        this.#startLine,
+        `the object that starts here is too long: the limit is ${LIMITS.importedPin} characters`
+      )
   }
 }
 

@@ -41,7 +41,7 @@ export function reportFailure(error: unknown, invocation: Invocation): FailureRe
   const reason = truncation !== undefined && !isGoSyntax ? TRUNCATED : undefined
   const block = (code: number, hint: string | undefined, status: number): FailureReport => ({
     stdout: hasBlock ? errorBlock(code, error.message, encoding) : '',
-    stderr: lines(reason ?? reasonOf(error), hint),
+    stderr: lines(reason ?? plainReason(error.message), hint),
     status
   })
   if (error instanceof ApiError)
@@ -59,11 +59,6 @@ function truncationOf(error: ClusterError): TruncatedError | undefined {
   return [error, error.cause].find((each) => each instanceof TruncatedError)
 }
 
-/** A proxy may respond with nothing but a status. */
-function reasonOf({ message, status }: ClusterError): string {
-  return message.trim() !== '' ? plainReason(message) : `the server has responded with status ${status} and no message`
-}
-
 function lines(reason: string, hint?: string): string {
   const first = `error : ${escapeControls(reason.trimEnd())}\n`
   return hint === undefined ? first : `${first}hint: ${escapeControls(hint)}\n`
@@ -73,6 +68,13 @@ function lines(reason: string, hint?: string): string {
 function hintFor(error: ApiError, { hasPassword, factorHint }: Invocation): string | undefined {
   if (error.code === 'ERR_UNAUTHORIZED' && hasPassword)
     return 'The peer rejected the credentials. Check the user name and password in --basic-auth or CLUSTER_CREDENTIALS.'
+  // The options of a pin travel in the URL. Go peers and reverse proxies do not explain this status.
+  if (error.status === 431 || error.status === 414) {
+    return (
+      'Shorten --name, --metadata or another long value, or raise api.restapi.max_header_bytes on the peer. ' +
+      '"ipfs-cluster-ctl pin set" accepts longer names and metadata.'
+    )
+  }
   if (error.code === 'ERR_NO_FILE') return 'Check the path with "ipfs-cluster-ctl ls PATH".'
   return factorHint(error) ?? (HINTED_CODES.includes(error.code) ? error.next : error.advice)
 }

@@ -41,7 +41,7 @@ export async function* readLines(source: AsyncIterable<Uint8Array | string>): As
     pending = lines.pop() ?? ''
     if (pending.length > MAX_LINE) {
       throw new ExitError(
-        `error : line ${number + lines.length + 1} is too long. Put each entry on its own line, as "ipfs pin ls --stream" does`
+        `error : line ${number + lines.length + 1} is too long: the limit is ${MAX_LINE} characters. Put each entry on its own line, as "ipfs pin ls --stream" does`
       )
     }
     for (const text of lines) {

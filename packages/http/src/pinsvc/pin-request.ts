@@ -1,4 +1,4 @@
-import { ClusterError, parseCid, parseJSON, parseMultiaddr } from '@ipfs-cluster/api'
+import { ClusterError, LIMITS, parseCid, parseJSON, parseMultiaddr } from '@ipfs-cluster/api'
 import type { JsonValue, Multiaddr } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -12,7 +12,7 @@ export interface PinRequest {
 }
 
 /** Largest number of characters in a name, by the specification. */
-export const MAX_NAME = 255
+export const MAX_NAME: number = LIMITS.serviceName
 
 /**
  * Reads the body of a request to pin. Unknown members are ignored.

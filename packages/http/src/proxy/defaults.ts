@@ -1,4 +1,4 @@
-import { VERSION } from '@ipfs-cluster/api'
+import { LIMITS, VERSION } from '@ipfs-cluster/api'
 
 /** `Server` header of the Go release, without the build part of our version. */
 export const SERVER: string = `ipfs-cluster/ipfsproxy/${VERSION.split('+', 1)[0]}`
@@ -27,9 +27,6 @@ export const MAX_SMALL_RESPONSE = 64 * 1024
 /** Maximum number of errors that get their own trailer. The last trailer reports the number of remaining errors. */
 export const MAX_REPORTED_ERRORS = 16
 
-/** Maximum number of arguments in a request body, and of roots in an import. */
-export const MAX_ARGUMENTS = 100_000
-
 /** Maximum size in bytes of the arguments in a request body, and of the header of a CAR. */
 export const MAX_ARGUMENT_BYTES = 16 * 1024 * 1024
 
@@ -39,7 +36,7 @@ export const MAX_UNKNOWN_OPTIONS = 64
 /**
  * Maximum size in bytes of a block that a user uploads, and of the list of CIDs that the node returns for an upload.
  */
-export const MAX_BUFFERED: number = 8 * 1024 * 1024
+export const MAX_BUFFERED: number = LIMITS.userBlock
 
 /** Milliseconds between two checks of a pin that a request waits for. */
 export const CONFIRM_BACKOFF = { initial: 50, max: 1000 } as const

@@ -108,13 +108,13 @@ async function* metered(file: FileChunks, reservation: Reservation | undefined):
   }
 }
 
-/** Passes on data that is going to be held in memory. @throws ClusterError `ERR_BAD_REQUEST` if it is too large */
+/** Passes on data that is going to be held in memory. @throws ClusterError `ERR_TOO_LARGE` if it is too large */
 export async function* limitSize(chunks: AsyncIterable<Uint8Array>, name: string, advice: string): FileChunks {
   let size = 0
   for await (const chunk of chunks) {
     size += chunk.length
     if (size > MAX_BUFFERED)
-      throw new ClusterError('ERR_BAD_REQUEST', `${name} exceeds ${readableSize(MAX_BUFFERED)}: ${advice}`)
+      throw new ClusterError('ERR_TOO_LARGE', `${name} exceeds ${readableSize(MAX_BUFFERED)}: ${advice}`)
     yield chunk
   }
 }

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
-import { ClusterError } from '@ipfs-cluster/api'
-import { ROOT_BYTES } from '@ipfs-cluster/dag'
+import { ClusterError, LIMITS } from '@ipfs-cluster/api'
+import { PART_HEADER_LIMIT, ROOT_BYTES } from '@ipfs-cluster/dag'
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import type { Part } from '@ipfs-cluster/multipart'
 import { bodyBatches } from '../rest/add/body-batches.ts'
@@ -8,7 +8,7 @@ import { readBoundary } from '../rest/add/entries.ts'
 import { charged } from '../rest/streams.ts'
 import { textLines } from '../rest/text-lines.ts'
 import type { HttpRequest } from '../routing/request.ts'
-import { MAX_ARGUMENT_BYTES, MAX_ARGUMENTS } from './defaults.ts'
+import { MAX_ARGUMENT_BYTES } from './defaults.ts'
 import { hasBody } from './proxied-node.ts'
 
 /**
@@ -18,7 +18,8 @@ import { hasBody } from './proxied-node.ts'
  */
 export function partsOf(request: IncomingMessage): AsyncIterable<Part> {
   return parseMultipart(bodyBatches(request), readBoundary(request.headers['content-type']), {
-    failure: (message) => new ClusterError('ERR_BAD_REQUEST', message)
+    failure: (message) => new ClusterError('ERR_BAD_REQUEST', message),
+    headerLimit: PART_HEADER_LIMIT
   })
 }
 
@@ -29,7 +30,7 @@ export async function* chunksOf({ body }: Part): AsyncGenerator<Uint8Array, void
 /**
  * Reads arguments from a multipart body, one on each line. `ipfs pin add < list` sends all but the first this way.
  *
- * @throws ClusterError `ERR_BAD_REQUEST` if there are too many
+ * @throws ClusterError `ERR_TOO_LARGE` if there are too many
  */
 export async function bodyArguments({ raw: request, memory }: Pick<HttpRequest, 'raw' | 'memory'>): Promise<string[]> {
   if (!hasBody(request) || !/^multipart\/form-data\s*;/i.test(request.headers['content-type'] ?? '')) return []
@@ -38,9 +39,9 @@ export async function bodyArguments({ raw: request, memory }: Pick<HttpRequest, 
   for await (const part of partsOf(request)) {
     for await (const { text } of textLines(charged(chunksOf(part), memory), MAX_ARGUMENT_BYTES)) {
       size += text?.length ?? 0
-      if (text === undefined || size > MAX_ARGUMENT_BYTES || args.length === MAX_ARGUMENTS) {
-        const limits = `${MAX_ARGUMENTS} arguments or ${MAX_ARGUMENT_BYTES} bytes`
-        throw new ClusterError('ERR_BAD_REQUEST', `the request has more than ${limits}: split the list`)
+      if (text === undefined || size > MAX_ARGUMENT_BYTES || args.length === LIMITS.proxyArguments) {
+        const limits = `${LIMITS.proxyArguments} arguments or ${MAX_ARGUMENT_BYTES} bytes`
+        throw new ClusterError('ERR_TOO_LARGE', `the request has more than ${limits}: split the list`)
       }
       memory?.charge(ROOT_BYTES)
       args.push(text.replace(/\r$/, ''))

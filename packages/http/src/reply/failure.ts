@@ -40,7 +40,8 @@ const OWN_REFUSALS: ReadonlySet<ErrorCode> = new Set([
   'ERR_POLICY_UNSATISFIED',
   'ERR_UNKNOWN_POLICY',
   'ERR_RATE_LIMIT',
-  'ERR_OVERLOADED'
+  'ERR_OVERLOADED',
+  'ERR_TOO_LARGE'
 ])
 
 /** Level at which a failed request is logged. Errors of clients must not fill the log of a peer. */

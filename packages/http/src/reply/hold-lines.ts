@@ -47,7 +47,7 @@ async function* hold<T>(
       if (length > max) {
         throw new ClusterError(
           'ERR_BAD_REQUEST',
-          'the upload has too many entries to pass through a reverse proxy. Split it, or connect to the peer directly'
+          `the upload has too many entries to pass through a reverse proxy: their results exceed ${max} bytes. Split it, or connect to the peer directly`
         )
       }
     }

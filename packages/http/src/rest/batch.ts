@@ -1,4 +1,4 @@
-import { BatchResult, ClusterError, isDefined, parseJSON, Pin, pinChangesFromJSON } from '@ipfs-cluster/api'
+import { BatchResult, ClusterError, isDefined, LIMITS, parseJSON, Pin, pinChangesFromJSON } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue, PinChanges } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -13,9 +13,6 @@ import { cidParameter } from './parameters.ts'
 import { textLines } from './text-lines.ts'
 import type { TextLine } from './text-lines.ts'
 import { DRY_RUN } from '../routing/strict-query.ts'
-
-/** Largest line in bytes. */
-const MAX_LINE = 64 * 1024
 
 /** Number of concurrent changes, which matches the number that the consensus commits together. */
 const CONCURRENCY = 1024
@@ -37,7 +34,7 @@ export function changeBatch(
   body: AsyncIterable<Uint8Array>,
   request: HttpRequest
 ): AsyncIterable<string> {
-  return pMapIterable(textLines(body, MAX_LINE), (line) => changeLine(cluster, line, request), {
+  return pMapIterable(textLines(body, LIMITS.batchLine), (line) => changeLine(cluster, line, request), {
     concurrency: request.role === 'user' ? USER_CONCURRENCY : CONCURRENCY
   })
 }
@@ -62,7 +59,7 @@ async function change(
   { text }: TextLine,
   options: AbortOptions
 ): Promise<Pick<BatchResult, 'pin' | 'replaced'>> {
-  if (text === undefined) throw new ClusterError('ERR_BAD_REQUEST', `the line is longer than ${MAX_LINE} bytes`)
+  if (text === undefined) throw new ClusterError('ERR_BAD_REQUEST', `the line is longer than ${LIMITS.batchLine} bytes`)
   const document = readObject(text)
   const { op = 'add', keep = false, cid, ...changes } = document
   if (op !== 'rm' && Object.keys(changes).some((key) => DRY_RUN.test(key)))

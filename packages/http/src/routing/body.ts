@@ -1,11 +1,8 @@
-import { ClusterError, parseJSON, quote } from '@ipfs-cluster/api'
+import { ClusterError, LIMITS, parseJSON, quote } from '@ipfs-cluster/api'
 import type { JsonDocument, JsonFields } from '@ipfs-cluster/api'
 import { refuseEmptyMembers } from './empty-members.ts'
 import { parseArgument } from './parse-argument.ts'
 import type { HttpRequest } from './request.ts'
-
-/** Largest body that names a peer or describes a pin, in bytes. */
-const MAX_TEXT = 64 * 1024
 
 export type BodySource = Pick<HttpRequest, 'raw' | 'signal'>
 
@@ -30,7 +27,7 @@ export async function* bodyOf({ raw, signal }: BodySource): AsyncGenerator<Uint8
  * @param max - largest size in bytes
  * @throws ClusterError `ERR_BAD_REQUEST` if the body is larger
  */
-export async function readText(request: BodySource, max: number = MAX_TEXT): Promise<string> {
+export async function readText(request: BodySource, max: number = LIMITS.requestBody): Promise<string> {
   const chunks: Uint8Array[] = []
   let size = 0
   for await (const chunk of bodyOf(request)) {
@@ -41,7 +38,7 @@ export async function readText(request: BodySource, max: number = MAX_TEXT): Pro
   if (size <= max) return Buffer.concat(chunks).toString()
   // The rest of the body is discarded, or it would block the next request on the connection.
   request.raw.resume()
-  throw new ClusterError('ERR_BAD_REQUEST', `the request body has more than ${max} bytes`)
+  throw new ClusterError('ERR_BAD_REQUEST', `the request body has more than ${max} bytes. Shorten it`)
 }
 
 type StrictType<T> = JsonDocument<T> & { readonly fields: JsonFields }

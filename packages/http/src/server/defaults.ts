@@ -1,3 +1,5 @@
+import { LIMITS } from '@ipfs-cluster/api'
+
 /**
  * Milliseconds for the header block to arrive, and milliseconds that a connection may be idle. Both match the Go
  * release.
@@ -7,7 +9,7 @@ export const DEFAULT_IDLE_TIMEOUT = 120_000
 
 /** The Go release accepts this many bytes more than its configuration allows. */
 export const HEADER_SLACK = 4096
-export const DEFAULT_MAX_HEADER_BYTES = 4096
+export const DEFAULT_MAX_HEADER_BYTES: number = LIMITS.requestHeaders - HEADER_SLACK
 
 /**
  * Shutdown grace period in milliseconds: enough for short requests to end, and less than the stop timeout of a service

@@ -27,7 +27,7 @@ export function createNodeServer(init: HttpApiInit, tls: TlsFiles | undefined, o
       ? createServer(options, onRequest)
       : createTlsServer({ ...options, ...tls, minVersion: MIN_TLS_VERSION }, onRequest)
   limitConnections(server)
-  server.on('clientError', (error, socket) => respondToClientError(error, socket as Socket))
+  server.on('clientError', (error, socket) => respondToClientError(error, socket as Socket, options.maxHeaderSize))
   // Starts the timer of node:http that closes connections whose header block does not arrive in time.
   server.emit('listening')
   return server
@@ -38,7 +38,7 @@ export function replaceCertificate(server: Server, tls: TlsFiles): void {
   if (server instanceof TlsServer) server.setSecureContext({ ...tls, minVersion: MIN_TLS_VERSION })
 }
 
-function serverOptions(init: HttpApiInit): ServerOptions {
+function serverOptions(init: HttpApiInit): ServerOptions & { maxHeaderSize: number } {
   const requestTimeout = init.readTimeout ?? 0
   const headersTimeout = init.readHeaderTimeout ?? DEFAULT_READ_HEADER_TIMEOUT
   return {

@@ -173,7 +173,7 @@ describe('connections', () => {
       'too many headers',
       `GET /version HTTP/1.1\r\nHost: a\r\nConnection: close\r\nX: ${'a'.repeat(9000)}\r\n\r\n`,
       431,
-      '431 Request Header Fields Too Large'
+      '431 Request Header Fields Too Large: the URL and the headers exceed 8192 bytes. Shorten the name, metadata or arguments, or raise max_header_bytes of this API in service.json'
     ],
     ['HTTP/1.0', 'GET /version HTTP/1.0\r\n\r\n', 200, '{"version":"1.1.6"}\n']
   ])('with %s', async (_request, raw, status, body) => {

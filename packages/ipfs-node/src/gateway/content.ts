@@ -1,3 +1,4 @@
+import { LIMITS } from '@ipfs-cluster/api'
 import { DAG_PB } from '@ipfs-cluster/dag'
 import { parsePath, resolve } from '@ipfs-cluster/dag/read'
 import type { BlockReader, ContentPath, ReadOptions, Resolved } from '@ipfs-cluster/dag/read'
@@ -12,9 +13,6 @@ import type { Admission, ContentRoot } from './interface.ts'
 import type { Reply } from './reply.ts'
 import { encodePath, isOnlyIfCached } from './request.ts'
 import type { GatewayRequest } from './request.ts'
-
-/** Maximum number of segments of a path. Each one adds a CID to `X-Ipfs-Roots`. */
-const MAX_SEGMENTS = 128
 
 /** Values of `Cache-Control` for content, and for generated pages, whose HTML may change with a new version. */
 interface CacheControl {
@@ -89,8 +87,8 @@ export class Content {
   /** Resolves a path below the prefix of the route. @throws NoLinkError if it does not exist */
   async open(segments: readonly string[]): Promise<Entry> {
     const path = { ...this.#start, segments: [...this.#start.segments, ...segments] }
-    if (path.segments.length > MAX_SEGMENTS)
-      throw new GatewayError(414, `the path has more than ${MAX_SEGMENTS} segments`)
+    if (path.segments.length > LIMITS.gatewaySegments)
+      throw new GatewayError(414, `the path has more than ${LIMITS.gatewaySegments} segments`)
     this.assertAllowed(segments)
     const proof: CID[] = []
     let roots = [path.root]

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
+import { exceededLimit, LIMITS } from '@ipfs-cluster/api'
 import { isOverBudget, memoryBudget, networkOf, responseAccount } from '@ipfs-cluster/runtime'
 import { GATEWAY_TIMEOUT_MS } from '../defaults.ts'
 import { BlockNotFoundError, isStorageError, DeniedError, KuboError, messageOf, NoLinkError } from '../errors.ts'
@@ -16,7 +17,6 @@ import type { Reply } from './reply.ts'
 import { isOnlyIfCached, parseRequest } from './request.ts'
 import { findHost } from './routes.ts'
 
-const MAX_HEADER_SIZE = 32 * 1024
 /** Bytes of memory for all requests. One client can use half. */
 const MAX_MEMORY = 256 << 20
 /** Bytes of memory for a request, apart from its blocks. */
@@ -48,7 +48,7 @@ export function gatewayServer(node: GatewayComponents, init: GatewayInit = {}): 
       if (response.headersSent) response.destroy()
       else await sendReply(response, withOrigin(errorReply(request, signal.aborted ? signal.reason : err)))
     }
-  }, MAX_HEADER_SIZE)
+  }, LIMITS.gatewayHeaders)
   if (subdomainHosts.length > 0) acceptTunnels(server)
   return server
 }
@@ -122,5 +122,5 @@ function statusOf({ headers }: IncomingMessage, err: unknown): number {
   if (isStorageError(err)) return 503
   if (err instanceof NameError) return NAME_STATUSES[err.reason]
   if (err instanceof NoLinkError) return 404
-  return err instanceof KuboError ? 400 : 500
+  return err instanceof KuboError || exceededLimit(err) !== undefined ? 400 : 500
 }

@@ -1,6 +1,6 @@
-import { createServer } from 'node:http'
+import { createServer, STATUS_CODES } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import { bindOptions, httpAddress } from '@ipfs-cluster/p2p/multiaddr'
 import type { TcpAddress } from '@ipfs-cluster/p2p/multiaddr'
 import { limitConnections, networkOf, PipelineQueue, withTimeShare } from '@ipfs-cluster/runtime'
@@ -34,7 +34,25 @@ export function httpServer(handle: RequestHandler, maxHeaderSize: number = 1 << 
       .catch(() => response.destroy())
   })
   limitConnections(server)
+  server.on('clientError', (error, socket) => refuseMalformed(error, socket as Socket, maxHeaderSize))
   return server
+}
+
+/** Responds to input that node:http cannot parse. Its own responses have no body, and so give no reason. */
+function refuseMalformed(error: Error, socket: Socket, maxHeaderSize: number): void {
+  const refusal = (status: number, reason: string): string =>
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n${reason}\n`
+  if (codeOf(error) === 'HPE_HEADER_OVERFLOW') {
+    // The parser reports each further piece of input too. That input is read, or a reset could discard the response.
+    if (!socket.writable) return
+    socket.end(refusal(431, `the URL and the headers exceed ${maxHeaderSize} bytes. Shorten them`))
+    setTimeout(() => socket.destroy(), CLOSE_GRACE_MS).unref()
+    return
+  }
+  // On a connection that was used before, the text could end up inside another response.
+  if (socket.writable && socket.bytesWritten === 0)
+    socket.write(refusal(codeOf(error) === 'ERR_HTTP_REQUEST_TIMEOUT' ? 408 : 400, error.message))
+  socket.destroy()
 }
 
 /**

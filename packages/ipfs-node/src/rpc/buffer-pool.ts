@@ -1,5 +1,3 @@
-import type { KuboError } from '../errors.ts'
-
 const INITIAL_SIZE = 256 << 10
 
 export interface PooledBuffer {
@@ -11,14 +9,14 @@ export interface PooledBuffer {
 /** Reads blocks from a request into reused buffers: allocating one for each block would cost more than all the rest. */
 export class BufferPool {
   readonly #maxSize: number
-  readonly #tooLarge: () => KuboError
+  readonly #tooLarge: () => Error
   readonly #free: Uint8Array[] = []
 
   /**
    * @param maxSize - maximum size of a block, in bytes
    * @param tooLarge - creates the error for larger ones
    */
-  constructor(maxSize: number, tooLarge: () => KuboError) {
+  constructor(maxSize: number, tooLarge: () => Error) {
     this.#maxSize = maxSize
     this.#tooLarge = tooLarge
   }

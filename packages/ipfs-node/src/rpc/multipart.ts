@@ -1,6 +1,6 @@
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import type { Part } from '@ipfs-cluster/multipart'
-import { metadataOfField, pathOfFileName } from '@ipfs-cluster/dag'
+import { metadataOfField, PART_HEADER_LIMIT, pathOfFileName } from '@ipfs-cluster/dag'
 import type { FileMetadata } from '@ipfs-cluster/dag'
 import { KuboError } from '../errors.ts'
 
@@ -36,7 +36,7 @@ export async function* readParts(
   boundary: string
 ): AsyncGenerator<ReceivedFile, void, undefined> {
   const failure = (message: string): KuboError => new KuboError(message, { rpcCode: 1 })
-  for await (const { headers, body } of parseMultipart(source, boundary, { failure })) {
+  for await (const { headers, body } of parseMultipart(source, boundary, { failure, headerLimit: PART_HEADER_LIMIT })) {
     yield { headers, body: eachPiece(body) }
   }
 }

@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http'
+import { exceededLimit } from '@ipfs-cluster/api'
 import { isOverBudget } from '@ipfs-cluster/runtime'
 import { KuboError, messageOf } from '../errors.ts'
 import { drained, write } from '../http/write.ts'
@@ -133,5 +134,7 @@ export class Reply {
 
 function statusOf(err: unknown): number {
   if (isOverBudget(err)) return err.status
+  const exceeded = exceededLimit(err)
+  if (exceeded !== undefined) return exceeded.status
   return err instanceof KuboError && err.rpcCode === 1 ? 400 : 500
 }

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { unescape } from 'node:querystring'
+import { ClusterError } from '@ipfs-cluster/api'
 import type { Account } from '@ipfs-cluster/runtime'
 import { KuboError, messageOf } from '../errors.ts'
 import { drainBody } from '../http/drain-body.ts'
@@ -121,7 +122,11 @@ async function readBodyArgs(
   const boundary = args === undefined || file !== undefined ? undefined : boundaryOf(request.headers['content-type'])
   const first = boundary === undefined ? undefined : await readParts(body, boundary).next()
   if (first === undefined || first.done === true) return []
-  const tooLarge = (): KuboError => new KuboError('too many lines on standard input: pass the paths as arguments')
+  const tooLarge = (): Error =>
+    new ClusterError(
+      'ERR_TOO_LARGE',
+      `too many lines on standard input: pass at most ${limit} bytes, or the paths as arguments`
+    )
   const { bytes } = await new BufferPool(limit, tooLarge).read(first.value.body)
   return (
     Buffer.from(bytes)

@@ -1,3 +1,5 @@
+import { LIMITS } from '@ipfs-cluster/api'
+
 /** Size of chunks in bytes, and average size of `rabin` chunks, unless an add sets another. */
 export const DEFAULT_CHUNK_SIZE = 256 * 1024
 
@@ -16,23 +18,14 @@ export const TRICKLE_REPEAT = 4
 /** Bytes of content between two progress outputs. */
 export const PROGRESS_INTERVAL = 256 * 1024
 
-/** Maximum length of the target of a symlink. */
-export const MAX_SYMLINK_BYTES = 64 * 1024
-
 /** Approximate bytes of memory for a root of an add, until it is pinned. */
 export const ROOT_BYTES = 1024
 
 /** Maximum size of a block that IPFS nodes exchange, in bytes. */
-export const MAX_BLOCK_BYTES = 2 * 1024 * 1024
+export const MAX_BLOCK_BYTES: number = LIMITS.block
 
 /** IPFS nodes reject shorter digests, for which collisions can be found. */
 export const MIN_DIGEST_BYTES = 20
 
 /** Maximum bytes in the digest of a CID, and so in an inline (identity) block. Kubo rejects longer ones. */
-export const MAX_DIGEST_BYTES = 128
-
-/** Maximum length of the header of a CAR, which lists its roots. */
-export const MAX_CAR_HEADER_BYTES = 1024 * 1024
-
-/** Maximum length of a section of a CAR, a CID and its block. Same limit as in Kubo. */
-export const MAX_CAR_SECTION_BYTES = 8 * 1024 * 1024
+export const MAX_DIGEST_BYTES: number = LIMITS.digest

@@ -1,4 +1,14 @@
-import { nameFromBytes } from '@ipfs-cluster/api'
+import { ClusterError, LIMITS, nameFromBytes } from '@ipfs-cluster/api'
+
+/** The limit on the headers of a part of an upload, for `parseMultipart`. */
+export const PART_HEADER_LIMIT = {
+  bytes: LIMITS.partHeaders,
+  error: (): Error =>
+    new ClusterError(
+      'ERR_TOO_LARGE',
+      `the headers of a file in the upload exceed ${LIMITS.partHeaders} bytes. Shorten its filename to ${LIMITS.uploadPath} bytes or less`
+    )
+}
 
 /** Parsed path of an entry. */
 export interface EntryPath {
@@ -35,9 +45,16 @@ export function outputName(root: string, below: readonly string[]): string {
  *
  * @param name - one character for each byte of the header
  * @returns see `nameFromBytes`
+ * @throws ClusterError `ERR_TOO_LARGE` if the path is too long
  */
 export function pathOfFileName(name: string): string {
   const bytes = Buffer.from(unescapeBytes(name.replaceAll('+', ' ')) ?? name, 'latin1')
+  if (bytes.length > LIMITS.uploadPath) {
+    throw new ClusterError(
+      'ERR_TOO_LARGE',
+      `the path of a file in the upload has ${bytes.length} bytes, but the limit is ${LIMITS.uploadPath}. Shorten its filename`
+    )
+  }
   return splitEntryPath(nameFromBytes(bytes), true).below.join('/')
 }
 

@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, isStackOverflow, nestedTooDeeply } from '@ipfs-cluster/api'
 import { CID } from 'multiformats/cid'
 import { MAX_DIGEST_BYTES } from './defaults.ts'
 import { hashName } from './multicodec.ts'
@@ -27,12 +27,14 @@ export function assertDigestLimit(cid: CID): void {
 /**
  * Decodes a block of any author.
  *
+ * @param maxDepth - levels of lists and maps. By default, a stored block is read as long as the stack lasts
  * @returns its value, and its links in their order
- * @throws ClusterError `ERR_BAD_CID` if a link exceeds {@link assertDigestLimit}, and errors of the codec
+ * @throws ClusterError `ERR_BAD_CID` if a link exceeds {@link assertDigestLimit}, `ERR_TOO_LARGE` if the value is nested too deeply, and errors of the codec
  */
 export function decodeBlock(
   codec: { code: number; decode(bytes: Uint8Array): unknown },
-  bytes: Uint8Array
+  bytes: Uint8Array,
+  maxDepth: number = Infinity
 ): { value: unknown; links: CID[] } {
   if (codec.code === DAG_JSON && LONG_JSON_LINK.test(Buffer.from(bytes).toString('latin1'))) {
     throw new ClusterError(
@@ -40,18 +42,23 @@ export function decodeBlock(
       'digest too large: the block links to a CID that is longer than 255 characters'
     )
   }
-  const value = codec.decode(bytes)
-  const links: CID[] = []
-  collect(value, links)
-  return { value, links }
+  try {
+    const value = codec.decode(bytes)
+    const links: CID[] = []
+    collect(value, links, maxDepth)
+    return { value, links }
+  } catch (err) {
+    throw isStackOverflow(err) ? nestedTooDeeply() : err
+  }
 }
 
-function collect(value: unknown, into: CID[]): void {
+function collect(value: unknown, into: CID[], levels: number): void {
   if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return
   // The type of `/` is checked first, because `asCID` also accepts a map whose entries `/` and `bytes` are equal.
   const cid = '/' in value && value['/'] instanceof Uint8Array ? CID.asCID(value) : null
   if (cid === null) {
-    for (const child of Array.isArray(value) ? value : Object.values(value)) collect(child, into)
+    if (levels === 0) throw nestedTooDeeply()
+    for (const child of Array.isArray(value) ? value : Object.values(value)) collect(child, into, levels - 1)
     return
   }
   assertDigestLimit(cid)

@@ -1,9 +1,9 @@
-import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, LIMITS } from '@ipfs-cluster/api'
 import type { AddedOutput } from '@ipfs-cluster/api'
 import { Hold, withSignal, yieldIfDue } from '@ipfs-cluster/runtime'
 import type { Account } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { MAX_SYMLINK_BYTES, PROGRESS_INTERVAL, ROOT_BYTES } from './defaults.ts'
+import { PROGRESS_INTERVAL, ROOT_BYTES } from './defaults.ts'
 import { outputName, splitEntryPath } from './entry-path.ts'
 import { directoriesBottomUp, DirectoryTree } from './directory.ts'
 import { encodeMetadata } from './metadata.ts'
@@ -153,8 +153,11 @@ export class UnixfsSession {
     const target: Uint8Array[] = []
     for await (const item of this.#read(entry)) {
       target.push(...piecesOf(item))
-      if (lengthOf(target) > MAX_SYMLINK_BYTES) {
-        throw new ClusterError('ERR_BAD_REQUEST', `the target of ${entry.path} is too long`)
+      if (lengthOf(target) > LIMITS.symlinkTarget) {
+        throw new ClusterError(
+          'ERR_TOO_LARGE',
+          `the target of ${entry.path} exceeds ${LIMITS.symlinkTarget} bytes. Shorten it`
+        )
       }
     }
     const node = this.#nodes.withMetadata(this.#nodes.symlink(Buffer.concat(target)), this.#metadata(entry, 'symlink'))

@@ -1,6 +1,7 @@
 import { readHeaders } from './headers.ts'
 import { decodeQuotedPrintable } from './quoted-printable.ts'
 import { Scanner } from './scanner.ts'
+import type { HeaderLimit } from './scanner.ts'
 
 /** One part of a multipart body. */
 export interface Part {
@@ -21,6 +22,8 @@ export interface ParseOptions {
    * @default (message) => new SyntaxError(message)
    */
   failure?: (message: string) => Error
+  /** @default 16 KiB, with an error of `failure` */
+  headerLimit?: HeaderLimit
 }
 
 const ENCODING = 'content-transfer-encoding'
@@ -35,9 +38,12 @@ const ENCODING = 'content-transfer-encoding'
 export async function* parseMultipart(
   source: AsyncIterable<Uint8Array | readonly Uint8Array[]>,
   boundary: string,
-  { failure = (message) => new SyntaxError(message) }: ParseOptions = {}
+  {
+    failure = (message) => new SyntaxError(message),
+    headerLimit = { bytes: 16 * 1024, error: () => failure('multipart: message too large') }
+  }: ParseOptions = {}
 ): AsyncGenerator<Part, void, undefined> {
-  const scanner = new Scanner(source[Symbol.asyncIterator](), boundary, failure)
+  const scanner = new Scanner(source[Symbol.asyncIterator](), boundary, failure, headerLimit)
   try {
     while (await scanner.nextPart()) {
       const headers = readHeaders(await scanner.headerLines(), failure)

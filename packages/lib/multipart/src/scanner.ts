@@ -2,8 +2,12 @@ const LF = 0x0a
 const DASH = 0x2d
 const SPACES = new Set([0x20, 0x09])
 
-/** Maximum bytes of a line, and of the headers of a part. Real clients send a few hundred. */
-const MAX_LINE = 16 * 1024
+/** The limit on the headers of a part, and on any other line outside of a body. */
+export interface HeaderLimit {
+  readonly bytes: number
+  /** Creates the error for exceeding the limit. */
+  error(): Error
+}
 
 /** Finds lines and boundaries in a stream of bytes. */
 export class Scanner {
@@ -11,6 +15,7 @@ export class Scanner {
   /** Pieces that have arrived behind those in the buffer. */
   #arrived: Iterator<Uint8Array> = [].values()
   readonly #failure: (message: string) => Error
+  readonly #limit: HeaderLimit
   /** The boundary with its two dashes. */
   readonly #marker: Buffer
   /** The line end, CRLF or LF, that followed the first boundary. */
@@ -26,10 +31,12 @@ export class Scanner {
   constructor(
     source: AsyncIterator<Uint8Array | readonly Uint8Array[]>,
     boundary: string,
-    failure: (message: string) => Error
+    failure: (message: string) => Error,
+    limit: HeaderLimit
   ) {
     this.#source = source
     this.#failure = failure
+    this.#limit = limit
     this.#marker = Buffer.from(`--${boundary}`, 'latin1')
     this.#delimiter = Buffer.from(`${this.#lineEnd}--${boundary}`, 'latin1')
   }
@@ -69,7 +76,7 @@ export class Scanner {
       const text = line.replace(/\r?\n$/, '')
       if (text === '') break
       size += line.length
-      if (size > MAX_LINE) throw this.#failure('multipart: message too large')
+      if (size > this.#limit.bytes) throw this.#limit.error()
       lines.push(text)
     }
     this.#isAtStart = true
@@ -171,7 +178,7 @@ export class Scanner {
     for (;;) {
       const line = this.#takeLine()
       if (line !== undefined) return line
-      if (this.#buffer.length > MAX_LINE) throw this.#failure('multipart: NextPart: a line is too long')
+      if (this.#buffer.length > this.#limit.bytes) throw this.#limit.error()
       const isClosing = this.#behindMarker(this.#buffer.toString('latin1'))?.startsWith('--') === true
       if (isClosing && !(await this.#more())) return this.#take(this.#buffer.length).toString('latin1')
       if (!isClosing) await this.#fill()

@@ -171,7 +171,7 @@ describe('parseMultipart', () => {
       yield Buffer.from(`--${BOUNDARY}\r\nA: `)
       for (;;) yield Buffer.alloc(1024, 'a')
     }
-    await expect(readAll(endless())).rejects.toThrow('multipart: NextPart: a line is too long')
+    await expect(readAll(endless())).rejects.toThrow('multipart: message too large')
   })
 
   it('applies backpressure', async () => {

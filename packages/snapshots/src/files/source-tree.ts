@@ -8,7 +8,7 @@
  */
 import { constants, fstatSync, lstatSync, openSync, readSync } from 'node:fs'
 import type { BigIntStats } from 'node:fs'
-import { explainSystemError } from '@ipfs-cluster/api'
+import { explainSystemError, LIMITS } from '@ipfs-cluster/api'
 import { LRUCache } from 'lru-cache'
 import { SnapshotError } from '../errors.ts'
 import { absolutePath, parentOf, readNames, readTarget, systemPath } from '../system-path.ts'
@@ -23,9 +23,6 @@ import {
   resolveLinks
 } from './directories.ts'
 import { FILE_ONLY } from './local-content.ts'
-
-/** The longest path below a source, in bytes. Linux could not restore a longer one. */
-const MAX_PATH = 4095
 
 /** The maximum number of reads of a path whose directories keep changing. */
 const MAX_READS = 20
@@ -169,7 +166,8 @@ export class SourceTree implements Disposable {
 
   #call<T>(name: string, below: string, run: () => T): T {
     try {
-      if (Buffer.byteLength(below) > MAX_PATH) throw systemError('ENAMETOOLONG', 'file name too long')
+      if (Buffer.byteLength(below) > LIMITS.sourcePath)
+        throw new RangeError(`file name too long: the limit is ${LIMITS.sourcePath} bytes below the source`)
       return run()
     } catch (error) {
       throw error instanceof SourceGoneError ? error : this.#explain(error, name, below)

@@ -291,7 +291,10 @@ function ignoreMissing(error: unknown): undefined {
 function explain(error: unknown): never {
   if (error instanceof NoLinkError) throw new ApiError(404, error.message, { code: 'ERR_NO_FILE', cause: error })
   if (error instanceof KuboError) throw new ApiError(400, error.message)
-  if (error instanceof ClusterError && error.code === 'ERR_BAD_CAR')
+  if (
+    error instanceof ClusterError &&
+    (error.code === 'ERR_BAD_CAR' || (error.code === 'ERR_TOO_LARGE' && !(error instanceof ApiError)))
+  )
     throw invalid(`the response is incomplete: ${error.message}`)
   throw error
 }

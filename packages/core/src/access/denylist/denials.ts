@@ -1,4 +1,4 @@
-import { cidToText, ClusterError, splitIpfsPath, Time, tryParseCid } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, LIMITS, splitIpfsPath, Time, tryParseCid } from '@ipfs-cluster/api'
 import type { Denial } from '@ipfs-cluster/api'
 import { DAG_PB } from '@ipfs-cluster/dag'
 import {
@@ -18,7 +18,6 @@ import type { Records } from '../../consensus/records/index.ts'
 import type { DenialsInit } from './interface.ts'
 import { Mirror } from './mirror.ts'
 
-const MAX_REASON_LENGTH = 1024
 /** The longest digest that IPFS nodes accept. */
 const MAX_DIGEST_BYTES = 128
 
@@ -106,8 +105,11 @@ export class Denials implements Startable {
   }
 
   async add(cid: CID, reason: string | undefined): Promise<Denial> {
-    if ((reason?.length ?? 0) > MAX_REASON_LENGTH)
-      throw new ClusterError('ERR_BAD_REQUEST', `the reason has more than ${MAX_REASON_LENGTH} characters. Shorten it`)
+    if ((reason?.length ?? 0) > LIMITS.denialReason)
+      throw new ClusterError(
+        'ERR_BAD_REQUEST',
+        `the reason has more than ${LIMITS.denialReason} characters. Shorten --reason`
+      )
     if (cid.multihash.size > MAX_DIGEST_BYTES)
       throw new ClusterError('ERR_BAD_REQUEST', `the digest has more than ${MAX_DIGEST_BYTES} bytes. Check the CID`)
     if (isEmptyBlock(cid.multihash.bytes))

@@ -1,12 +1,10 @@
-import { POLICY_NAME, WEBHOOK_EVENTS } from '@ipfs-cluster/api'
+import { LIMITS, POLICY_NAME, WEBHOOK_EVENTS } from '@ipfs-cluster/api'
 import type { Webhook } from '@ipfs-cluster/api'
-
-const MAX_URL_LENGTH = 2048
 
 /** Returns the reason why a webhook is invalid. It never quotes the URL, which can contain credentials. */
 export function findWebhookError({ id, name, url, events, secret }: Webhook): string | undefined {
-  if (!/^https?:\/\/[^\s\p{Cc}]+$/iu.test(url) || !URL.canParse(url) || url.length > MAX_URL_LENGTH)
-    return `url: use an http:// or https:// URL of up to ${MAX_URL_LENGTH} characters`
+  if (!/^https?:\/\/[^\s\p{Cc}]+$/iu.test(url) || !URL.canParse(url) || url.length > LIMITS.webhookUrl)
+    return `url: use an http:// or https:// URL of up to ${LIMITS.webhookUrl} characters`
   if (name !== '' && !POLICY_NAME.test(name))
     return 'name: use up to 63 lowercase letters, digits and characters of "._-", and start with a letter or a digit'
   if (events.length === 0 || !new Set(events).isSubsetOf(new Set(WEBHOOK_EVENTS)))

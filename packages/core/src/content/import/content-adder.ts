@@ -3,6 +3,7 @@ import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
 import { withSignal } from '@ipfs-cluster/runtime'
 import { importProfile, UnixfsSession } from '@ipfs-cluster/dag'
 import type { ImportProfile } from '@ipfs-cluster/dag'
+import { checkPinSize } from '../../state/index.ts'
 import { CarSession } from './car/car-session.ts'
 import { CountingTarget } from './counting-target.ts'
 import { DeferredTarget } from './erasure/deferred-target.ts'
@@ -61,7 +62,9 @@ class AddRun {
   #redundancy: string | undefined
 
   constructor(components: AdderComponents, params: AddParams, options: AddOptions) {
-    const { signal } = options
+    const { signal, isConversion = false } = options
+    // The writer would refuse the pin only after the whole upload.
+    if (!isConversion) checkPinSize(params)
     this.#components = components
     this.#params = params
     this.#options = options

@@ -5,6 +5,7 @@ import {
   defaultPinOptions,
   describeCollapse,
   hasFactors,
+  LIMITS,
   MAX_KEEP,
   MAX_KEY_IDS,
   quote,
@@ -26,13 +27,10 @@ import type { Version } from './version.ts'
  * The maximum number of aliases, and the shortest interval between lookups in seconds. Every peer holds all aliases in
  * memory.
  */
-const LIMITS = { cluster: { aliases: 10_000, interval: 1 }, user: { aliases: 100, interval: 60 } }
+const ALIAS_LIMITS = { cluster: { aliases: 10_000, interval: 1 }, user: { aliases: 100, interval: 60 } }
 
 /** The longest interval between lookups, in seconds. Timers cannot wait for more than 24 days. */
 const MAX_INTERVAL = 7 * 86_400
-
-/** The maximum bytes of the name, metadata and origins of a version. */
-const MAX_LABELS_SIZE = 1024
 
 const SOURCE = /^[\w.-]{1,64}$/
 
@@ -191,8 +189,10 @@ export function checkSettings(alias: AliasName, { options, retention, follow, so
   )
     throw invalid(`cannot follow a name every ${follow.interval}s. Use an interval from ${minInterval}s to 7 days`)
   const labels = JSON.stringify([options.name, options.metadata, options.origins, follow?.path])
-  if (Buffer.byteLength(labels) > MAX_LABELS_SIZE)
-    throw invalid(`the name, metadata, origins and path of the version exceed ${MAX_LABELS_SIZE} bytes. Shorten them`)
+  if (Buffer.byteLength(labels) > LIMITS.versionLabels)
+    throw invalid(
+      `the name, metadata, origins and path of the version exceed ${LIMITS.versionLabels} bytes. Shorten --name or --metadata`
+    )
 }
 
 /** @throws ClusterError `ERR_ALIAS_CONFLICT` if the alias is not in the state that the deployment expects */
@@ -365,8 +365,8 @@ function unseenVersions({ versions, highestNumber }: History, seen: string): Ver
   return versions.filter((version) => isLive(version) && version.alias.number >= number)
 }
 
-function limitsOf({ owner }: AliasName): (typeof LIMITS)['user'] {
-  return owner === CLUSTER_OWNER ? LIMITS.cluster : LIMITS.user
+function limitsOf({ owner }: AliasName): (typeof ALIAS_LIMITS)['user'] {
+  return owner === CLUSTER_OWNER ? ALIAS_LIMITS.cluster : ALIAS_LIMITS.user
 }
 
 function nonEmpty(changes: RetentionChanges): RetentionChanges | undefined {

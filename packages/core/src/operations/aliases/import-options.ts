@@ -24,7 +24,10 @@ export function formatImportOptions(params: AddParams): string | undefined {
     ...importOptionsToParams(params)
   ]).toString()
   if (text.length > MAX_LENGTH)
-    throw new ClusterError('ERR_BAD_REQUEST', 'the import options are too long. Shorten them')
+    throw new ClusterError(
+      'ERR_BAD_REQUEST',
+      `the import options are too long: the limit is ${MAX_LENGTH} characters. Shorten --chunker`
+    )
   return text
 }
 

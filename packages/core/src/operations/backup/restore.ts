@@ -12,6 +12,7 @@ import {
   creatorsOf,
   describeNewerFormat,
   isDefined,
+  LIMITS,
   parseJSON,
   quote,
   Time,
@@ -179,7 +180,7 @@ export class Restore {
   /** @returns undefined for the footer */
   #jobOf({ number, text }: BackupLine): Job | undefined {
     try {
-      if (text === undefined) throw new Error('it is too long')
+      if (text === undefined) throw new Error(`it is too long: the limit is ${LIMITS.backupLine} bytes`)
       const document = parseJSON(text) as JsonObject
       if ('sha256' in document) return undefined
       const entry = BackupEntry.fromJSON(document)

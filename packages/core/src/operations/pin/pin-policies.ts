@@ -10,6 +10,7 @@ import {
 } from '../../allocation/policies/index.ts'
 import type { PlacementOptions, Policies } from '../../allocation/policies/index.ts'
 import {
+  checkPinSize,
   isPinnedEverywhere,
   isReplicated,
   movedTo,
@@ -139,6 +140,8 @@ export class PinPolicies {
     const { policies, childPins } = this.#components
     const name = policyNameOf(rootPin)
     if (rootPin.type !== 'meta-pin' || !policies.isEnabled || name === policyNameOf(existing)) return
+    // The writer would refuse the sharded pin only after its shards have changed.
+    checkPinSize(rootPin, existing)
     const policy = transitionFrom === undefined ? undefined : policies.find(name)
     const peers = policies.peers()
     const mustLeave = (peer: PeerId): boolean =>

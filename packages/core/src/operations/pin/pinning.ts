@@ -216,7 +216,7 @@ export class Pinning {
   async restore(pin: Pin, options: AbortOptions): Promise<boolean> {
     const edit = async (existing: Pin | undefined): Promise<Pin | undefined> =>
       existing === undefined ? this.#prepare(pin, undefined, options) : undefined
-    return (await this.#components.writer.update(pin.cid, 'keep', edit, options)).isWritten
+    return (await this.#components.writer.update(pin.cid, 'keep', edit, { ...options, isRestore: true })).isWritten
   }
 
   /** Changes some options of a pin. Concurrent changes by this and other peers are kept. */

@@ -1,13 +1,10 @@
-import { ClusterError, hasFactors, labelsSize, normalizeLabels, readableSize, Time } from '@ipfs-cluster/api'
+import { ClusterError, hasFactors, labelsSize, LIMITS, normalizeLabels, readableSize, Time } from '@ipfs-cluster/api'
 import type { AddParams, Multiaddr, PinOptions } from '@ipfs-cluster/api'
 import { multiaddr } from '@multiformats/multiaddr'
 import { publicIp } from '../../network/nat/addresses.ts'
 import { withoutControl } from '../../state/index.ts'
 import { checkExpiry } from '../pin/pin-checks.ts'
 import type { RequestLabels } from './interface.ts'
-
-/** Largest `labelsSize` of a request. With the quota on pins, it bounds the records of a user. */
-const MAX_LABELS_SIZE = 16 * 1024
 
 /** Protocols that can follow the IP address of an origin. Others, such as `sni`, can name another host. */
 const TRANSPORTS = new Set('tcp udp quic-v1 webtransport webrtc-direct certhash tls ws wss p2p p2p-circuit'.split(' '))
@@ -31,10 +28,10 @@ export function labelsOf(options: PinOptions): RequestLabels {
     USE_POLICY
   )
   refuseAny({ 'the pin mode': options.mode !== 'recursive' })
-  if (labelsSize(labels) > MAX_LABELS_SIZE) {
+  if (labelsSize(labels) > LIMITS.userLabels) {
     throw new ClusterError(
       'ERR_BAD_REQUEST',
-      `the name, metadata and origins exceed ${readableSize(MAX_LABELS_SIZE)}. Shorten them, or use fewer entries`
+      `the name, metadata and origins exceed ${readableSize(LIMITS.userLabels)}. Shorten --name or --metadata, or use fewer entries`
     )
   }
   checkExpiry(options, Time.now())

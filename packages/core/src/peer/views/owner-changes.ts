@@ -3,6 +3,7 @@ import {
   ClusterError,
   defaultPinOptions,
   emptyPin,
+  LIMITS,
   normalizeLabels,
   quote,
   splitIpfsPath,
@@ -28,9 +29,6 @@ import { callUnpin } from './removal-views.ts'
 import { uploadRequested } from './requested-upload.ts'
 import { uploads } from './uploads.ts'
 import { missingBlocks } from './blocks-view.ts'
-
-/** The maximum number of segments in a path that a user can resolve. */
-const MAX_SEGMENTS = 32
 
 type OwnerChanges = Pick<
   Cluster,
@@ -98,10 +96,10 @@ export function ownerChanges(useCases: UseCases, gate: Gate, owner: string, stat
   const resolve: Cluster['resolve'] = async (path, options) => {
     const [namespace, , ...names] = splitIpfsPath(path)
     const segments = namespace === 'ipns' ? names.length + 1 : names.length
-    if (segments > MAX_SEGMENTS)
+    if (segments > LIMITS.userSegments)
       throw new ClusterError(
         'ERR_BAD_PATH',
-        `the path has more than ${MAX_SEGMENTS} segments. Use the CID of the content`
+        `the path has more than ${LIMITS.userSegments} segments. Use the CID of the content`
       )
     await rates.consume('paths', owner, segments, options)
     if (names.length > 0) await chargePath(useCases, state, owner, path, options)

@@ -184,7 +184,7 @@ describe('invalid content', () => {
       'a symlink that is too long',
       [{ ...file('l', noise(70_000)), kind: 'symlink' }],
       {},
-      { code: 'ERR_BAD_REQUEST', message: 'the target of l is too long' }
+      { code: 'ERR_TOO_LARGE', message: 'the target of l exceeds 65536 bytes. Shorten it' }
     ]
   ])('is rejected: %s', async (_, entries, params, expected) => {
     const { error, pinned } = await runAdd(entries, params)

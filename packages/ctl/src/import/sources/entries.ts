@@ -1,11 +1,11 @@
-import { FRAMED_STREAM_TYPE, isDefined, tryParseCid } from '@ipfs-cluster/api'
+import { FRAMED_STREAM_TYPE, isDefined, LIMITS, tryParseCid } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { hasCode } from '@ipfs-cluster/client'
 import type { TransportResponse } from '@ipfs-cluster/client'
 import type { SourcePin } from './interface.ts'
 
 /** Longest entry of a listing, in characters. */
-export const MAX_ENTRY = 1024 * 1024
+export const MAX_ENTRY: number = LIMITS.listedPin
 
 /** Maximum length of a CID. Longer texts are not parsed, because decoding base58 takes quadratic time. */
 export const MAX_CID = 512

@@ -1,4 +1,4 @@
-import { ACTIONS, cidToText, ClusterError, defaultPinOptions, parseCid, plainReason } from '@ipfs-cluster/api'
+import { ACTIONS, cidToText, ClusterError, defaultPinOptions, LIMITS, parseCid, plainReason } from '@ipfs-cluster/api'
 import type { Reservation } from '@ipfs-cluster/core'
 import { ROOT_BYTES } from '@ipfs-cluster/dag'
 import { DagCounter, readCar } from '@ipfs-cluster/dag/read'
@@ -6,7 +6,7 @@ import { messageOf } from '@ipfs-cluster/runtime'
 import type { Account } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { Route } from '../../routing/route.ts'
-import { MAX_ARGUMENT_BYTES, MAX_ARGUMENTS } from '../defaults.ts'
+import { MAX_ARGUMENT_BYTES } from '../defaults.ts'
 import { parseObjects } from '../proxied-node.ts'
 import type { NodeResponse } from '../proxied-node.ts'
 import { commandRoutes } from '../route.ts'
@@ -54,8 +54,8 @@ async function* inspectCar(car: FileChunks, { roots, counter, memory }: Import, 
   }
   const header = await readCar(recorded()).catch(refuseCar)
   for (const root of header.roots) roots.add(cidToText(root))
-  if (roots.size > MAX_ARGUMENTS) {
-    throw new ClusterError('ERR_BAD_CAR', `the import has more than ${MAX_ARGUMENTS} roots: split it`)
+  if (roots.size > LIMITS.proxyArguments) {
+    throw new ClusterError('ERR_TOO_LARGE', `the import has more than ${LIMITS.proxyArguments} roots: split it`)
   }
   memory?.charge(header.roots.length * ROOT_BYTES)
   reservation?.countRoots(roots.size)

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream'
-import { ACTIONS, ClusterError, defaultPinOptions, parseCid } from '@ipfs-cluster/api'
+import { ACTIONS, ClusterError, defaultPinOptions, exceededLimit, parseCid } from '@ipfs-cluster/api'
 import type { Reservation } from '@ipfs-cluster/core'
 import { ROOT_BYTES } from '@ipfs-cluster/dag'
 import { assertPinnable, decoding } from '@ipfs-cluster/dag/read'
@@ -115,6 +115,7 @@ async function checkPinnable(node: ProxyContext['node'], cid: CID, { raw, signal
     if (status !== 200) throw new Error(`the IPFS node does not return it (status ${status})`)
     await decoding(cid, bytes, assertPinnable)
   } catch (cause) {
-    throw new ClusterError('ERR_BAD_REQUEST', `cannot pin the block: ${messageOf(cause)}`, { cause })
+    const code = exceededLimit(cause)?.code ?? 'ERR_BAD_REQUEST'
+    throw new ClusterError(code, `cannot pin the block: ${messageOf(cause)}`, { cause })
   }
 }

@@ -1,6 +1,7 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, readableSize } from '@ipfs-cluster/api'
 import type { AddedOutput, AddParams } from '@ipfs-cluster/api'
 import type { AddEntry, Cluster } from '@ipfs-cluster/core'
+import { PART_HEADER_LIMIT } from '@ipfs-cluster/dag'
 import { parseMultipart } from '@ipfs-cluster/multipart'
 import { heapGrowth } from '@ipfs-cluster/runtime'
 import type { Reply, HeaderList } from '../../reply/reply.ts'
@@ -55,7 +56,8 @@ export async function entriesOf(request: HttpRequest): Promise<AsyncIterable<Add
 async function multipartEntries({ raw }: HttpRequest): Promise<AsyncIterable<AddEntry>> {
   const boundary = readBoundary(raw.headers['content-type'])
   const parts = parseMultipart(heapGrowth.receiving(bodyBatches(raw)), boundary, {
-    failure: (message) => new ClusterError('ERR_BAD_REQUEST', message)
+    failure: (message) => new ClusterError('ERR_BAD_REQUEST', message),
+    headerLimit: PART_HEADER_LIMIT
   })
   const entries = await peek(toEntries(parts))
   if (entries === undefined) throw new ClusterError('ERR_BAD_REQUEST', 'multipart: the request body has no parts')
@@ -87,7 +89,10 @@ async function collect(outputs: AsyncIterable<string>): Promise<string> {
   for await (const text of outputs) {
     list += (list === '[' ? '' : ',') + text.slice(0, -1)
     if (list.length > MAX_LIST)
-      throw new ClusterError('ERR_BAD_REQUEST', 'too many results for a buffered response: set stream-channels=true')
+      throw new ClusterError(
+        'ERR_TOO_LARGE',
+        `too many results for a buffered response of ${readableSize(MAX_LIST)}: set stream-channels=true`
+      )
   }
   return `${list}]\n`
 }

@@ -90,6 +90,7 @@ function operation(route: DescribedRoute, define: DefineSchema): JsonObject {
   const allErrors = {
     ...(route.isExtension === true && route.pathParameters.length + route.queryParameters.length > 0 && READ_ERRORS),
     ...(route.isExtension === true && route.method !== 'GET' && CHANGE_ERRORS),
+    ...((body !== undefined || route.method === 'POST') && { 413: 'The input exceeds a limit on its size' }),
     ...errors,
     ...(!isOpen && {
       401: errors[401] ?? 'The credentials are missing or invalid',

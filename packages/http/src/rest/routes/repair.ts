@@ -3,13 +3,14 @@ import {
   ClusterError,
   DrainProgressInfo,
   KnownPeerInfo,
-  SchedulingStateInfo,
+  LIMITS,
   RebalancePlanInfo,
   RebalanceProgressInfo,
   Released,
   RepairProgressInfo,
   RetainedPinInfo,
   SCHEDULING_ACTIONS,
+  SchedulingStateInfo,
   stringify
 } from '@ipfs-cluster/api'
 import type { SchedulingAction } from '@ipfs-cluster/api'
@@ -24,9 +25,6 @@ import { cidParameter, peerParameter } from '../parameters.ts'
 import { aboutPeer, knownPeers, schedulingInfo, planInfo, readPlan } from '../repair.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED, UNKNOWN_PEER } from '../route.ts'
 import * as schemas from '../openapi/schemas.ts'
-
-/** Largest plan in bytes. */
-const MAX_PLAN = 4 * 1024 * 1024
 
 const IMPORTED_PINS = 'The pins of an imported pinset are moving from the peer to others'
 const BUSY = 'Rebalancing is already in progress'
@@ -251,7 +249,7 @@ export const repairRoutes: readonly Route<Cluster>[] = [
     responses: [{ status: 200, doc: 'The rebalancing progress', type: RebalanceProgressInfo }],
     errors: { 400: BAD_ARGUMENT, 409: BUSY, 500: FAILED },
     handle: async ({ repair }, _values, { raw, signal }) => {
-      const text = await readText({ raw, signal }, MAX_PLAN)
+      const text = await readText({ raw, signal }, LIMITS.plan)
       const plan = text.trim() === '' ? await repair.planRebalance({ signal }) : readPlan(text)
       await repair.startRebalance(plan, { signal })
       return document(RebalanceProgressInfo.toText(repair.rebalanceProgress()))

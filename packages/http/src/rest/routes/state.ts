@@ -1,4 +1,4 @@
-import { ACTIONS, RestoreResult, SyncProgressInfo, Time } from '@ipfs-cluster/api'
+import { ACTIONS, LIMITS, RestoreResult, SyncProgressInfo, Time } from '@ipfs-cluster/api'
 import type { Cluster } from '@ipfs-cluster/core'
 import { document, lines } from '../../reply/reply.ts'
 import type { Reply } from '../../reply/reply.ts'
@@ -10,9 +10,6 @@ import { cidParameter } from '../parameters.ts'
 import { BAD_ARGUMENT, clusterRoute, FAILED } from '../route.ts'
 import { mapStream } from '../streams.ts'
 import { textLines } from '../text-lines.ts'
-
-/** Maximum size of a backup line in bytes. An entry includes the shards of its pin. */
-const MAX_BACKUP_LINE = 256 * 2 ** 20
 
 const NOT_SYNCED = 'This peer may lack changes of other peers'
 
@@ -74,7 +71,7 @@ export const stateRoutes: readonly Route<Cluster>[] = [
     ],
     errors: { 400: BAD_ARGUMENT, 500: FAILED, 503: NOT_SYNCED },
     handle: ({ backup }, options, request) => {
-      const entries = textLines(bodyOf(request), MAX_BACKUP_LINE)
+      const entries = textLines(bodyOf(request), LIMITS.backupLine)
       return lines(mapStream(backup.restore(entries, { ...options, signal: request.signal }), RestoreResult.toLine))
     }
   }),

@@ -1,3 +1,4 @@
+import { ClusterError, LIMITS } from '@ipfs-cluster/api'
 import { DAG_PB, SHA2_256 } from '@ipfs-cluster/dag'
 import { assertPinnable, codecByName, decoding, resolveBlock } from '@ipfs-cluster/dag/read'
 import { CID } from 'multiformats/cid'
@@ -115,12 +116,9 @@ export const blockRm: Command = {
   }
 }
 
-/** Maximum size of a block with `allow-big-block`, in bytes. Several must fit in memory. */
-const BIG_BLOCK_LIMIT = 64 << 20
-
 /** Maximum size of a block according to the options, in bytes. */
 export function maxBlockSize(options: Options): number {
-  return options.bool('allow-big-block') === true ? BIG_BLOCK_LIMIT : MAX_BLOCK_SIZE
+  return options.bool('allow-big-block') === true ? LIMITS.bigBlock : MAX_BLOCK_SIZE
 }
 
 /** Buffers for the blocks of a request. */
@@ -130,9 +128,11 @@ export function blockBuffers(options: Options): BufferPool {
 }
 
 /** Error for a block that exceeds the limit. For the default limit, the message is Kubo's. */
-export function blockTooLarge(limit: number): KuboError {
-  if (limit !== MAX_BLOCK_SIZE) return new KuboError(`produced block is over ${limit >> 20}MiB`)
-  return new KuboError(
+export function blockTooLarge(limit: number): ClusterError {
+  if (limit !== MAX_BLOCK_SIZE)
+    return new ClusterError('ERR_TOO_LARGE', `produced block is over ${limit >> 20}MiB: use "add" for large files`)
+  return new ClusterError(
+    'ERR_TOO_LARGE',
     "produced block is over 2MiB: big blocks can't be exchanged with other peers. consider using UnixFS for automatic chunking of bigger files, or pass --allow-big-block to override"
   )
 }

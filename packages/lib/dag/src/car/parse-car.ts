@@ -1,9 +1,8 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, isStackOverflow, LIMITS, nestedTooDeeply } from '@ipfs-cluster/api'
 import { messageOf, yieldIfDue } from '@ipfs-cluster/runtime'
 import { decodeOptions } from '@ipld/dag-cbor'
 import { decode } from 'cborg'
 import { CID } from 'multiformats/cid'
-import { MAX_CAR_HEADER_BYTES, MAX_CAR_SECTION_BYTES } from '../defaults.ts'
 import { assertDigestLimit } from '../links.ts'
 import { ByteReader } from './byte-reader.ts'
 import type { Block } from '../block.ts'
@@ -27,7 +26,7 @@ const V2_PRAGMA_BYTES = 11
  * Reads a CARv1 or CARv2 as a stream, without the index of a CARv2. Does not verify blocks against their CIDs.
  *
  * @throws ClusterError `ERR_BAD_CAR`, also while iterating over the blocks, with the Go release's message where one
- *   exists
+ *   exists; `ERR_TOO_LARGE` if the header or a block exceeds its limit
  */
 export async function parseCar(source: AsyncIterable<Uint8Array | readonly Uint8Array[]>): Promise<Car> {
   const reader = new ByteReader(source)
@@ -49,14 +48,15 @@ interface Header {
 
 async function readHeader(reader: ByteReader): Promise<Header> {
   const size = await reader.readVarint()
-  if (size > MAX_CAR_HEADER_BYTES) throw badCar(`invalid header: too large (${size} bytes)`)
+  if (size > LIMITS.carHeader)
+    throw tooLarge('invalid header: too large', size, LIMITS.carHeader, 'Split the roots over several CAR files')
   const bytes = await reader.read(size)
   let header: Header | null
   try {
     // Go's readers accept CBOR that is not canonical.
     header = decode(bytes, { ...decodeOptions, strict: false, allowIndefinite: true }) as Header | null
   } catch (cause) {
-    throw badCar(`invalid header: ${messageOf(cause)}`, cause)
+    throw isStackOverflow(cause) ? nestedTooDeeply() : badCar(`invalid header: ${messageOf(cause)}`, cause)
   }
   if (header === null) throw badCar('invalid header: the header is null')
   return header
@@ -79,7 +79,10 @@ async function* readBlocks(reader: ByteReader): AsyncGenerator<Block, void, unde
     while (!(await reader.isAtEnd())) {
       const size = await reader.readVarint()
       if (size === 0) return await skipPadding(reader)
-      if (size > MAX_CAR_SECTION_BYTES) throw badCar(`invalid section data, length of read beyond allowable maximum`)
+      if (size > LIMITS.carSection) {
+        const problem = 'invalid section data, length of read beyond allowable maximum'
+        throw tooLarge(problem, size, LIMITS.carSection, 'Create the CAR file with smaller blocks')
+      }
       const block = splitSection(await reader.read(size))
       checkDigest(block.cid)
       await yieldIfDue()
@@ -117,6 +120,14 @@ function checkDigest(cid: CID): void {
 
 function isRootList(roots: unknown): roots is CID[] {
   return Array.isArray(roots) && roots.every((root) => CID.asCID(root) !== null)
+}
+
+/** The hint at other formats is there because the first bytes of any file can be read as a large length. */
+function tooLarge(problem: string, size: number, limit: number, advice: string): ClusterError {
+  return new ClusterError(
+    'ERR_TOO_LARGE',
+    `${problem} (${size} bytes): the limit is ${limit}. ${advice}, or check that the file is an intact CAR`
+  )
 }
 
 function badCar(message: string, cause?: unknown): ClusterError {

@@ -158,7 +158,9 @@ class Tree {
   #keep({ cid, data }: Block): void {
     this.#bytes += data.length
     if (this.#bytes > MAX_NEW_BYTES)
-      throw invalid('the directories along the path are too large to edit. Upload the whole directory instead')
+      throw invalid(
+        `the directories along the path are too large to edit: they exceed ${MAX_NEW_BYTES} bytes. Upload the whole directory instead`
+      )
     if (!this.#built.has(cidToText(cid))) this.#built.set(cidToText(cid), { cid, data })
   }
 }

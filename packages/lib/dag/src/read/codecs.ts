@@ -1,4 +1,4 @@
-import { nameFromBytes, nameToBytes } from '@ipfs-cluster/api'
+import { LIMITS, nameFromBytes, nameToBytes } from '@ipfs-cluster/api'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagJson from '@ipld/dag-json'
 import * as dagPb from '@ipld/dag-pb'
@@ -117,8 +117,11 @@ function* packedLinks(cids: Uint8Array): Generator<BlockLink, void, undefined> {
  */
 export function assertPinnable(cid: CID, bytes: Uint8Array): void {
   assertPinnableCodec(cid)
-  if (!canLink(cid.code)) decode(cid, bytes)
-  for (const { cid: link } of linksOf(cid, bytes)) {
+  const links =
+    cid.code === dagPb.code
+      ? pbLinks(cid, bytes).map((link) => link.cid)
+      : decodeChecked(cid, bytes, codecByCode(cid.code).links, LIMITS.nesting).links
+  for (const link of links) {
     if (link.multihash.code === IDENTITY) assertPinnable(link, link.multihash.digest)
     else assertPinnableCodec(link)
   }
@@ -224,10 +227,15 @@ export function decode(cid: CID, bytes: Uint8Array): unknown {
   return decodeChecked(cid, bytes).value
 }
 
-function decodeChecked(cid: CID, bytes: Uint8Array, links?: Codec['links']): ReturnType<typeof decodeBlock> {
+function decodeChecked(
+  cid: CID,
+  bytes: Uint8Array,
+  links?: Codec['links'],
+  maxDepth?: number
+): ReturnType<typeof decodeBlock> {
   const codec = codecByCode(cid.code)
   try {
-    return decodeBlock(links === undefined ? codec : { ...codec, decode: links }, bytes)
+    return decodeBlock(links === undefined ? codec : { ...codec, decode: links }, bytes, maxDepth)
   } catch (err) {
     throw undecodable(cid, err)
   }

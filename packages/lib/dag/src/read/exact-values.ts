@@ -3,6 +3,7 @@
  * JavaScript values lose what those bytes depend on: whether 2.0 is a float, and the order of keys such as "1".
  */
 import { isUtf8 } from 'node:buffer'
+import { ClusterError, LIMITS, isStackOverflow, nestedTooDeeply } from '@ipfs-cluster/api'
 import * as dagPb from '@ipld/dag-pb'
 import { yieldIfDue } from '@ipfs-cluster/runtime'
 import { decode, encode, Token, Type } from 'cborg'
@@ -41,9 +42,17 @@ type Tokenizer = NonNullable<DecodeOptions['tokenizer']>
 /**
  * Decodes a block for {@link encodeValue}. Maps are `Map`s in the order of the block.
  *
- * @throws Error if the block is malformed
+ * @throws ClusterError `ERR_TOO_LARGE` if the value is nested too deeply, and Error if the block is malformed
  */
 export function decodeExactly(codec: Codec, bytes: Uint8Array): unknown {
+  try {
+    return decodeValue(codec, bytes)
+  } catch (err) {
+    throw isStackOverflow(err) ? nestedTooDeeply() : err
+  }
+}
+
+function decodeValue(codec: Codec, bytes: Uint8Array): unknown {
   switch (codec.name) {
     case 'json':
     case 'dag-json': {
@@ -130,9 +139,17 @@ function checkedLink(cid: CID): CID {
   return cid
 }
 
-/** Checks the keys of maps. @param isDagJson - replaces the maps that stand for links and bytes */
-function finish(value: unknown, isDagJson: boolean): unknown {
-  if (Array.isArray(value)) return value.map((item) => finish(item, isDagJson))
+/**
+ * Checks the keys of maps, and the nesting.
+ *
+ * @param isDagJson - replaces the maps that stand for links and bytes
+ * @param levels - lists and maps that may still be opened
+ */
+function finish(value: unknown, isDagJson: boolean, levels: number = LIMITS.nesting): unknown {
+  if (Array.isArray(value)) {
+    if (levels === 0) throw nestedTooDeeply()
+    return value.map((item) => finish(item, isDagJson, levels - 1))
+  }
   if (!(value instanceof Map)) return value
   const reserved: unknown = isDagJson && value.size === 1 ? value.get('/') : undefined
   if (typeof reserved === 'string') {
@@ -141,9 +158,10 @@ function finish(value: unknown, isDagJson: boolean): unknown {
   }
   const bytes: unknown = reserved instanceof Map && reserved.size === 1 ? reserved.get('bytes') : undefined
   if (typeof bytes === 'string') return base64.baseDecode(bytes)
+  if (levels === 0) throw nestedTooDeeply()
   for (const [key, item] of value) {
     if (typeof key !== 'string') throw new KuboError('the keys of a map must be strings')
-    value.set(key, finish(item, isDagJson))
+    value.set(key, finish(item, isDagJson, levels - 1))
   }
   return value
 }
@@ -182,7 +200,10 @@ async function encodeJson(root: unknown, isDag: boolean): Promise<Uint8Array> {
     const entries: Iterable<[number | string, unknown]> = isList ? value.entries() : entriesOf(value as object, isDag)
     const inner = isDag ? '' : `${newline}\t`
     if (inner.length > MAX_INDENT)
-      throw new KuboError('the value is nested too deeply for json: use the codec dag-json')
+      throw new ClusterError(
+        'ERR_TOO_LARGE',
+        `the value is nested too deeply for json, which allows ${MAX_INDENT - 1} levels: use the codec dag-json`
+      )
     let separator = ''
     parts.push(isList ? '[' : '{')
     for (const [key, item] of entries) {

@@ -1,4 +1,4 @@
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, exceededLimit } from '@ipfs-cluster/api'
 import { parseCar, RAW, verifyBlock } from '@ipfs-cluster/dag'
 import type { Car } from '@ipfs-cluster/dag'
 import { assertPinnable, decoding } from '@ipfs-cluster/dag/read'
@@ -29,5 +29,6 @@ export async function* verified(blocks: Car['blocks']): Car['blocks'] {
 }
 
 function refuse(cause: unknown): never {
-  throw new ClusterError('ERR_BAD_CAR', `IPFS nodes cannot pin this CAR: ${messageOf(cause)}`, { cause })
+  const code = exceededLimit(cause)?.code ?? 'ERR_BAD_CAR'
+  throw new ClusterError(code, `IPFS nodes cannot pin this CAR: ${messageOf(cause)}`, { cause })
 }

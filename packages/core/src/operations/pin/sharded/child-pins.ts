@@ -220,10 +220,13 @@ export class ChildPins {
       const stillConverted = convertedPinsOf(pin).filter((root) => !root.equals(rootPin.cid))
       return this.leaseForAdd(withConvertedPins(pin, stillConverted))
     })
+    const options = { isRestore: true }
     try {
       for (const pins of [leased, other])
-        await pMap(pins, (pin) => writer.update(pin.cid, 'keep', () => pin), { concurrency: MAX_PARALLEL_CHANGES })
-      await writer.update(rootPin.cid, 'keep', edit)
+        await pMap(pins, (pin) => writer.update(pin.cid, 'keep', () => pin, options), {
+          concurrency: MAX_PARALLEL_CHANGES
+        })
+      await writer.update(rootPin.cid, 'keep', edit, options)
     } finally {
       const leasedCids = leased.map(({ cid }) => cid)
       await this.complete([rootPin], leasedCids)

@@ -83,7 +83,8 @@ describe('a CAR', () => {
         const damaged = Buffer.from(car)
         damaged[at] = (damaged[at] ?? 0) ^ change
         const { blocks } = await read(damaged).catch((err: unknown) => {
-          expect(err).toMatchObject({ code: 'ERR_BAD_CAR' })
+          // A damaged length can exceed a limit.
+          expect(err).toMatchObject({ code: expect.stringMatching(/^ERR_(BAD_CAR|TOO_LARGE)$/) })
           return { blocks: [] }
         })
         for (const { cid, data } of blocks) {
