@@ -17,6 +17,7 @@ import { retiredPhrases } from './lib/docs/retired-phrases.ts'
 import { HOME, unlistedPages } from './lib/docs/site.ts'
 import { siteOnlyPages } from './lib/docs/site-only.ts'
 import { healthChecksPage } from './lib/health-checks-page.ts'
+import { limitsPage } from './lib/limits-page.ts'
 import { metricsPage } from './lib/metrics-page.ts'
 import { performanceChart, performancePage } from './lib/performance-page.ts'
 import { root } from './lib/project.ts'
@@ -31,6 +32,7 @@ const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   'docs/reference/ipfs-cluster-ctl.md': async () => referencePage(ctl),
   'docs/reference/ipfs-cluster-follow.md': async () => referencePage(followProgram('NAME')),
   'docs/reference/ipfs-cluster-service.md': async () => referencePage(service),
+  'docs/reference/limits.md': limitsPage,
   'docs/reference/metrics.md': metricsPage,
   'docs/reference/simulator.md': simulatorPage,
   'packages/http/src/rest/openapi/descriptions.generated.ts': schemaDescriptions
