@@ -178,6 +178,14 @@ describe('ClusterClient', () => {
     })
   })
 
+  it.each(['', ' \n', '{"code":502,"message":""}'])('gives a reason for the error response %j', async (body) => {
+    await using server = await serve((_, response) => response.writeHead(502).end(body))
+    const client = open(server.host)
+    const message = 'the server has responded with status 502 and no message'
+    await expect(client.id()).rejects.toMatchObject({ status: 502, message })
+    await expect(all(client.peers())).rejects.toMatchObject({ status: 502, message })
+  })
+
   it('limits the size of a response', async () => {
     await using server = await serve(({ url }, response) => {
       if (url === '/id') response.end(`"${'x'.repeat(1000)}"`)
