@@ -24,6 +24,13 @@ x-settings: &settings
 x-kubo: &kubo
   image: ${KUBO_IMAGE:-ipfs/kubo:v0.43.2}
   restart: unless-stopped
+  # By default, Kubo does not sync its blocks, and a power cut empties the newest ones. The image runs the scripts in
+  # /container-init.d before each start, so this setting also reaches an existing volume.
+  entrypoint: [sh, -ec]
+  command:
+    - |
+      echo "sed -i '/\"sync\":/s/false/true/' /data/ipfs/config" > /container-init.d/sync-blocks.sh
+      exec start_ipfs daemon --migrate=true --agent-version-suffix=docker
 
 services:
   cluster0:

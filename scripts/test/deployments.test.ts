@@ -21,6 +21,17 @@ it('the chart and the Compose file use the same release of Kubo', () => {
   expect(images).toEqual([`\${KUBO_IMAGE:-ipfs/kubo:${chart.ipfs.image.tag}}`])
 })
 
+it.each(['compose.yaml', 'deploy/helm/ipfs-cluster/templates/statefulset.yaml'])(
+  '%s makes Kubo sync its blocks',
+  (path) => {
+    const [, script = ''] = /sed -i '(.*?)'/.exec(read(path).replaceAll('\\"', '"')) ?? []
+    const [, selector = '', from = '', to = ''] = /^\/(.+)\/s\/(\w+)\/(\w+)\/$/.exec(script) ?? []
+    const lines = JSON.stringify({ sync: false, HashOnRead: false }, null, 2).split('\n')
+    const edited = lines.map((line) => (line.includes(selector) ? line.replace(from, to) : line))
+    expect(JSON.parse(edited.join('\n'))).toEqual({ sync: true, HashOnRead: false })
+  }
+)
+
 it('the chart uses the published image', () => {
   expect(chart.image.repository).toBe(NAMES.image)
 })

@@ -118,11 +118,13 @@ spec:
           imagePullPolicy: {{ .Values.ipfs.image.pullPolicy }}
           # Bypass the image's entrypoint, which would expose the RPC API to all pods.
           # `ipfs config` fails on the repository of an older Kubo, so the migration comes first.
+          # Without `sync` in Datastore.Spec, a power cut empties the newest blocks.
           command: [sh, -ec]
           args:
             - |
               [ -e "$IPFS_PATH/config" ] || ipfs init ${IPFS_PROFILE:+"--profile=$IPFS_PROFILE"}
               ipfs repo migrate
+              sed -i '/"sync":/s/false/true/' "$IPFS_PATH/config"
               ipfs config Datastore.StorageMax "$IPFS_STORAGE_MAX"
               exec ipfs daemon
           env:
