@@ -18,6 +18,8 @@ export interface FollowerDirectory extends PeerDirectory {
   readonly former: string
   /** Default repository of the embedded node. */
   readonly node: string
+  /** The file that stores the `NodeOrigin`. */
+  readonly nodeOrigin: string
   /** The record of the cluster that the datastore belongs to. */
   readonly record: string
   /** Directory of the `PinOrigins` database. */
@@ -49,6 +51,7 @@ export function followerDirectory(followers: string, cluster: string): FollowerD
     status: at('status.json'),
     former: at('former'),
     node: at('ipfs'),
+    nodeOrigin: at('node-origin'),
     record: at(CLUSTER_RECORD),
     origins: at('pin-origins'),
     takeover: at('takeover')

@@ -3,6 +3,7 @@ import { openInvitation } from '@ipfs-cluster/daemon'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { doing } from './command.ts'
 import { isPrivate, onFreePorts } from './ipfs/node.ts'
+import { saveNodeOrigin } from './ipfs/node-origin.ts'
 import type { FollowerDirectory } from './directory.ts'
 
 /**
@@ -28,6 +29,7 @@ export async function join(
   config.cluster.listenMultiaddress = withIpv6(config.cluster.listenMultiaddress)
   config.cluster.followerMode = true
   const text = formatServiceConfig({ ...config, ipfsNode, api: {}, access: undefined })
+  await doing(`saving ${directory.nodeOrigin}`, () => saveNodeOrigin(directory, isPublic ? 'invitation' : 'requested'))
   await doing(`saving ${directory.service}`, () => writeFileAtomic(directory.service, text, 0o600))
   io.stdout.write(`Configuration written to ${directory.service}.\nCluster "${cluster}" follower peer initialized.\n`)
 }

@@ -2,7 +2,7 @@ import { arg, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { findInvitation } from '@ipfs-cluster/daemon'
 import { FollowCommand } from '../command.ts'
 import { initialize, nextStep } from '../initialize.ts'
-import { isKuboInstalled } from '../ipfs/node.ts'
+import { isKuboExpected } from '../ipfs/node.ts'
 import { DEFAULT_GATEWAY } from '../template/source.ts'
 
 /** The flag that selects the gateway for configurations on IPFS. */
@@ -47,6 +47,6 @@ delete the directory first.
     const invitation = await findInvitation(args.source, this.context)
     if (invitation === undefined && flags.peers !== '') throw new ExitError('error : --peers requires an invitation')
     await initialize({ ...flags, cluster, directory, source: args.source, invitation, io: this.context })
-    this.print(nextStep(cluster, invitation === undefined && (await isKuboInstalled(this.context.env))))
+    this.print(nextStep(cluster, invitation === undefined && (await isKuboExpected(this.context.env))))
   }
 }

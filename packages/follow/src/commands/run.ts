@@ -25,10 +25,12 @@ import { waitForIpfs } from '../ipfs/wait.ts'
 import { EmbeddedNode } from '../ipfs/embedded-node.ts'
 import { chooseNode, exposureWarning, isPrivate } from '../ipfs/node.ts'
 import type { NodeChoice } from '../ipfs/node.ts'
+import { readNodeOrigin, saveNodeOrigin } from '../ipfs/node-origin.ts'
 import { withOwnPins } from '../ipfs/own-pins.ts'
 import { beginTakeover, finishTakeover, PinOrigins } from '../ipfs/pin-origins.ts'
 import { formatRates, parseRates } from '../ipfs/rates.ts'
 import type { Rates } from '../ipfs/rates.ts'
+import { changesToKubo } from '../ipfs/revise-choice.ts'
 import { canChooseOtherPort, listenOnFreePorts } from '../listen.ts'
 import { ProgressLog } from '../pinset/progress.ts'
 import { statusRecorder } from '../pinset/status.ts'
@@ -57,7 +59,8 @@ const MAX_STARTS = 5
 const LOG_LEVELS = 'info,restapilog:error'
 
 interface RunSettings extends FollowerSettings {
-  readonly volunteer: VolunteerInit | undefined
+  /** Returns the settings of a follower with a storage budget, which depend on its node. */
+  readonly volunteerFor: (choice: NodeChoice) => VolunteerInit | undefined
   /** The limits on the command line. */
   readonly rates: Rates
 }
@@ -88,11 +91,15 @@ one step. If you mistype the configuration URL, pass --init again with the
 correct URL. After the first successful download, --init can no longer change
 the URL.
 
-If Kubo is set up on this machine, the follower waits up to two minutes for
-Kubo to respond. Otherwise, the follower starts an embedded IPFS node and
-continues to use that node in later runs. A new follower of a private cluster
-also uses the embedded node. Its RPC API requires the password in
-ipfs_connector.ipfshttp.auth_secret, which the follower generates and saves
+In a container, or if Kubo is set up on this machine, the follower waits up to
+two minutes for Kubo to respond. Otherwise, the follower starts an embedded
+IPFS node. A new follower with an invitation uses Kubo only if it responds at
+once, and one of a private cluster uses the embedded node.
+
+Later runs continue to use the embedded node. They change to a Kubo that
+responds only if the follower has chosen the node itself, the node has no
+pins, and the cluster is public. The RPC API of the node requires the password
+in ipfs_connector.ipfshttp.auth_secret, which the follower generates and saves
 in its service.json.
 
 The bandwidth limits need the embedded node, and are saved for later runs.
@@ -139,10 +146,13 @@ your own.
     if (budget !== settings.budget) await writeSettings(this.directory, { budget })
     if (budget !== undefined) this.print(`Storage budget: ${formatByteSize(budget)}.`)
     await this.#saveRates(settings, choice, rates)
+    if (flags['embedded-ipfs']) await saveNodeOrigin(this.directory, 'requested')
+    else if (choice.kind === 'embedded' && choice.isNew) await saveNodeOrigin(this.directory, 'automatic')
     const mayImport = async (): Promise<boolean> => (await readReplacement(this.directory)) === undefined
-    const volunteer = budget === undefined ? undefined : { ...volunteerInit(budget, choice, flags.gc), mayImport }
+    const volunteerFor: RunSettings['volunteerFor'] = (node) =>
+      budget === undefined ? undefined : { ...volunteerInit(budget, node, flags.gc), mayImport }
     try {
-      return await this.#runOnFreePorts({ ...settings, volunteer, rates }, choice, stop)
+      return await this.#runOnFreePorts({ ...settings, volunteerFor, rates }, choice, stop)
     } catch (err) {
       if (stop.signal.aborted) return 0
       throw err
@@ -156,7 +166,9 @@ your own.
   async #chooseNode(settings: FollowerSettings, mustBeEmbedded: boolean, { signal }: StopSignals): Promise<NodeChoice> {
     const { directory } = this
     const hasRun = (): Promise<boolean> => hasStore(directory)
-    const choice = await this.reading(() => chooseNode(settings, this.context.env, { mustBeEmbedded, hasRun, signal }))
+    const isInvited = (await readNodeOrigin(directory)) === 'invitation'
+    const options = { mustBeEmbedded, hasRun, isInvited, signal }
+    const choice = await this.reading(() => chooseNode(settings, this.context.env, options))
     if (choice.kind === 'embedded' || !choice.isDetected || (await hasRun())) return choice
     // An error is ignored here. The start reports it later, in the same order as the Go release.
     const template = await loadTemplate(directory, urlOf(settings), { signal }).catch(() => undefined)
@@ -186,7 +198,9 @@ your own.
     let choice = first
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#runPeer(settings, choice, stop)
+        const status = await this.#runPeer(settings, choice, stop)
+        if (status !== undefined) return status
+        choice = await chooseNode(await readSettings(this.directory), env)
       } catch (err) {
         if (attempt === MAX_STARTS || !canChooseOtherPort(err, choice, env)) throw err
         this.print('Another program has taken a port. Starting again.')
@@ -219,10 +233,12 @@ your own.
     throw new ExitError(stop.signal.aborted ? 'error : stopped while waiting for the IPFS daemon' : TIMED_OUT)
   }
 
-  async #runPeer(settings: RunSettings, chosen: NodeChoice, stop: StopSignals): Promise<number> {
+  /** @returns the exit status; undefined if the follower has changed to Kubo, and must start again */
+  async #runPeer(settings: RunSettings, chosen: NodeChoice, stop: StopSignals): Promise<number | undefined> {
     const { directory } = this
     const { env } = this.context
-    const { source, listenMultiaddress, volunteer, rates } = settings
+    const { source, listenMultiaddress, rates } = settings
+    const volunteer = settings.volunteerFor(chosen)
     const choice = chosen.kind === 'embedded' ? { ...chosen, node: { ...chosen.node, ...rates } } : chosen
     const ipfsNode = choice.kind === 'embedded' ? choice.node : undefined
     const { logger, line } = this.#openLog()
@@ -251,6 +267,10 @@ your own.
     const node = await embedded?.start(template.config)
     if (embedded !== undefined) config.ipfsConnector.ipfshttp.authSecret = await embedded.authSecret()
     const log = logger.forComponent('cluster')
+    if (choice.kind === 'embedded' && !choice.isNew) {
+      const running = { template: template.config, node: choice.node, connector: config.ipfsConnector.ipfshttp }
+      if (await changesToKubo({ ...running, directory, env, log, signal: stop.signal })) return undefined
+    }
     const replacement = await readReplacement(directory)
     const warnings = [
       ...warningsOf(config),

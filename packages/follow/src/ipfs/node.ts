@@ -11,7 +11,7 @@ import type { FollowerSettings } from '../settings.ts'
 import { probeNode } from './wait.ts'
 
 /** Milliseconds to wait for Kubo at the default address before it counts as absent. */
-const PROBE_TIMEOUT = 2000
+export const PROBE_TIMEOUT = 2000
 
 /** The IPFS node that a follower uses. */
 export type NodeChoice =
@@ -25,6 +25,8 @@ export interface ChooseOptions extends AbortOptions {
   mustBeEmbedded?: boolean
   /** Tells whether the follower has run before. Unless its settings name the embedded node, Kubo then has its pins. */
   hasRun?: () => Promise<boolean>
+  /** True if an invitation has created the follower. Its first run then waits for no Kubo. @default false */
+  isInvited?: boolean
   /** Replaces {@link probeNode} in tests. */
   probe?: typeof probeNode
 }
@@ -35,7 +37,8 @@ export interface ChooseOptions extends AbortOptions {
  * 1. The embedded node, if requested.
  * 2. The node that the environment names.
  * 3. The node of earlier runs. If that was Kubo, the follower waits for it, even if it has left no sign.
- * 4. Kubo, if there is any sign of it on this machine, unless the embedded node of a peer has its address.
+ * 4. Kubo, if it responds. Without an invitation, also if it is expected, unless the embedded node of a peer has its
+ *    address.
  * 5. The embedded node.
  *
  * @throws ConfigError for an invalid environment variable
@@ -44,7 +47,7 @@ export interface ChooseOptions extends AbortOptions {
 export async function chooseNode(
   { ipfsNode }: FollowerSettings,
   env: Environment,
-  { mustBeEmbedded = false, hasRun, probe = probeNode, ...options }: ChooseOptions = {}
+  { mustBeEmbedded = false, hasRun, isInvited = false, probe = probeNode, ...options }: ChooseOptions = {}
 ): Promise<NodeChoice> {
   const isChosen = ipfsNode?.enabled === true
   if (mustBeEmbedded) return embedded(isChosen ? ipfsNode : await onFreePorts(), env, !isChosen)
@@ -56,7 +59,7 @@ export async function chooseNode(
   const hasUsedKubo = (await hasRun?.()) === true
   // A peer and a follower on one node would remove the pins that both need.
   if (hasUsedKubo && found === 'embedded') throw new ExitError(addressTaken(address))
-  const hasKubo = found === undefined ? hasUsedKubo || (await isKuboInstalled(env)) : found === 'kubo'
+  const hasKubo = found === undefined ? hasUsedKubo || (!isInvited && (await isKuboExpected(env))) : found === 'kubo'
   return hasKubo ? { kind: 'kubo', address, isDetected: true } : embedded(await onFreePorts(), env, true)
 }
 
@@ -69,12 +72,17 @@ function addressTaken(address: Multiaddr): string {
  * Returns Kubo's address from the environment or the defaults. The configuration is not used, because it may have to be
  * fetched from IPFS.
  */
-function kuboAddress(env: Environment): Multiaddr {
+export function kuboAddress(env: Environment): Multiaddr {
   return applyEnvironment(baseConfig(), env).ipfsConnector.ipfshttp.nodeMultiaddress
 }
 
-/** True if there is a Kubo repository on this machine, or an environment variable for one. */
-export async function isKuboInstalled(env: Environment): Promise<boolean> {
+/**
+ * True if there is a Kubo repository on this machine, or an environment variable for one. Also true in a container,
+ * where the Kubo of the same pod leaves no sign before it listens.
+ */
+export async function isKuboExpected(env: Environment): Promise<boolean> {
+  // Container engines and our image set this variable (https://systemd.io/CONTAINER_INTERFACE).
+  if ((env['container'] ?? '') !== '') return true
   const isNamed = Object.keys(env).some((name) => name.startsWith('CLUSTER_IPFSHTTP_') || name === 'IPFS_PATH')
   const home = homeDirectory(env)
   return isNamed || (home !== undefined && (await exists(join(home, '.ipfs'))))

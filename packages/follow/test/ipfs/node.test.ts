@@ -46,6 +46,17 @@ describe('the IPFS node of a follower', () => {
     expect(await chooseNode({ source }, env, nobody)).toEqual(usual)
   })
 
+  it('is the Kubo beside a container, unless the follower has an embedded node or an invitation', async () => {
+    await using place = await temporaryFollower()
+    const env = { HOME: place.root, container: 'oci' }
+    expect(await chooseNode({ source }, env, nobody)).toEqual(usual)
+    const saved = { source, ipfsNode: baseConfig().ipfsNode }
+    expect(await chooseNode(saved, env, nobody)).toMatchObject({ kind: 'embedded', isNew: false })
+    expect(await chooseNode({ source }, env, { ...nobody, isInvited: true })).toMatchObject({ kind: 'embedded' })
+    expect(await chooseNode({ source }, env, { probe: async () => 'kubo', isInvited: true })).toEqual(usual)
+    expect(await chooseNode({ source }, env, { ...nobody, isInvited: true, hasRun: async () => true })).toEqual(usual)
+  })
+
   it('stays the Kubo of earlier runs, even if there is no sign of it now', async () => {
     await using place = await temporaryFollower()
     const env = { HOME: place.root }
