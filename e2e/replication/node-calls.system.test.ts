@@ -78,6 +78,11 @@ function ignoreIsolation(error: unknown): void {
   if (!String(error).includes('not on the public network')) throw error
 }
 
+/** The repository of a node that refuses the call is found in another way. A node that hangs is queried again later. */
+function ignoreTimeout(error: unknown): void {
+  expect(error).toMatchObject({ code: 'ERR_IPFS_TIMEOUT' })
+}
+
 async function publish(ipfs: IpfsConnector): Promise<string> {
   const key = await generateKeyPair('Ed25519')
   const name = peerIdFromPrivateKey(key).toString()
@@ -142,6 +147,7 @@ const CASES: Readonly<Record<NodeCommand, Case>> = {
   'dag/export': { run: ({ ipfs, pinned }) => Array.fromAsync(ipfs.exportDag(pinned.cid)) },
   'dag/import': { run: ({ ipfs, stored }) => ipfs.putBlocks([{ ...stored, pin: true }]) },
   'dag/stat': { run: ({ ipfs, pinned }) => ipfs.dagSize(pinned.cid) },
+  'diag/sys': { only: 'Kubo', isOptional: true, run: ({ ipfs }) => ipfs.durability().catch(ignoreTimeout) },
   'files/stat': {
     only: 'Kubo',
     isOptional: true,
@@ -236,7 +242,7 @@ async function meetFault(nodes: Nodes, command: NodeCommand, fault: RpcFault): P
 
 /** Commands that name no content of a pin. A new command is swept with a refused CID unless it matches. */
 const WITHOUT_CID =
-  /^(id|config|files\/stat|(repo|bitswap|routing|swarm)\/.*|cluster\/(accepted-losses|ipns-.*|members|network|receive|send))$/
+  /^(id|config|diag\/sys|files\/stat|(repo|bitswap|routing|swarm)\/.*|cluster\/(accepted-losses|ipns-.*|members|network|receive|send))$/
 
 /** Fails a command for the blocks in the middle of a batch, and checks that nothing else notices. */
 async function meetRefusal(nodes: Nodes, command: NodeCommand): Promise<void> {

@@ -64,6 +64,7 @@ export function createHealth(
   health.register({ ...checks.checksums, isFailing: () => disk.hasUnverifiedTables() })
   health.register({ ...checks.datastore, isFailing: () => disk.isDamaged() })
   health.register(checks.capacity)
+  health.register(checks.powerCut)
   health.register(checks.bucket)
   health.register(checks.gc)
   health.register(checks.gcBlocked)

@@ -1,7 +1,7 @@
 import type { Alias, ClusterFacts, Deadline, Overview, PeerId, PeerOverview } from '@ipfs-cluster/api'
 import type { PolicyReport } from '../allocation/policies/index.ts'
 import type { RepairProgress } from '../controllers/placement/index.ts'
-import type { IpfsNetworkProblems, NodePinning } from '../ipfs/index.ts'
+import type { Durability, IpfsNetworkProblems, NodePinning } from '../ipfs/index.ts'
 import type { NodeNetwork } from '../members/metrics.ts'
 import type { Refusal } from '../members/trust/recipients.ts'
 
@@ -72,6 +72,8 @@ export interface PeerFacts {
   /** See `IpfsBucketStat.bucketFault`. */
   readonly bucketFault?: string | undefined
   readonly ipfsNetwork?: IpfsNetworkProblems | undefined
+  /** See `IpfsConnector.durability`. */
+  readonly durability?: Durability | undefined
   /** Free bytes on the disk of the datastore. */
   readonly diskFree?: number | undefined
   /** See `PeerOverview.historyFaults`. */

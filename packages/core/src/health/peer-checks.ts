@@ -2,6 +2,7 @@
 import type { PeerOverview } from '@ipfs-cluster/api'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { LOSS_ADVICE } from '../consensus/records/index.ts'
+import { KUBO_SYNC_STEP } from '../ipfs/index.ts'
 import { BUCKET_FAULTS, bucketAdvice, describeBacklog, describeBucketFaults } from './bucket-faults.ts'
 import { MIN_FREE_DISK } from './defaults.ts'
 import { describeHistoryFaults, hasCriticalHistoryFault } from './history-faults.ts'
@@ -133,6 +134,17 @@ export const capacity: PeerCheck = {
   },
   advice: (names) =>
     `free space with "ipfs-cluster-ctl ipfs gc". If that is not enough, raise limits.storage or free disk space on ${names}, or add a peer and run "ipfs-cluster-ctl rebalance"`
+}
+
+export const powerCut: PeerCheck = {
+  name: 'power_cut',
+  needsNode: true,
+  severity: 'warning',
+  ok: 'the blocks of new pins survive a power cut',
+  isFailing: (facts) => facts.durability === 'unflushed',
+  text: (names) =>
+    `Kubo on ${names} does not sync its blocks ("sync": false in Datastore.Spec), and the peer cannot flush them, so a power cut can lose new pins`,
+  advice: (names) => `in the account or container of Kubo on ${names}, ${KUBO_SYNC_STEP}`
 }
 
 export const bucket: PeerCheck = {

@@ -48,10 +48,13 @@ export class BlockWriter {
     this.#rpc = rpc
   }
 
-  async put(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions): Promise<void> {
+  /** @returns the roots that the node has pinned */
+  async put(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions): Promise<readonly CID[]> {
     this.#hasImport ??= await this.#probeImport(options)
     try {
-      await (this.#hasImport ? this.#import(blocks, options) : this.#putAll(blocks, options))
+      if (this.#hasImport) return await this.#import(blocks, options)
+      await this.#putAll(blocks, options)
+      return []
     } catch (err) {
       // The node or its access rules may have changed since the probe, so the next call probes again.
       this.#hasImport = undefined
@@ -99,7 +102,7 @@ export class BlockWriter {
     return !UNSUPPORTED.includes(await this.#rpc.status(IMPORT, options))
   }
 
-  async #import(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions): Promise<void> {
+  async #import(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions): Promise<readonly CID[]> {
     const timeout = this.#rpc.startTimeout(IMPORT, options)
     const sent: CarStats = { blocks: 0, bytes: 0, roots: [] }
     const { contentType, body } = uploadOf(carFiles(blocks, sent))
@@ -123,6 +126,7 @@ export class BlockWriter {
         stored ??= Stats?.BlockCount
       }
       if (stored !== sent.blocks) throw invalidResponse(IMPORT, `stored ${stored ?? 'no'} blocks of ${sent.blocks}`)
+      return sent.roots
     } finally {
       ended.abort()
       timeout.dispose()

@@ -54,5 +54,17 @@ export const DEFAULT_CONTENT_TIMEOUT = 30_000
 /** Milliseconds between two checks whether a slow read waits behind other blocks. */
 export const READ_CHECK_INTERVAL = 1000
 
+/**
+ * Milliseconds for which a pin that the node had already is searched for empty blocks. Each change of its options
+ * repeats the pin, which must not read all its content.
+ */
+export const REPIN_CHECK_TIME = 2000
+
+/** Milliseconds between two reports of progress while a pin is searched for empty blocks. Kubo has the same pace. */
+export const PROGRESS_INTERVAL = 500
+
+/** The number of uploaded roots that are remembered until the pin tracker pins them. */
+export const MAX_UPLOADED_ROOTS = 1000
+
 /** The number of CIDs in one call. The URL is then 6 KiB long, which proxies allow. */
 export const CIDS_PER_CALL = 100

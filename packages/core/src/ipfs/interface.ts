@@ -51,11 +51,24 @@ export interface IpfsPinOptions extends AbortOptions {
   onStall?(reason: string): void
   /** Called if the node declares that it has fetched and verified every block during this call. */
   onFetchedAll?(): void
+  /** Called before the pin succeeds, if Kubo has pinned a block that a power cut has left as an empty file. */
+  onEmptyBlock?(): void
+  /** Called when the node has stored all blocks, and the pin only waits for a flush of their file system. */
+  onFlush?: () => void
   /** Lets the embedded node omit the blocks whose loss is accepted. @default false */
   acceptsLoss?: boolean
   /** Called before the pin succeeds, if the node has omitted blocks whose loss is accepted. */
   onLoss?(lost: LostList): void
 }
+
+/**
+ * How the blocks of a new pin reach the disk:
+ *
+ * - `synced`: the node syncs them before it confirms the pin;
+ * - `flushed`: the connector flushes their file system before the pin ends;
+ * - `unflushed`: the kernel writes them later, so a power cut can lose them.
+ */
+export type Durability = 'synced' | 'flushed' | 'unflushed'
 
 /** Options of {@link IpfsConnector.unpin}. */
 export interface IpfsUnpinOptions extends AbortOptions {
@@ -262,6 +275,12 @@ export interface IpfsConnector extends Startable {
    * embedded.
    */
   setAcceptedLosses?(blocks: readonly CID[], options?: AbortOptions): Promise<void>
+  /** If the method is absent, the node syncs its blocks. */
+  durability?(options?: AbortOptions): Promise<Durability>
+  /** True if a power cut can leave empty blocks that the node takes for stored ones. See {@link findEmptied}. */
+  hasBlockFiles?(options?: AbortOptions): Promise<boolean>
+  /** Returns those of `cids` that the node stores as empty files. {@link putBlocks} may skip such blocks. */
+  findEmptied?(cids: readonly CID[], options?: AbortOptions): Promise<CID[]>
   /** Resolves when the node responds. */
   ready(options?: AbortOptions): Promise<void>
   /** Pins, and fetches missing blocks. Fails after `pinTimeout` without a new block, however many came before. */

@@ -1,8 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError, cidToText, parseIpfsPath, plainReason } from '@ipfs-cluster/api'
 import type { IpfsId, IpfsRepoGc, IpfsRepoStat, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
+import { blockKey } from '@ipfs-cluster/dag'
 import { abortable, Backlog, backoff, messageOf, nullLogger } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, WaitOptions } from '@ipfs-cluster/runtime'
+import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import pLimit from 'p-limit'
 import { notPinned } from '../state/index.ts'
@@ -14,16 +16,22 @@ import {
   MAX_ADDRESSES,
   MAX_AGENT_VERSION,
   MAX_ORIGINS,
+  MAX_UPLOADED_ROOTS,
   PARALLEL_CALLS,
   READ_CHECK_INTERVAL,
   READY_BACKOFF,
   CIDS_PER_CALL
 } from './defaults.ts'
+import { asLeaf } from './disk/empty-blocks.ts'
+import { KuboDisk } from './disk/kubo-disk.ts'
+import { pinsEmptied } from './disk/pin-check.ts'
+import type { Walked } from './disk/pin-check.ts'
 import { parseEndpoint } from './endpoint.ts'
 import { findPins } from './find-pins.ts'
 import { IpfsMetrics } from './ipfs-metrics.ts'
 import { JsonObjects } from './json-objects.ts'
 import {
+  ifRefused,
   invalidResponse,
   KuboError,
   parseResponseCid,
@@ -45,6 +53,7 @@ import type {
   Block,
   BlockTransfers,
   CheckPinningOptions,
+  Durability,
   IpfsBucketStat,
   FindPinsOptions,
   IpfsConnector,
@@ -60,7 +69,7 @@ import type {
   IpnsRouting,
   StoredBlocks
 } from './interface.ts'
-import { compare, hasBlocks, hasDags, measure, refs } from './stored-blocks.ts'
+import { compare, findEmptied, hasBlocks, hasDags, measure, refs } from './stored-blocks.ts'
 import { probeSwarmKey } from './swarm-key-probe.ts'
 import { WantlistWatch } from './wantlist-watch.ts'
 
@@ -94,15 +103,21 @@ export class IpfsHttp implements IpfsConnector {
     has: async (cids, options) => {
       // The proxy of another cluster reads the blocks of one peer, but stores them on others.
       if (await this.isCluster(options)) throw new ClusterError('ERR_NOT_SUPPORTED', 'the IPFS node is a cluster')
-      return hasBlocks(this.#rpc, cids, { ...options, isEmbedded: await this.isEmbedded(options) })
+      const has = await hasBlocks(this.#rpc, cids, { ...options, isEmbedded: await this.isEmbedded(options) })
+      if (!(await this.hasBlockFiles(options))) return has
+      const listed = cids.filter((_, i) => has[i])
+      const emptied = new Set((await findEmptied(this.#rpc, listed, options)).map(blockKey))
+      return cids.map((cid, i) => has[i] === true && !emptied.has(blockKey(cid)))
     },
-    hasDags: (roots, options) => hasDags(this.#rpc, roots, options),
+    hasDags: async (roots, options) =>
+      hasDags(this.#rpc, roots, { ...options, hasBlockFiles: await this.hasBlockFiles(options) }),
     compare: async (dag, options) => {
       if (!(await this.isEmbedded(options)))
         throw new ClusterError('ERR_NOT_SUPPORTED', 'the IPFS node cannot compare DAGs')
       return compare(this.#rpc, dag, options)
     },
-    measure: (dag, options) => measure(this.#rpc, dag, options),
+    measure: async (dag, options) =>
+      measure(this.#rpc, dag, { ...options, hasBlockFiles: await this.hasBlockFiles(options) }),
     refs: (root, options) => refs(this.#rpc, root, options)
   }
   readonly ipns: IpnsRouting = {
@@ -127,6 +142,9 @@ export class IpfsHttp implements IpfsConnector {
   readonly #rpc: KuboRpc
   readonly #writer: BlockWriter
   readonly #pinner: Pinner
+  readonly #disk: KuboDisk
+  /** The roots that recent uploads have pinned, as text. Their blocks were searched for empty files on the way. */
+  readonly #uploaded = new LRUCache<string, true>({ maxSize: MAX_UPLOADED_ROOTS, sizeCalculation: () => 1 })
   readonly #refused: RefusedPins
   readonly #reads = new Backlog()
   readonly #wantlist: WantlistWatch
@@ -141,6 +159,7 @@ export class IpfsHttp implements IpfsConnector {
   readonly #replacing = pLimit(1)
   #bucketStat: IpfsBucketStat | undefined
   #identity: { requestedAt: number; response: Promise<NodeIdentity> } | undefined
+  #kubo: { id: PeerId; isProxy: boolean } | undefined
   #ready: Promise<void> | undefined
   #changes = 0
 
@@ -171,6 +190,12 @@ export class IpfsHttp implements IpfsConnector {
       signal: this.#stopped.signal
     })
     this.#pinner = new Pinner(this.#rpc, this.#wantlist)
+    this.#disk = new KuboDisk({
+      log: this.#log,
+      rpc: this.#rpc,
+      identify: () => this.#identifyKubo(),
+      putBlock: (block) => this.#writer.put([block], {})
+    })
     this.#probe = new PinningProbe({ rpc: this.#rpc, pinner: this.#pinner, writer: this.#writer }, this.#settings)
     this.#channel = components.nodeChannel && new ChannelCalls(components.nodeChannel, this.#rpc)
     this.#metrics = components.metrics && new IpfsMetrics(components.metrics)
@@ -178,6 +203,7 @@ export class IpfsHttp implements IpfsConnector {
 
   async stop(): Promise<void> {
     this.#stopped.abort(new ClusterError('ERR_IPFS_UNAVAILABLE', 'the IPFS connector has been stopped'))
+    this.#disk.close()
     await this.#rpc.close()
   }
 
@@ -187,6 +213,35 @@ export class IpfsHttp implements IpfsConnector {
 
   async agentVersion(options: AbortOptions = {}): Promise<string> {
     return (await this.#currentIdentity(options)).agentVersion
+  }
+
+  durability(options: AbortOptions = {}): Promise<Durability> {
+    return this.#disk.durability(options)
+  }
+
+  hasBlockFiles(options: AbortOptions = {}): Promise<boolean> {
+    return this.#disk.hasBlockFiles(options)
+  }
+
+  async findEmptied(cids: readonly CID[], options: AbortOptions = {}): Promise<CID[]> {
+    const find = async (): Promise<CID[]> => {
+      // An empty file is no valid block of most codecs, so it would count as missing under its own CID.
+      const has = await hasBlocks(this.#rpc, cids.map(asLeaf), { ...options, isEmbedded: false })
+      const listed = cids.filter((_, i) => has[i])
+      return findEmptied(this.#rpc, listed, options)
+    }
+    // A node that forbids these calls still gets uploads.
+    return (await find().catch(ifRefused)) ?? []
+  }
+
+  /** Returns the ID of the node if it is Kubo itself, and not the proxy of a cluster. */
+  async #identifyKubo(): Promise<PeerId | undefined> {
+    if (this.#channel !== undefined) return undefined
+    const [id, isKubo] = await Promise.all([this.id(), this.#isKubo({})])
+    if (!isKubo) return undefined
+    // The lookup waits behind long listings, so it is made only once for each node.
+    if (this.#kubo?.id !== id.id) this.#kubo = { id: id.id, isProxy: await this.isCluster() }
+    return this.#kubo.isProxy ? undefined : id.id
   }
 
   async ready(options: AbortOptions = {}): Promise<void> {
@@ -216,12 +271,25 @@ export class IpfsHttp implements IpfsConnector {
 
   async pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
     const text = cidToText(pin.cid)
+    const walked = await this.#pin(pin, options)
+    const isChecked = this.#uploaded.delete(text) && walked === undefined
+    if (!isChecked && (await this.hasBlockFiles(options)) && (await pinsEmptied(this.#rpc, pin, walked, options)))
+      options.onEmptyBlock?.()
+    // An existing pin can be just as new, for example if its first call was aborted.
+    await this.#disk.flush(text, { signal: options.signal, onWait: options.onFlush })
+  }
+
+  /** @returns undefined if the node has not visited all blocks */
+  async #pin(pin: Pin, options: IpfsPinOptions): Promise<Walked | undefined> {
+    const text = cidToText(pin.cid)
     // Kubo's `pin/add` removes an existing recursive pin, with its name, and then walks the DAG again. If that fails or
     // is aborted, the pin is lost.
     if (isPinnedAs(await this.#pinStatus(text, pin.maxDepth, options), pin.maxDepth)) {
       this.#log.debug(`already pinned: ${text}`)
-      return options.onShortcut?.()
+      options.onShortcut?.()
+      return undefined
     }
+    let walked: Walked | undefined
     this.#countChange()
     const stopConnecting = this.#connectOrigins(pin.origins ?? [])
     try {
@@ -229,10 +297,12 @@ export class IpfsHttp implements IpfsConnector {
       else {
         const acceptsLoss = options.acceptsLoss === true && (await this.isEmbedded(options))
         const call = this.#pinner.add(text, pin.maxDepth, { ...options, acceptsLoss })
-        await (this.#metrics?.countPinAdd(call) ?? call)
+        await (this.#metrics?.countPinAdd(call.then(() => {})) ?? call)
+        walked = await call
       }
       this.#metrics?.pins.increment()
       this.#log.debug(`pinned ${text}`)
+      return walked
     } catch (err) {
       throw err instanceof KuboError && readFailureOf(err) === 'denied' ? new RefusedCidError(text, err) : err
     } finally {
@@ -350,7 +420,10 @@ export class IpfsHttp implements IpfsConnector {
     try {
       const counted = this.#metrics?.countBlocks(blocks) ?? blocks
       const left = this.#channel === undefined ? counted : await this.#channel.put(counted, options)
-      if (left !== undefined) await this.#writer.put(left, options)
+      const roots = left === undefined ? [] : await this.#writer.put(left, options)
+      // The node reports these pins from now on. Other blocks are flushed with the pin that links them.
+      if (roots.length > 0) await this.#disk.flush(undefined, { signal: options.signal })
+      for (const root of roots) this.#uploaded.set(cidToText(root), true)
     } catch (err) {
       this.#metrics?.putErrors.increment()
       throw err
@@ -409,6 +482,7 @@ export class IpfsHttp implements IpfsConnector {
   async replaceBlocks(blocks: readonly Block[], options: AbortOptions = {}): Promise<void> {
     const { replaceBlocks } = await import('./replace-blocks.ts')
     await abortable(this.#replacing(replaceBlocks, this, this.#rpc, blocks, options), options)
+    await this.#disk.flush(undefined, { signal: options.signal })
   }
 
   async repoStat(options: AbortOptions = {}): Promise<IpfsRepoStat> {

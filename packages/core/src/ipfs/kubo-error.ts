@@ -45,6 +45,13 @@ export function isNodeUnreachable(error: unknown): boolean {
   return error instanceof ClusterError && error.code === 'ERR_IPFS_UNAVAILABLE'
 }
 
+/** Ignores the error of a node that forbids, lacks or fails a command. Rethrows outages, timeouts and aborts. */
+export function ifRefused(error: unknown): undefined {
+  const isRefusal = error instanceof ClusterError && (error.code === 'ERR_IPFS' || error.code === 'ERR_IPFS_AUTH')
+  if (!isRefusal || isNodeUnreachable(error)) throw error
+  return undefined
+}
+
 /** True if the IPFS node lacks the command, as a node that only imitates Kubo can. */
 export function isUnknownCommand(error: unknown): boolean {
   return error instanceof KuboError && error.kuboMessage.startsWith('command not found')

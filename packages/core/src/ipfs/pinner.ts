@@ -3,6 +3,7 @@ import { plainLine } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { isDagSize } from './dag-size.ts'
+import type { Walked } from './disk/pin-check.ts'
 import type { IpfsPinOptions } from './interface.ts'
 import { invalidResponse, parseResponseCid } from './kubo-error.ts'
 import { MAX_DELAY } from './rpc/call-timeout.ts'
@@ -39,7 +40,7 @@ export class Pinner {
   }
 
   /** @param options - `onProgress` receives the number of blocks, up to twice a second */
-  async add(cid: string, maxDepth: number, options: IpfsPinOptions): Promise<void> {
+  async add(cid: string, maxDepth: number, options: IpfsPinOptions): Promise<Walked> {
     const depth = maxDepth > 0 ? `max-depth=${maxDepth}&` : ''
     const name = options.name === undefined ? '' : `&name=${encodeURIComponent(options.name)}`
     const base = options.base === undefined ? '' : `&base=${cidToText(options.base)}`
@@ -49,6 +50,7 @@ export class Pinner {
     const interval = Math.min(this.#rpc.timeouts.pin_timeout / CHECKS_PER_TIMEOUT, MAX_DELAY)
     using watch = interval > 0 ? this.#wantlist.watch(interval, () => timeout.restart()) : undefined
     let progress = 0
+    let bytes = 0
     let isPinned = false
     let stall: string | undefined
     const onObject = ({
@@ -65,7 +67,10 @@ export class Pinner {
       isPinned ||= Boolean(Pins)
       if (FetchedAll === true) options.onFetchedAll?.()
       if (Lost > 0) options.onLoss?.({ count: Lost, blocks: LostBlocks.map((text) => parseResponseCid(path, text)) })
-      if (isDagSize(Bytes)) options.onBytes?.(Bytes)
+      if (isDagSize(Bytes)) {
+        bytes = Bytes
+        options.onBytes?.(Bytes)
+      }
       if (Progress <= progress) return
       progress = Progress
       timeout.restart()
@@ -81,6 +86,7 @@ export class Pinner {
       timeout.dispose()
     }
     if (!isPinned) throw invalidResponse(path, 'the response does not confirm the pin')
+    return { blocks: progress, bytes }
   }
 
   /** Pins a CID, and fetches only blocks that an existing pin does not include. The existing pin stays. */

@@ -1,4 +1,4 @@
-import { cidToText, tryParseCid } from '@ipfs-cluster/api'
+import { cidToText, ClusterError, tryParseCid } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
@@ -8,6 +8,7 @@ import { invalidResponse, KuboError, parseResponseCid } from './kubo-error.ts'
 import type { KuboRpc } from './rpc/kubo-rpc.ts'
 import { isErrorResponse, randomCid } from './rpc/refusals.ts'
 import { dagSize, dagStat, isDagSize } from './dag-size.ts'
+import { hasEmptied, NOT_EMPTY, selectEmptied } from './disk/empty-blocks.ts'
 import type { Comparison, DagSizes, Versions } from './interface.ts'
 
 interface RefObject {
@@ -15,7 +16,12 @@ interface RefObject {
   Err?: string
 }
 
-/** See `StoredBlocks.has`. */
+export interface StoredOptions extends AbortOptions {
+  /** True if a block that a power cut has emptied must be told from a stored one (`disk/empty-blocks.ts`). */
+  hasBlockFiles: boolean
+}
+
+/** See `StoredBlocks.has`. An emptied block counts as stored, unless {@link findEmptied} is applied. */
 export async function hasBlocks(
   rpc: KuboRpc,
   cids: readonly CID[],
@@ -71,8 +77,48 @@ async function askKubo(rpc: KuboRpc, cids: readonly CID[], options: AbortOptions
   return cids.map((cid) => !keys.has(blockKey(cid)))
 }
 
+/**
+ * Returns those of `cids` that Kubo stores as empty files, or whose size it fails to report. An error does not name its
+ * block, so a batch that fails is halved.
+ */
+export async function findEmptied(rpc: KuboRpc, cids: readonly CID[], options: AbortOptions): Promise<CID[]> {
+  const starts = Array.from({ length: Math.ceil(cids.length / CIDS_PER_CALL) }, (_, i) => i * CIDS_PER_CALL)
+  const ask = (some: readonly CID[]): Promise<readonly CID[]> =>
+    selectEmptied(rpc, some, options).catch(async (err: unknown) => {
+      if (!isErrorResponse(err)) throw err
+      const half = Math.floor(some.length / 2)
+      return half === 0 ? some : [...(await ask(some.slice(0, half))), ...(await ask(some.slice(half)))]
+    })
+  const batches = starts.map((start) => cids.slice(start, start + CIDS_PER_CALL))
+  return (await pMap(batches, ask, { concurrency: PARALLEL_CALLS })).flat()
+}
+
+/**
+ * True if a stored DAG has a block that Kubo stores as an empty file.
+ *
+ * @param options - `onProgress` is called for each block that has been read
+ */
+export async function linksEmptied(
+  rpc: KuboRpc,
+  root: CID,
+  { onProgress, ...options }: AbortOptions & { onProgress: () => void }
+): Promise<boolean> {
+  let count = 0
+  const onBlock = (isEmpty: boolean): void => {
+    count += Number(isEmpty)
+    onProgress()
+  }
+  await dagStat(rpc, [root, NOT_EMPTY], { ...options, onBlock })
+  return hasEmptied(root, count, async function* () {
+    for await (const cid of refs(rpc, root, options)) {
+      onProgress()
+      yield cid
+    }
+  })
+}
+
 /** See `StoredBlocks.hasDags`. An error does not name its root, so a batch that fails is halved. */
-export async function hasDags(rpc: KuboRpc, roots: readonly CID[], options: AbortOptions): Promise<boolean[]> {
+export async function hasDags(rpc: KuboRpc, roots: readonly CID[], options: StoredOptions): Promise<boolean[]> {
   if (roots.length === 0) return []
   if (roots.length <= CIDS_PER_CALL && (await areComplete(rpc, roots, options))) return roots.map(() => true)
   if (roots.length === 1) return [false]
@@ -80,11 +126,21 @@ export async function hasDags(rpc: KuboRpc, roots: readonly CID[], options: Abor
   return [...(await hasDags(rpc, roots.slice(0, half), options)), ...(await hasDags(rpc, roots.slice(half), options))]
 }
 
-async function areComplete(rpc: KuboRpc, roots: readonly CID[], options: AbortOptions): Promise<boolean> {
+async function areComplete(
+  rpc: KuboRpc,
+  roots: readonly CID[],
+  { hasBlockFiles, ...options }: StoredOptions
+): Promise<boolean> {
   const path = `refs?offline=true&recursive=true&unique=true&${argumentsOf(roots)}` as const
   try {
-    for await (const { Err } of rpc.objects<RefObject>(path, options)) if (Err) return false
-    return true
+    const unchecked = hasBlockFiles ? [...roots] : []
+    const hasBytes = async (): Promise<boolean> => (await findEmptied(rpc, unchecked.splice(0), options)).length === 0
+    for await (const { Ref, Err } of rpc.objects<RefObject>(path, options)) {
+      if (Err) return false
+      if (hasBlockFiles) unchecked.push(parseResponseCid(path, Ref))
+      if (unchecked.length >= CIDS_PER_CALL && !(await hasBytes())) return false
+    }
+    return await hasBytes()
   } catch (err) {
     if (err instanceof KuboError) return false
     throw err
@@ -105,12 +161,24 @@ export async function compare(
 }
 
 /** See `StoredBlocks.measure`. */
-export async function measure(rpc: KuboRpc, { root, base }: Versions, options: AbortOptions): Promise<DagSizes> {
+export async function measure(
+  rpc: KuboRpc,
+  { root, base }: Versions,
+  { hasBlockFiles, ...abort }: StoredOptions
+): Promise<DagSizes> {
+  let empty = 0
+  const onBlock = (isEmpty: boolean): void => {
+    empty += Number(isEmpty)
+  }
+  const options = { ...abort, onBlock }
   const both = base && (await dagStat(rpc, [root, base], options).catch(() => undefined))
-  const [bytes, baseBytes] = both?.sizes ?? []
-  if (both === undefined || bytes === undefined || baseBytes === undefined)
-    return { bytes: await dagSize(rpc, root, options), sharedBytes: 0 }
-  return { bytes, sharedBytes: Math.min(bytes, Math.max(0, bytes + baseBytes - both.total)) }
+  const [own, baseBytes] = both?.sizes ?? []
+  const isCompared = both !== undefined && own !== undefined && baseBytes !== undefined
+  if (!isCompared) empty = 0
+  const bytes = isCompared ? own : await dagSize(rpc, root, options)
+  if (hasBlockFiles && (await hasEmptied(root, empty, () => refs(rpc, root, abort))))
+    throw new ClusterError('ERR_BLOCKS_MISSING', 'the IPFS node stores a block of it as an empty file')
+  return { bytes, sharedBytes: isCompared ? Math.min(bytes, Math.max(0, bytes + baseBytes - both.total)) : 0 }
 }
 
 /** See `StoredBlocks.refs`. */

@@ -125,6 +125,9 @@ export const PROGRESS_TIMEOUT = 10_000
 export const STARTS_PER_STALLED_PIN = 2
 export const MAX_OVERCOMMIT = 4
 
+/** The number of pins that can wait for a flush without occupying a slot. */
+export const MAX_FLUSHING_PINS = 1000
+
 /**
  * Milliseconds without a block after which a stalled pin is preempted if a waiting pin has no free slot, and the
  * factor by which each preemption of a pin lengthens its next turn: finding providers may take long.

@@ -315,6 +315,7 @@ describe('healthChecks', () => {
       ...[
         'pinning',
         'capacity',
+        'power_cut',
         'bucket',
         'gc',
         'gc_pin',

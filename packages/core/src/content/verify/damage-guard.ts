@@ -2,6 +2,7 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
+import { abortable } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
@@ -11,6 +12,7 @@ import { isIntact, REPAIR_BATCH_BYTES } from '../shards/stored-blocks.ts'
 import { DamageFinder } from './damage-finder.ts'
 import type { DamageRecord } from './damage-record.ts'
 import { MAX_RECORDED_BLOCKS } from './defaults.ts'
+import { lookAhead } from './look-ahead.ts'
 
 /**
  * How a member of the connector treats known damage:
@@ -40,6 +42,9 @@ const TREATMENTS = {
   bucketStat: 'unaffected',
   checkPinning: 'unaffected',
   dagSize: 'unaffected',
+  durability: 'unaffected',
+  findEmptied: 'unaffected',
+  hasBlockFiles: 'unaffected',
   hasSwarmKey: 'unaffected',
   id: 'unaffected',
   ipns: 'unaffected',
@@ -90,8 +95,11 @@ export class DamageGuard {
         if (options?.incomplete !== true || isPinnedAs(status, pin.maxDepth)) return status
         return (await this.#recordIfIncomplete(pin, options)) ? typeOf(pin) : status
       },
-      putBlocks: (blocks, options) =>
-        damaged.isEmpty ? ipfs.putBlocks(blocks, options) : this.#putBlocks(blocks, options)
+      putBlocks: async (blocks, options = {}) => {
+        const hasBlockFiles = ipfs.hasBlockFiles !== undefined && (await ipfs.hasBlockFiles({ signal: options.signal }))
+        if (damaged.isEmpty && !hasBlockFiles) return ipfs.putBlocks(blocks, options)
+        return this.#putBlocks(blocks, hasBlockFiles, options)
+      }
     }
     this.ipfs = overrideConnector(ipfs, guarded)
   }
@@ -163,14 +171,27 @@ export class DamageGuard {
    * Kubo and a bucket skip the write of a block that they list, whatever its bytes are. A replacement inside a running
    * import would deadlock with a garbage collection, so the upload continues in a new import after each batch.
    */
-  async #putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options: AbortOptions = {}): Promise<void> {
+  async #putBlocks(
+    blocks: AsyncIterable<Block> | Iterable<Block>,
+    hasBlockFiles: boolean,
+    options: AbortOptions
+  ): Promise<void> {
     const { signal } = options
     const readsBack = this.#damaged.isPartial && (await this.#mayHideDamage({ signal }))
-    const isDamaged = (block: Block): Promise<boolean> => this.#isDamaged(block, readsBack, { signal })
-    const source = (async function* () {
+    /** The keys of the blocks in the current batch that the node stores as empty files. */
+    let emptied = new Set<string>()
+    const isDamaged = async (block: Block): Promise<boolean> =>
+      emptied.size > 0 && emptied.delete(blockKey(block.cid))
+        ? isIntact(block)
+        : this.#isDamaged(block, readsBack, { signal })
+    const given = (async function* () {
       yield* blocks
     })()
-    let next: IteratorResult<Block> = await source.next()
+    const inspect = async (batch: readonly Block[]): Promise<void> => {
+      emptied = await this.#findEmptied(batch, { signal })
+    }
+    const source = hasBlockFiles ? lookAhead(given, inspect) : given
+    let next: IteratorResult<Block> = await abortable(source.next(), { signal })
     // A block whose loss was accepted stays on record after its replacement, so a replaced root is remembered.
     // Otherwise, it would be replaced in a loop.
     let replacedRoot: Block | undefined
@@ -205,12 +226,20 @@ export class DamageGuard {
     }
   }
 
+  /** @returns the keys of the blocks that the node stores as empty files */
+  async #findEmptied(blocks: readonly Block[], options: AbortOptions): Promise<Set<string>> {
+    const cids = blocks.map(({ cid }) => cid)
+    return new Set((await this.#ipfs.findEmptied?.(cids, options))?.map(blockKey))
+  }
+
   /** True if an uploaded block is an intact copy of a damaged one. */
   async #isDamaged(block: Block, readsBack: boolean, options: AbortOptions): Promise<boolean> {
-    const { cid, data } = block
+    const { cid } = block
     if (this.#ipfs.replaceBlocks === undefined) return false
     if (this.#refused.delete(blockKey(cid)) || this.#damaged.hasBlock(cid)) return isIntact(block)
-    const stored = readsBack ? await this.#ipfs.getBlock(cid, { ...options, isLocal: true }).catch(() => data) : data
+    if (!readsBack) return false
+    const { data } = block
+    const stored = await this.#ipfs.getBlock(cid, { ...options, isLocal: true }).catch(() => data)
     return Buffer.compare(stored, data) !== 0 && isIntact(block)
   }
 
@@ -232,15 +261,20 @@ export class DamageGuard {
       omitted = lost
       options.onLoss?.(lost)
     }
+    let hasEmptyBlock = false
+    const onEmptyBlock = (): void => {
+      hasEmptyBlock = true
+    }
     const ended = signal === undefined ? restart.signal : AbortSignal.any([signal, restart.signal])
     try {
-      await this.#ipfs.pin(pin, { ...options, signal: ended, onStall, onLoss, acceptsLoss })
+      await this.#ipfs.pin(pin, { ...options, signal: ended, onStall, onLoss, onEmptyBlock, acceptsLoss })
     } catch (err) {
       await lookUp()
       if (restart.signal.aborted) return this.#pin(pin, options)
       throw err
     }
     await lookup
+    if (hasEmptyBlock && !this.#damaged.hasEntry(pin.cid)) await this.#damaged.add(pin.cid)
     if (this.#damaged.has(pin.cid)) return this.#damaged.recheck(pin.cid)
     if (omitted !== undefined) await this.#damaged.accept(pin.cid, omitted)
     if (!(await this.#mayHideDamage({ signal }))) return

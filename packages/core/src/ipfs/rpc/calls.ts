@@ -45,6 +45,7 @@ export const CALL_LIMITS = {
   'dag/export': STREAMED,
   'dag/import': STREAMED,
   'dag/stat': STREAMED,
+  'diag/sys': SHORT,
   'files/stat': SHORT,
   refs: STREAMED,
   resolve: SHORT,

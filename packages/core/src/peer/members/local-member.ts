@@ -337,10 +337,11 @@ export class LocalMember implements Member, LocalPeer {
   async report(options: AbortOptions = {}): Promise<PeerReport> {
     const { ipfs, tracker, consensus, records, health } = this.#components
     const bounded = this.#forNode(options)
-    const [ipfsAgent, repoStat, ipfsNetwork, disk, histories, deadlines, isScrubbed] = await Promise.all([
+    const [ipfsAgent, repoStat, ipfsNetwork, durability, disk, histories, deadlines, isScrubbed] = await Promise.all([
       ipfs.agentVersion?.(bounded).catch(() => undefined),
       ipfs.repoStat(bounded).catch(() => undefined),
       ipfs.networkProblems?.(bounded).catch(() => undefined),
+      ipfs.durability?.(bounded).catch(() => undefined),
       this.diskUsage().catch(() => undefined),
       readHistories({ consensus, records }),
       this.#components.deadlines.due(),
@@ -368,6 +369,7 @@ export class LocalMember implements Member, LocalPeer {
       pinning: this.#components.nodeWatch.state.pinning,
       isFull,
       ipfsNetwork,
+      durability,
       diskFree: disk?.free,
       historyFaults,
       gcBlockedBy,

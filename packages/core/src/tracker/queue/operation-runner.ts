@@ -352,10 +352,14 @@ export class OperationRunner {
       onStall(undefined)
       this.step({ type: 'progress', operation, blocks })
     }
+    const onFlush = (): void => {
+      onStall('waiting for a flush of its blocks to disk')
+      this.step({ type: 'flushing', operation })
+    }
     if (pin === undefined) return
     const lost = await rebuildLost?.(pin, { signal, onProgress }).then(() => undefined, shardsLost)
     try {
-      await ipfs.pin(pin, { signal, onProgress, onStall })
+      await ipfs.pin(pin, { signal, onProgress, onStall, onFlush })
     } catch (err) {
       if (lost === undefined || signal.aborted || isNodeUnreachable(err)) throw err
       throw lost

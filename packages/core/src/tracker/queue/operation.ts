@@ -68,6 +68,8 @@ export type OperationEvent =
   | { readonly type: 'remembered'; readonly failure: Failure; readonly retryIn: number }
   /** The IPFS node has fetched this many blocks of the pin. */
   | { readonly type: 'progress'; readonly operation: Operation; readonly blocks: number }
+  /** The IPFS node has stored the pin, which only waits for a flush to disk. */
+  | { readonly type: 'flushing'; readonly operation: Operation }
   /**
    * The call of an operation has ended, successfully unless there is an error.
    * `isOutage`: the IPFS node was unavailable, so the operation did not cause the failure.

@@ -6,6 +6,7 @@ import { BurstDelay } from './burst-delay.ts'
 import type { CidKey } from '../../state/cid-key.ts'
 import {
   MAX_ERROR_LENGTH,
+  MAX_FLUSHING_PINS,
   MAX_INTERRUPTIONS,
   MAX_OVERCOMMIT,
   PREEMPTION_BACKOFF,
@@ -62,6 +63,8 @@ interface Call {
   hasProgress: boolean
   /** True if the call is stalled, and so does not occupy a slot. */
   isStalled: boolean
+  /** True if the call only waits for a flush, and so neither occupies a slot nor stalls. */
+  isFlushing: boolean
   /** True if the call was preempted, and its abort is pending. */
   isPreempted: boolean
 }
@@ -88,6 +91,7 @@ export interface OperationView {
  * is a pure state machine: events and time go in, effects come out.
  *
  * - A stalled pin frees its slot; if too many are stalled, a waiting pin preempts it, and it is requeued.
+ * - A pin that waits for a flush frees its slot too, so that many pins share one flush.
  * - Each preemption lengthens the next turn of a pin, but a new pin always gets the slot of the latest call soon.
  * - Failed operations are retried with backoff, and so are releases of content that has to be retained.
  * - While the IPFS node is unavailable nothing is started, and queued operations are shown as failed.
@@ -121,6 +125,7 @@ export class Operations {
   #latestPinCall: Call | undefined
   #preempting = 0
   #stalled = 0
+  #flushing = 0
   /** Caches {@link Operations.#nextTimeout}. Cleared by each change of a call. */
   #timeout: { readonly at: number; readonly isCrowded: boolean; readonly hasNew: boolean } | undefined
   #open = false
@@ -236,6 +241,9 @@ export class Operations {
         break
       case 'progress':
         this.#progress(event.operation, event.blocks, now)
+        break
+      case 'flushing':
+        this.#onFlushing(event.operation, now)
         break
       case 'settled':
         this.#settle(event, now)
@@ -403,6 +411,14 @@ export class Operations {
     if (this.#operations.get(operation.key) === operation) this.#endRetry(call.operation)
   }
 
+  #onFlushing(operation: Operation, now: StepContext): void {
+    const call = this.#calls.get(operation.key)
+    if (call?.operation !== operation || call.isFlushing) return
+    this.#progress(operation, 0, now)
+    call.isFlushing = true
+    this.#flushing++
+  }
+
   #markStalled(now: StepContext): void {
     for (const call of this.#calls.values()) {
       if (now.ms < this.#stallsAt(call)) continue
@@ -412,15 +428,16 @@ export class Operations {
   }
 
   /** Time at which a call counts as stalled; Infinity if it is already stalled, or is not a pin. */
-  #stallsAt({ operation, isStalled, hasProgress, progressAt }: Call): number {
-    if (operation.kind !== 'pin' || isStalled) return Infinity
+  #stallsAt({ operation, isStalled, isFlushing, hasProgress, progressAt }: Call): number {
+    if (operation.kind !== 'pin' || isStalled || isFlushing) return Infinity
     return progressAt + (hasProgress ? PROGRESS_TIMEOUT : this.#stallTimeout.milliseconds)
   }
 
-  /** Maximum number of calls, including stalled ones. */
+  /** Maximum number of calls, including stalled and flushing ones. */
   #slotsOf(lane: Lane): number {
     if (lane !== this.#pins) return lane.slots
-    return Math.min(MAX_OVERCOMMIT * lane.slots, lane.slots + STARTS_PER_STALLED_PIN * this.#stalled)
+    const fetching = Math.min(MAX_OVERCOMMIT * lane.slots, lane.slots + STARTS_PER_STALLED_PIN * this.#stalled)
+    return fetching + Math.min(this.#flushing, MAX_FLUSHING_PINS)
   }
 
   /** Preempts stalled pins, one for each waiting pin that has no slot. */
@@ -437,7 +454,7 @@ export class Operations {
   /** Time at which a call is preempted if it stays stalled; Infinity if all waiting pins have a slot. */
   #preemptedAt(call: Call): number {
     const { operation, isPreempted, hasProgress, progressAt } = call
-    if (operation.kind !== 'pin' || isPreempted) return Infinity
+    if (operation.kind !== 'pin' || isPreempted || call.isFlushing) return Infinity
     if (this.#operations.get(operation.key) !== operation) return Infinity
     if (!this.#isCrowded) return Infinity
     // Only the latest call gets the shortest timeout when a new pin waits. The earlier calls keep their long timeouts,
@@ -468,6 +485,7 @@ export class Operations {
       progressAt: now.ms,
       hasProgress: false,
       isStalled: false,
+      isFlushing: false,
       isPreempted: false
     }
     this.#calls.set(operation.key, call)
@@ -485,6 +503,7 @@ export class Operations {
     this.#calls.delete(operation.key)
     this.#lane(operation).running--
     if (call.isPreempted) this.#preempting--
+    if (call.isFlushing) this.#flushing--
     if (call.isStalled) this.#stalled--
     if (error === undefined || isRetained) this.#onSuccess(call, now)
     else if (isOutage && this.#open) this.#openBreaker(error, now)

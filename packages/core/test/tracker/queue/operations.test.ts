@@ -121,6 +121,16 @@ class Script {
 }
 
 describe('Operations', () => {
+  it('starts the next pin while one waits for a flush, and never preempts that one', () => {
+    const script = new Script().ask('pin', 'a', 'b', 'c')
+    script.step({ type: 'flushing', operation: script.running.get('pin a')! })
+    expect(script.statuses()).toEqual({ a: 'pinning', b: 'pinning', c: 'pin_queued' })
+    script.settle('pin a')
+    expect(script.statuses()).toEqual({ b: 'pinning', c: 'pin_queued' })
+    script.step({ type: 'flushing', operation: script.running.get('pin b')! })
+    expect(script.ask('pin', 'd', 'e').pass(10 * PROGRESS_TIMEOUT).log).not.toContain('abort pin b')
+  })
+
   it('starts operations up to the limit, and queues the others', () => {
     const script = new Script({ concurrentPins: 2 }).ask('pin', 'a', 'b', 'c')
     expect(script.statuses()).toEqual({ a: 'pinning', b: 'pinning', c: 'pin_queued' })
