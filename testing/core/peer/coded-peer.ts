@@ -143,7 +143,8 @@ const FACTORS = { replicationFactorMin: 2, replicationFactorMax: 3 }
 
 function metricOf(name: string, peer: PeerId): Metric {
   const now = BigInt(Date.now()) * 1_000_000n
-  const value = name === 'freespace' ? '1000000' : name === 'ping' ? JSON.stringify(WRITER) : 'default'
+  const value =
+    name === 'freespace' ? '1000000' : name === 'ping' ? JSON.stringify({ ...WRITER, ipfs_durable: true }) : 'default'
   const weight = name === 'freespace' ? 1_000_000n : 0n
   const expire = now + 60_000_000_000n
   return { name, peer, value, expire, valid: true, weight, partitionable: name === 'tag:group', receivedAt: now }

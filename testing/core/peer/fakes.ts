@@ -242,7 +242,12 @@ export class TestPeer {
       peerId: PEER,
       ping: async (signal) => {
         await identity.refresh(signal).catch(() => {})
-        return formatPing({ peername, ipfsId: identity.last.id, ipfsAddresses: identity.last.addresses })
+        return formatPing({
+          peername,
+          ipfsId: identity.last.id,
+          ipfsAddresses: identity.last.addresses,
+          isDurable: true
+        })
       },
       informers: informersOf({ disk: {}, tags: { tags: { group: 'default' } }, pinqueue: {} }, { ipfs, tracker })
     })

@@ -114,3 +114,9 @@ export const NEIGHBOR_BACKOFF = {
 
 /** The maximum number of followers that wait for a dial, because they share a pin with this peer. */
 export const MAX_WANTED_HOLDERS = 64
+
+/**
+ * Milliseconds after which a replica that nobody flushes counts as on disk. Linux writes changes back after about 35
+ * seconds.
+ */
+export const SETTLING_TIME = 60_000

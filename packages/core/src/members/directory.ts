@@ -12,6 +12,8 @@ import { pingOf } from './metrics.ts'
 import type { ClusterMetrics } from './metrics.ts'
 import type { PeerTrust } from './peer-row.ts'
 import type { PeerTable } from './peer-table.ts'
+import { SettlingReplicas } from './settling-replicas.ts'
+import type { SettlingComponents } from './settling-replicas.ts'
 import { limitUntrusted } from './untrusted-member.ts'
 import type { Facts } from './trust/facts.ts'
 import type { Recipients } from './trust/recipients.ts'
@@ -40,6 +42,9 @@ export interface PeerDirectory {
   readonly isRefusedBy: (peer: PeerId) => boolean
   /** False for a peer that uses Kubo or is down. */
   readonly hasEmbeddedNode: (peer: PeerId) => boolean
+  /** True if the blocks of a peer are on disk when it reports a pin. False for a peer that does not declare that. */
+  readonly isDurable: (peer: PeerId) => boolean
+  readonly settling: SettlingReplicas
   /** True for a trusted peer that can rebuild shards. */
   readonly canRebuild: (peer: PeerId) => boolean
   /** Last known name of a peer, even if it is down or revoked; empty if it has none. */
@@ -62,11 +67,12 @@ export interface DirectoryComponents {
   facts: Pick<Facts, 'current'>
   peerTable: Pick<PeerTable, 'get' | 'up' | 'peername'>
   recipients: Recipients
+  events: SettlingComponents['events']
 }
 
 /** @param local - returns this peer, which is created last */
 export function peerDirectory(
-  { peerId, logger, network, consensus, metrics, facts, peerTable, recipients }: DirectoryComponents,
+  { peerId, logger, network, consensus, metrics, facts, peerTable, recipients, events }: DirectoryComponents,
   local: () => Member,
   init: { pinOnlyOnUntrustedPeers?: boolean | undefined }
 ): PeerDirectory {
@@ -78,8 +84,14 @@ export function peerDirectory(
   const isTrusted = (peer: PeerId): boolean => peer === peerId || consensus.isTrusted(peer)
   const isTrustedToStore = storageTrust(isTrusted, init)
   const peername = (peer: PeerId): string => pingOf(metrics, peer).peername || peerTable.peername(peer)
+  const isDurable = (peer: PeerId): boolean => {
+    const ping = pingOf(metrics, peer)
+    return ping.ipfsNetwork !== undefined || ping.isDurable === true
+  }
   return {
     peerId,
+    isDurable,
+    settling: new SettlingReplicas({ isDurable, events }),
     hasEmbeddedNode: (peer) => pingOf(metrics, peer).ipfsNetwork !== undefined,
     trustOf: (peer) => peerTable.get(peer).trust,
     isExposed: (peer) => recipients.refusalOf(peer) !== undefined,

@@ -4,12 +4,13 @@ import type { IpfsConnector } from '../ipfs/interface.ts'
 
 /** The last known identity of the IPFS node, also while the node is unavailable. */
 export class IpfsIdentity {
-  readonly #ipfs: Pick<IpfsConnector, 'id' | 'hasSwarmKey'>
+  readonly #ipfs: Pick<IpfsConnector, 'id' | 'hasSwarmKey' | 'durability'>
   #last: { id: PeerId; addresses: Multiaddr[] } = { id: '', addresses: [] }
   #isUp = false
   #hasSwarmKey = false
+  #isDurable = false
 
-  constructor(ipfs: Pick<IpfsConnector, 'id' | 'hasSwarmKey'>) {
+  constructor(ipfs: Pick<IpfsConnector, 'id' | 'hasSwarmKey' | 'durability'>) {
     this.#ipfs = ipfs
   }
 
@@ -26,6 +27,11 @@ export class IpfsIdentity {
   /** True if the node is Kubo, and has proven at the last query that it has a swarm key. */
   get hasSwarmKey(): boolean {
     return this.#isUp && this.#hasSwarmKey
+  }
+
+  /** True if the blocks of a pin are on disk when the pin ends, as far as the last query has shown. */
+  get isDurable(): boolean {
+    return this.#isDurable
   }
 
   /**
@@ -45,6 +51,15 @@ export class IpfsIdentity {
     } catch (err) {
       this.#isUp = false
       throw err
+    }
+  }
+
+  /** Queries the node for {@link isDurable}. The first query can take long, because it includes a flush. */
+  async refreshDurability(options?: AbortOptions): Promise<void> {
+    try {
+      this.#isDurable = (await this.#ipfs.durability?.(options)) !== 'unflushed'
+    } catch {
+      // A node that does not respond confirms no replica, so the last result stays.
     }
   }
 }

@@ -72,6 +72,8 @@ export interface PingValue {
   ipfsNetwork?: NodeNetwork | undefined
   /** True if the IPFS node is Kubo, and has proven that it has a swarm key. */
   hasSwarmKey?: boolean | undefined
+  /** True if a node that is not embedded has its blocks on disk when the peer reports a pin. */
+  isDurable?: boolean | undefined
   /** The members to which the peer sends no content. */
   refusedNodes?: RefusedNodes | undefined
   /** See `PeerHoldings.incarnation`. Go peers send none. */
@@ -97,6 +99,7 @@ export function formatPing(ping: PingValue): string {
     ...(ipfsAddresses.length > 0 && { ipfs_addresses: ipfsAddresses }),
     ipfs_network: ipfsNetwork,
     ...(ping.hasSwarmKey === true && { ipfs_swarm_key: true }),
+    ...(ping.isDurable === true && ipfsNetwork === undefined && { ipfs_durable: true }),
     refused_nodes: refusedNodes,
     incarnation,
     ...declaration
@@ -117,6 +120,7 @@ export function parsePing(text: string): PingValue {
       ipfsId: typeof ipfsId === 'string' && isPeerId(ipfsId) ? ipfsId : '',
       ipfsAddresses: Array.isArray(addresses) ? addresses.slice(0, MAX_PING_ADDRESSES).filter(isMultiaddr) : [],
       ...(value['ipfs_swarm_key'] === true && { hasSwarmKey: true }),
+      ...(value['ipfs_durable'] === true && { isDurable: true }),
       ipfsNetwork: readNetwork(value['ipfs_network']),
       refusedNodes: REFUSED_NODES.find((each) => each === value['refused_nodes']),
       incarnation: typeof incarnation === 'string' && INCARNATION.test(incarnation) ? incarnation : undefined,

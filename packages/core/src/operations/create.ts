@@ -173,6 +173,7 @@ export function createOperations(
   const aliases = new Aliases({
     peerId,
     livePeers: peers.livePeers,
+    isDurable: (peer) => peers.isDurable(peer) || !peers.isTrusted(peer),
     holders,
     holdings,
     content,

@@ -453,9 +453,11 @@ async function readPing(
   timeout: number,
   options: AbortOptions
 ): Promise<string> {
-  const refreshed = withDeadline(NODE_TIMEOUT, options.signal, (signal) => identity.refresh({ signal }))
+  const refreshed = withDeadline(NODE_TIMEOUT, options.signal, (signal) =>
+    Promise.all([identity.refresh({ signal }), identity.refreshDurability({ signal })])
+  )
   // A hung IPFS node must not delay the ping, or the peer itself would seem to be down.
   await withDeadline(timeout, options.signal, (signal) => abortable(refreshed, { signal })).catch(() => {})
-  const { last, hasSwarmKey } = identity
-  return formatPing({ ...labels, ipfsId: last.id, ipfsAddresses: last.addresses, hasSwarmKey })
+  const { last, hasSwarmKey, isDurable } = identity
+  return formatPing({ ...labels, ipfsId: last.id, ipfsAddresses: last.addresses, hasSwarmKey, isDurable })
 }

@@ -52,7 +52,13 @@ async function setUp(creator = SELF) {
   const records = new Records({ datastore, logger: nullLogger })
   const events = new EventBus<ClusterEvents>(() => {})
   const getBlock = jest.fn(async (cid: CID): Promise<Uint8Array> => cid.multihash.digest)
-  const world = { replicated: [A, B], writers: [OTHER, SELF], resolve: jest.fn(async (): Promise<CID> => A), getBlock }
+  const world = {
+    isDurable: true,
+    replicated: [A, B],
+    writers: [OTHER, SELF],
+    resolve: jest.fn(async (): Promise<CID> => A),
+    getBlock
+  }
   const pinOf = async (cid: CID) => emptyPin(cid)
   const log = nullLogger.forComponent('')
   const policies = new Policies(records, () => new Map())
@@ -85,6 +91,7 @@ async function setUp(creator = SELF) {
     ...base,
     peerId: creator,
     livePeers: () => world.writers,
+    isDurable: () => world.isDurable,
     holdings: { latest: () => holders, refresh: async () => holders },
     holders: { compare: async () => undefined, measure: () => Promise.reject(new Error('no blocks')) },
     content: { open: () => ({ getBlock: (cid) => world.getBlock(cid) }) },
@@ -116,6 +123,22 @@ function siteWith(rules: string): CID {
   ]
   return CID.createV1(dagPb.code, identity.digest(dagPb.encode({ Data: Uint8Array.of(8, 1), Links })))
 }
+
+it('prunes for a version whose blocks nobody flushes only after a minute', async () => {
+  const { world, deploy, table } = await setUp()
+  const first = siteWith('/a /i 200')
+  const second = siteWith('/b /i 200')
+  world.isDurable = false
+  world.replicated = [first, second]
+  await deploy(first, { retention: { keep: 1 } })
+  await advance(2 * MINUTE)
+  await deploy(second)
+  await advance(MINUTE / 2)
+  expect(table.history('www').current?.cid).toEqual(second)
+  expect(table.history('www').versions).toHaveLength(2)
+  await advance(2 * MINUTE)
+  expect(table.history('www').versions).toHaveLength(1)
+})
 
 it('never switches to a site that a gateway cannot serve', async () => {
   const { world, deploy, changes, table } = await setUp()

@@ -778,7 +778,7 @@ describe('the components of a cluster', () => {
       valid: true,
       weight: 0n,
       partitionable: false,
-      value: `{"peer_name":"peer0","ipfs_id":"${IPFS_ID}","ipfs_addresses":["/ip4/10.1.2.3/tcp/4001/p2p/${IPFS_ID}"]}`
+      value: `{"peer_name":"peer0","ipfs_id":"${IPFS_ID}","ipfs_addresses":["/ip4/10.1.2.3/tcp/4001/p2p/${IPFS_ID}"],"ipfs_durable":true}`
     })
     expect(peer.cluster.metrics.latest('freespace')[0]).toMatchObject({ value: '4000', weight: 4000n })
     expect(peer.cluster.metrics.latest('tag:group')[0]).toMatchObject({

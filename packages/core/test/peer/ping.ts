@@ -1,7 +1,7 @@
 import type { Metric, PeerId } from '@ipfs-cluster/api'
 
-/** A valid ping without a value. */
-export function pingFrom(peer: PeerId): Metric {
-  const common = { value: '', weight: 0n, partitionable: false, valid: true, receivedAt: 0n }
+/** A valid ping, by default without a value. */
+export function pingFrom(peer: PeerId, value = ''): Metric {
+  const common = { value, weight: 0n, partitionable: false, valid: true, receivedAt: 0n }
   return { ...common, name: 'ping', peer, expire: 0n }
 }

@@ -139,6 +139,8 @@ export interface MemberCalls extends TagSource {
    * @throws ClusterError `ERR_NOT_TRUSTED` if the peer does not trust this peer
    */
   hasContent(peer: PeerId, cid: CID, options?: MemberStatusOptions): Promise<boolean>
+  /** True if a verification by {@link hasContent} waits for the blocks on one of these peers to reach its disk. */
+  isSettling(cid: CID, peers: readonly PeerId[]): boolean
   /** Status of a pin on a peer. */
   statusOn(peer: PeerId, cid: CID, options: AbortOptions): Promise<PinInfo>
   /** Pins that a peer failed to pin. */

@@ -1,4 +1,5 @@
 import { isHeld, TrackerStatusBits } from '@ipfs-cluster/api'
+import type { PeerId, PinInfo } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -39,7 +40,8 @@ export function memberCalls({ peers, consensus, metrics, trust, finder }: Member
     },
     ids: (options) => member(peerId).peers(options),
     repoStat: (peer, options) => member(peer).repoStat(options),
-    hasContent: (peer, cid, options) => hasContent(member(peer), cid, options),
+    hasContent: (peer, cid, options) => hasContent(peers, peer, cid, options),
+    isSettling: (cid, holders) => peers.settling.isSettling(cid, holders),
     statusOn: (peer, cid, options) =>
       member(peer).status(cid, { signal: withTimeout(OVERVIEW_TIMEOUT, options.signal) }),
     neighbours: (pin, options) => finder.neighbours(pin, options),
@@ -47,12 +49,16 @@ export function memberCalls({ peers, consensus, metrics, trust, finder }: Member
   }
 }
 
-async function hasContent(member: Member, cid: CID, options: MemberStatusOptions = {}): Promise<boolean> {
+async function hasContent(
+  { member, settling }: PeerDirectory,
+  peer: PeerId,
+  cid: CID,
+  { proof = 'sample', ...options }: MemberStatusOptions = {}
+): Promise<boolean> {
+  const query = (): Promise<PinInfo> =>
+    member(peer).status(cid, { proof, signal: withTimeout(MEMBER_TIMEOUT, options.signal) })
   try {
-    const info = await member.status(cid, {
-      proof: options.proof ?? 'sample',
-      signal: withTimeout(MEMBER_TIMEOUT, options.signal)
-    })
+    const info = await (proof === 'verification' ? settling.status(peer, cid, query) : query())
     return isHeld(info, { toleratesLoss: true })
   } catch (err) {
     options.signal?.throwIfAborted()

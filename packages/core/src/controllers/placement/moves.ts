@@ -98,6 +98,7 @@ export class Moves implements Controller {
     const isConfirmed = await this.#isConfirmed(pin, step, policy, options)
     if (!isConfirmed && !isStalled && !this.#refusing.has(step.to)) return false
     const allocations = pin.allocations ?? []
+    if (!isConfirmed && age < Infinity && this.#components.isSettling(pin.cid, allocations)) return false
     const kept = allocations.filter((peer) => peer !== (isConfirmed ? step.from : step.to))
     const changed = { ...pin, ...(isConfirmed && factorsAfter(pin, step, policy, kept)) }
     const isEnough = kept.length >= Math.max(1, changed.replicationFactorMin)

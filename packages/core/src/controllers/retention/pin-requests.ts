@@ -254,7 +254,7 @@ async function removeIfEnded(
   const pin = await state.get(replacedBy, { signal })
   if (pin === undefined) return 'wait'
   const replicas = placements.replicasFor(successor, pin)
-  if ((await confirmations.confirm(pin, { signal, replicas })) !== undefined) return 'wait'
+  if ((await confirmations.confirm(pin, { signal, replicas, needsDurable: true })) !== undefined) return 'wait'
   if (!(await removalGate.allows({ signal }))) return 'wait'
   if (!(await successors()).some((each) => each.failure === '')) return 'wait'
   await requests.update(request, (current) => (replacedBy.equals(current.replacedBy) ? undefined : current))

@@ -56,7 +56,7 @@ export function replacementController(components: ReplacementComponents): Contro
         throw new Error('the replacements form a cycle. Pin the CID that you want to keep again')
       further = controlOf(await state.get(further.cid, options)).replacedBy
     }
-    return (await confirmations.confirm(next, options))?.reason
+    return (await confirmations.confirm(next, { ...options, needsDurable: true }))?.reason
   }
 
   async function whyCanceled(pin: Pin, { to, hasLostSuccessor }: PendingReplacement): Promise<string | undefined> {

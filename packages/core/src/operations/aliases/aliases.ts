@@ -90,6 +90,7 @@ const MAX_EXPLAINED = 12
 
 export interface AliasesComponents extends VersionCostsComponents, ActivationComponents {
   peerId: PeerId
+  isDurable: (peer: PeerId) => boolean
   holdings: Pick<ClusterHoldings, 'latest' | 'refresh'>
   users: Pick<Users, 'get' | 'find' | 'publicKeys'>
   requests: Pick<PinRequests, 'put' | 'update' | 'remove'>

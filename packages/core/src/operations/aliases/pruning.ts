@@ -1,16 +1,19 @@
 import { Time } from '@ipfs-cluster/api'
-import type { AliasRules, RetentionChanges } from '@ipfs-cluster/api'
+import type { AliasRules, PeerId, RetentionChanges } from '@ipfs-cluster/api'
 import type { Change } from '@ipfs-cluster/merkle-crdt'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { REMOVED_VERSIONS, removedVersionKey, VERSION_NUMBERS } from '../../consensus/records/index.ts'
 import type { Records } from '../../consensus/records/index.ts'
+import { SETTLING_TIME } from '../../members/defaults.ts'
 import type { RemovalGate } from '../../members/removal-gate.ts'
+import type { PinState } from '../../state/index.ts'
 import type { PinRequests } from '../requests/index.ts'
 import type { AliasTable } from './alias-table.ts'
 import type { VersionCosts } from './costs.ts'
 import { withoutRules } from './deployment.ts'
 import { orphanedBy } from './forks.ts'
-import { isLive, isVersion, withTag } from './version.ts'
+import type { History } from './history.ts'
+import { isLive, isReady, isVersion, withTag } from './version.ts'
 import type { Version } from './version.ts'
 
 export interface PruningComponents {
@@ -19,6 +22,10 @@ export interface PruningComponents {
   costs: Pick<VersionCosts, 'rebase'>
   requests: Pick<PinRequests, 'update' | 'remove'>
   removalGate: Pick<RemovalGate, 'allows' | 'now'>
+  state: Pick<PinState, 'get'>
+  livePeers: () => readonly PeerId[]
+  /** See `PeerDirectory.isDurable`. */
+  isDurable: (peer: PeerId) => boolean
 }
 
 /** The only code that removes versions. Aliases are identified by their full names. */
@@ -52,7 +59,7 @@ export class Pruning {
     if (lowered !== undefined) await this.#lower(name, lowered)
     const now = removalGate.now()
     const history = table.history(name)
-    const obsolete = history.obsolete(now)
+    const obsolete = await this.#removable(history, now, options)
     await costs.rebase(history, history.without(obsolete), options)
     await this.#supersedeParents(name, obsolete)
     await records.change(await this.#keepNumbers(name, obsolete))
@@ -100,6 +107,22 @@ export class Pruning {
     // The published version goes last, so that an interruption cannot publish an older one.
     await requests.remove(versions.filter((version) => version !== published))
     await requests.remove(versions)
+  }
+
+  /** Returns the obsolete versions, except those that only a version with settling replicas has made obsolete. */
+  async #removable(history: History, now: number, options: AbortOptions): Promise<Version[]> {
+    const { state, livePeers, isDurable } = this.#components
+    const obsolete = history.obsolete(now)
+    const settling: Version[] = []
+    for (const version of history.versions) {
+      if (!isReady(version) || Math.abs(now - version.alias.readyAt.toMilliseconds()) >= SETTLING_TIME) continue
+      const allocations = (await state.get(version.cid, options))?.allocations ?? []
+      const holders = livePeers().filter((peer) => allocations.length === 0 || allocations.includes(peer))
+      if (!holders.every(isDurable)) settling.push(version)
+    }
+    if (settling.length === 0) return obsolete
+    const unneeded = new Set(history.without(settling).obsolete(now))
+    return obsolete.filter((version) => unneeded.has(version))
   }
 
   async #supersedeParents(name: string, removed: readonly Version[]): Promise<void> {

@@ -1,5 +1,5 @@
 import { cidToText, isHeld, obstaclesOf, peersWith, replicasOf, shortfallOf, verdictOf } from '@ipfs-cluster/api'
-import type { EvidenceOptions, PeerId, Pin, Replica, ReportedPin, Verdict } from '@ipfs-cluster/api'
+import type { EvidenceOptions, PeerId, Pin, PinInfo, Replica, ReportedPin, Verdict } from '@ipfs-cluster/api'
 import { isRefusal } from '@ipfs-cluster/gorpc'
 import { messageOf, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -10,6 +10,7 @@ import type { ReleaseCheck } from '../../tracker/index.ts'
 import { isPinnedEverywhere } from '../../state/index.ts'
 import { MEMBER_TIMEOUT } from '../../members/defaults.ts'
 import type { Member, Proof } from '../../members/member.ts'
+import type { SettlingReplicas } from '../../members/settling-replicas.ts'
 import { rolesOf } from '../../members/status/counted-peers.ts'
 import type { RoleSources } from '../../members/status/counted-peers.ts'
 import type { MetaPinSources } from '../../content/meta-pins.ts'
@@ -30,6 +31,8 @@ export interface Unconfirmed {
   readonly isRefused: boolean
   /** True if a peer has tried to pin the content, and failed. @default false */
   readonly hasError?: boolean
+  /** True if a complete replica counts only after a wait. @default false */
+  readonly isSettling?: boolean
 }
 
 type PeerMap = Record<PeerId, ReportedPin['peerMap'][PeerId] & { readonly isRefused?: boolean }>
@@ -48,6 +51,8 @@ export interface ConfirmOptions extends AbortOptions, EvidenceOptions {
    * @default 'sample'
    */
   proof?: Proof
+  /** True if a removal follows at once, so that settling replicas do not count. @default true for a `verification` */
+  needsDurable?: boolean
   /** ID of the IPFS node that is about to unpin the content. @default none */
   releasingNode?: string | undefined
 }
@@ -57,6 +62,7 @@ export interface ConfirmationsComponents extends MetaPinSources, RoleSources {
   livePeers(): readonly PeerId[]
   member(peer: PeerId): Pick<Member, 'status'>
   accepted: Pick<AcceptedPins, 'onStatus'>
+  settling: Pick<SettlingReplicas, 'status' | 'isSettling'>
   /** Name of a peer for messages. */
   nameOf(peer: PeerId): string
 }
@@ -110,7 +116,14 @@ export class Confirmations {
     }
     const isRefused = Object.values(peerMap).some((each) => each.isRefused === true)
     const hasError = peersWith(verdict, 'missing').length > 0
-    return { reason: shortfallOf(verdict), state: verdict.state, isRefused, ...(hasError && { hasError }) }
+    const isSettling = this.#components.settling.isSettling(pin.cid, Object.keys(peerMap))
+    return {
+      reason: shortfallOf(verdict),
+      state: verdict.state,
+      isRefused,
+      ...(hasError && { hasError }),
+      ...(isSettling && { isSettling })
+    }
   }
 
   /** The verdict on a pin that is not sharded, given the statuses of its peers. */
@@ -137,23 +150,33 @@ export class Confirmations {
       const result = pin?.type === 'shard-pin' ? await this.confirm(pin, options) : unconfirmed('not pinned', 'pending')
       return result && { ...result, reason: `shard ${cidToText(shard)}: ${result.reason}` }
     }
+    // All shards settle at the same time, so a settling one does not end the queries.
+    let settling: Unconfirmed | undefined
     try {
       const shards = shardsOfClusterDag(this.#components, clusterDag.cid, options)
-      for await (const result of pMapIterable(shards, confirmShard, { concurrency: SHARDS_AT_ONCE }))
-        if (result !== undefined) return result
+      for await (const result of pMapIterable(shards, confirmShard, { concurrency: SHARDS_AT_ONCE })) {
+        if (result !== undefined && result.isSettling !== true) return result
+        settling ??= result
+      }
     } catch (err) {
       options.signal?.throwIfAborted()
       return unconfirmed(messageOf(err), 'unknown')
     }
-    return this.confirm(clusterDag, options)
+    return (await this.confirm(clusterDag, options)) ?? settling
   }
 
   async #query({ peer, isTrusted }: Replica, cid: CID, options: ConfirmOptions): Promise<PeerMap[PeerId]> {
     try {
       const member = this.#components.member(peer)
-      const { proof = 'sample' } = options
-      const info = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) => member.status(cid, { proof, signal }))
-      if (info.cid.equals(cid)) this.#components.accepted.onStatus(pinKey(cid), peer, info)
+      const { proof = 'sample', needsDurable = proof === 'verification' } = options
+      const query = async (): Promise<PinInfo> => {
+        const status = await withDeadline(MEMBER_TIMEOUT, options.signal, (signal) =>
+          member.status(cid, { proof, signal })
+        )
+        if (status.cid.equals(cid)) this.#components.accepted.onStatus(pinKey(cid), peer, status)
+        return status
+      }
+      const info = await (needsDurable ? this.#components.settling.status(peer, cid, query) : query())
       // An untrusted peer could report progress forever, so only the progress of trusted peers counts.
       if (isTrusted && !isHeld(info, options)) options.onProgress?.(peer, info.detail?.blocks ?? 0)
       return info.cid.equals(cid) ? info : { ...DOWN, error: 'returned the status of another CID' }

@@ -361,6 +361,7 @@ export class Simulation {
           return able.slice(0, pin.replicationFactorMax)
         }
       },
+      isSettling: () => false,
       hasContent: async (peer, cid) => {
         this.queried.push(peer)
         // Other tasks run until the reply arrives.

@@ -110,6 +110,7 @@ class Cluster {
         holdings,
         coordination: testCoordination(COORDINATOR),
         consensus: { ...base.consensus, leader: COORDINATOR },
+        isSettling: () => false,
         hasContent: async (id) => online.has(id),
         repoStat: async (id) => ({ repoSize: this.allocations.includes(id) ? 10n : 0n, storageMax: 1000n })
       })

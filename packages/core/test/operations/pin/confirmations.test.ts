@@ -3,11 +3,14 @@ import type { PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
 import { FakeIpfsNode, TestPeer } from '@ipfs-cluster/testing/core/peer/fakes'
 import { FakeState, OTHER_PEER, PEER, testCid, testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { until } from '@ipfs-cluster/testing/until'
-import { beforeEach, describe, expect, it } from '@jest/globals'
+import { EventBus } from '@ipfs-cluster/runtime'
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { withRemovalLease, removalLease, withConvertedPins } from '../../../src/state/child-pin-metadata.ts'
 import { storageTrust, withChosenPeers } from '../../../src/allocation/allocator/index.ts'
+import type { ClusterEvents } from '../../../src/members/events.ts'
+import { SettlingReplicas } from '../../../src/members/settling-replicas.ts'
 import { Confirmations, releaseCheck } from '../../../src/operations/pin/confirmations.ts'
 import { cborBlock } from '@ipfs-cluster/dag'
 import { pingFrom } from '../../peer/ping.ts'
@@ -21,6 +24,9 @@ let asked: PeerId[]
 /** Answers by peer. All other peers return `pinned`. */
 let answers: Record<PeerId, Partial<PinInfo> | Error>
 let confirmations: Confirmations
+/** The peers whose blocks nobody flushes. */
+let unflushed: PeerId[]
+let events: EventBus<ClusterEvents>
 
 beforeEach(() => {
   state = new FakeState()
@@ -28,8 +34,11 @@ beforeEach(() => {
   live = ['a', 'b', 'c', 'follower']
   asked = []
   answers = {}
+  unflushed = []
+  events = new EventBus()
   confirmations = new Confirmations({
     accepted: { onStatus() {} },
+    settling: new SettlingReplicas({ isDurable: (peer) => !unflushed.includes(peer), events }),
     state,
     ipfs,
     livePeers: () => live,
@@ -148,6 +157,57 @@ it('confirms a pin for every peer by one replica on a trusted peer', async () =>
   expect(await reasonOf(pin)).toBe('0 of 1 replicas (A: pinning)')
 })
 
+describe('a replica that nobody flushes', () => {
+  const pin = allocated(1, ['a'])
+  const release = (released = pin): Promise<string | undefined> =>
+    releaseCheck(confirmations, undefined)(released, { retainedFor: 0 })
+  let now: number
+
+  beforeEach(() => {
+    unflushed = ['a']
+    now = 0
+    jest.spyOn(performance, 'now').mockImplementation(() => now)
+  })
+  afterEach(() => void jest.restoreAllMocks())
+
+  it('counts at once for a client, and after a minute for a release', async () => {
+    expect(await reasonOf(pin)).toBeUndefined()
+    expect(await release()).toContain('may not be on disk yet')
+    now = 59_000
+    expect(await release()).toContain('may not be on disk yet')
+    now = 60_000
+    expect(await release()).toBeUndefined()
+  })
+
+  it('delays no release that durable replicas justify', async () => {
+    expect(await release(allocated(1, ['a', 'b']))).toBeUndefined()
+  })
+
+  it.each(['is incomplete', 'is unreachable', 'has moved away'])('waits again after it %s', async (event) => {
+    await release()
+    if (event === 'has moved away') events.emit('pin:put', { pin: allocated(1, ['b']) })
+    else {
+      answers.a = event === 'is incomplete' ? { status: 'pinning' } : new Error('stream reset')
+      await release()
+    }
+    answers = {}
+    now = 60_000
+    expect(await release()).toContain('may not be on disk yet')
+  })
+
+  it('waits for all shards of a pin at the same time', async () => {
+    const shards = Array.from({ length: 30 }, (_, i) => testCid(100 + i))
+    const block = cborBlock({ ...shards })
+    await ipfs.putBlocks([block])
+    state.put({ ...allocated(1, ['a'], block.cid), type: 'clusterdag-pin', reference: pin.cid })
+    for (const cid of shards) state.put({ ...allocated(1, ['a'], cid), type: 'shard-pin' })
+    const sharded = testPin(pin.cid, { type: 'meta-pin', reference: block.cid })
+    expect(await release(sharded)).toContain('may not be on disk yet')
+    now = 60_000
+    expect(await release(sharded)).toBeUndefined()
+  })
+})
+
 describe('a sharded pin', () => {
   const shards = [testCid(11), testCid(12)] as const
   const block = cborBlock({ ...shards })
@@ -248,7 +308,11 @@ describe('releaseCheck', () => {
 
 it('keeps both replicas if two peers each allocate a pin to the other, until they agree', async () => {
   // Both test peers have the ID `PEER`, and address the other one as `OTHER_PEER`.
-  const metrics = { latest: () => [pingFrom(OTHER_PEER)], names: () => ['ping'], alerts: () => [] }
+  const metrics = {
+    latest: () => [pingFrom(OTHER_PEER, '{"ipfs_durable":true}')],
+    names: () => ['ping'],
+    alerts: () => []
+  }
   const peers: TestPeer[] = [1, 0].map(
     (other) => new TestPeer({ metrics, network: { member: () => peers[other]!.useCases.local } })
   )
