@@ -48,6 +48,7 @@ needs('kubo', 'namespaces').describe('the denylist of Kubo', () => {
     await until(async () => (await peer.ctl('status', '--filter', 'error')).stdout.includes(denied))
     for (const command of ['status', `status ${denied}`, `status --why ${denied}`])
       expect((await peer.ctl(...command.split(' '))).stdout).toContain(`ipfs-cluster-ctl recover ${denied}`)
+    expect((await peer.ctl('health', 'checks')).stdout).toContain('pins or unpins are failing')
     await add('new', '--wait')
     for (const command of ['recover', 'safety', `verify ${other}`]) await ctl(peer, command)
 
@@ -55,14 +56,18 @@ needs('kubo', 'namespaces').describe('the denylist of Kubo', () => {
     expect(await peer.ctl('pin', 'add', '--wait', absent)).toMatchObject({
       stderr: expect.stringContaining('denylist')
     })
-    await ctl(peer, 'ipfs gc')
+    // Neither do CIDs that Kubo rejects: with MD5, with a short digest, and with an inline block that is malformed.
+    const rejected = ['bafk5kaiqaaaaaaaaaaaaaaaaaaaaaaaaa4', 'bafkrebg6vw7o6', 'bafyaaaybaibq']
+    for (const cid of rejected) expect((await peer.ctl('pin', 'add', '--wait', cid)).code).toBe(1)
+    expect(await ctl(peer, 'ipfs gc')).not.toContain('ERROR')
+    for (const cid of rejected) await ctl(peer, ['pin', 'rm', '--wait', cid])
     await ctl(peer, ['pin', 'rm', '--wait', absent])
 
     expect((await peer.ctl('trash', 'empty', '--force')).code).not.toBe(0)
     expect(await inKubo()).not.toContain(removed)
     for (const cid of [denied, denied, trashed]) {
       const { code, stdout, stderr } = await peer.ctl('denylist', 'add', '--unpin', cid)
-      expect([code, stdout]).toEqual([2, `Denied ${cid}.\n`])
+      expect([code, stdout]).toEqual([1, `Denied ${cid}.\n`])
       expect(stderr).toContain(`ipfs-cluster-ctl recover ${cid}`)
     }
 

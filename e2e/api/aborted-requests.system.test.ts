@@ -81,7 +81,13 @@ const VARIANTS: Readonly<Record<string, readonly (Pick<Call, 'file' | 'json'> & 
 const UNMARKED = ['/ipfs/gc', '/events', '/api/v0/repo/gc', '/api/v0/pin/add']
 
 /** Requests that have nothing to work on in this cluster. */
-const REFUSED: string[] = []
+const REFUSED = [
+  '/backup/restore',
+  '/erasure/{cid}/convert',
+  '/erasure/{cid}/repair',
+  '/users/site',
+  '/users/site/tokens'
+]
 
 /** Commands that the proxy relays to Kubo. */
 const RELAYED: Call[] = [

@@ -1,6 +1,6 @@
-import { list, text } from '../json/codec.ts'
+import { absentable, list, text } from '../json/codec.ts'
 import { cid, time } from '../json/kinds.ts'
-import { field, storedStruct, struct } from '../json/struct.ts'
+import { field, optional, storedStruct, struct } from '../json/struct.ts'
 import type { Infer } from '../json/struct.ts'
 
 /** An entry of the cluster's denylist. It applies to all CIDs with the same multihash. */
@@ -22,5 +22,7 @@ export const DenyResult = struct('DenyResult', {
   /** Pins of the content that were removed from the pinset. Their status shows whether the peers have unpinned them. */
   unpinned: field('unpinned', list(cid)),
   /** Pins of the content that remain. Pins that only contain the content are not listed. */
-  pinned: field('pinned', list(cid))
+  pinned: field('pinned', list(cid)),
+  /** One message for each peer that may still keep the content in its trash. The peers keep trying. */
+  errors: optional('errors', absentable(list(text)))
 })

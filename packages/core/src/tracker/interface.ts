@@ -21,7 +21,7 @@ export interface StatusCounts {
 export interface OperationTotals {
   /** Queued and running operations, including an estimate of the pins that wait in the pinset. */
   inProgress: number
-  /** Failed operations that wait for a retry. */
+  /** Failed operations that wait for a retry, and pins whose CID the IPFS node refuses. */
   failed: number
   /** Pins that are allocated to other peers, and kept until those peers have confirmed their replicas. */
   retained: number

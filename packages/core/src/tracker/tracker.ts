@@ -285,7 +285,8 @@ export class StatelessTracker implements PinTracker {
     const { pin, unpin } = counts
     const deferred = this.#requeue.isPending ? this.#settledCounts.missing : 0
     const inProgress = deferred + pin.queued + pin.running + unpin.queued + unpin.running
-    return { inProgress, failed: pin.error + unpin.error, retained: retained.size }
+    const failed = pin.error + unpin.error + this.#ipfsPinset.refused.size
+    return { inProgress, failed, retained: retained.size }
   }
 
   async holdings({ isNodeNew = false, ...options }: AbortOptions & { isNodeNew?: boolean } = {}): Promise<Holdings> {
@@ -412,6 +413,7 @@ export class StatelessTracker implements PinTracker {
       refused = refusedInfo(pin, this.#source(), message)
     }
     const held = await this.#components.ipfs.pinStatus(pin, { ...options, onRefused })
+    if (refused === undefined && this.#ipfsPinset.refused.size > 0) this.#ipfsPinset.refused.delete(cidToText(pin.cid))
     return refused ?? ipfsInfo(pin, this.#source(), held)
   }
 

@@ -1,5 +1,8 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
+import { IDENTITY, isAllowedHash, MIN_DIGEST_BYTES } from '@ipfs-cluster/dag'
+import { linksOf } from '@ipfs-cluster/dag/read'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import pMap from 'p-map'
 import { PARALLEL_CALLS } from '../ipfs/defaults.ts'
 import type { IpfsConnector } from '../ipfs/interface.ts'
@@ -69,14 +72,27 @@ export async function storedWithoutPin<T extends { readonly key: string }>(
   // pinned again, and would stop all collections.
   const mayBeWanted = (err: unknown): boolean =>
     readFailureOf(err) !== 'missing' && !(err instanceof KuboError && readFailureOf(err) === 'denied')
-  const hasRoot = ({ key }: T): Promise<boolean> =>
-    ipfs.getBlock(pinKeyToCid(key), { ...options, isLocal: true }).then(Boolean, mayBeWanted)
+  const hasRoot = async ({ key }: T): Promise<boolean> => {
+    const cid = pinKeyToCid(key)
+    return canHaveBlocks(cid) && ipfs.getBlock(cid, { ...options, isLocal: true }).then(Boolean, mayBeWanted)
+  }
   const isStored = await pMap(entries, hasRoot, { ...options, concurrency: PARALLEL_CALLS })
   const stored = new Map(entries.filter((_, i) => isStored[i]).map((entry) => [cidTextOfKey(entry.key), entry]))
   for (const type of ['recursive', 'direct'] as const)
     for (const cid of await ipfs.findPins(type, [...stored.keys()], { ...options, incomplete: true }))
       stored.delete(cid)
   return [...stored.values()]
+}
+
+/** False if no node stores a block of this DAG: its hash is refused, or its root is inline and has no links. */
+function canHaveBlocks(cid: CID): boolean {
+  const { code, size, digest } = cid.multihash
+  if (code !== IDENTITY) return isAllowedHash(code) && size >= MIN_DIGEST_BYTES
+  try {
+    return Array.from(linksOf(cid, digest)).length > 0
+  } catch {
+    return false
+  }
 }
 
 /** @param reason - a relative clause about the pin, and the next step */

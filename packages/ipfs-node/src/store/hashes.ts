@@ -1,5 +1,14 @@
 import { subtle } from 'node:crypto'
-import { digestByCode, HASH_CODES, HASH_NAMES, IDENTITY, MIN_DIGEST_BYTES, RAW, SHA2_256 } from '@ipfs-cluster/dag'
+import {
+  digestByCode,
+  HASH_CODES,
+  HASH_NAMES,
+  IDENTITY,
+  isAllowedHash,
+  MIN_DIGEST_BYTES,
+  RAW,
+  SHA2_256
+} from '@ipfs-cluster/dag'
 import { timeSliced } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
 import { create as createDigest, decode as decodeDigest } from 'multiformats/hashes/digest'
@@ -10,15 +19,10 @@ import { KuboError } from '../errors.ts'
 const MIN_OFFLOAD_SIZE = 128 * 1024
 const SHA256_SIZE = 32
 
-/** Codes of the hash functions on Kubo's allowlist. */
-const ALLOWED = new Set(
-  HASH_CODES.entries().flatMap(([name, code]) => (['md5', 'shake-128'].includes(name) ? [] : [code]))
-)
-
 /** Multihash code of a hash function, undefined if the name is unknown. */
 export function hashCode(name: string): number | undefined {
   const code = HASH_CODES.get(name.toLowerCase())
-  return code !== undefined && ALLOWED.has(code) ? code : undefined
+  return code !== undefined && isAllowedHash(code) ? code : undefined
 }
 
 /**
@@ -29,7 +33,7 @@ export function hashCode(name: string): number | undefined {
  * @throws KuboError if the hash function is unknown, or the digest too short
  */
 export function digest(bytes: Uint8Array, code: number, length?: number): Digest<number, number> {
-  const full = ALLOWED.has(code) ? digestByCode(code, bytes, length) : undefined
+  const full = isAllowedHash(code) ? digestByCode(code, bytes, length) : undefined
   if (full === undefined)
     throw new KuboError(`unknown multihash code 0x${code.toString(16)}: the block cannot be verified`)
   assertDigestSize(code, length ?? full.length)
@@ -45,7 +49,7 @@ export function assertDigestSize(code: number, length: number): void {
 
 /** True if the hash function of the CID is known, so that its block can be verified. */
 export function isKnownHash(cid: CID): boolean {
-  return ALLOWED.has(cid.multihash.code)
+  return isAllowedHash(cid.multihash.code)
 }
 
 /**

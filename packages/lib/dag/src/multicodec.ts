@@ -50,6 +50,12 @@ export const HASH_CODES: ReadonlyMap<string, number> = new Map([
 /** Inverse of {@link HASH_CODES}. */
 export const HASH_NAMES: ReadonlyMap<number, string> = new Map(Array.from(HASH_CODES, ([name, code]) => [code, name]))
 
+/** True for the hash functions on Kubo's allowlist. IPFS nodes store no block with another one. */
+export function isAllowedHash(code: number): boolean {
+  const name = HASH_NAMES.get(code)
+  return name !== undefined && name !== 'md5' && name !== 'shake-128'
+}
+
 /** Name of a CID's codec; undefined if IPFS nodes do not support it. */
 export function codecName(cid: CID): string | undefined {
   return CODEC_NAMES[cid.code]

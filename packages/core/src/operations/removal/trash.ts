@@ -238,8 +238,12 @@ export class Trash {
     return trashPeers.empty([cid, ...parts.map((pin) => pin.cid)], options)
   }
 
-  /** Runs the removal of denied content so that it skips the trash, and purges its existing trash entries. */
-  async takeDown(cid: CID, spellings: readonly CID[], remove: (cid: CID) => Promise<void>): Promise<void> {
+  /**
+   * Runs the removal of denied content so that it skips the trash, and purges its existing trash entries.
+   *
+   * @returns the result of the purge on each peer
+   */
+  async takeDown(cid: CID, spellings: readonly CID[], remove: (cid: CID) => Promise<void>): Promise<EmptiedTrash[]> {
     const { records, removalGate, trashPeers } = this.#components
     await removalGate.sync()
     const parts = await Promise.all(spellings.map((each) => this.#content.partsOf(each, {})))
@@ -248,7 +252,7 @@ export class Trash {
     // Peers that are down purge their entries when they receive these records.
     await records.change(cids.map((each) => RELEASES.put(pinKey(each), { at: Time.now(), takedown: cid })))
     await removalGate.sync()
-    await trashPeers.empty(cids, { signal: withTimeout(MEMBER_TIMEOUT) })
+    return trashPeers.empty(cids, { signal: withTimeout(MEMBER_TIMEOUT) })
   }
 
   async *#releases(options: AbortOptions): AsyncGenerator<Listed, undefined> {

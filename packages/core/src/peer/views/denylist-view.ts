@@ -1,3 +1,4 @@
+import { plainReason } from '@ipfs-cluster/api'
 import { pinKey } from '../../state/codec/index.ts'
 import type { CID } from 'multiformats/cid'
 import type { Gate } from '../../access/admission/gate.ts'
@@ -31,13 +32,15 @@ export function denylistView(
       })
       const pins: CID[] = []
       for (const each of spellings) if (await consensus.state.has(each)) pins.push(each)
-      if (unpins)
-        await trash.takeDown(cid, spellings, async (each) => {
-          // A request can arrive before its pin, so a CID with owners is unpinned even if it has no pin.
-          if ((await consensus.state.has(each)) || (await owners.exist(pinKey(each))))
-            await unpin(each, { force: true })
-        })
-      return { denial, unpinned: unpins ? pins : [], pinned: unpins ? [] : pins }
+      if (!unpins) return { denial, unpinned: [], pinned: pins }
+      const purges = await trash.takeDown(cid, spellings, async (each) => {
+        // A request can arrive before its pin, so a CID with owners is unpinned even if it has no pin.
+        if ((await consensus.state.has(each)) || (await owners.exist(pinKey(each)))) await unpin(each, { force: true })
+      })
+      const errors = purges.flatMap(({ peer, peername, error }) =>
+        error === '' ? [] : `${peername || peer}: ${plainReason(error)}`
+      )
+      return { denial, unpinned: pins, pinned: [], ...(errors.length > 0 && { errors }) }
     },
     remove: (cid, options) => call({ kind: 'remove-denial', cid }, options, () => denials.remove(cid))
   }

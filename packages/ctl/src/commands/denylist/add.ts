@@ -1,8 +1,9 @@
-import { cidToText } from '@ipfs-cluster/api'
-import { arg, bool, LiveLine, string } from '@ipfs-cluster/cli-kit'
+import { cidToText, escapeControls } from '@ipfs-cluster/api'
+import { arg, bool, ExitError, LiveLine, string } from '@ipfs-cluster/cli-kit'
 import { readCid } from '../../arguments/parse.ts'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
+import { EXIT } from '../../exit-status.ts'
 import { denyResultPrinter } from '../../output/denylist.ts'
 import { waitFor } from '../../wait/pin-wait.ts'
 
@@ -38,6 +39,15 @@ To undo this command, run "denylist rm".
       const awaited = flags.unpin ? new Map([cid, ...result.unpinned].map((each) => [cidToText(each), each])) : []
       const line = new LiveLine(this.context.stderr)
       try {
+        if (result.errors !== undefined) {
+          const hints = [
+            ...result.errors.map(escapeControls),
+            'The cluster keeps trying. To check, repeat the command.'
+          ]
+          throw new ExitError('error : the content is denied, but not all peers have unpinned it', EXIT.failed, {
+            hints
+          })
+        }
         for (const [, each] of awaited)
           await waitFor(client, each, { target: 'unpinned', limit: 0, timeout: UNPIN_TIMEOUT, line })
       } catch (err) {

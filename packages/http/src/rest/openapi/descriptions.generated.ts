@@ -444,6 +444,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   "DenyResult.denial": "The stored entry.",
   "DenyResult.unpinned": "Pins of the content that were removed from the pinset. Their status shows whether the peers have unpinned them.",
   "DenyResult.pinned": "Pins of the content that remain. Pins that only contain the content are not listed.",
+  "DenyResult.errors": "One message for each peer that may still keep the content in its trash. The peers keep trying.",
   "IpnsSettings": "The key with which to publish an alias.",
   "IpnsSettings.key": "An Ed25519 key: a file of `ipfs key export`, in Base64. The default is the previous key of the alias, or a new one.",
   "IpnsKey": "The private key of an IPNS name.",
