@@ -1,5 +1,5 @@
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { rawBlock } from '@ipfs-cluster/dag'
 import { expect, it } from '@jest/globals'
 import { CID } from 'multiformats/cid'
@@ -9,7 +9,7 @@ import { temporaryDirectory } from '../harness/directory.ts'
 import { startKubo } from '../harness/ipfs.ts'
 import { Namespace } from '../harness/namespace.ts'
 import { ctl, OUR_BINS } from '../harness/peer.ts'
-import { LONG_TRASH_RETENTION } from '../harness/safeguards.ts'
+import { LONG_TRASH_RETENTION, NO_TRASH } from '../harness/safeguards.ts'
 import { until } from '../harness/until.ts'
 
 /** Kubo reports a collected block by its multihash, as a raw CID. */
@@ -81,5 +81,42 @@ needs('kubo', 'namespaces').describe('the denylist of Kubo', () => {
     expect(await inKubo()).not.toContain(other)
     await restartWith([denied, trashed, other])
     expect(await ctl(peer, 'ipfs gc')).toContain(rawBlockOf(denied))
+  })
+
+  it('keeps other peers from reporting a refused unpin as done', async () => {
+    using directory = temporaryDirectory()
+    await using namespace = await Namespace.open()
+    await using resources = new AsyncDisposableStack()
+    const kubo = resources.adopt(await startKubo(pathOf('kubo'), directory.path, namespace), (node) => node.stop())
+    await using cluster = new TestCluster({ namespace, env: NO_TRASH })
+    const holder = await cluster.add(OUR_BINS, { ipfsPort: kubo.port })
+    const peer = await cluster.add()
+    await cluster.settled()
+    const commands = ['pin rm', 'pin rm --wait', 'denylist add --unpin']
+    const cids: string[] = []
+    for (const name of commands) {
+      writeFileSync(join(directory.path, name), name)
+      cids.push(await ctl(peer, ['add', '-Q', '--wait', join(directory.path, name)]))
+    }
+    const list = join(directory.path, 'ipfs', 'denylists', 'a.deny')
+    mkdirSync(dirname(list))
+    writeFileSync(list, cids.map((cid) => `/ipfs/${cid}\n`).join(''))
+    await kubo.stop()
+    await kubo.start()
+
+    for (const [i, command] of commands.entries()) {
+      const { code, stdout } = await peer.ctl(...command.split(' '), cids[i]!)
+      expect([command, code]).toEqual([command, i === 0 ? 0 : 1])
+      expect(stdout).not.toMatch(/Unpinned|peer0 +: UNPINNED/)
+      await until(async () => /peer0 +: UNPIN_ERROR/.test((await peer.ctl('status', cids[i]!)).stdout))
+    }
+
+    rmSync(list)
+    await kubo.stop()
+    await kubo.start()
+    for (const cid of cids) await ctl(peer, ['recover', cid])
+    for (const cid of cids)
+      await until(async () => !(await (await holder.callNode('pin/ls?type=recursive')).text()).includes(cid))
+    await ctl(peer, ['denylist', 'add', '--unpin', cids[2]!])
   })
 })

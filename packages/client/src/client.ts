@@ -514,7 +514,8 @@ export class ClusterClient {
   }
 
   /**
-   * Returns the status of a CID on each peer. A CID that is not in the pinset is `unpinned`.
+   * Returns the status of a CID on each peer. A CID that is not in the pinset is `unpinned`, except on the trusted peers
+   * that report an unfinished unpin.
    *
    * @param options - `counted` requests what `verdictOf` needs, and `checkRoot` requests `missingRoot`
    */

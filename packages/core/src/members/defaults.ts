@@ -6,6 +6,9 @@ export const MEMBER_TIMEOUT = 15_000
 /** Time for which a peer waits for its IPFS node when it reports its holdings. */
 export const NODE_TIMEOUT = 5000
 
+/** Time for which the status of a removed pin waits for another peer. It is short, because the Go release asks none. */
+export const REMOVED_STATUS_TIMEOUT = 2000
+
 /** Limits for calls to members that this peer does not trust. */
 export interface UntrustedLimits {
   /** Timeout of a call that responds at once, and base of the time for a listing. */

@@ -29,7 +29,7 @@ import { isCodedPin, isPinnedEverywhere, listViews } from '../../state/index.ts'
 import type { PinState } from '../../state/interface.ts'
 import type { CodedStatus } from './coded-statuses.ts'
 import { codedStatusOf, concernsCodedPins, withCodedPins } from './coded-statuses.ts'
-import { MAX_UNTRUSTED_RECOVERED, MEMBER_TIMEOUT } from '../defaults.ts'
+import { MAX_UNTRUSTED_RECOVERED, MEMBER_TIMEOUT, REMOVED_STATUS_TIMEOUT } from '../defaults.ts'
 import type { UntrustedLimits } from '../defaults.ts'
 import { addPinInfo, decodeStatusEntry, emptyGlobalPinInfo, globalPinInfoOf } from './global-pin-info.ts'
 import type { Member } from '../member.ts'
@@ -73,11 +73,34 @@ export class Statuses {
     const query: Query = (member, each) => member.status(cid, each)
     const pin = await this.#find(cid, options)
     if (pin !== undefined) return (await this.#codedStatus(pin, options)) ?? this.#queryHolders(pin, query, options)
-    // As in the Go release, a running unpin counts as done. Only this peer is queried for a failed unpin, so that the
-    // reply never waits for a peer that is offline. With `unpin_disable`, the operator expects the content to stay.
-    const own = await query(this.#components.member(this.#components.peerId), options)
-    const hasFailed = own.status === 'unpin_error' && own.error !== UNPIN_DISABLED
-    return this.#unpinned(cid, hasFailed ? [own] : [], options)
+    return this.#unpinned(cid, await this.#stillPinned(cid, options), options)
+  }
+
+  /**
+   * Returns the status of the trusted peers that have not unpinned a CID that is not in this peer's pinset. The Go
+   * release assumes that there are none. So does this method for a peer that does not respond, which unpins when it
+   * returns.
+   */
+  async #stillPinned(cid: CID, options: AbortOptions): Promise<PinInfo[]> {
+    const { peerId, metrics } = this.#components
+    const online = new Set(metrics.latest('ping').map(({ peer }) => peer))
+    const others = (await this.#members(options)).filter(
+      (peer) => peer !== peerId && online.has(peer) && this.#isTrusted(peer)
+    )
+    const ask = (peer: PeerId): Promise<PinInfo | undefined> =>
+      withDeadline(REMOVED_STATUS_TIMEOUT, options.signal, async (signal) =>
+        this.#components.member(peer).status(cid, { signal })
+      ).catch(() => undefined)
+    const infos = await Promise.all([this.#components.member(peerId).status(cid, options), ...others.map(ask)])
+    options.signal?.throwIfAborted()
+    return infos.flatMap((info): PinInfo | [] => {
+      // With `unpin_disable`, the operator expects the content to stay.
+      if (info === undefined || info.error === UNPIN_DISABLED) return []
+      if (['unpinned', 'remote', 'sharded'].includes(info.status)) return []
+      // A peer that has not received the removal yet still reports the failure of the pin, which would end a wait.
+      const isOutdated = info.status === 'pin_error' || info.status === 'cluster_error'
+      return isOutdated ? { ...info, status: 'unpin_queued', error: '', detail: undefined } : info
+    })
   }
 
   /**
