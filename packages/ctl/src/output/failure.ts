@@ -72,7 +72,7 @@ function hintFor(error: ApiError, { hasPassword, factorHint }: Invocation): stri
   if (error.status === 431 || error.status === 414) {
     return (
       'Shorten --name, --metadata or another long value, or raise api.restapi.max_header_bytes on the peer. ' +
-      '"ipfs-cluster-ctl pin set" accepts longer names and metadata.'
+      '"ipfs-cluster-ctl pin set --name NAME CID" accepts longer names and metadata.'
     )
   }
   if (error.code === 'ERR_NO_FILE') return 'Check the path with "ipfs-cluster-ctl ls PATH".'
