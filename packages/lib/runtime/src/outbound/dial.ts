@@ -5,6 +5,7 @@
  * starts the next one. With a short delay, one lost packet then fails the connection, and with a long one, a dead address
  * slows every connection down.
  */
+import type { LookupAddress } from 'node:dns'
 import type { Socket } from 'node:net'
 import { abortable } from '../concurrency/signals.ts'
 
@@ -126,8 +127,14 @@ export async function opened<S extends Socket>(
 async function resolve({ host, family }: DialHost, signal: AbortSignal | undefined): Promise<string[]> {
   // The modules are loaded on demand, which shortens the start of ipfs-cluster-ctl.
   if (process.getBuiltinModule('node:net').isIP(host) !== 0) return [host]
-  const lookup = process.getBuiltinModule('node:dns').promises.lookup(host, { all: true, family: family ?? 0 })
-  const found = await abortable(lookup, { signal })
+  const lookup = Promise.withResolvers<LookupAddress[]>()
+  // `net.connect` calls this function too, so a program that replaces it gets the same addresses from both.
+  process
+    .getBuiltinModule('node:dns')
+    .lookup(host, { all: true, family: family ?? 0 }, (error, addresses) =>
+      error ? lookup.reject(error) : lookup.resolve(addresses)
+    )
+  const found = await abortable(lookup.promise, { signal })
   const byFamily = [...Map.groupBy(found, (each) => each.family).values()]
   return [...new Set(found.flatMap((_, index) => byFamily.flatMap((list) => list[index]?.address ?? [])))]
 }
