@@ -1,7 +1,7 @@
 import { unescape } from 'node:querystring'
 import { getGlobalDispatcher, interceptors, request } from 'undici'
 import { redactUrl, redactUrlIn } from '@ipfs-cluster/api'
-import { messageOf, plainLine, withTimeout } from '@ipfs-cluster/runtime'
+import { decodeUserText, messageOf, plainLine, withTimeout } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { ConfigError, withFile } from './errors.ts'
 import { sourceOf } from './service-config.ts'
@@ -25,8 +25,11 @@ export async function fetchSource(url: string, { signal }: AbortOptions = {}): P
     const fault = { path: ['source'], found: redactUrl(url), allowed: 'a URL that starts with http:// or https://' }
     throw new ConfigError(`could not fetch configuration from source: ${redactUrl(url)}`, fault)
   }
-  const { status, body } = await get(url, withTimeout(TIMEOUT, signal))
+  const { status, body: bytes } = await get(url, withTimeout(TIMEOUT, signal))
   const shown = redactUrl(url)
+  // The status and a web page explain more than the encoding, so they are reported first.
+  let invalid: Error | undefined
+  const body = decodeUserText(bytes, shown, { onInvalid: (error) => (invalid = error) })
   const isPage = WEB_PAGE.test(body)
   if (status >= 300) {
     const reason = isPage ? '' : `: ${plainLine(redactUrlIn(body, url))}`
@@ -39,6 +42,7 @@ export async function fetchSource(url: string, { signal }: AbortOptions = {}): P
       allowed: 'the URL of the configuration itself'
     })
   }
+  if (invalid !== undefined) throw new ConfigError(invalid.message, { path: ['source'], found: shown })
   if (withFile(shown, () => sourceOf(body)) !== undefined) {
     throw new ConfigError('a sourced configuration cannot point to another source', {
       path: ['source'],
@@ -49,7 +53,7 @@ export async function fetchSource(url: string, { signal }: AbortOptions = {}): P
   return body
 }
 
-async function get(url: string, signal: AbortSignal): Promise<{ status: number; body: string }> {
+async function get(url: string, signal: AbortSignal): Promise<{ status: number; body: Buffer }> {
   try {
     const redirect = interceptors.redirect({ maxRedirections: MAX_REDIRECTS, throwOnMaxRedirect: true })
     const { statusCode, body } = await request(url, {
@@ -64,7 +68,7 @@ async function get(url: string, signal: AbortSignal): Promise<{ status: number; 
       if (size > MAX_BYTES) throw new Error(`more than ${MAX_BYTES} bytes`)
       chunks.push(chunk)
     }
-    return { status: statusCode, body: Buffer.concat(chunks).toString() }
+    return { status: statusCode, body: Buffer.concat(chunks) }
   } catch (err) {
     throw new ConfigError(
       `could not fetch configuration from source: ${redactUrl(url)}`,

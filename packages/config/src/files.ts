@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { ClusterError } from '@ipfs-cluster/api'
-import { replaceFile } from '@ipfs-cluster/runtime'
+import { isEncodingError, readUserText, replaceFile } from '@ipfs-cluster/runtime'
 
 /**
  * Replaces a file of the peer directory atomically, and gives it exactly the specified permissions.
@@ -41,6 +41,21 @@ export async function makeDirectory(path: string): Promise<void> {
   }
 }
 
+/**
+ * Reads a `peerstore` file; empty if it does not exist. A crash can tear the file, so its valid lines count even if
+ * others have an invalid encoding.
+ *
+ * @param onInvalid - receives that refusal. The peer logs it when it loads its address book
+ */
+export async function readPeerstore(path: string, onInvalid: (error: Error) => void = () => {}): Promise<string> {
+  try {
+    return await readUserText(path, { onInvalid })
+  } catch (err) {
+    if ((err as NodeJS.ErrnoException).code === 'ENOENT') return ''
+    throw err
+  }
+}
+
 /** Converts missing permissions to a ClusterError with advice. Returns other errors unchanged. */
 function accessError(operation: string, path: string, cause: unknown): unknown {
   if (!isDenied(cause)) return cause
@@ -54,6 +69,7 @@ export function isDenied(err: unknown): boolean {
 
 /** Describes a failed file operation in the words of the Go release. */
 export function fileFailure(operation: string, path: string, err: unknown): string {
+  if (isEncodingError(err)) return err.message
   const code = (err as NodeJS.ErrnoException).code ?? ''
   const reason = SYSTEM_MESSAGES[code] ?? (err instanceof Error ? err.message : String(err))
   return `${operation} ${path}: ${reason}`

@@ -1,10 +1,9 @@
-import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { parsePeerId, stringify } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue, PeerId } from '@ipfs-cluster/api'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { isEncodingError, messageOf, readUserText } from '@ipfs-cluster/runtime'
 import type { PrivateKey } from '@libp2p/interface'
 import type { Environment } from './env.ts'
 import { ConfigError } from './errors.ts'
@@ -87,9 +86,11 @@ export function overrideIdentity(identity: Identity, env: Environment): Identity
  */
 export async function loadIdentity(path: string): Promise<Identity | undefined> {
   try {
-    return parseIdentity(await readFile(path, 'utf8'))
+    return parseIdentity(await readUserText(path))
   } catch (err) {
     if ((err as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    if (isEncodingError(err))
+      throw new ConfigError(`error loading identity: ${err.message}`, { path: [] }, { cause: err })
     const reason = err instanceof ConfigError ? err.message : fileFailure('open', path, err)
     const fault = err instanceof ConfigError ? err.fault : { path: [] }
     const error = new ConfigError(`error loading identity from ${path}: ${reason}`, fault, { cause: err })

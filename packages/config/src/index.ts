@@ -17,7 +17,7 @@ export { withAdministrator } from './administrator.ts'
 export { describeSection } from './schema/describe.ts'
 export { withIpv6 } from './dual-stack.ts'
 export { ConfigError, withFile } from './errors.ts'
-export { fileFailure, makeDirectory, writeFileAtomic } from './files.ts'
+export { fileFailure, makeDirectory, readPeerstore, writeFileAtomic } from './files.ts'
 export { defaultDirectory, homeDirectory, peerDirectory } from './directory.ts'
 export {
   createIdentity,

@@ -1,6 +1,5 @@
-import { readFile } from 'node:fs/promises'
 import { redactUrl } from '@ipfs-cluster/api'
-import { messageOf, plainLine } from '@ipfs-cluster/runtime'
+import { isEncodingError, messageOf, plainLine, readUserText } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { applyEnvironment, clusterSectionOf, parseServiceConfig, sourceOf } from './service-config.ts'
 import type { Environment } from './env.ts'
@@ -128,8 +127,9 @@ export async function fetchConfiguration(source: string, options: AbortOptions =
 
 async function readServiceFile(path: string): Promise<string> {
   try {
-    return await readFile(path, 'utf8')
+    return await readUserText(path)
   } catch (err) {
+    if (isEncodingError(err)) throw new ConfigError(err.message, { path: [] }, { cause: err })
     throw new ConfigError(
       fileFailure('open', path, err),
       {

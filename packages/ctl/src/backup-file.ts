@@ -21,6 +21,7 @@ export class BackupVerifier {
   /** The last bytes, which are not hashed yet. */
   #tail = Buffer.alloc(0)
   #start = ''
+  #invalid: Error | undefined
 
   /** @param name - the name of the backup, for error messages */
   constructor(name: string) {
@@ -37,12 +38,22 @@ export class BackupVerifier {
     this.#tail = all.subarray(end)
   }
 
+  /** Notes that the file is not valid text, which damage can cause as well as an editor. */
+  reject(error: Error): void {
+    this.#invalid = error
+  }
+
   /**
    * @param acceptsRecords - true to accept the file of an earlier `records export` too, which has no checksum
    * @throws ExitError if the backup is empty, truncated or corrupt
    */
   end(acceptsRecords = false): BackupFooter {
     if (this.size === 0) throw this.#refusal('is empty')
+    if (this.#invalid !== undefined)
+      throw this.#refusal(
+        'is corrupt, or not a backup in UTF-8 or UTF-16',
+        `${this.#invalid.message}, or use another backup.`
+      )
     if (acceptsRecords && this.#start.startsWith(RECORDS_START)) {
       if (!endsWithRecord(this.#tail)) throw this.#refusal('is not a backup, or is a truncated export of the records')
       return { ...BackupFooter.zero(), warnings: [RECORDS_WARNING] }

@@ -1,4 +1,4 @@
-import { existsSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import type Conf from 'conf'
 import { ExitError } from '@ipfs-cluster/cli-kit'
@@ -6,6 +6,7 @@ import type { FlagDefaults, Io } from '@ipfs-cluster/cli-kit'
 import { importWithHome } from '@ipfs-cluster/cli-kit/home'
 import { NewerFormatError } from './newer-format.ts'
 import { explainSystemError } from '@ipfs-cluster/api'
+import { decodeUserText, isEncodingError } from '@ipfs-cluster/runtime'
 
 /** The highest format of the JSON files in the user's configuration directory that this version reads. */
 export const USER_FILE_FORMAT = 1
@@ -90,9 +91,11 @@ export async function openDefaults<T = string>(path: string): Promise<Defaults<T
       configName: basename(path, '.json'),
       configFileMode: 0o600,
       accessPropertiesByDotNotation: false,
-      deserialize: (text) => parseObject<T>(text, path)
+      // conf decodes every file as UTF-8, so its text is not used.
+      deserialize: () => parseObject<T>(decodeUserText(readFileSync(path), path), path)
     })
   } catch (error) {
+    if (isEncodingError(error)) throw ExitError.during('', error)
     if (error instanceof NewerFormatError || (error as NodeJS.ErrnoException).code !== undefined) throw error
     // A syntax error quotes the file, which may contain a password.
     const reason = error instanceof SyntaxError ? 'invalid JSON' : (error as Error).message

@@ -1,11 +1,10 @@
-import { readFile } from 'node:fs/promises'
-import { text } from 'node:stream/consumers'
 import { INVITATION_PREFIX } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { createIdentity, loadIdentity, overrideIdentity } from '@ipfs-cluster/config'
 import type { PeerDirectory } from '@ipfs-cluster/config'
 import type { InvitationToken, Joined } from '@ipfs-cluster/core'
+import { fileOrStdin, isEncodingError, readUserText } from '@ipfs-cluster/runtime'
 import { during } from './failure.ts'
 
 const STEP = 'joining the cluster'
@@ -24,10 +23,15 @@ export interface PendingInvitation extends Pick<InvitationToken, 'isPrivate'> {
  *
  * @param given - the token, the path of a file that contains it, or `-` for standard input
  * @returns undefined if there is no token
+ * @throws ExitError if the file has an invalid encoding
  */
 export async function findInvitation(given: string, io: Pick<Io, 'stdin'>): Promise<string | undefined> {
   if (given.startsWith(INVITATION_PREFIX)) return given.trim()
-  return TOKEN.exec(given === '-' ? await text(io.stdin) : await readFile(given, 'utf8').catch(() => ''))?.[0]
+  const text = await readUserText(fileOrStdin(given, io)).catch((error: unknown) => {
+    if (isEncodingError(error)) throw ExitError.during(STEP, error)
+    return ''
+  })
+  return TOKEN.exec(text)?.[0]
 }
 
 /**

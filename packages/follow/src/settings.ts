@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises'
 import { formatByteSize, stringify } from '@ipfs-cluster/api'
 import type { JsonObject, JsonValue, Multiaddr } from '@ipfs-cluster/api'
 import {
@@ -11,7 +10,7 @@ import {
   writeFileAtomic
 } from '@ipfs-cluster/config'
 import type { IpfsNodeConfig, PeerDirectory, ServiceConfig } from '@ipfs-cluster/config'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { isEncodingError, messageOf, readUserText } from '@ipfs-cluster/runtime'
 import { ALLOWED_BUDGET, parseBudget } from './budget.ts'
 import { exists } from './files.ts'
 
@@ -75,7 +74,8 @@ export async function writeSettings({ service }: PeerDirectory, settings: Partia
 }
 
 async function readDocument(service: string): Promise<JsonObject> {
-  const text = await readFile(service, 'utf8').catch((err: unknown) => {
+  const text = await readUserText(service).catch((err: unknown) => {
+    if (isEncodingError(err)) throw new ConfigError(err.message, { path: [] }, { cause: err })
     const fault = { path: [], allowed: 'a file created by `ipfs-cluster-follow NAME init`' }
     throw new ConfigError(fileFailure('open', service, err), fault, { cause: err })
   })

@@ -1,9 +1,10 @@
-import { readFile, realpath, stat } from 'node:fs/promises'
+import { realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError } from '@ipfs-cluster/api'
 import { lockDirectory, writeFileAtomic } from '@ipfs-cluster/config'
 import type { DirectoryLock, PeerDirectory } from '@ipfs-cluster/config'
+import { readUserText } from '@ipfs-cluster/runtime'
 import { PROGRAM } from './globals.ts'
 
 /** Milliseconds to wait for other commands that edit the configuration, and between two attempts. */
@@ -37,7 +38,7 @@ export async function lockConfig(directory: PeerDirectory): Promise<DirectoryLoc
  */
 export async function editConfig(file: string, edit: (text: string) => string | undefined): Promise<boolean> {
   const path = await realpath(file)
-  const text = edit(await readFile(path, 'utf8'))
+  const text = edit(await readUserText(path))
   if (text === undefined) return false
   const stats = await stat(path)
   await writeFileAtomic(path, text, stats.mode & 0o777, stats)

@@ -1,7 +1,7 @@
 /** The first step of `createPeer`: the components that `PeerInit.overrides` can replace, in three groups. */
-import { readFile } from 'node:fs/promises'
 import { ClusterError, UPGRADE_FEATURES } from '@ipfs-cluster/api'
 import type { Metric, Multiaddr, PeerId, Pin } from '@ipfs-cluster/api'
+import { readPeerstore } from '@ipfs-cluster/config'
 import type { IpfsConnector } from '../ipfs/index.ts'
 import { levelDatastore } from '@ipfs-cluster/datastore'
 import type { Datastore } from '@ipfs-cluster/datastore'
@@ -400,7 +400,7 @@ async function namedPeers({ peerId, raft, crdt, connections }: PeerInit): Promis
 /** The peers whose addresses the configuration or the peerstore lists. */
 export async function addressedPeers(init: NetworkInit = {}): Promise<KnownPeer[]> {
   const { bootstrap = [], peerAddresses = [], peerstorePath } = init
-  const peerstore = peerstorePath === undefined ? '' : await readFile(peerstorePath, 'utf8').catch(() => '')
+  const peerstore = peerstorePath === undefined ? '' : await readPeerstore(peerstorePath).catch(() => '')
   return parsePeerstore([...bootstrap, ...peerAddresses, peerstore].join('\n'))
 }
 

@@ -156,7 +156,8 @@ class DocumentReader<T> {
   }
 
   #begins(char: string | undefined): boolean {
-    if (char === ' ' || char === '\n' || char === '\r' || char === '\t') return false
+    // Files that were concatenated have further byte order marks.
+    if (char === ' ' || char === '\n' || char === '\r' || char === '\t' || char === '\uFEFF') return false
     const steps: Partial<Record<string, ParserState>> = STEPS[this.#state]
     const next = steps[char ?? '']
     if (next === undefined) {

@@ -1,12 +1,18 @@
 import { existsSync, lstatSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { explainSystemError } from '@ipfs-cluster/api'
+import { readUserText } from '@ipfs-cluster/runtime'
 import type { WalkOptions } from '@ipfs-cluster/snapshots/files'
 import type { Ignore } from 'ignore'
 import { RulePaths } from './rule-paths.ts'
+
+/**
+ * LF, CRLF or CR, and the byte order mark of a file that was appended. macOS ends the name of its `Icon` file with CR,
+ * so a CR within brackets or before CRLF belongs to the rule.
+ */
+const LINE_END = /(?:\r?\n|\r(?!\r\n|\]))\uFEFF?/
 
 interface IgnoreFlags {
   readonly ignore: readonly string[]
@@ -79,24 +85,10 @@ function refuseIgnoredSources(
   }
 }
 
-/** @throws ExitError unless the file is text in UTF-8, since its rules would otherwise match nothing */
 async function readRules(file: string): Promise<string[]> {
-  const step = 'reading --ignore-rules-path'
-  const bytes = await readFile(file).catch((error: unknown) => {
-    throw ExitError.during(step, explainSystemError(error, 'open', file))
+  const text = await readUserText(file, { keepsLineEnds: true }).catch((error: unknown) => {
+    throw ExitError.during('reading --ignore-rules-path', explainSystemError(error, 'open', file))
   })
-  const refusal = (problem: string): ExitError =>
-    ExitError.during(step, `${file} ${problem}. Its encoding may be UTF-16, which ">" writes in Windows PowerShell`, [
-      'Save the file as UTF-8. In PowerShell, use "Set-Content -Encoding utf8".'
-    ])
-  let text: string
-  try {
-    text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
-  } catch {
-    throw refusal('is not valid UTF-8')
-  }
-  if (text.includes('\0')) throw refusal('contains a NUL character, which no path has')
-  // Files that were concatenated have further byte order marks.
-  const lines = text.split(text.includes('\n') ? /\r?\n\uFEFF?/ : '\r')
+  const lines = text.split(LINE_END)
   return lines.filter((line) => line.trim() !== '' && !line.startsWith('#'))
 }

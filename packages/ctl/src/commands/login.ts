@@ -1,9 +1,8 @@
-import { readFile } from 'node:fs/promises'
-import { text } from 'node:stream/consumers'
 import { escapeControls, explainSystemError, isLoopback } from '@ipfs-cluster/api'
 import { bool, ExitError, string } from '@ipfs-cluster/cli-kit'
 import { hasCode } from '@ipfs-cluster/client'
 import type { ClusterClient } from '@ipfs-cluster/client'
+import { fileOrStdin, readUserText } from '@ipfs-cluster/runtime'
 import { CtlCommand } from '../command.ts'
 import { deviceFlow } from '../connection/device-flow.ts'
 import { readSettings, savedLogin } from '../connection/session.ts'
@@ -49,7 +48,7 @@ it in ~/.config/ipfs-cluster-ctl/logins.json. Later commands with the same
 
   async #read(file: string): Promise<string> {
     try {
-      return (await (file === '-' ? text(this.context.stdin) : readFile(file, 'utf8'))).trim()
+      return (await readUserText(fileOrStdin(file, this.context))).trim()
     } catch (error) {
       throw ExitError.during('reading the JWT', explainSystemError(error, 'open', file))
     }

@@ -4,6 +4,7 @@ import type { BasicAuth, BearerAuth, ClusterClient, Endpoint, Transport } from '
 import type { TlsTrust } from '@ipfs-cluster/client/socket'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { CommandContext, Io, TextSink } from '@ipfs-cluster/cli-kit'
+import { readUserText } from '@ipfs-cluster/runtime'
 import { debugLog } from '../debug.ts'
 import type { DebugLog } from '../debug.ts'
 import { DEFAULT_HOST } from '../globals.ts'
@@ -248,13 +249,14 @@ async function resolve(endpoint: Endpoint, env: Io['env']): Promise<readonly End
 /** Certificates in `SSL_CERT_FILE`, which Go programs trust too. */
 export async function trustedAuthorities(
   hosts: readonly Host[],
-  { env }: Pick<Io, 'env'>
+  { env, stderr }: Pick<Io, 'env'> & Partial<Pick<Io, 'stderr'>>
 ): Promise<{ extraCa?: string }> {
   const file = env.SSL_CERT_FILE
   if (file === undefined || file === '' || !hosts.some((host) => !isPeerHost(host) && host.scheme === 'https'))
     return {}
-  const { readFile } = await import('node:fs/promises')
-  return { extraCa: await readFile(file, 'utf8').catch(() => '') }
+  // The bundle of the system can have comments in any encoding, and its certificates are needed nevertheless.
+  const onInvalid = ({ message }: Error): void => void stderr?.write(`warning: SSL_CERT_FILE: ${message}\n`)
+  return { extraCa: await readUserText(file, { onInvalid }).catch(() => '') }
 }
 
 function parseHost(host: string, tls: boolean, secret: string): Host {

@@ -1,11 +1,10 @@
-import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { authorizationOf, explainSystemError, plainReason } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { ApiError, endpointOf } from '@ipfs-cluster/client'
 import type { Transport, TransportRequest, TransportResponse } from '@ipfs-cluster/client'
-import { backoff, messageOf } from '@ipfs-cluster/runtime'
+import { backoff, messageOf, readUserText } from '@ipfs-cluster/runtime'
 import { openTransport } from '../connection/proxy.ts'
 import { trustedAuthorities } from '../connection/session.ts'
 import { StallTimer } from './stall.ts'
@@ -164,7 +163,7 @@ async function readAuth({ env, authVariable, authFile }: RemoteInit): Promise<st
   let secret = env[authVariable] ?? ''
   if (authFile === '' && env[authVariable] === undefined) return undefined
   if (authFile !== '') {
-    secret = await readFile(authFile, 'utf8').catch((error: unknown) => {
+    secret = await readUserText(authFile).catch((error: unknown) => {
       throw ExitError.during('', explainSystemError(error, 'open', authFile))
     })
   }

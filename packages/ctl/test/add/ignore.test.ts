@@ -123,22 +123,23 @@ describe('a file of rules', () => {
     return excluded([], { file: 'rules' })
   }
 
-  it.each([
+  it.each<[string, string | Buffer]>([
     ['line feeds', lines.join('\n')],
     ['a byte order mark and CRLF', `\uFEFF${lines.join('\r\n')}\r\n`],
     ['a second byte order mark', `\uFEFFabsent\n\uFEFF${lines.join('\n')}`],
     ['carriage returns', lines.join('\r')],
+    ['carriage returns and a last line feed', `${lines.join('\r')}\n`],
+    ['UTF-16', Buffer.from(`\uFEFF${lines.join('\r\n')}\r\n`, 'utf16le')],
     ['trailing spaces', lines.join('  \r\n')]
   ])('may have %s', async (_, content) => {
     expect(await read(content)).toEqual([...DRAFTS, 'h[1]/x.key', 'v/2/x.key'])
   })
 
   it.each([
-    ['UTF-16', Buffer.from('\uFEFFdrafts\r\n', 'utf16le')],
     ['UTF-16 without a mark', Buffer.from('drafts\r\n', 'utf16le').swap16()],
     ['Latin-1', Buffer.from('entwürfe\n', 'latin1')]
   ])('is refused in %s', async (_, content) => {
-    await expect(read(content)).rejects.toThrow(/rules .* encoding may be UTF-16/)
+    await expect(read(content)).rejects.toThrow(/line 1 of rules (contains NUL|is not valid UTF-8)/)
   })
 })
 

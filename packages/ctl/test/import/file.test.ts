@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream'
+import { streamUserText } from '@ipfs-cluster/runtime'
 import { expect, it } from '@jest/globals'
 import { listFile } from '../../src/import/sources/file.ts'
 
@@ -8,7 +9,7 @@ const B = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 /** Lists a file that arrives byte by byte. */
 function list(content: string | Buffer): Promise<string[]> {
   const chunks = Readable.from([...Buffer.from(content)].map((byte) => Buffer.of(byte)))
-  return Array.fromAsync(listFile(chunks), (entry) =>
+  return Array.fromAsync(listFile(streamUserText({ name: 'pins.txt', chunks })), (entry) =>
     entry instanceof Error ? entry.message : `${String(entry.cid)} ${entry.mode} ${entry.name}`.trim()
   )
 }
@@ -23,6 +24,8 @@ it.each<[string, string | Buffer, string[]]>([
   ['a BOM and CRLF', WINDOWS, NAMED],
   ['UTF-16LE', Buffer.from(WINDOWS, 'utf16le'), NAMED],
   ['UTF-16BE', Buffer.from(WINDOWS, 'utf16le').swap16(), NAMED],
+  ['CR line ends', `${A} é.png\r${B}\r`, NAMED],
+  ['no-break spaces', `${A}\u00a0recursive\u00a0a b\n${B}\u00a0direct`, MODES],
   ['an ambiguous name after a mode', `${A} direct 12 | pinned`, [`${A} direct 12 | pinned`]],
   ['paths', `/ipfs/${A} é.png\nipfs://${B}/`, NAMED],
   ['gateway URLs', `https://ipfs.io/ipfs/${A} é.png\nhttps://${B}.ipfs.dweb.link/`, NAMED],
@@ -81,9 +84,8 @@ it.each<[string, string | Buffer, string]>([
   ['a mode in capitals', `${A} Indirect`, 'several columns'],
   ['a comment after the CID', `${A} # old`, 'several columns'],
   ['two CIDs on a line', `${A} ${B}`, 'several columns'],
-  ['CR as the line ending', `${A} a\r${B} b\r`, 'control character'],
-  ['Latin-1', Buffer.from(`${A} é`, 'latin1'), 'invalid UTF-8'],
-  ['UTF-16 without a BOM', Buffer.from(A, 'utf16le'), 'invalid CID'],
+  ['Latin-1', Buffer.from(`${A} é`, 'latin1'), 'line 1 of pins.txt is not valid UTF-8'],
+  ['UTF-16 without a BOM', Buffer.from(A, 'utf16le'), 'line 1 of pins.txt contains NUL'],
   ['a path below a CID', `https://ipfs.io/ipfs/${A}/a.png`, 'invalid CID'],
   ['a path on a subdomain gateway', `https://${B}.ipfs.dweb.link/ipfs/${A}`, 'invalid CID']
 ])('refuses %s', async (_name, content, message) => {

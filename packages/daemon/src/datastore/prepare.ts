@@ -1,9 +1,9 @@
-import { access, readFile, stat, writeFile } from 'node:fs/promises'
+import { access, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
 import { lockHolder, withLeveldb, writeFileAtomic } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { messageOf, readUserText } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger } from '@ipfs-cluster/runtime'
 import { findDatastore, goFilesIn } from './find.ts'
 import type { FoundDatastore, GoDatastore } from './find.ts'
@@ -190,7 +190,7 @@ async function selectLeveldb(
   }
   try {
     const { mode } = await stat(service)
-    await writeFileAtomic(service, withLeveldb(await readFile(service, 'utf8'), folder), mode & 0o777)
+    await writeFileAtomic(service, withLeveldb(await readUserText(service), folder), mode & 0o777)
     log.info(
       `changed the datastore in ${service} from ${engine} to leveldb, which the Go release also supports. If a ` +
         `template generates the file, set ${setting} there too`

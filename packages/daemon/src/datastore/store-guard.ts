@@ -11,7 +11,7 @@ import { randomUUID } from 'node:crypto'
 import { readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { ClusterError } from '@ipfs-cluster/api'
-import { loadFacts, writeFileAtomic } from '@ipfs-cluster/config'
+import { loadFacts, readPeerstore, writeFileAtomic } from '@ipfs-cluster/config'
 import type { PeerConfig, PeerDirectory, ServiceConfigInit } from '@ipfs-cluster/config'
 import { hasDatabase } from '@ipfs-cluster/datastore'
 import { CLUSTER_RECORD } from './cluster-record.ts'
@@ -229,10 +229,8 @@ export async function hasOtherWriters(
   if (followerMode || [...named, ...trusted].some((peer) => peer !== identity.id && !revoked.includes(peer)))
     return true
   if (trustedPeers !== '*') return false
-  const peerstore = await readFile(resolve(directory.path, peerstoreFile || directory.peerstore), 'utf8').catch(
-    () => ''
-  )
-  const addresses = [...bootstrap, ...peerAddresses, ...peerstore.split('\n')]
+  const peerstore = await readPeerstore(resolve(directory.path, peerstoreFile || directory.peerstore)).catch(() => '')
+  const addresses = [...bootstrap, ...peerAddresses, ...peerstore.split('\n').map((line) => line.trim())]
   return addresses.some((address) => address.startsWith('/') && !address.endsWith(identity.id))
 }
 

@@ -6,7 +6,7 @@ import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http'
 import { parseMultiaddr, redactUrl, VERSION } from '@ipfs-cluster/api'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import type { TracingConfig } from '@ipfs-cluster/config'
-import { abortable, withDeadline } from '@ipfs-cluster/runtime'
+import { abortable, decodeUserText, withDeadline } from '@ipfs-cluster/runtime'
 import type { Logger, Startable, Tracer } from '@ipfs-cluster/runtime'
 import { nodeAgent } from '@ipfs-cluster/runtime/node-agent'
 import { proxyFor } from '@ipfs-cluster/runtime/proxy'
@@ -78,7 +78,7 @@ function agentFactory(collector: string | URL, env: TracerInit['env']): (protoco
   return (protocol) => {
     const [ca, cert, key] = ['CERTIFICATE', 'CLIENT_CERTIFICATE', 'CLIENT_KEY'].map((name) => {
       const path = env[`OTEL_EXPORTER_OTLP_TRACES_${name}`] || env[`OTEL_EXPORTER_OTLP_${name}`]
-      return path && protocol === 'https:' ? readFileSync(path) : undefined
+      return path && protocol === 'https:' ? decodeUserText(readFileSync(path), path) : undefined
     })
     return nodeAgent(protocol, proxy, { keepAlive: true, ca, cert, key })
   }

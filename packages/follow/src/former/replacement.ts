@@ -9,7 +9,7 @@
 import { mkdtemp, readFile, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join, relative, sep } from 'node:path'
 import type { PeerId } from '@ipfs-cluster/api'
-import { makeDirectory, writeFileAtomic } from '@ipfs-cluster/config'
+import { makeDirectory, readPeerstore, writeFileAtomic } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
 import {
   CLUSTER_RECORD,
@@ -66,7 +66,7 @@ export async function followCurrentCluster(init: ReplacementInit): Promise<void>
 async function whyUnrelated({ directory, config, previous }: ReplacementInit): Promise<string | undefined> {
   if (previous !== undefined || (await exists(join(directory.path, CLUSTER_RECORD)))) return undefined
   if (!(await hasStore(directory))) return undefined
-  const known = peersIn(await readFile(directory.peerstore, 'utf8').catch(() => ''))
+  const known = peersIn(await readPeerstore(directory.peerstore).catch(() => ''))
   const named = [...recordOf(config).trusted, ...peersIn(config.cluster.peerAddresses.join('\n'))]
   const isUnrelated = known.length > 0 && named.length > 0 && !named.some((peer) => known.includes(peer))
   return isUnrelated ? 'it names none of the peers that this follower knows' : undefined

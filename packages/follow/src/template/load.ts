@@ -1,7 +1,8 @@
-import { readFile, stat } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { redactUrl } from '@ipfs-cluster/api'
 import { fetchConfiguration, requireOwnPaths, resetForeignPaths, withFile, writeFileAtomic } from '@ipfs-cluster/config'
 import type { ServiceConfig } from '@ipfs-cluster/config'
+import { readUserText } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { FollowerDirectory } from '../directory.ts'
 import { readTemplate } from './follower-config.ts'
@@ -26,7 +27,7 @@ export async function loadTemplate(
   url: string,
   options: AbortOptions = {}
 ): Promise<Template> {
-  if (url === '') return { config: readTemplate(await readFile(directory.service, 'utf8'), directory.service) }
+  if (url === '') return { config: readTemplate(await readUserText(directory.service), directory.service) }
   try {
     const text = await fetchConfiguration(url, options)
     return { config: readPublished(text, redactUrl(url), directory), text }
@@ -50,7 +51,7 @@ export async function saveCopy({ template }: FollowerDirectory, { text }: Templa
 export async function readCopy(directory: FollowerDirectory, reason: unknown): Promise<Template | undefined> {
   const path = directory.template
   try {
-    const config = readPublished(await readFile(path, 'utf8'), path, directory)
+    const config = readPublished(await readUserText(path), path, directory)
     return { config, stale: { since: (await stat(path)).mtime, reason } }
   } catch {
     return undefined

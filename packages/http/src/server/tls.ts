@@ -1,10 +1,9 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import { ClusterError } from '@ipfs-cluster/api'
 import type { ServedCertificate } from '@ipfs-cluster/core'
-import { messageOf, RepeatingTask } from '@ipfs-cluster/runtime'
+import { messageOf, readUserText, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Logger } from '@ipfs-cluster/runtime'
 import { refuseConnection } from '../reply/linger.ts'
 
@@ -96,7 +95,7 @@ export function tlsReloader(init: TlsReloaderInit): RepeatingTask {
 }
 
 async function readPair(certFile: string, keyFile: string): Promise<TlsFiles> {
-  return { cert: await readFile(certFile), key: await readFile(keyFile) }
+  return { cert: Buffer.from(await readUserText(certFile)), key: Buffer.from(await readUserText(keyFile)) }
 }
 
 function checked(files: TlsFiles): TlsFiles {

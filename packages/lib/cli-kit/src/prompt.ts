@@ -2,7 +2,7 @@ import type { Io } from './io.ts'
 
 const ATTEMPTS = 3
 
-/** Longest answer in characters; longer lines are split. */
+/** Longest answer in bytes; longer lines are split. */
 const MAX_ANSWER = 64 * 1024
 
 /**
@@ -12,7 +12,7 @@ export class Prompt implements Disposable {
   readonly #io: Pick<Io, 'stdin' | 'stdout'>
   #pieces: AsyncIterator<string | Buffer> | undefined
   /** Input that was read but not used yet. */
-  #pending = ''
+  #pending: Buffer = Buffer.alloc(0)
 
   constructor(io: Pick<Io, 'stdin' | 'stdout'>) {
     this.#io = io
@@ -40,11 +40,11 @@ export class Prompt implements Disposable {
     return false
   }
 
-  /** The rest of the input. */
-  async *rest(): AsyncGenerator<string> {
+  /** The rest of the input, not decoded. */
+  async *rest(): AsyncGenerator<Uint8Array> {
     for (;;) {
-      if (this.#pending !== '') yield this.#pending
-      this.#pending = ''
+      if (this.#pending.length > 0) yield this.#pending
+      this.#pending = Buffer.alloc(0)
       if (!(await this.#readOn())) return
     }
   }
@@ -57,22 +57,17 @@ export class Prompt implements Disposable {
     for (;;) {
       const end = this.#pending.indexOf('\n')
       if (end === -1 && this.#pending.length < MAX_ANSWER && (await this.#readOn())) continue
-      const line = end === -1 ? this.#pending : this.#pending.slice(0, end)
-      this.#pending = end === -1 ? '' : this.#pending.slice(end + 1)
-      return line
+      const line = end === -1 ? this.#pending : this.#pending.subarray(0, end)
+      this.#pending = end === -1 ? Buffer.alloc(0) : this.#pending.subarray(end + 1)
+      return line.toString()
     }
   }
 
   /** @returns false at the end of the input */
   async #readOn(): Promise<boolean> {
-    this.#pieces ??= this.#open()
+    this.#pieces ??= this.#io.stdin[Symbol.asyncIterator]()
     const next = await this.#pieces.next()
-    if (next.done !== true) this.#pending += String(next.value)
+    if (next.done !== true) this.#pending = Buffer.concat([this.#pending, Buffer.from(next.value)])
     return next.done !== true
-  }
-
-  #open(): AsyncIterator<string | Buffer> {
-    this.#io.stdin.setEncoding('utf8')
-    return this.#io.stdin[Symbol.asyncIterator]()
   }
 }

@@ -1,11 +1,13 @@
 import { open, stat } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { messageOf, UserTextDecoder } from '@ipfs-cluster/runtime'
 import { readHeader } from './header.ts'
 import { RuleSet } from './rule-set.ts'
+import type { Verdict } from './rule-set.ts'
+import type { Root } from './subject.ts'
 
-const MAX_LINE_BYTES = 2 << 20
+const MAX_LINE_LENGTH = 2 << 20
 /** Bytes that are parsed in one turn of the event loop. */
 const CHUNK_BYTES = 64 << 10
 /** Length of `/ipns/a` and a newline. */
@@ -16,22 +18,32 @@ const NEWLINE = 0x0a
 /** One `.deny` file. Its rules stay in force while it is read again, and if that fails. */
 export class DenyFile {
   readonly #path: string
-  #parser = new Parser(0)
+  #parser: Parser
+  /** The rules of the last version with a valid encoding, while the current one has none. */
+  #kept: RuleSet | undefined
   #version = ''
   #failure: string | undefined
 
   constructor(path: string) {
     this.#path = path
+    this.#parser = new Parser(path, 0)
   }
 
-  get rules(): RuleSet {
-    return this.#parser.rules
+  /** Number of rules, including negated ones. */
+  get size(): number {
+    return Math.max(this.#parser.rules.size, this.#kept?.size ?? 0)
+  }
+
+  /** @see {@link RuleSet.match} */
+  match(root: Root, path: string): Verdict | undefined {
+    return this.#parser.rules.match(root, path) ?? this.#kept?.match(root, path)
   }
 
   /** The reason why the file, or some of its lines, is ignored. */
   get problem(): string | undefined {
     if (this.#failure !== undefined) return `cannot load ${this.#path}: ${this.#failure}`
-    const { malformed, examples } = this.#parser
+    const { invalid, malformed, examples } = this.#parser
+    if (invalid !== undefined) return `${invalid.message}. Until then, only its valid lines and its earlier rules apply`
     return malformed === 0 ? undefined : `${this.#path}: malformed lines skipped: ${malformed} (${examples.join('; ')})`
   }
 
@@ -52,7 +64,8 @@ export class DenyFile {
       this.#version = ''
       this.#failure = isMissing(err) ? undefined : messageOf(err)
       if (!isMissing(err) || this.#parser.offset === 0) return false
-      this.#parser = new Parser(0)
+      this.#parser = new Parser(this.#path, 0)
+      this.#kept = undefined
       return true
     }
   }
@@ -60,18 +73,20 @@ export class DenyFile {
   async #read(signal: AbortSignal): Promise<void> {
     await using file = await open(this.#path)
     const { size } = await file.stat()
-    const headerLines = await readHeader(file, size)
+    const headerLines = await readHeader(file, this.#path, size)
     let parser = this.#parser
     const isAppended =
       parser.isResumable &&
       parser.headerLines === headerLines &&
       parser.offset <= size &&
       parser.checksum === (await checksumOf(chunks(file, { start: 0, end: parser.offset, signal })))
-    if (!isAppended) parser = new Parser(headerLines)
+    if (!isAppended) parser = new Parser(this.#path, headerLines)
     const range = { start: parser.offset, end: size, signal }
     parser.rules.reserve(await countRules(chunks(file, range)))
     for await (const chunk of chunks(file, range)) parser.push(chunk)
     parser.end()
+    if (parser.invalid === undefined) this.#kept = undefined
+    else if (!isAppended) this.#kept ??= this.#parser.rules
     this.#parser = parser
   }
 }
@@ -83,50 +98,50 @@ class Parser {
   /** Problems of the first malformed lines. */
   readonly examples: string[] = []
   malformed = 0
+  /** The refusal of the encoding. One comment in Latin-1 must not unblock a whole list, so the other lines apply. */
+  invalid: Error | undefined
   /** Number of bytes so far, and their CRC-32. */
   offset = 0
   checksum = 0
   /** False if the last line ended without a newline, so that appended bytes would change its rule. */
   isResumable = true
+  readonly #decoder: UserTextDecoder
   #line = 0
-  #partial: Buffer[] = []
-  #partialBytes = 0
+  /** Start of an incomplete line. It stops growing once it is too long. */
+  #partial = ''
 
-  constructor(headerLines: number) {
+  constructor(path: string, headerLines: number) {
     this.headerLines = headerLines
+    this.#decoder = new UserTextDecoder(path, { onInvalid: (error) => (this.invalid = error) })
   }
 
   push(chunk: Buffer): void {
     this.offset += chunk.length
     this.checksum = crc32(chunk, this.checksum)
-    let start = 0
-    for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, start)) {
-      if (this.#partialBytes === 0) this.#addLine(chunk.toString('utf8', start, end))
-      else this.#finishPartial(chunk.subarray(start, end))
-      start = end + 1
-    }
-    this.#partialBytes += chunk.length - start
-    if (start < chunk.length && this.#partialBytes < MAX_LINE_BYTES)
-      this.#partial.push(Buffer.from(chunk.subarray(start)))
+    this.#addText(this.#decoder.decode(chunk))
   }
 
   end(): void {
-    if (this.#partialBytes === 0) return
-    this.isResumable = false
-    this.#finishPartial(Buffer.alloc(0))
+    this.#addText(this.#decoder.decode(new Uint8Array(), { isLast: true }))
+    // An empty file has no byte order mark yet.
+    this.isResumable = this.offset > 0 && this.#partial === '' && this.invalid === undefined
+    if (this.#partial !== '') this.#addLine(this.#partial)
+    this.#partial = ''
   }
 
-  #finishPartial(rest: Buffer): void {
-    const fits = this.#partialBytes + rest.length < MAX_LINE_BYTES
-    this.#addLine(fits ? Buffer.concat([...this.#partial, rest]).toString() : undefined)
-    this.#partial = []
-    this.#partialBytes = 0
+  #addText(text: string): void {
+    const lines = text.split('\n')
+    const rest = lines.pop() ?? ''
+    for (const line of lines) {
+      this.#addLine(this.#partial + line)
+      this.#partial = ''
+    }
+    if (this.#partial.length < MAX_LINE_LENGTH) this.#partial += rest
   }
 
-  /** @param text - undefined if the line is too long */
-  #addLine(text: string | undefined): void {
+  #addLine(text: string): void {
     if (++this.#line <= this.headerLines) return
-    const problem = text === undefined ? 'longer than 2 MiB' : this.rules.add(text)
+    const problem = text.length >= MAX_LINE_LENGTH ? 'longer than 2 MiB' : this.rules.add(text)
     if (problem !== undefined && this.malformed++ < REPORTED_LINES) this.examples.push(`line ${this.#line}: ${problem}`)
   }
 }
@@ -152,7 +167,7 @@ async function checksumOf(source: AsyncIterable<Buffer>): Promise<number> {
   return checksum
 }
 
-/** Estimates an upper bound on the number of rules. */
+/** Estimates the number of rules. The table grows if there are more, as in a file with CR line ends. */
 async function countRules(source: AsyncIterable<Buffer>): Promise<number> {
   let rules = 0
   for await (const chunk of source) {

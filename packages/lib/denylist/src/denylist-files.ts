@@ -40,8 +40,8 @@ export class DenylistFiles implements Denylist, Startable {
 
   /** Number of rules, including negated ones. */
   get size(): number {
-    let size = this.#independent?.rules.size ?? 0
-    for (const { rules } of this.#files.values()) size += rules.size
+    let size = this.#independent?.size ?? 0
+    for (const file of this.#files.values()) size += file.size
     return size
   }
 
@@ -86,12 +86,12 @@ export class DenylistFiles implements Denylist, Startable {
   }
 
   #denies(root: Root, path: string): boolean {
-    return this.#independent?.rules.match(root, path) === 'deny' || this.#filesDeny(root, path)
+    return this.#independent?.match(root, path) === 'deny' || this.#filesDeny(root, path)
   }
 
   #filesDeny(root: Root, path: string): boolean {
-    for (const { rules } of this.#files.values()) {
-      const verdict = rules.match(root, path)
+    for (const file of this.#files.values()) {
+      const verdict = file.match(root, path)
       if (verdict !== undefined) return verdict === 'deny'
     }
     return false

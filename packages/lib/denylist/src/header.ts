@@ -1,5 +1,5 @@
 import type { FileHandle } from 'node:fs/promises'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { decodeUserText, messageOf } from '@ipfs-cluster/runtime'
 
 const MAX_HEADER_BYTES = 1 << 20
 
@@ -9,11 +9,11 @@ const MAX_HEADER_BYTES = 1 << 20
  * @returns the number of its lines, including the separator
  * @throws Error if the header is malformed, or its version is not 1
  */
-export async function readHeader(file: FileHandle, fileSize: number): Promise<number> {
+export async function readHeader(file: FileHandle, path: string, fileSize: number): Promise<number> {
   const { buffer, bytesRead } = await file.read(Buffer.alloc(Math.min(fileSize, MAX_HEADER_BYTES)), { position: 0 })
-  const start = buffer.subarray(0, bytesRead)
-  const text = start.toString('utf8', 0, start.lastIndexOf('---') + '---\r\n'.length)
-  const end = text.search(/^---\r?$/m)
+  // The parser of the rules reports an invalid encoding.
+  const text = decodeUserText(buffer.subarray(0, bytesRead), path, { onInvalid: () => {} })
+  const end = text.search(/^---[ \t]*$/m)
   if (end === -1) return 0
   const header = text.slice(0, end)
   const fields = (await parseYaml(header)) ?? {}

@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { createSecureContext } from 'node:tls'
 import { parseByteSize, parseTags } from '@ipfs-cluster/api'
@@ -9,6 +8,7 @@ import { applyEnvironment, IPFS_NODE_PROFILES, withIpv6 } from '@ipfs-cluster/co
 import type { Environment, ServiceConfig } from '@ipfs-cluster/config'
 import { during } from '@ipfs-cluster/daemon'
 import { tcpAddress } from '@ipfs-cluster/p2p/multiaddr'
+import { readUserText } from '@ipfs-cluster/runtime'
 import { randomizePorts } from './random-ports.ts'
 
 /** The flags of `init` that describe one machine, and so also apply to a peer that joins. */
@@ -87,7 +87,7 @@ async function checkedTlsFiles(flags: MachineFlags): Promise<{ sslCertFile: stri
   const sslCertFile = resolve(flags['tls-cert'])
   const sslKeyFile = resolve(flags['tls-key'])
   await during('loading the TLS certificate and its key', async () =>
-    createSecureContext({ cert: await readFile(sslCertFile), key: await readFile(sslKeyFile) })
+    createSecureContext({ cert: await readUserText(sslCertFile), key: await readUserText(sslKeyFile) })
   )
   return { sslCertFile, sslKeyFile }
 }

@@ -100,7 +100,9 @@ export async function openStoppedRaft(
   const { raft, raftInitFromConfig } = await import('@ipfs-cluster/core/consensus/raft')
   const { parsePeerstore } = await import('@ipfs-cluster/core/network')
   const { config, identity, directory } = loaded
-  const importPeerset = parsePeerstore(await storedAddresses(loaded)).map(({ peer }) => peer)
+  const log = logger.forComponent('service')
+  const addresses = await storedAddresses(loaded, ({ message }) => log.warn(`${message}. Using only its valid lines`))
+  const importPeerset = parsePeerstore(addresses).map(({ peer }) => peer)
   const init = { ...raftInitFromConfig(config.consensus.raft, { directory: directory.path }), importPeerset }
   const { datastore, confirm } = await openDatastore(loaded, logger, options)
   const consensus = raft(init)({ peerId: identity.id, datastore, logger, hooks: NO_HOOKS })
@@ -114,7 +116,7 @@ export async function openStoppedRaft(
       await close()
       throw err
     }
-    logger.forComponent('service').warn(messageOf(err))
+    log.warn(messageOf(err))
   }
   return { datastore, consensus, confirm, open: async () => {}, [Symbol.asyncDispose]: close }
 }

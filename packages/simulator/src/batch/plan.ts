@@ -1,6 +1,5 @@
-import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { messageOf } from '@ipfs-cluster/runtime'
+import { messageOf, readUserText } from '@ipfs-cluster/runtime'
 import { parse } from 'yaml'
 import { MEASUREMENTS, SERIES } from '../result.ts'
 import { BATCH, FILE, formatSetting, MAX_RUNS, SETTINGS } from '../scenario/file.ts'
@@ -160,7 +159,7 @@ function checkPlot(key: string, { x, y }: PlotSpec, sweep: Settings): void {
 
 async function readDocument(file: string): Promise<Settings> {
   try {
-    const document: unknown = parse(await readFile(file, 'utf8')) ?? {}
+    const document: unknown = parse(await readUserText(file)) ?? {}
     if (typeof document !== 'object' || Array.isArray(document)) throw new Error('expected keys and values')
     // This throws if a YAML alias refers to its own parent. Such a cycle could not be merged.
     JSON.stringify(document)

@@ -1,6 +1,7 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { explainSystemError } from '@ipfs-cluster/api'
+import { readUserText } from '@ipfs-cluster/runtime'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { SnapshotError } from '../errors.ts'
 
@@ -37,7 +38,7 @@ export async function createKeyFile(path: string): Promise<KeyFile> {
  * @throws SnapshotError if the file cannot be read, is empty, or contains an invalid line
  */
 export async function readKeyFile(path: string): Promise<KeyFile> {
-  const text = await readFile(path, 'utf8').catch((error: unknown) => {
+  const text = await readUserText(path).catch((error: unknown) => {
     throw unreadable(explainSystemError(error, 'open', path).message)
   })
   const lines = text.split('\n').map((line) => line.trim())

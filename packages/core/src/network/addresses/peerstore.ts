@@ -1,7 +1,6 @@
-import { readFile } from 'node:fs/promises'
 import type { Multiaddr, PeerId } from '@ipfs-cluster/api'
 import { writeFileAtomic } from '@ipfs-cluster/config'
-import { messageOf, plainLine, RepeatingTask } from '@ipfs-cluster/runtime'
+import { messageOf, plainLine, readUserText, RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Logger, Startable } from '@ipfs-cluster/runtime'
 import type { AddressBook } from './address-book.ts'
 import { INITIAL_SAVE_INTERVAL, INITIAL_SAVES, SAVE_INTERVAL } from '../defaults.ts'
@@ -109,7 +108,7 @@ export class Peerstore implements Startable {
 /** @returns undefined if the file does not exist; an empty text if it cannot be read, so that it is left unchanged */
 async function readText(path: string, log: Logger): Promise<string | undefined> {
   try {
-    return await readFile(path, 'utf8')
+    return await readUserText(path, { onInvalid: ({ message }) => log.warn(`${message}. Using only its valid lines`) })
   } catch (err) {
     if ((err as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     log.error(`could not read ${path}: ${messageOf(err)}`)

@@ -2,6 +2,8 @@ import { open, stat } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { escapeControls, explainSystemError, RestoreResult } from '@ipfs-cluster/api'
 import { arg, bool, ExitError, LiveLine, strings } from '@ipfs-cluster/cli-kit'
+import { streamUserText } from '@ipfs-cluster/runtime'
+import type { UserTextOptions } from '@ipfs-cluster/runtime'
 import { readCid } from '../../arguments/parse.ts'
 import { BackupVerifier } from '../../backup-file.ts'
 import { CtlCommand } from '../../command.ts'
@@ -52,7 +54,7 @@ that are missing. If an entry fails, it continues and exits with status 2.
     // One handle serves both passes, because the next backup can replace the file meanwhile.
     await using handle = await openBackup(file)
     const { size } = await handle.stat()
-    async function* read(label: string): AsyncGenerator<Uint8Array> {
+    async function* chunksOf(label: string): AsyncGenerator<Uint8Array> {
       for (let position = 0; ;) {
         const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(CHUNK), 0, CHUNK, position)
         if (bytesRead === 0) return
@@ -61,10 +63,15 @@ that are missing. If an entry fails, it continues and exits with status 2.
         yield buffer.subarray(0, bytesRead)
       }
     }
+    // The checksum covers the text, so a backup that a shell has saved as UTF-16 or with CRLF is still intact.
+    async function* read(label: string, options?: UserTextOptions): AsyncGenerator<Uint8Array> {
+      for await (const text of streamUserText({ name: file, chunks: chunksOf(label) }, options))
+        if (text !== '') yield Buffer.from(text)
+    }
     const warn = (text: string): void => void stderr.write(`warning: ${escapeControls(text)}\n`)
 
     const verifier = new BackupVerifier(file)
-    for await (const bytes of read('Verifying')) verifier.add(bytes)
+    for await (const bytes of read('Verifying', { onInvalid: (error) => verifier.reject(error) })) verifier.add(bytes)
     line.clear()
     for (const warning of verifier.end(true).warnings) warn(`when the backup was created: ${warning}`)
 

@@ -1,5 +1,3 @@
-import { readFile } from 'node:fs/promises'
-import { text } from 'node:stream/consumers'
 import { ExitError, GoCommand, string } from '@ipfs-cluster/cli-kit'
 import type { Globals } from '../../globals.ts'
 import { contextArg, readContextName } from '../../arguments/context.ts'
@@ -7,6 +5,7 @@ import { SavedContexts } from '../../connection/contexts.ts'
 import type { SavedContext } from '../../connection/contexts.ts'
 import { parseSettings } from '../../connection/session.ts'
 import { explainSystemError } from '@ipfs-cluster/api'
+import { fileOrStdin, readUserText } from '@ipfs-cluster/runtime'
 
 export class ContextAddCommand extends GoCommand<Globals> {
   static override summary = 'Save how to reach a cluster'
@@ -48,8 +47,8 @@ context with --context, CLUSTER_CONTEXT or "context use".
   }
 
   async #token(): Promise<string> {
-    const { globals, stdin } = this.context
-    const token = (globals.token === '-' ? await text(stdin) : globals.token).trim()
+    const { globals } = this.context
+    const token = (globals.token === '-' ? await readUserText(fileOrStdin('-', this.context)) : globals.token).trim()
     if (token === '') throw new ExitError('error : the token on standard input is empty. Pass one, or omit --token')
     return token
   }
@@ -57,7 +56,7 @@ context with --context, CLUSTER_CONTEXT or "context use".
 
 /** Reads the certificates in a PEM file, and drops everything else, such as a private key. */
 async function readCertificates(file: string): Promise<string> {
-  const pem = await readFile(file, 'utf8').catch((error: unknown) => {
+  const pem = await readUserText(file).catch((error: unknown) => {
     throw ExitError.during('', explainSystemError(error, 'open', file))
   })
   const certificates = pem.match(/-+BEGIN CERTIFICATE-+[^-]+-+END CERTIFICATE-+/g)

@@ -1,4 +1,3 @@
-import { text } from 'node:stream/consumers'
 import { parseJSON, parsePolicy, Policy } from '@ipfs-cluster/api'
 import type { VersionedPolicy } from '@ipfs-cluster/api'
 import { bool, ExitError, int, string, strings } from '@ipfs-cluster/cli-kit'
@@ -86,7 +85,7 @@ replication options.
   }
 
   async #readFile(name: string, path: string): Promise<Policy> {
-    const content = await text(openInput(path, this.context))
+    const content = (await Array.fromAsync(openInput(path, this.context))).join('')
     try {
       const json = parseJSON(content)
       if (typeof json !== 'object' || Array.isArray(json)) throw new Error('expected a JSON object')

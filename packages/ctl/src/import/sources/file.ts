@@ -7,8 +7,8 @@ import type { Listing, SourcePin } from './interface.ts'
 
 type Entries = (SourcePin | Error)[]
 
-/** `CID [MODE] [NAME]`, as `ipfs pin ls --names` prints it. */
-const TEXT_LINE = /^(\S+)(?:[ \t]+(recursive|direct|indirect)(?!\S))?[ \t]*(.*)$/s
+/** `CID [MODE] [NAME]`, as `ipfs pin ls --names` prints it. Text from a web page can have no-break spaces. */
+const TEXT_LINE = /^(\S+)(?:\s+(recursive|direct|indirect)(?!\S))?\s*(.*)$/s
 
 /** `CID STATUS [NAME]`, as `ipfs pin remote ls` prints it. */
 const REMOTE_LINE = /^(\S+)\t(?:queued|pinning|pinned|failed)(?:\t(.*))?$/s
@@ -17,7 +17,7 @@ const REMOTE_LINE = /^(\S+)\t(?:queued|pinning|pinned|failed)(?:\t(.*))?$/s
 const CID_URL =
   /^(?:(?:ipfs:\/\/|(?:https?:\/\/(?!\w{32,}\.ipfs\.)[^/]+)?\/ipfs\/)(\w+)|https?:\/\/(\w+)\.ipfs\.[^/?#]+)\/?$/
 
-/** Control characters, such as the tab before another column, and the replacement for bytes that are not UTF-8. */
+/** Control characters, such as the tab before another column, and the trace of bytes that an earlier tool lost. */
 const NOT_A_NAME = /[\p{Cc}\uFFFD]/u
 
 /** Text after a CID that is more likely the columns of another tool than a name. */
@@ -55,7 +55,7 @@ const PIN_KEYS = new Set(Object.values(Pin.fields).map(({ key }) => key))
  *
  * @throws Error if the first line is invalid. After an unknown header, later lines could be valid by accident.
  */
-export async function* listFile(input: AsyncIterable<Uint8Array | string>): Listing {
+export async function* listFile(input: AsyncIterable<string>): Listing {
   let isFirst = true
   for await (const { number, text } of readLines(input)) {
     for (const entry of entriesOfLine(text)) {

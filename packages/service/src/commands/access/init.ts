@@ -1,10 +1,9 @@
 import { randomBytes } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
-import { text as readText } from 'node:stream/consumers'
 import { ExitError, string } from '@ipfs-cluster/cli-kit'
 import { loadPeerConfig, settingsOf, withAdministrator } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
 import { during } from '@ipfs-cluster/daemon'
+import { fileOrStdin, readUserText } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../../command.ts'
 import { editConfig, lockConfig } from '../../edit-config.ts'
 
@@ -56,7 +55,7 @@ A cluster that was created with "init --production" does not need this command.
   }
 
   async #readPassword(file: string): Promise<string> {
-    const password = (await (file === '-' ? readText(this.context.stdin) : readFile(file, 'utf8'))).trim()
+    const password = (await readUserText(fileOrStdin(file, this.context))).trim()
     if (/^.+$/.test(password)) return password
     throw new Error('the file must contain the password on a single line')
   }

@@ -9,6 +9,7 @@ import { addAllocated, markLost } from '@ipfs-cluster/core/internal-do-not-impor
 import { importState } from '@ipfs-cluster/core/internal-do-not-import/state'
 import type { ImportTarget } from '@ipfs-cluster/core/internal-do-not-import/state'
 import { during } from '@ipfs-cluster/daemon'
+import { streamUserText } from '@ipfs-cluster/runtime'
 import { knownAddresses } from '../../known-addresses.ts'
 import { warnOfShortenedExpiries } from '../../state/shortened-expiries.ts'
 import { StateCommand } from '../../state/state-command.ts'
@@ -125,11 +126,11 @@ To restore a running cluster, use "ipfs-cluster-ctl backup restore" instead.
   async #open(path: string, prompt: Prompt): Promise<AsyncIterable<string>> {
     if (path === '') {
       this.context.stdout.write('reading from stdin, Ctrl-D to finish\n')
-      return prompt.rest()
+      return streamUserText({ name: 'standard input', chunks: prompt.rest() })
     }
     try {
       const file = await open(path)
-      return file.createReadStream({ encoding: 'utf8' }) as AsyncIterable<string>
+      return streamUserText({ name: path, chunks: file.createReadStream() })
     } catch (err) {
       return during('reading import file', () => {
         throw new Error(fileFailure('open', path, err), { cause: err })
