@@ -1,5 +1,5 @@
 import { ClusterError, controlOf, isDefined, parseJSON, Pin, withControl } from '@ipfs-cluster/api'
-import type { JsonValue } from '@ipfs-cluster/api'
+import type { JsonObject, JsonValue } from '@ipfs-cluster/api'
 import { ProtobufWriter } from '@ipfs-cluster/p2p/protobuf'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
@@ -11,6 +11,8 @@ import type { JsonDocument } from './json-documents.ts'
 import { modernPin } from './older-pin.ts'
 import { isPinnedEverywhere } from './pinned-everywhere.ts'
 import { isHeldForRequests } from './retention.ts'
+
+const USE_PIN_IMPORT = 'To pin a list of CIDs, start the peer, and run "ipfs-cluster-ctl pin import --from FILE"'
 
 /** Changes applied to imported pins. */
 export interface ImportOptions extends AbortOptions {
@@ -107,14 +109,37 @@ function writeDocument(
 }
 
 function pinOf(json: JsonValue): ImportedPin {
-  const pin = Pin.fromJSON(modernPin(json))
-  if (!isDefined(pin.cid)) throw new ClusterError('ERR_BAD_EXPORT_FILE', 'it has no cid')
+  const modern = modernPin(json)
+  const parsed = Pin.fromJSON(modern)
+  if (!isDefined(parsed.cid)) throw new ClusterError('ERR_BAD_EXPORT_FILE', 'it has no cid')
+  const pin = parsed.type === 'pin' && parsed.maxDepth !== 0 ? parsed : completed(parsed, modern as JsonObject)
   // The file can predate a re-pin that has canceled a replacement, so the replacement is dropped. It can also predate
   // the release of a requested pin, so such a pin is marked as imported.
   const isImported = isHeldForRequests(pin)
   const hasControl = isImported || controlOf(pin).replacedBy !== undefined
   const kept = hasControl ? withControl(pin, { replacedBy: undefined, isImported }) : pin
-  return { key: pinKey(pin.cid), fields: pinFields(kept) }
+  return { key: pinKey(parsed.cid), fields: pinFields(kept) }
+}
+
+/**
+ * Completes a pin that was written by hand, as in the tests of the Go release. The zero values of a missing type and
+ * depth would make it a direct pin that no command accepts.
+ *
+ * @throws ClusterError `ERR_BAD_EXPORT_FILE` if its type is unknown, or it has neither a type nor both factors
+ */
+function completed(pin: Pin, json: JsonObject): Pin {
+  const members = new Map(Object.entries(json).map(([name, value]) => [name.toLowerCase(), value]))
+  const has = (name: string): boolean => (members.get(name) ?? '') !== ''
+  const mode = members.get('mode') === 'direct' ? 'direct' : 'recursive'
+  const ordinary: Pin = { ...pin, type: 'pin', mode, maxDepth: mode === 'direct' ? 0 : -1 }
+  if (!has('type')) {
+    if (has('replication_factor_min') && has('replication_factor_max')) return ordinary
+    throw new ClusterError('ERR_BAD_EXPORT_FILE', `it has no type. ${USE_PIN_IMPORT}`)
+  }
+  // An export of a pinset that has such a pin already names that type.
+  if (pin.type === 'all' || (pin.type === 'bad-type' && members.get('type') !== 'bad-type'))
+    throw new ClusterError('ERR_BAD_EXPORT_FILE', `its type is unknown. ${USE_PIN_IMPORT}`)
+  return pin.type === 'pin' && !has('max_depth') ? ordinary : pin
 }
 
 function overridesOf(options: ImportOptions): Partial<PinFields> {

@@ -53,6 +53,7 @@ Pins that the file lacks stay on the IPFS node. List them with
 imported pins from the original peers shortly after it starts.
 
 To restore a running cluster, use "ipfs-cluster-ctl backup restore" instead.
+To pin a list of CIDs, use "ipfs-cluster-ctl pin import".
 `
 
   async run(): Promise<void> {
