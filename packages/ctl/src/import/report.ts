@@ -47,7 +47,7 @@ export class Report {
   readonly #output: Output
   readonly #stderr: TextSink
   readonly #init: ReportInit
-  readonly #line: LiveLine | undefined
+  readonly #line: LiveLine
   readonly #errors: { cid: string | null; message: string }[] = []
   #step: { name: string; done: number; total?: number | undefined } = { name: 'Waiting for the peer', done: 0 }
 
@@ -55,18 +55,18 @@ export class Report {
     this.#output = output
     this.#stderr = stderr
     this.#init = init
-    this.#line = init.isQuiet ? undefined : new LiveLine(stderr)
+    this.#line = new LiveLine(stderr)
   }
 
   /** Shows the progress on a terminal while `work` runs. The clock keeps running while a server is slow. */
   async showProgress(work: () => Promise<void>): Promise<void> {
     const start = performance.now()
-    const timer = setInterval(() => this.#line?.show(() => this.#progressText(performance.now() - start)), 125)
+    const timer = setInterval(() => this.#line.show(() => this.#progressText(performance.now() - start)), 125)
     try {
       await work()
     } finally {
       clearInterval(timer)
-      this.#line?.clear()
+      this.#line.clear()
     }
   }
 
@@ -78,14 +78,14 @@ export class Report {
   record(action: Action, { cid, name }: Pin): void {
     this.counts[action]++
     if (!this.#init.isDryRun || this.#init.isQuiet || this.#output.encoding === 'json') return
-    this.#line?.clear()
+    this.#line.clear()
     this.#output.raw(`would ${VERBS[action]} ${cidToText(cid)}${name && ` ${escapeControls(name)}`}\n`)
   }
 
   /** Prints the warning that the peer has returned with a pin, if any. */
   warn(pin: PinResult): void {
     if (pin.warning === undefined || this.#init.isQuiet) return
-    this.#line?.clear()
+    this.#line.clear()
     printWarning(this.#stderr, pin)
   }
 
@@ -93,7 +93,7 @@ export class Report {
     const text = cid === undefined ? null : cidToText(cid)
     this.status ||= status
     if (this.#errors.length < MAX_ERRORS) this.#errors.push({ cid: text, message })
-    this.#line?.clear()
+    this.#line.clear()
     this.#stderr.write(`error : ${text === null ? '' : `${text}: `}${escapeControls(message)}\n`)
   }
 

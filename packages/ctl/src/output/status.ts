@@ -88,7 +88,8 @@ export const countsPrinter: Printer<PinCountsInfo> = {
 function statusText(info: GlobalPinInfo, paint: Paint = PLAIN): string {
   const name = info.name === '' ? '' : ` | ${escapeControls(info.name)}`
   const lines = peersOf(info).map(([peer, entry]) => peerLine(peer, entry, paint))
-  return `${paint.strong(cidToText(info.cid))}${name}:\n${lines.join('')}`
+  // The CID has no style, because scripts cut it out of a terminal's output too.
+  return `${cidToText(info.cid)}${name}:\n${lines.join('')}`
 }
 
 /** Status of a pin on one peer, as a table shows it. */

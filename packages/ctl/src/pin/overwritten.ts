@@ -1,5 +1,6 @@
 import { cidToText, clientMetadata, escapeControls, expiryWarning, parseIpfsPath } from '@ipfs-cluster/api'
 import type { Pin, PinOptions, PinResult } from '@ipfs-cluster/api'
+import { isWatched } from '@ipfs-cluster/cli-kit'
 import type { TextSink } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 
@@ -24,7 +25,7 @@ export class OverwrittenReport {
     printWarning(this.#stderr, after)
     // Lost options are reported only on a terminal. A script that adds a pin again means to replace its options, and
     // cron would mail the report.
-    if (this.#isExpiryOnly || this.#stderr.isTTY !== true) return
+    if (this.#isExpiryOnly || !isWatched(this.#stderr)) return
     const lost = before === undefined || after === undefined ? [] : lostBetween(before, after)
     if (before === undefined || lost.length === 0) return
     this.#hasAny = true

@@ -5,6 +5,7 @@ import { refuseEmptyArguments, refuseEmptyFlags } from './empty-values.ts'
 import type { FlagInput } from './empty-values.ts'
 import { UsageError } from './errors.ts'
 import type { ArgMap, FlagMap } from './flags.ts'
+import { planProgress } from './live-line.ts'
 import { ProgramConfig } from './oclif/config.ts'
 import { parseGo } from './oclif/parse.ts'
 import type { Parsed } from './parse.ts'
@@ -86,6 +87,7 @@ export abstract class GoCommand<G extends FlagMap = FlagMap> extends Command {
     const declared = this.constructor as typeof GoCommand
     this.#input = await parseGo(this.argv, declared, { env: this.context.env, interspersed: true })
     this.parsed = true
+    planProgress(this.context.stderr, { ...this.context.globals, ...this.#input.flags })
     this.#refuseEmptyValues(declared.flags ?? {}, this.#input)
     const surplus = declared.takesNames ? [] : this.#input.argv.slice(Object.keys(declared.args).length)
     const flags = new Map(Object.keys(declared.flags ?? {}).map((name) => [lettersOf(name), name]))

@@ -6,21 +6,55 @@ import { isAnsiTerminal, writeControl } from './terminal.ts'
 const INTERVAL = 100
 const CLEAR = '\r\u001b[K'
 
-/** A progress line at the end of a terminal. Not written to files, pipes and dumb terminals. */
+/** Milliseconds at the start of a command without progress. A script that captures a terminal gets only the result. */
+const DELAY = 1000
+
+/** The time from which a terminal shows progress; Infinity for never. */
+const starts = new WeakMap<TextSink, number>()
+
+/**
+ * Decides whether and when a command shows progress. Quiet output and JSON are for scripts, which also capture
+ * terminals, as with `docker exec -it`.
+ *
+ * @param flags - the values of the command's flags and of the global options
+ */
+export function planProgress(sink: TextSink, flags: Readonly<Record<string, unknown>>): void {
+  const isForScript = flags.quiet === true || flags.quieter === true || [flags.enc, flags.encoding].includes('json')
+  starts.set(sink, isForScript ? Infinity : performance.now() + DELAY)
+}
+
+/** True for a terminal, unless the output is for a script. Only then print remarks beside the result. */
+export function isWatched(sink: TextSink): boolean {
+  return sink.isTTY === true && starts.get(sink) !== Infinity
+}
+
+/**
+ * A progress line at the end of a terminal, from the time that {@link planProgress} has set. Not written to files, pipes
+ * and dumb terminals.
+ */
 export class LiveLine {
   readonly #sink: TextSink | undefined
+  readonly #start: number
   #isShown = false
   #next = 0
+  /** Shows the last text at the start, since a command that waits may not update it again. */
+  #deferred: NodeJS.Timeout | undefined
 
   /** @param sink - ignored unless it is a terminal */
   constructor(sink: TextSink) {
-    this.#sink = isAnsiTerminal(sink) ? sink : undefined
+    this.#sink = isAnsiTerminal(sink) && isWatched(sink) ? sink : undefined
+    this.#start = starts.get(sink) ?? 0
   }
 
   /** @param text - called only if the line is updated */
   show(text: () => string): void {
     const now = performance.now()
     if (this.#sink === undefined || now < this.#next) return
+    clearTimeout(this.#deferred)
+    if (now < this.#start) {
+      this.#deferred = setTimeout(() => this.show(text), this.#start - now).unref()
+      return
+    }
     this.#next = now + INTERVAL
     this.#isShown = true
     writeControl(this.#sink, CLEAR)
@@ -29,6 +63,7 @@ export class LiveLine {
 
   /** Removes the line. Must be called before any other output. */
   clear(): void {
+    clearTimeout(this.#deferred)
     if (this.#isShown && this.#sink !== undefined) writeControl(this.#sink, CLEAR)
     this.#isShown = false
   }

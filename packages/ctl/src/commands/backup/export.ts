@@ -1,6 +1,6 @@
 import { escapeControls } from '@ipfs-cluster/api'
 import type { BackupFooter } from '@ipfs-cluster/api'
-import { arg, ExitError, LiveLine } from '@ipfs-cluster/cli-kit'
+import { arg, ExitError, isWatched, LiveLine } from '@ipfs-cluster/cli-kit'
 import { BackupVerifier, readFooter } from '../../backup-file.ts'
 import { CtlCommand } from '../../command.ts'
 import { requireExtended } from '../../connection/extended.ts'
@@ -50,7 +50,7 @@ if it warns that the new backup may be incomplete.
       const { pins, records, warnings } = await verified
       for (const warning of warnings) stderr.write(`warning: ${escapeControls(warning)}\n`)
       // The summary goes only to a terminal, because cron mails any output.
-      if (stderr.isTTY === true) stderr.write(`Backed up ${countOf(pins)} and ${countOf(records, 'record')}.\n`)
+      if (isWatched(stderr)) stderr.write(`Backed up ${countOf(pins)} and ${countOf(records, 'record')}.\n`)
       return warnings.length > 0 ? EXIT.refused : 0
     })
   }

@@ -45,7 +45,7 @@ A token cannot outlive the credentials that create it.
       const created = await client.access.createToken(settings)
       output.print(createdTokenPrinter, created)
       const { stdout, stderr } = this.context
-      if (stdout.isTTY === true)
+      if (stdout.isTTY === true && output.encoding !== 'json')
         stderr.write(`Save this token for ${escapeControls(created.user)}. It cannot be shown again.\n`)
     })
   }
