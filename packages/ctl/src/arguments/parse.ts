@@ -5,6 +5,7 @@ import {
   parseDuration,
   parseIpfsPath,
   parsePeerId,
+  parseTypedPath,
   REDUNDANCIES,
   Time
 } from '@ipfs-cluster/api'
@@ -14,13 +15,15 @@ import type { CID } from 'multiformats/cid'
 
 const V0_LENGTH = 46
 
+const DURATION_UNITS = 'Use the units s, m (minutes), h, d and w, as in 1h30m. For a year, use 365d.'
+
 /** Parsers of command-line arguments. They throw ExitError. */
 
 /** @param action - failed action for the error message, such as `parsing cid` */
-export function readCid(text: string, action: string, parse: (text: string) => CID = parseCidOrRootPath): CID {
+export function readCid(text: string, action: string): CID {
   return attempt(
     action,
-    () => parse(text),
+    () => parseCidOrRootPath(text),
     () => [hintFor(text)]
   )
 }
@@ -32,7 +35,11 @@ export function readPeerId(text: string): PeerId {
 /** Expiry time for a duration from now; empty: never. */
 export function readExpiry(text: string, now: () => Time = () => Time.now()): Time {
   if (text === '') return Time.ZERO
-  const milliseconds = attempt('parsing expire-in', () => parseDuration(text))
+  const milliseconds = attempt(
+    'parsing expire-in',
+    () => parseDuration(text),
+    () => [DURATION_UNITS]
+  )
   const nanoseconds = BigInt(Math.round(milliseconds * 1e6))
   return Time.fromUnixNanoseconds(now().toUnixNanoseconds() + nanoseconds)
 }
@@ -49,15 +56,16 @@ export function readMetadata(pairs: readonly string[]): Record<string, string> {
 }
 
 /**
- * Normalizes an IPFS path, such as `/ipfs/<cid>/<path>` or `/ipns/<name>`. Adds `/ipfs/` to a CID.
+ * Normalizes an IPFS path, such as `/ipfs/<cid>/<path>` or `/ipns/<name>`, or a gateway URL. Adds `/ipfs/` to a CID.
  *
  * @param hints - further hints for an invalid path
  */
 export function readPath(text: string, hints: readonly string[] = []): string {
   const slash = text.endsWith('/') ? '/' : ''
   try {
-    return parseIpfsPath(text).text + slash
-  } catch {
+    return parseTypedPath(text).text + slash
+  } catch (error) {
+    if (/^https?:/i.test(text)) throw ExitError.during('', error)
     // This error is dropped, because the Go release reports the error of a second attempt, with `/ipfs/` in front.
   }
   return attempt(

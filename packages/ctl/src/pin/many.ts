@@ -2,7 +2,7 @@ import {
   cidToText,
   escapeControls,
   parseCidOrRootPath,
-  parseIpfsPath,
+  parseTypedPath,
   UNDEFINED_CID,
   withHint
 } from '@ipfs-cluster/api'
@@ -118,7 +118,7 @@ function readChange(text: string, changeOf: ManyChanges['changeOf']): Change {
   } catch (error) {
     const change = changeOf(UNDEFINED_CID)
     if (change.op === 'set' || !/[/:]/.test(text)) throw error
-    return { ...change, path: parseIpfsPath(text).text }
+    return { ...change, path: parseTypedPath(text).text }
   }
 }
 

@@ -1,4 +1,4 @@
-import { redactUrl, tryParseCid } from '@ipfs-cluster/api'
+import { redactUrl, splitIpfsPath, tryParseCid } from '@ipfs-cluster/api'
 
 /** Default address of Kubo's gateway. */
 export const DEFAULT_GATEWAY = '127.0.0.1:8080'
@@ -52,8 +52,7 @@ export function isOnDefaultGateway(url: string): boolean {
 }
 
 function ipfsPath(given: string): string | undefined {
-  const [, scheme, rest] = /^(ip[fn]s):\/\/(.+)$/.exec(given) ?? /^\/(ip[fn]s)\/(.+)$/.exec(given) ?? []
-  if (scheme !== undefined && rest !== undefined) return `/${scheme}/${rest}`
+  if (/^(ip[fn]s:\/\/|\/ip[fn]s\/)./.test(given)) return `/${splitIpfsPath(given).join('/')}`
   const [root = ''] = given.split('/', 1)
   if (root.startsWith(PEER_ID)) return `/ipns/${given}`
   const cid = tryParseCid(root)

@@ -1,4 +1,4 @@
-import { cidToText, tryParseCid } from '@ipfs-cluster/api'
+import { cidToText, tryParseCidOrRootPath } from '@ipfs-cluster/api'
 import { Ban } from 'lucide-preact'
 import type { JSX } from 'preact'
 import { DialogButton } from '../../components/dialog.tsx'
@@ -74,7 +74,7 @@ export function Denylist(): JSX.Element {
 }
 
 async function deny(form: FormData): Promise<void> {
-  const cid = tryParseCid(formText(form, 'cid').trim())
+  const cid = tryParseCidOrRootPath(formText(form, 'cid').trim())
   if (cid === undefined) throw new Error('This is not a valid CID.')
   const { pinned } = await client.value.denylist.add(cid, {
     reason: formText(form, 'reason') || undefined,

@@ -1,4 +1,4 @@
-import { POLICY_KEY, REPLICATION_STATES, tryParseCid } from '@ipfs-cluster/api'
+import { cidToText, POLICY_KEY, REPLICATION_STATES, tryParseCidOrRootPath } from '@ipfs-cluster/api'
 import type { GlobalPinInfo } from '@ipfs-cluster/api'
 import type { Page, PageOptions } from '@ipfs-cluster/client'
 import { Inbox } from 'lucide-preact'
@@ -160,11 +160,11 @@ function SearchForm({ filters }: { filters: Filters }): JSX.Element {
     event.preventDefault()
     if (!(event.target instanceof HTMLFormElement)) return
     const search = formText(new FormData(event.target), 'search').trim()
-    const cid = tryParseCid(search)
+    const cid = tryParseCidOrRootPath(search)
     const searchNames = (): void => setFilter(filters, 'search', search)
     if (cid === undefined) searchNames()
     // A pin can be named after another CID, so a CID that is not pinned is searched as a name.
-    else void client.value.allocation(cid).then(() => goTo('pin', search), searchNames)
+    else void client.value.allocation(cid).then(() => goTo('pin', cidToText(cid)), searchNames)
   }
   return (
     <form role="search" class="search" onSubmit={submit}>

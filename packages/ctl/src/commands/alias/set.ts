@@ -15,7 +15,7 @@ import { aliasRecord } from '../../get/session.ts'
 import { aliasLogPrinter, aliasPrinter, maxAgeText } from '../../output/alias.ts'
 import { waitForAlias } from '../../alias/wait.ts'
 import { replicationFlags } from '../../arguments/flags.ts'
-import { readMetadata } from '../../arguments/parse.ts'
+import { readMetadata, readPath } from '../../arguments/parse.ts'
 import { policyFlag, withPolicy } from '../../arguments/policy.ts'
 import { CtlCommand } from '../../command.ts'
 import type { Output } from '../../output/output.ts'
@@ -78,7 +78,7 @@ A version inherits the replication factors or the policy of the previous one.
       throw new ExitError('error : --encrypt changes a rule, and does not encrypt the target. Omit the target')
     if (given.has('max-age')) throw new ExitError('error : --max-age changes a rule of the alias. Omit the target')
     const version = {
-      target,
+      target: readPath(target),
       ...readRetention(values, given),
       ifCid: readIf(values, given),
       follow: given.has('follow-every') ? Math.floor(values['follow-every'] / 1000) : undefined,

@@ -57,14 +57,16 @@ per line from standard input. Only the first ten are checked for content.
   static override usage = '<CID|Path>...'
   static override strict = false
   static override flags = flags
-  static override args = { path: arg({ required: true, description: 'CID or path, e.g. /ipns/example.org' }) }
+  static override args = {
+    path: arg({ required: true, description: 'CID, path or gateway URL, e.g. /ipns/example.org' })
+  }
 
   async run(): Promise<number> {
     const { args, argv, flags, given } = this.input(PinAddCommand)
+    this.#warnOfMode(flags.mode)
     if (areMany(argv)) return this.#pinAll(argv, flags, given)
     return this.ask(async (client, output) => {
       const options = await withPlacement(client, givenOptions(flags, given), flags, given)
-      this.#warnOfMode(flags.mode)
       const path = readPath(args.path ?? '')
       const before = await pinAt(client, path, options)
       const pin = await client.pinPath(path, options)

@@ -1,4 +1,3 @@
-import { parseCid } from '@ipfs-cluster/api'
 import { arg, bool } from '@ipfs-cluster/cli-kit'
 import { printPinResult } from '../../pin-result.ts'
 import { CtlCommand } from '../../command.ts'
@@ -34,7 +33,7 @@ or unpin the new CID.
     const { args, flags, given } = this.input(PinUpdateCommand)
     return this.ask(async (client, output) => {
       // As in the Go release, only the second argument may be a path.
-      const pinUpdate = readCid(args.from ?? '', 'parsing from Cid', parseCid)
+      const pinUpdate = readCid(args.from ?? '', 'parsing from Cid')
       const expireAt = readExpiry(flags['expire-in'])
       const path = readPath(args.to ?? '')
       if (flags.unpin) await requireExtended(client, 'remove a pin after its replacement')

@@ -1,4 +1,4 @@
-import { parseJSON, Pin, tryParseCid } from '@ipfs-cluster/api'
+import { cidToText, parseJSON, Pin, tryParseCid, tryParseCidOrRootPath } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { readLines } from '../../pin/lines.ts'
 import { fieldsOf } from '../remote.ts'
@@ -12,10 +12,6 @@ const TEXT_LINE = /^(\S+)(?:\s+(recursive|direct|indirect)(?!\S))?\s*(.*)$/s
 
 /** `CID STATUS [NAME]`, as `ipfs pin remote ls` prints it. */
 const REMOTE_LINE = /^(\S+)\t(?:queued|pinning|pinned|failed)(?:\t(.*))?$/s
-
-/** A CID as a path, an `ipfs://` URL, or the URL of a path or subdomain gateway. Paths below the CID do not match. */
-const CID_URL =
-  /^(?:(?:ipfs:\/\/|(?:https?:\/\/(?!\w{32,}\.ipfs\.)[^/]+)?\/ipfs\/)(\w+)|https?:\/\/(\w+)\.ipfs\.[^/?#]+)\/?$/
 
 /** Control characters, such as the tab before another column, and the trace of bytes that an earlier tool lost. */
 const NOT_A_NAME = /[\p{Cc}\uFFFD]/u
@@ -34,6 +30,9 @@ const COLUMNS = [
 
 /** Minimum length of a word that is tried as a CID. A failed attempt is slow. */
 const MIN_CID = 32
+
+/** Maximum length of a path or URL. Longer texts are not parsed, like long CIDs. */
+const MAX_URL = 4 * MAX_CID
 
 const FROM_CLUSTER = 'Use --from cluster=URL, or the output of "ipfs-cluster-service state export"'
 
@@ -87,8 +86,9 @@ function entriesOfText(text: string): Entries {
   }
   const [, first = '', mode, name = ''] = TEXT_LINE.exec(text) ?? []
   if (mode === 'indirect') return []
-  const [, inPath, inHost] = CID_URL.exec(first) ?? []
-  const entry = namedEntry(inPath ?? inHost ?? first, name, mode === 'direct' ? mode : 'recursive')
+  const isPath = first.length <= MAX_URL && first.includes('/')
+  const cid = isPath ? tryParseCidOrRootPath(first) : undefined
+  const entry = namedEntry(cid === undefined ? first : cidToText(cid), name, mode === 'direct' ? mode : 'recursive')
   if (entry instanceof Error || mode !== undefined || !isAmbiguous(name)) return [entry]
   return [new Error('the text after the CID looks like several columns. If it is a name, write "CID recursive NAME"')]
 }
