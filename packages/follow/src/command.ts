@@ -37,7 +37,7 @@ export abstract class FollowCommand extends GoCommand<Globals> {
     if (await exists(this.directory.path)) return
     if (!this.usesAddition && !sharesTerminal(this.context))
       this.print(
-        `\nThis cluster peer has not been initialized.\n\nTry running "${PROGRAM} ${this.cluster} init <config-url>" first.`
+        `\nThis cluster peer has not been initialized.\n\nTry running "${PROGRAM} ${shellWord(this.cluster)} init <config-url>" first.`
       )
     throw new ExitError(`error : the follower is not initialized: ${this.directory.path} does not exist`, 1, {
       hints: [`Check the name, or run "${this.commandLine} init CONFIG_URL".`]
@@ -46,7 +46,7 @@ export abstract class FollowCommand extends GoCommand<Globals> {
 
   /** Runs a step that reads the configuration, and adds advice to its errors. */
   protected async reading<T>(work: () => Promise<T> | T): Promise<T> {
-    const correct = `If the URL is wrong, correct it with "${PROGRAM} ${this.cluster} run --init URL".`
+    const correct = `If the URL is wrong, correct it with "${PROGRAM} ${shellWord(this.cluster)} run --init URL".`
     return doing(`reading the configurations in ${this.directory.path}`, work, (err) => (isFetched(err) ? correct : ''))
   }
 

@@ -1,3 +1,4 @@
+import { shellWord } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { createIdentity, makeDirectory, overrideIdentity, saveIdentity } from '@ipfs-cluster/config'
@@ -63,5 +64,5 @@ export function isInitialized({ directory, invitation }: InitializeInit): Promis
 /** Instructions for the user after {@link initialize}. */
 export function nextStep(cluster: string, mayUseKubo = true): string {
   const reminder = mayUseKubo ? '\n(Remember to start your IPFS daemon before)' : ''
-  return `\nYou can now use "${PROGRAM} ${cluster} run" to start a follower peer for this cluster.${reminder}`
+  return `\nYou can now use "${PROGRAM} ${shellWord(cluster)} run" to start a follower peer for this cluster.${reminder}`
 }

@@ -1,5 +1,6 @@
 import type { Server } from 'node:http'
 import { join } from 'node:path'
+import { shellWord } from '@ipfs-cluster/api'
 import { clusterDenylistPath, denylistDirectories, DenylistFiles } from '@ipfs-cluster/denylist'
 import { RepeatingTask } from '@ipfs-cluster/runtime'
 import type { Reprovider } from './announce/reprovider.ts'
@@ -27,7 +28,7 @@ import { PinLookup } from './pins/pin-lookup.ts'
 import { Pins } from './pins/pins.ts'
 import { WatermarkCollector } from './pins/watermark-collector.ts'
 import { loadIdentity } from './repo/identity.ts'
-import { quote, REFUSAL } from './repo/refusal.ts'
+import { REFUSAL } from './repo/refusal.ts'
 import { Repo } from './repo/repo.ts'
 import { objectSizes } from './repo/reset-index.ts'
 import { rpcServer } from './rpc/server.ts'
@@ -241,7 +242,7 @@ async function openBucket(
     if ((await objectSizes(repo.objectsPath)).size === 0) return undefined
     throw new StartError(
       `${REFUSAL}the blocks of ${repo.path} are in a bucket, but none is configured. Restore ipfs_node.s3. ` +
-        `To accept their loss, run: rm -r ${quote(repo.objectsPath)}`
+        `To accept their loss, run: rm -r ${shellWord(repo.objectsPath)}`
     )
   }
   if (storageLimit === 0) throw new StartError('the capacity of the bucket is unknown. Set limits.storage')

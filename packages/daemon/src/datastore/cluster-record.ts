@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { quote } from '@ipfs-cluster/api'
+import { quote, shellWord } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { loadFacts, writeFileAtomic } from '@ipfs-cluster/config'
 import type { PeerConfig, PeerDirectory, ServiceConfig } from '@ipfs-cluster/config'
@@ -69,7 +69,7 @@ export async function warnIfReplaced(
     if (reason === undefined) return await saveRecord(directory, current, former)
     log.warn(
       `the remote configuration describes a different cluster: ${reason}. This peer still has the pinset of the former one. ` +
-        `To drop it, stop the peer and run "ipfs-cluster-service -c ${directory.path} state cleanup". ` +
+        `To drop it, stop the peer and run "ipfs-cluster-service -c ${shellWord(directory.path)} state cleanup". ` +
         `To keep it, delete ${join(directory.path, CLUSTER_RECORD)}`
     )
   } catch (err) {

@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto'
 import { readFile, rm, stat } from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, shellWord } from '@ipfs-cluster/api'
 import { makeDirectory, writeFileAtomic } from '@ipfs-cluster/config'
 import type { PeerConfig, PeerDirectory } from '@ipfs-cluster/config'
 import { isOwnDatabase } from '@ipfs-cluster/datastore'
@@ -129,9 +129,9 @@ function outdated({ path }: PeerDirectory, { location }: FoundDatastore, cause: 
   const file = join(path, 'go-pinset.json')
   return new ClusterError(
     'ERR_DATASTORE_OUTDATED',
-    `${location} is outdated: ${cause}. To keep the pins of both, run "ipfs-cluster-service -c ${path} state export ` +
-      `-f ${file}" with the Go release and its last configuration. Then ${step}, start this peer, and run ` +
-      `"ipfs-cluster-ctl pin import --from ${file}"`
+    `${location} is outdated: ${cause}. To keep the pins of both, run "ipfs-cluster-service -c ${shellWord(path)} state export ` +
+      `-f ${shellWord(file)}" with the Go release and its last configuration. Then ${step}, start this peer, and run ` +
+      `"ipfs-cluster-ctl pin import --from ${shellWord(file)}"`
   )
 }
 

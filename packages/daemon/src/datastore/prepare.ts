@@ -1,6 +1,6 @@
 import { access, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, shellWord } from '@ipfs-cluster/api'
 import { lockHolder, withLeveldb, writeFileAtomic } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
 import { messageOf, readUserText } from '@ipfs-cluster/runtime'
@@ -120,13 +120,13 @@ async function migrate(
     return undefined
   } catch (err) {
     if (!(err instanceof Error) || err.name !== 'UnreadableDatastoreError') throw err
-    const peer = `${SERVICE} -c ${directory.path}`
+    const peer = `${SERVICE} -c ${shellWord(directory.path)}`
     const dump = join(directory.path, 'pinset.json')
     return new ClusterError(
       'ERR_DATASTORE_UNREADABLE',
       `cannot read the ${from.engine} datastore of a Go peer, ${from.location}: ${err.message}. If no other ` +
-        `peer has the pinset, run "${peer} state export -f ${dump}" with the Go release, then "${peer} state ` +
-        `import -f ${dump}" with this release`,
+        `peer has the pinset, run "${peer} state export -f ${shellWord(dump)}" with the Go release, then "${peer} state ` +
+        `import -f ${shellWord(dump)}" with this release`,
       { cause: err }
     )
   }

@@ -10,7 +10,7 @@
 import { randomUUID } from 'node:crypto'
 import { readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { ClusterError } from '@ipfs-cluster/api'
+import { ClusterError, shellWord } from '@ipfs-cluster/api'
 import { loadFacts, readPeerstore, writeFileAtomic } from '@ipfs-cluster/config'
 import type { PeerConfig, PeerDirectory, ServiceConfigInit } from '@ipfs-cluster/config'
 import { hasDatabase } from '@ipfs-cluster/datastore'
@@ -179,11 +179,13 @@ export class StoreGuard {
       )
     }
     const discard =
-      name === 'records' ? `mv ${location} ${location}.old` : `ipfs-cluster-service -c ${this.#directory} state cleanup`
+      name === 'records'
+        ? `mv ${shellWord(location)} ${shellWord(`${location}.old`)}`
+        : `ipfs-cluster-service -c ${shellWord(this.#directory)} state cleanup`
     const alternative =
       fault === 'missing'
         ? ''
-        : `, or "rm ${this.#file}" to use the directory as it is, with its outdated expiries and removals`
+        : `, or "rm ${shellWord(this.#file)}" to use the directory as it is, with its outdated expiries and removals`
     return new ClusterError(
       'ERR_STORE_LOST',
       `${location} ${PROBLEMS[fault]}. Check the volume and the configuration. To accept the loss, run "${discard}"${alternative}`
@@ -209,11 +211,11 @@ function switchWarning(directory: string, last: Consensus): string {
 }
 
 function carryOver(directory: string, from: Consensus): string {
-  const state = `ipfs-cluster-service -c ${directory} state`
+  const state = `ipfs-cluster-service -c ${shellWord(directory)} state`
   const file = join(directory, 'pinset.json')
   return (
-    `To carry the pins over, run "${state} export --consensus ${from} -f ${file}" and ` +
-    `"${state} import ${file}" while the peer is stopped`
+    `To carry the pins over, run "${state} export --consensus ${from} -f ${shellWord(file)}" and ` +
+    `"${state} import ${shellWord(file)}" while the peer is stopped`
   )
 }
 

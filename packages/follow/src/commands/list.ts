@@ -1,4 +1,4 @@
-import { ClusterError, stringify } from '@ipfs-cluster/api'
+import { ClusterError, shellWord, stringify } from '@ipfs-cluster/api'
 import { ExitError, writeOut } from '@ipfs-cluster/cli-kit'
 import { ApiError } from '@ipfs-cluster/client'
 import { loadIdentity } from '@ipfs-cluster/config'
@@ -68,7 +68,7 @@ command reads the pinset from disk and shows every status as "offline".
       this.context.stderr.write(NOT_SYNCED)
     if (goDatastore === undefined) return
     this.context.stderr.write(
-      `${goDatastore} is the datastore of a Go peer. To migrate it, run "${PROGRAM} ${this.cluster} run" once\n`
+      `${goDatastore} is the datastore of a Go peer. To migrate it, run "${PROGRAM} ${shellWord(this.cluster)} run" once\n`
     )
   }
 

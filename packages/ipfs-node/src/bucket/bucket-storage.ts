@@ -1,10 +1,11 @@
 import { mkdir, readdir } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { shellWord } from '@ipfs-cluster/api'
 import { RepeatingTask } from '@ipfs-cluster/runtime'
 import { SEGMENT_SIZE } from '../defaults.ts'
 import { BucketError, messageOf, StartError } from '../errors.ts'
 import type { BucketFault } from '../errors.ts'
-import { quote, REFUSAL } from '../repo/refusal.ts'
+import { REFUSAL } from '../repo/refusal.ts'
 import type { Repo } from '../repo/repo.ts'
 import { keyOf } from '../store/block-store.ts'
 import type { BlockStore } from '../store/block-store.ts'
@@ -112,7 +113,7 @@ export class BucketStorage implements RemoteStorage {
         const source = isAttached ? 'a backup' : (previous ?? 'its previous location')
         throw new StartError(
           `${REFUSAL}${location} has none of the objects of this node. Correct ipfs_node.s3, or copy the objects from ` +
-            `${source}. To accept their loss, run: rm -r ${quote(directory)}`
+            `${source}. To accept their loss, run: rm -r ${shellWord(directory)}`
         )
       }
       const hadOtherWriter = await this.#track('lease', () => this.#lease.acquire())

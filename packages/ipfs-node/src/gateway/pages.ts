@@ -1,3 +1,4 @@
+import { escapeHtml } from '@ipfs-cluster/api'
 import type { DirectoryEntry } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
 import type { Route } from './context.ts'
@@ -93,9 +94,4 @@ function humanSize(bytes: number): string {
   const power = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, bytes)) / 3))
   const value = bytes / 1000 ** power
   return `${power === 0 ? value : value.toFixed(1)} ${units[power] ?? ''}`
-}
-
-function escapeHtml(text: string): string {
-  const entities: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' }
-  return text.replace(/[&<>"']/g, (character) => entities[character] ?? character)
 }

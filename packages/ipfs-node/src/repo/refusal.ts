@@ -23,8 +23,3 @@ export function checkRepo(path: string): Refusal | undefined {
     advice: 'Set ipfs_node.repo to another directory, or set ipfs_node.enabled to false and run Kubo.'
   }
 }
-
-/** Quotes a path for a shell command. */
-export function quote(path: string): string {
-  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`
-}

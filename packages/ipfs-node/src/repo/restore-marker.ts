@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs'
 import { readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { shellWord } from '@ipfs-cluster/api'
 import { KuboError } from '../errors.ts'
 import { writeDurably } from '../store/files.ts'
-import { quote } from './refusal.ts'
 
 /** By segment ID, the offset from which the pins of the blocks are unknown. */
 export type UnknownBlocks = Map<number, number>
@@ -43,7 +43,7 @@ export class RestoreMarker {
     if (!this.isSet) return
     throw new KuboError(
       'garbage collection refused: the index of this node was rebuilt, so pins may be missing. It resumes when the ' +
-        `previous pinset has all its replicas. To give up the missing pins now, run: rm ${quote(this.#file)}`
+        `previous pinset has all its replicas. To give up the missing pins now, run: rm ${shellWord(this.#file)}`
     )
   }
 }

@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
+import { shellWord } from '@ipfs-cluster/api'
 import { StartError } from '../errors.ts'
 import type { Database } from '../store/database.ts'
 import { disk, ignoreMissing } from '../store/files.ts'
 import { STAMP_KEY } from '../store/rows.ts'
 import { segmentSizes } from '../store/segments.ts'
-import { quote, REFUSAL } from './refusal.ts'
+import { REFUSAL } from './refusal.ts'
 
 /**
  * The stamp value that stands for a missing file. An empty file is the operator's consent to use the directory as it
@@ -42,12 +43,12 @@ export class Stamp {
     if (expected.includes(found)) return true
     const blocks = this.#blocks
     const index = this.#database.path
-    const accept = `echo > ${quote(this.#file)}`
+    const accept = `echo > ${shellWord(this.#file)}`
     const indexOwner = this.#otherOwner(expected[0])
     if (indexOwner !== undefined) {
       throw new StartError(
         `${REFUSAL}${index} belongs to the IPFS node ${indexOwner}. Mount or restore the index of this node. ` +
-          `To rebuild the index without its pins, run: mv ${quote(index)} ${quote(`${index}.${indexOwner}`)}`
+          `To rebuild the index without its pins, run: mv ${shellWord(index)} ${shellWord(`${index}.${indexOwner}`)}`
       )
     }
     const blocksOwner = this.#otherOwner(found)
@@ -105,7 +106,7 @@ export class Stamp {
 
   /** The command with which the operator accepts an empty directory. */
   #consent(): string {
-    return `mkdir -p ${quote(this.#blocks)} && echo > ${quote(this.#file)}`
+    return `mkdir -p ${shellWord(this.#blocks)} && echo > ${shellWord(this.#file)}`
   }
 
   async #inBlocks(): Promise<string> {

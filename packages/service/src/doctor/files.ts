@@ -1,4 +1,5 @@
 import { stat } from 'node:fs/promises'
+import { shellWord } from '@ipfs-cluster/api'
 import { MIN_FREE_DISK } from '@ipfs-cluster/core/internal-do-not-import/health'
 import { adviceFor, checkCurrent, findDatastore, hasOtherWriters, StoreGuard } from '@ipfs-cluster/daemon'
 import { diskSpace, messageOf } from '@ipfs-cluster/runtime'
@@ -19,7 +20,11 @@ export async function checkModes({ directory }: CheckContext): Promise<Finding[]
     const mode = (await stat(path).catch(() => undefined))?.mode ?? 0
     if ((mode & OTHERS) === 0) return []
     return [
-      warn('files', `other users of this machine can read ${path}`, `Restrict the permissions: chmod 600 ${path}`)
+      warn(
+        'files',
+        `other users of this machine can read ${path}`,
+        `Restrict the permissions: chmod 600 ${shellWord(path)}`
+      )
     ]
   })
   const found = (await Promise.all(findings)).flat()

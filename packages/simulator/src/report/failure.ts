@@ -1,4 +1,5 @@
 import { dirname } from 'node:path'
+import { shellWord } from '@ipfs-cluster/api'
 import type { Outcome } from '../batch/batch.ts'
 import { resolvePlugins } from '../batch/plan.ts'
 import type { Plan, Run } from '../batch/plan.ts'
@@ -15,7 +16,7 @@ export function commandOf({ file, overrides }: Pick<Plan, 'file' | 'overrides'>,
   const swept = resolvePlugins(group, dirname(file ?? '.'))
   const settings = Object.entries({ ...swept, ...others, seed: scenario.seed, seeds: 1 })
   const flags = settings.flatMap(([key, value]) => [flagOf(key), formatSetting(value)])
-  return ['npm run simulate --', ...[file ?? [], flags].flat().map(quoteForShell)].join(' ')
+  return ['npm run simulate --', ...[file ?? [], flags].flat().map(shellWord)].join(' ')
 }
 
 /** Returns the violation of a run, an excerpt of its timeline and the command that repeats it. Empty if it passed. */
@@ -56,8 +57,4 @@ function excerptOf(timeline: readonly TimelineEntry[], { message }: Violation): 
   const firsts = [...distinct.values()].map(([first]) => first)
   const selected = new Set([...steps.slice(-EXCERPT.steps), ...firsts.slice(-EXCERPT.others)])
   return timeline.filter((each) => selected.has(each))
-}
-
-function quoteForShell(word: string): string {
-  return /^[\w+,./:@-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { escapeHtml } from '@ipfs-cluster/api'
 import { batchHash } from '../batch/batch.ts'
 import type { Outcome } from '../batch/batch.ts'
 import { labelOf } from '../batch/plan.ts'
@@ -57,8 +58,4 @@ function section(title: string, [header = [], ...rows]: readonly string[][]): st
   const body = rows.slice(0, MAX_ROWS).map((cells) => row('td', cells))
   const note = rows.length > MAX_ROWS ? `<p>Showing ${MAX_ROWS} of ${rows.length}. For all runs, see runs.csv.</p>` : ''
   return `<h2>${title}</h2><div class="table" tabindex="0"><table>${row('th', header)}${body.join('\n')}</table></div>${note}`
-}
-
-function escapeHtml(text: string): string {
-  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;')
 }

@@ -74,7 +74,7 @@ alias keeps its key, until you import another one.
 function stepsAfterCancel(alias: string, handover: IpnsHandover): string {
   const file = `${alias}.key`
   const heading = 'To continue the name with Kubo, run these commands. If Kubo has the key, run only the last one:'
-  const first = `ipfs-cluster-ctl alias publish --export ${file} ${alias}`
+  const first = `ipfs-cluster-ctl alias publish --export ${shellWord(file)} ${alias}`
   return stepsForKubo({ heading, first, alias, file }, handover)
 }
 

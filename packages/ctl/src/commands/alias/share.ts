@@ -1,3 +1,4 @@
+import { shellWord } from '@ipfs-cluster/api'
 import { bool, ExitError } from '@ipfs-cluster/cli-kit'
 import { findAlias } from '@ipfs-cluster/snapshots/run'
 import { isKey, splitAliasName } from '@ipfs-cluster/snapshots/trust'
@@ -64,11 +65,11 @@ CIDs they have.
           'warning: the peer is too old to record that, so only this machine refuses the key.\n'
         )
       const file = `${splitAliasName(name).name}-${flags.write ? 'shared' : 'new'}.key`
-      const steps = `After a successful "add", run "ipfs-cluster-ctl key add --key-file ${file}". Then run "add" with "--key-file ${file}" from now on, and once with --force.`
+      const steps = `After a successful "add", run "ipfs-cluster-ctl key add --key-file ${shellWord(file)}". Then run "add" with "--key-file ${shellWord(file)}" from now on, and once with --force.`
       this.context.stderr.write(
         flags.write
           ? `${user} needs a key file that is made for this alias, never your personal one. ${steps} Give that file to ${user}.\n`
-          : `${user} has the key of this alias, so "add" is refused until you move to a new key file. Run "ipfs-cluster-ctl key add --key-file ${file}". Then run "add" with "--key-file ${file}" from now on. Give that file to the other writers.\n`
+          : `${user} has the key of this alias, so "add" is refused until you move to a new key file. Run "ipfs-cluster-ctl key add --key-file ${shellWord(file)}". Then run "add" with "--key-file ${shellWord(file)}" from now on. Give that file to the other writers.\n`
       )
     })
   }

@@ -1,4 +1,4 @@
-import { compareText, escapeControls } from '@ipfs-cluster/api'
+import { compareText, escapeControls, escapeHtml } from '@ipfs-cluster/api'
 import type { ConnectGraph, PeerId } from '@ipfs-cluster/api'
 
 export interface GraphOptions {
@@ -106,7 +106,7 @@ function subgraph(rank: string, nodes: readonly string[]): string[] {
 
 function nodeLine(group: string, { name, label, detail, color, shape, isSelf }: NodeStyle): string {
   const fields = [
-    `label=< <B> ${escapeHtml(label)} </B> <BR/> <B> ${detail} </B> >`,
+    `label=< <B> ${escapeHtml(escapeControls(label))} </B> <BR/> <B> ${detail} </B> >`,
     `group="${group}"`,
     `color="${color}"`,
     'style="filled"',
@@ -117,11 +117,6 @@ function nodeLine(group: string, { name, label, detail, color, shape, isSelf }: 
     ...(isSelf === true ? ['peripheries="2"'] : [])
   ]
   return `${name} [${fields.join(' ')} ]`
-}
-
-/** Escapes a label. Graphviz labels are a kind of HTML, and peers choose their own names. */
-function escapeHtml(text: string): string {
-  return escapeControls(text).replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`)
 }
 
 /** Formats an edge. Returns nothing if one of its nodes is not shown. */
