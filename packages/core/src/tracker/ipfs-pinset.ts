@@ -193,6 +193,14 @@ export class IpfsPinsetSnapshot implements Disposable {
   }
 }
 
+/** The start of the message, as in the Go release. */
+const NO_PINSET = 'could not get pinset from IPFS: '
+
 function ipfsPinsetError(cause: unknown): ClusterError {
-  return new ClusterError('ERR_IPFS_UNAVAILABLE', `could not get pinset from IPFS: ${messageOf(cause)}`, { cause })
+  return new ClusterError('ERR_IPFS_UNAVAILABLE', `${NO_PINSET}${messageOf(cause)}`, { cause })
+}
+
+/** True if a peer has responded that its IPFS node cannot list pins. RPC carries only the text of an error. */
+export function isIpfsPinsetError(error: unknown): boolean {
+  return messageOf(error).includes(NO_PINSET)
 }

@@ -33,6 +33,11 @@ export interface MergeListingsInit extends CompleteEntriesInit {
   isExpectedOn(pin: PinView, peer: PeerId): boolean
   /** True for a failure that is reported with one pin only, apart from those that name the peer. @default none is */
   isLate?(peer: PeerId, err: unknown): boolean
+  /**
+   * The status of a pin that a failed member does not store, if the failure leaves it in no doubt; empty if the filter
+   * excludes that status. Otherwise undefined, and the pin shows the failure.
+   */
+  unaffected?(pin: PinView, peer: PeerId, err: unknown): PeerStatus[] | undefined
   untrusted?: UntrustedListings | undefined
 }
 
@@ -217,6 +222,9 @@ class Merger {
 
   #failureOf(member: MemberListing, cid: CID, pin: PinView | undefined): PeerStatus[] {
     const { peer, failure } = member
+    const isElsewhere = pin !== undefined && !this.#init.isExpectedOn(pin, peer)
+    const unaffected = isElsewhere ? this.#init.unaffected?.(pin, peer, failure) : undefined
+    if (unaffected !== undefined) return unaffected
     const isOptional =
       this.#init.isLate?.(peer, failure) === true && !(pin !== undefined && allocationsOf(pin).includes(peer))
     if (isOptional && member.isLeftOut === true) return []

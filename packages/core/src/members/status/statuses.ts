@@ -20,9 +20,11 @@ import { trustAdvice } from '../../consensus/trust-advice.ts'
 import { UNPIN_DISABLED } from '../../ipfs/index.ts'
 import { settledDetail } from '../../tracker/explain.ts'
 import type { ListPinsOptions } from '../../tracker/interface.ts'
+import { isIpfsPinsetError } from '../../tracker/ipfs-pinset.ts'
 import type { StatusEntry } from '../../tracker/listing/status-entry.ts'
-import { mergeSorted } from '../../tracker/listing/status-entry.ts'
+import { mergeSorted, settledStatuses } from '../../tracker/listing/status-entry.ts'
 import { pinInfo } from '../../tracker/status.ts'
+import type { StatusSource } from '../../tracker/status.ts'
 import type { AcceptedPins } from '../../content/replicas/index.ts'
 import type { Erasure } from '../../content/shards/index.ts'
 import { isCodedPin, isPinnedEverywhere, listViews } from '../../state/index.ts'
@@ -228,6 +230,8 @@ export class Statuses {
     const showsErrors = matchesFilter('cluster_error', filter)
     // The failure of a peer is cached, because the statuses of its pins differ only in the CID.
     const failures = new Map<PeerId, PinInfo>()
+    const settled = new Map<PeerId, ReturnType<typeof settledStatuses>>()
+    const settledOn = (peer: PeerId): ReturnType<typeof settledStatuses> => settledStatuses(this.#sourceOf(peer))
     yield* mergeListings({
       untrusted: await this.#untrustedListings(members),
       listings: new Map(members.map((peer) => [peer, this.#components.member(peer).list(filter, options)])),
@@ -243,6 +247,11 @@ export class Statuses {
       details: (peer, keys) => this.#components.member(peer).list(filter, { ...options, keys, withPins: true }),
       isExpectedOn: (pin, peer) => pin.isAllocatedTo(peer),
       isLate: (peer, err) => this.#isLate(peer, err),
+      unaffected: ({ type }, peer, err) => {
+        if (!isIpfsPinsetError(err)) return undefined
+        const status = type === 'meta-pin' ? 'sharded' : 'remote'
+        return matchesFilter(status, filter) ? [...settled.getOrInsertComputed(peer, settledOn)(status)] : []
+      },
       ...(showsErrors && {
         expected: (after) => listViews(state, { ...options, ...(after !== undefined && { after }) })
       })
@@ -447,10 +456,13 @@ export class Statuses {
 
   /** Status of a pin on a peer that was not queried. The peer's name and IPFS node come from its latest ping. */
   #assumed(pin: Pin, peer: PeerId, status: TrackerStatus, timestamp: Time): PinInfo {
+    return { ...pinInfo(pin, this.#sourceOf(peer), status), timestamp }
+  }
+
+  #sourceOf(peer: PeerId): StatusSource {
     const { peername, ipfsId, ipfsAddresses } = pingOf(this.#components.metrics, peer)
     const ipfsPeerAddresses = this.#isTrusted(peer) ? ipfsAddresses : clipAddresses(ipfsAddresses)
-    const source = { peerId: peer, peername, ipfsPeerId: ipfsId, ipfsPeerAddresses }
-    return { ...pinInfo(pin, source, status), timestamp }
+    return { peerId: peer, peername, ipfsPeerId: ipfsId, ipfsPeerAddresses }
   }
 }
 

@@ -263,6 +263,19 @@ describe('a cluster with three members', () => {
     expect(failing).toHaveLength(2)
   })
 
+  it('lists remote pins as remote on a member whose IPFS node is down', async () => {
+    await startThree()
+    const factors = { replicationFactorMin: 1, replicationFactorMax: 1 }
+    peer.consensus.state.put(testPin(testCid(1), { ...factors, allocations: [THIRD_PEER] }))
+    peer.consensus.state.put(testPin(testCid(3), { ...factors, allocations: [PEER], name: 'elsewhere' }))
+    third.error = new Error('could not get pinset from IPFS: connection refused')
+    const all = await collect(peer.cluster.statusAll(0))
+    expect(all.map(({ peerMap }) => peerMap[THIRD_PEER]?.status)).toEqual(['cluster_error', 'remote'])
+    expect(all[1]?.name).toBe('elsewhere')
+    const failing = await collect(peer.cluster.statusAll(TrackerStatusBits.cluster_error))
+    expect(failing.map(({ cid }) => cid.toString())).toEqual([testCid(1).toString()])
+  })
+
   it('recovers on all members, also a CID that only they failed to unpin', async () => {
     await startThree()
     third.status_ = 'unpinning'
