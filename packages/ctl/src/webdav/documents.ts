@@ -1,5 +1,5 @@
 /** The XML and the HTML of directories. Both are streams, because a directory can have any number of entries. */
-import { encodeName, escapeBytes, escapeControls } from '@ipfs-cluster/api'
+import { encodeName, escapeBytes, escapeControls, escapeHtml } from '@ipfs-cluster/api'
 import { sizeOf } from '../output/text/humanize.ts'
 import type { Collection, Properties, Resource } from '@ipfs-cluster/snapshots/tree'
 import mime from 'mime'
@@ -80,5 +80,5 @@ function hrefOf(steps: readonly string[], type: Properties['type']): string {
 }
 
 function htmlOf(name: string): string {
-  return escapeControls(escapeBytes(name)).replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`)
+  return escapeHtml(escapeControls(escapeBytes(name)))
 }

@@ -129,9 +129,9 @@ describe.each([[[]], [['--encrypt']]])('an alias that is added with %j', (flags)
       expect([path, (await server.send(`GET /${path}`)).status]).toEqual([path, 404])
 
     const { text } = await server.send('GET /')
-    expect(text).toContain('<a href="/%3Cb%3E%26%22%25%3F%23">&#60;b&#62;&#38;&#34;%?#</a>')
+    expect(text).toContain('<a href="/%3Cb%3E%26%22%25%3F%23">&lt;b&gt;&amp;&#34;%?#</a>')
     expect(text).toContain('>caf\\xe9<')
-    expect(text).toContain('<td>to-d -&#62; d<')
+    expect(text).toContain('<td>to-d -&gt; d<')
     expect(server.warnings()).toBe('')
   })
 

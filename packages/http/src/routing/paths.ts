@@ -1,5 +1,5 @@
 import { posix } from 'node:path'
-import { parseQuery } from '@ipfs-cluster/api'
+import { escapeHtml, parseQuery } from '@ipfs-cluster/api'
 import type { QueryParams } from '@ipfs-cluster/api'
 import { decodeEscapes } from './escapes.ts'
 import type { Reply } from '../reply/reply.ts'
@@ -55,12 +55,7 @@ export function withoutAuthority(path: string): string {
 function withoutSlash(path: string, query: string, method: string): Reply {
   const target = location(path, query)
   if (method !== 'GET' && method !== 'HEAD') return redirectTo(307, target)
-  const href = target
-    .replace(/&/g, '&amp;')
-    .replace(/"/g, '&#34;')
-    .replace(/'/g, '&#39;')
-    .replace(/</g, '&lt;')
-    .replace(/>/g, '&gt;')
+  const href = escapeHtml(target)
   const headers = ['Content-Type', 'text/html; charset=utf-8', 'Location', target]
   return { kind: 'document', status: 307, bare: true, headers, body: `<a href="${href}">Temporary Redirect</a>.\n\n` }
 }
