@@ -1,9 +1,9 @@
+import { readUserText } from '@ipfs-cluster/runtime'
 /**
  * Reads the [`_redirects` file](https://specs.ipfs.tech/http-gateways/web-redirects-file/) of a site, for the gateway
  * and for the check of a deployment. It accepts every file that Kubo accepts, because one invalid line fails all routes
  * of a site.
  */
-import { text } from 'node:stream/consumers'
 import { readFile } from './file.ts'
 import type { BlockReader, ReadOptions } from './interface.ts'
 import type { UnixfsNode } from './node.ts'
@@ -40,7 +40,12 @@ export async function readRedirects(
 ): Promise<RedirectRule[]> {
   if (file.type !== 'file') throw new RedirectsError(`it is a ${file.type}, not a file`)
   if (file.size > MAX_SIZE) throw new RedirectsError(`redirects file size cannot exceed ${MAX_SIZE} bytes`)
-  const lines = (await text(readFile(blocks, file, options))).split('\n')
+  // The site is published already, and Kubo serves it whatever the encoding of a comment.
+  const text = await readUserText(
+    { name: '_redirects', chunks: readFile(blocks, file, options) },
+    { onInvalid: () => {} }
+  )
+  const lines = text.split('\n')
   return lines.flatMap((line, index) => {
     const [from = '', to = '', status = '301', ...extra] = line.trim().split(/\s+/)
     if (from === '' || from.startsWith('#')) return []
