@@ -13,3 +13,16 @@ export function escapeControls(text: string): string {
     (control) => SHORT[control] ?? `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`
   )
 }
+
+/**
+ * Warns about a control character in a variable, such as the CR that an environment file from Windows leaves at the end
+ * of each value. The warning omits the value, which may be a secret.
+ *
+ * @returns undefined if there is none. JSON can span lines
+ */
+export function controlWarning(name: string, value: string = ''): string | undefined {
+  const [control] = /\p{Cc}/u.exec(/^\s*[[{]/.test(value) ? value.replace(/[\n\r\t]/g, '') : value) ?? []
+  if (control === undefined) return undefined
+  const fix = control === '\r' ? 'Save the file that sets it with LF line ends' : 'Remove it unless you meant it'
+  return `environment variable ${escapeControls(name)} contains the control character ${escapeControls(control)}, which counts as part of its value. ${fix}`
+}

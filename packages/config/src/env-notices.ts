@@ -1,3 +1,4 @@
+import { controlWarning } from '@ipfs-cluster/api'
 import { editDistance } from '@ipfs-cluster/api/edit-distance'
 import { plainLine } from '@ipfs-cluster/runtime'
 import { variablesOf } from './env.ts'
@@ -37,19 +38,21 @@ interface Variable {
 
 /**
  * Reports each `CLUSTER_*` variable without effect: an unknown one with the nearest valid name, or one whose section is
- * absent. Notices never contain values, which may be secrets.
+ * absent. Also reports control characters in values. Notices never contain values, which may be secrets.
  */
 export function environmentNotices(config: ServiceConfig, env: Environment): string[] {
   const known = new Map(allVariables().map((variable) => [variable.name, variable]))
   const names = Object.keys(env).filter(
-    (name) => env[name] !== undefined && (/^CLUSTER_/i.test(name) || known.has(name.replace(/^IPFS_/, '')))
+    (name) =>
+      env[name] !== undefined && (/^CLUSTER_/i.test(name) || known.has(name) || known.has(name.replace(/^IPFS_/, '')))
   )
   return names.sort().flatMap((name) => {
     const subject = `environment variable ${plainLine(name)}`
     if (!known.has(name))
       return [`${subject} is unknown and ignored; the nearest valid name is ${nearest(name, [...known.values()])}`]
     const component = known.get(name)?.component
-    if (component === undefined || valueOf(config, component) !== undefined) return []
+    if (component === undefined || valueOf(config, component) !== undefined)
+      return controlWarning(name, env[name]) ?? []
     return [`${subject} is ignored: the configuration has no ${component.path.join('.')} section. ${FIX}`]
   })
 }

@@ -80,3 +80,13 @@ describe(`the ${VARIABLES.length} environment variables of options`, () => {
     ).toEqual([])
   })
 })
+
+it.each(['CLUSTER_PEERNAME', 'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS', 'IPFS_CLUSTER_PATH'])(
+  'reports a control character in %s, without its value',
+  (name) => {
+    expect(environmentNotices(crdt, { [name]: 'a:secret' })).toEqual([])
+    expect(environmentNotices(crdt, { [name]: 'a:secret\r' })).toEqual([
+      `environment variable ${name} contains the control character \\r, which counts as part of its value. Save the file that sets it with LF line ends`
+    ])
+  }
+)

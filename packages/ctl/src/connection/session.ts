@@ -1,4 +1,4 @@
-import { isLoopback, TOKEN_PREFIX } from '@ipfs-cluster/api'
+import { controlWarning, isLoopback, TOKEN_PREFIX } from '@ipfs-cluster/api'
 import { authority, clusterClient, failover, isPeerAddress, originOf, parseEndpoint } from '@ipfs-cluster/client'
 import type { BasicAuth, BearerAuth, ClusterClient, Endpoint, Transport } from '@ipfs-cluster/client'
 import type { TlsTrust } from '@ipfs-cluster/client/socket'
@@ -17,6 +17,9 @@ import type { Encoding } from '../output/form.ts'
 import { SavedContexts } from './contexts.ts'
 import type { SavedContext } from './contexts.ts'
 import { findFormerSocket, findLocalSocket } from './local-socket.ts'
+
+/** The variables of the global options. */
+const VARIABLES = ['CLUSTER_CONTEXT', 'CLUSTER_CREDENTIALS', 'CLUSTER_TOKEN', 'CLUSTER_KEY_FILE']
 
 /** Address of a peer: an HTTP endpoint or a libp2p address. */
 export type Host = Endpoint | PeerHost
@@ -60,6 +63,10 @@ const IMPLIED_HTTPS = 'SSL automatically enabled with basic auth credentials. Se
  */
 export async function readSettings(context: CommandContext<Globals>): Promise<Settings> {
   const { globals, given } = context
+  for (const name of VARIABLES) {
+    const warning = controlWarning(name, context.env[name])
+    if (warning !== undefined) context.stderr.write(`warning: ${warning}\n`)
+  }
   // An explicit --host disables an implicit context, whose token must not reach a host of another cluster.
   if (globals.context !== '' && (given.has('context') || !given.has('host')))
     return settingsFor(await new SavedContexts(context).get(globals.context), context)
