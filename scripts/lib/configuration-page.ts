@@ -8,6 +8,8 @@ const HEADING = `# Configuration
 This reference lists every option in \`service.json\`. To create the file in the peer directory, run
 \`ipfs-cluster-service init\`. Restart the peer after you change an option.
 
+Save the file in a [supported encoding](../differences.md#text-files).
+
 Each option has an environment variable that overrides the file. In a variable, separate list entries with commas, and
 write maps as \`key:value,key:value\`. Durations are strings such as \`1h30m\`, \`5s\` or \`200ms\`.
 

@@ -88,7 +88,7 @@ export const ERRORS = {
     next: 'Nothing was changed. Correct the invalid line, or use a complete export.'
   },
   /** A text file contains NUL, or is neither UTF-8 nor UTF-16 with a byte order mark. */
-  ERR_BAD_ENCODING: { status: 0, next: 'Save the file as UTF-8. In PowerShell, use `Set-Content -Encoding utf8`.' },
+  ERR_NOT_TEXT: { status: 0, next: 'Save the file as UTF-8. In PowerShell, use `Set-Content -Encoding utf8`.' },
   /** The input of a restore is not a complete backup. */
   ERR_BAD_BACKUP: { status: 400, next: 'Use an intact file from `ipfs-cluster-ctl backup export FILE`.' },
   /** A multiaddress is malformed or uses an unsupported protocol. */

@@ -19,7 +19,7 @@ const REASONS: Readonly<Record<string, string>> = {
 export function explainSystemError(error: unknown, call: string, path: string): Error {
   const { code, message } = error as Error & { code?: string }
   // This message names the file already.
-  if (code === 'ERR_BAD_ENCODING') return error as Error
+  if (code === 'ERR_NOT_TEXT') return error as Error
   const reason = code === undefined ? undefined : REASONS[code]
   return new Error(`${call} ${escapeBytes(path)}: ${reason ?? message}`, { cause: error })
 }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { cannedPeer } from '@ipfs-cluster/testing/ctl/canned-peer'
-import { afterAll, describe, expect, it } from '@jest/globals'
+import { afterAll, describe, expect, it, jest } from '@jest/globals'
 import { LiveLine } from '@ipfs-cluster/cli-kit'
 import { TransferLine } from '../../src/transfer-line.ts'
 import { run } from '../run.ts'
@@ -72,23 +72,35 @@ describe('TransferLine', () => {
 })
 
 describe('on a terminal', () => {
-  it('add shows the upload, and prints the same output as elsewhere', async () => {
+  it.each([[[]], [['-Q']]])('add %j prints the same output as elsewhere', async (flags) => {
     await using peer = await cannedPeer(() => ({ stream: [{ name: 'a.bin', cid: CID }] }))
-    const words = ['--host', peer.host, 'add', file]
-    const seen = await run(words, {}, { isTTY: true })
-    expect(seen.stderr).toContain('a.bin')
-    expect(seen.stderr.endsWith(CLEAR)).toBe(true)
-    expect(await run(words)).toEqual({ status: 0, stdout: seen.stdout, stderr: '' })
+    const words = ['--host', peer.host, 'add', ...flags, file]
+    // The clock stands still, so the command takes less than a second on any machine.
+    using _clock = jest.spyOn(performance, 'now').mockReturnValue(0)
+    expect(await run(words, {}, { isTTY: true })).toEqual(await run(words))
   })
 
-  it('--wait shows the progress of the peers', async () => {
+  it('status prints a CID without a style', async () => {
+    await using peer = await cannedPeer(() => ({ document: { cid: CID, peer_map: { a: { status: 'pinned' } } } }))
+    const { stdout } = await run(['--host', peer.host, 'status', CID], {}, { isTTY: true })
+    expect(stdout.split('\n')[0]).toBe(`${CID}:`)
+  })
+
+  it.each([
+    ['text', true],
+    ['json', false]
+  ])('--wait with --enc %s shows the progress after a second: %s', async (enc, isShown) => {
     const statuses = ['pinning', 'pinned']
+    using _clock = jest.spyOn(performance, 'now').mockImplementation(() => (2 - statuses.length) * 1000)
     await using peer = await cannedPeer((request) => {
       if (!request.startsWith('GET /pins/')) return { document: { cid: CID, replication_factor_min: 1 } }
       return { document: { cid: CID, peer_map: { a: { status: statuses.shift() }, b: { status: 'remote' } } } }
     })
-    const { stderr } = await run(['--host', peer.host, 'pin', 'add', '--wait', '--ns', CID], {}, { isTTY: true })
-    expect(stderr).toContain('waiting: pinned on 0 of 1 peers')
-    expect(stderr.endsWith(CLEAR)).toBe(true)
+    const { stderr } = await run(
+      ['--enc', enc, '--host', peer.host, 'pin', 'add', '--wait', '--ns', CID],
+      {},
+      { isTTY: true }
+    )
+    expect([stderr.includes('waiting: pinned on 0 of 1 peers'), stderr.endsWith(CLEAR)]).toEqual([isShown, isShown])
   })
 })

@@ -13,7 +13,7 @@ const at = (name: string): string => join(directory, name)
 const denied = (): string => ['a', 'b', 'c', 'cc'].filter((name) => lists.deniesName(name)).join()
 const untilDenied = (names: string): Promise<unknown> => until(`${names} are denied`, () => denied() === names)
 
-async function put(name: string, text: string): Promise<void> {
+async function put(name: string, text: string | Buffer): Promise<void> {
   await mkdir(dirname(at(name)), { recursive: true })
   await writeFile(at('new'), text)
   await rename(at('new'), at(name))
@@ -100,4 +100,22 @@ it.each([
   [{ IPFS_PATH: '/k' }, '/repo', ['/repo']]
 ])('searches the directories of Kubo for %j and the repository %s', (env, repo, parents) => {
   expect(denylistDirectories(env, repo)).toEqual(['/etc/ipfs', ...parents].map((parent) => `${parent}/denylists`))
+})
+
+it('keeps the rules of a list while its encoding is invalid, and applies its valid lines', async () => {
+  await put('etc/1.deny', '/ipns/a\n')
+  await lists.start()
+  await put('etc/1.deny', Buffer.from('# café\n/ipns/b\n', 'latin1'))
+  await untilDenied('a,b')
+  await until('the problem is reported', () => /line 1 of .*1\.deny is not valid UTF-8/.test(lists.problems.join()))
+  await put('etc/1.deny', '/ipns/c\n')
+  await untilDenied('c')
+})
+
+it('follows appends to a list in UTF-16', async () => {
+  await put('etc/1.deny', Buffer.from('\uFEFFname: x\r\n---\r\n/ipns/a\r\n', 'utf16le'))
+  await lists.start()
+  await appendFile(at('etc/1.deny'), Buffer.from('/ipns/b\r\n', 'utf16le'))
+  await untilDenied('a,b')
+  expect(lists.problems).toEqual([])
 })

@@ -50,7 +50,7 @@ export class UserTextDecoder {
   /**
    * Decodes the next chunk. Messages quote no text, because the file may contain a secret.
    *
-   * @throws ClusterError `ERR_BAD_ENCODING` for NUL and invalid bytes
+   * @throws ClusterError `ERR_NOT_TEXT` for NUL and invalid bytes
    */
   decode(chunk: Uint8Array, { isLast = false }: { isLast?: boolean } = {}): string {
     const bytes = this.#start.length === 0 ? chunk : Buffer.concat([this.#start, chunk])
@@ -84,7 +84,7 @@ export class UserTextDecoder {
     if (this.#isRefused) return
     const line = this.#line + countLineFeeds(text.slice(0, Math.max(0, index)))
     const message = `line ${line} of ${escapeBytes(this.#name)} ${problem}. Save the file as UTF-8`
-    const error = new ClusterError('ERR_BAD_ENCODING', message)
+    const error = new ClusterError('ERR_NOT_TEXT', message)
     if (this.#options.onInvalid === undefined) throw error
     this.#isRefused = true
     this.#options.onInvalid(error)
@@ -126,5 +126,5 @@ export function fileOrStdin(path: string, io: { readonly stdin: AsyncIterable<Ui
 
 /** True for the refusal of a {@link UserTextDecoder}, whose message names the file. */
 export function isEncodingError(error: unknown): error is ClusterError {
-  return error instanceof ClusterError && error.code === 'ERR_BAD_ENCODING'
+  return error instanceof ClusterError && error.code === 'ERR_NOT_TEXT'
 }
