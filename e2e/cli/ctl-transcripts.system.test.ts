@@ -32,6 +32,8 @@ const CHANGED: ReplayOptions['changed'] = {
       'An error occurred:\n  Code: 0\n  Message: Get "http://127.0.0.1:1/id": dial tcp 127.0.0.1:1: connect: connection refused\n',
     stderr: ''
   }),
+  // The source can be the path of a CID, so a path below it takes its place.
+  'pin-update-from-path': ({ argv }) => ({ argv: argv.with(-2, `${argv.at(-2)}/a`) }),
   // Days are a valid unit. Later transcripts use the recorded CID, so another one is pinned.
   'expire-in-days-bad': ({ argv, match }) => ({
     argv: argv.with(-1, EXPIRING),

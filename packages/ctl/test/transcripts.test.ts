@@ -62,7 +62,7 @@ describe('output of the Go release', () => {
 })
 
 /** Arguments that only this program accepts. */
-const ACCEPTED = ['host-bad', 'expire-in-days-bad', 'global-after-command']
+const ACCEPTED = ['host-bad', 'expire-in-days-bad', 'global-after-command', 'pin-update-from-path']
 
 /** Commands that fail without a request. */
 const LOCAL = transcripts.filter(({ name, argv, exit_code: status, stdout }) => {
