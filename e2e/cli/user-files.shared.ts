@@ -8,7 +8,7 @@ import { runHere } from '@ipfs-cluster/testing/service/run-here'
 import { INVITATION_PREFIX, parseCid } from '@ipfs-cluster/api'
 import { runProgram } from '@ipfs-cluster/cli-kit'
 import type { FlagMap, Program } from '@ipfs-cluster/cli-kit'
-import { fetchConfiguration, loadIdentity, peerDirectory, readPeerstore } from '@ipfs-cluster/config'
+import { loadIdentity, peerDirectory, readPeerstore } from '@ipfs-cluster/config'
 import { program as ctl } from 'ipfs-cluster-ctl'
 import { program as service } from 'ipfs-cluster-service'
 import { parsePeerstore } from '../../packages/core/src/network/addresses/peerstore-file.ts'
@@ -88,7 +88,9 @@ export async function fileKinds(home: string): Promise<Record<string, FileKind>>
       sample: config,
       async read(path) {
         await using server = await cannedPeer(() => (_, response) => void response.end(readFileSync(path)))
-        return JSON.parse(await fetchConfiguration(`http://127.0.0.1:${server.port}/`)) as unknown
+        return await onPeer(['config', 'show'], JSON.stringify({ source: `http://127.0.0.1:${server.port}/` })).then(
+          (text) => text.replaceAll(`:${server.port}/`, '/')
+        )
       }
     },
     'state import': { sample: state, read: (path) => importing([path]) },

@@ -28,6 +28,10 @@ describe.each(Object.entries(await fileKinds(home)))('%s', (_, kind) => {
         expect([name, end, await read(encode(kind.sample.replaceAll('\n', end)))]).toEqual([name, end, expected])
   })
 
+  it('can end with blank lines', async () => {
+    expect(await read(`${kind.sample}\n\n`)).toEqual(await read(kind.sample))
+  })
+
   it.each([
     ['Windows-1252', Buffer.from(`${kind.sample}# café\n`, 'latin1'), 'is not valid UTF-8'],
     ['UTF-16 without a byte order mark', Buffer.from(kind.sample.replace(/[éä]/g, ''), 'utf16le'), 'contains NUL']

@@ -25,7 +25,7 @@ it.each<[string, string | Buffer, string[]]>([
   ['UTF-16LE', Buffer.from(WINDOWS, 'utf16le'), NAMED],
   ['UTF-16BE', Buffer.from(WINDOWS, 'utf16le').swap16(), NAMED],
   ['CR line ends', `${A} é.png\r${B}\r`, NAMED],
-  ['no-break spaces', `${A}\u00a0recursive\u00a0a b\n${B}\u00a0direct`, MODES],
+  ['no-break spaces', `${A}\u00a0recursive\u00a0a\u00a0b\n${B}\u00a0direct`, MODES],
   ['an ambiguous name after a mode', `${A} direct 12 | pinned`, [`${A} direct 12 | pinned`]],
   ['paths', `/ipfs/${A} é.png\nipfs://${B}/`, NAMED],
   ['gateway URLs', `https://ipfs.io/ipfs/${A} é.png\nhttps://${B}.ipfs.dweb.link/`, NAMED],
@@ -38,6 +38,13 @@ it.each<[string, string | Buffer, string[]]>([
   [
     'ipfs pin ls --enc=json --stream',
     lines({ Cid: A, Name: 'a b', Type: 'recursive' }, { Cid: B, Type: 'direct' }, { Cid: B, Type: 'indirect' }),
+    MODES
+  ],
+  [
+    'indented objects',
+    [{ cid: A, name: 'a b', metadata: { '"}': '{{' } }, { Keys: { [B]: { Type: 'direct' } } }]
+      .map((each) => JSON.stringify(each, null, 2))
+      .join('\n'),
     MODES
   ],
   ['ipfs pin ls --enc=json without pins', '{}', []],
@@ -72,7 +79,7 @@ it.each<[string, string | Buffer, string]>([
   ['a status of a pinning service', lines({ requestid: '1', pin: { cid: A } }), 'not a pin'],
   ['an unknown mode', lines({ cid: A, mode: 'indirect' }), 'invalid mode'],
   ['an unknown type', lines({ Cid: A, Type: 'all' }), 'invalid Type'],
-  ['indented JSON', JSON.stringify({ cid: A }, null, 2), 'jq -c'],
+  ['a truncated indented object', JSON.stringify({ cid: A }, null, 2).slice(0, -1), 'JSON'],
   ['a JSON array', JSON.stringify([{ cid: A }]), 'jq -c'],
   ['CSV with a header', `cid,name\n${A}`, 'CSV'],
   ['CSV with quotes', `"${A}","a, b"`, 'CSV'],

@@ -65,8 +65,14 @@ that are missing. If an entry fails, it continues and exits with status 2.
     }
     // The checksum covers the text, so a backup that a shell has saved as UTF-16 or with CRLF is still intact.
     async function* read(label: string, options?: UserTextOptions): AsyncGenerator<Uint8Array> {
-      for await (const text of streamUserText({ name: file, chunks: chunksOf(label) }, options))
-        if (text !== '') yield Buffer.from(text)
+      // An editor can also add blank lines at the end, so white space is held back until more text follows.
+      let space = ''
+      for await (const text of streamUserText({ name: file, chunks: chunksOf(label) }, options)) {
+        const content = text.trimEnd()
+        if (content !== '') yield Buffer.from(space + content)
+        space = (content === '' ? space : '') + text.slice(content.length)
+      }
+      if (space !== '') yield Buffer.from('\n')
     }
     const warn = (text: string): void => void stderr.write(`warning: ${escapeControls(text)}\n`)
 

@@ -1,13 +1,14 @@
 import { cidToText, parseJSON, Pin, tryParseCid, tryParseCidOrRootPath } from '@ipfs-cluster/api'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { readLines } from '../../pin/lines.ts'
+import type { Line } from '../../pin/lines.ts'
 import { fieldsOf } from '../remote.ts'
 import { entriesOfPin, entryOf, MAX_CID } from './entries.ts'
 import type { Listing, SourcePin } from './interface.ts'
 
 type Entries = (SourcePin | Error)[]
 
-/** `CID [MODE] [NAME]`, as `ipfs pin ls --names` prints it. Text from a web page can have no-break spaces. */
+/** `CID [MODE] [NAME]`, as `ipfs pin ls --names` prints it. */
 const TEXT_LINE = /^(\S+)(?:\s+(recursive|direct|indirect)(?!\S))?\s*(.*)$/s
 
 /** `CID STATUS [NAME]`, as `ipfs pin remote ls` prints it. */
@@ -34,16 +35,19 @@ const MIN_CID = 32
 /** Maximum length of a path or URL. Longer texts are not parsed, like long CIDs. */
 const MAX_URL = 4 * MAX_CID
 
+/** Maximum length of an indented object in characters, which is enough for 100,000 pins of Kubo. */
+const MAX_OBJECT = 16 * 1024 * 1024
+const OBJECT_TOO_LONG = 'the object exceeds 16 MiB. Put each entry on its own line, as "ipfs pin ls --stream" does'
+
+const BRACES: Readonly<Record<string, number>> = { '{': 1, '}': -1 }
+
 const FROM_CLUSTER = 'Use --from cluster=URL, or the output of "ipfs-cluster-service state export"'
 
 /** Listings that lack the mode or the metadata of pins, or that need a conversion, with the reason to refuse each. */
 const REFUSED: readonly (readonly [line: RegExp, reason: string])[] = [
   [/^added /, 'the output of "add" also lists the files inside directories. Use "add -Q", which prints only the root'],
   [/^\w+(?: \| .*(?: \| |:$)|:$)/, `the text output of ipfs-cluster-ctl is incomplete. ${FROM_CLUSTER}`],
-  [
-    /^(?:\[|\{$)/,
-    `JSON must have one object per line. Convert it with: jq -c 'if type == "array" then .[] else . end'`
-  ],
+  [/^\[/, `a JSON array is not supported. Put one object per line with: jq -c '.[]'`],
   [/^(?:"|[^\s,;{]*[,;])/, 'CSV is not supported. Convert each row to "CID NAME", and remove the header']
 ]
 
@@ -56,7 +60,7 @@ const PIN_KEYS = new Set(Object.values(Pin.fields).map(({ key }) => key))
  */
 export async function* listFile(input: AsyncIterable<string>): Listing {
   let isFirst = true
-  for await (const { number, text } of readLines(input)) {
+  for await (const { number, text } of joinObjects(readLines(input))) {
     for (const entry of entriesOfLine(text)) {
       const result = entry instanceof Error ? new Error(`line ${number}: ${entry.message}`) : entry
       if (isFirst && result instanceof Error) throw result
@@ -64,6 +68,26 @@ export async function* listFile(input: AsyncIterable<string>): Listing {
     }
     isFirst = false
   }
+}
+
+/** Joins the lines of each indented JSON object, as `jq` prints it. */
+async function* joinObjects(lines: AsyncIterable<Line>): AsyncGenerator<Line, void, void> {
+  let object: Line | undefined
+  let depth = 0
+  for await (const line of lines) {
+    if (object === undefined && line.text !== '{') {
+      yield line
+      continue
+    }
+    object = { ...(object ?? line), text: (object?.text ?? '') + line.text }
+    if (object.text.length > MAX_OBJECT) throw new Error(`line ${object.number}: ${OBJECT_TOO_LONG}`)
+    for (const [token] of line.text.matchAll(/"(?:[^"\\]|\\.)*"?|[{}]/g)) depth += BRACES[token] ?? 0
+    if (depth > 0) continue
+    yield object
+    object = undefined
+    depth = 0
+  }
+  if (object !== undefined) yield object
 }
 
 function entriesOfLine(text: string): Entries {
@@ -76,7 +100,9 @@ function entriesOfLine(text: string): Entries {
   }
 }
 
-function entriesOfText(text: string): Entries {
+function entriesOfText(line: string): Entries {
+  // Text from a web page can have no-break spaces. Unless one follows the CID, they belong to the name.
+  const text = /^\S+\u00a0/.test(line) ? line.replaceAll('\u00a0', ' ') : line
   const remote = REMOTE_LINE.exec(text)
   if (remote !== null) {
     const [, cid, name = ''] = remote
