@@ -87,7 +87,7 @@ export function dagStatSuite(startNode: () => Promise<{ api: string; stop(): Pro
     await Promise.all([complete, partial, padded].map(({ cid }) => expectDagStat(cid)))
   })
 
-  it('measures content that the node had pinned only for a user or on request', async () => {
+  it('measures content that the node had pinned already', async () => {
     const requested = randomBlock(10)
     const old = randomBlock(20)
     const empty = rawBlock(Buffer.alloc(0))
@@ -96,16 +96,10 @@ export function dagStatSuite(startNode: () => Promise<{ api: string; stop(): Pro
     await ipfs.pin(emptyPin(INLINE.cid))
     for (const { cid } of [requested, empty, INLINE]) await user.pin(cid, defaultPinOptions())
     await until(async () => (await user.requests!.usage()).inProgress === 0)
-    expect(await Promise.all([requested, empty, INLINE, old].map(({ cid }) => sizeOf(cid)))).toEqual([
-      10,
-      0,
-      3,
-      undefined
-    ])
-    const { size } = await peer.cluster.members.overview()
-    expect(size?.unknown).toBe(1)
-    expect(await Array.fromAsync(peer.cluster.sizes.measure(undefined))).toMatchObject([{ size: 20 }])
-    expect((await peer.cluster.members.safety()).size).toEqual({ bytes: size!.bytes + 20, unknown: 0 })
+    expect(await Promise.all([requested, empty, INLINE].map(({ cid }) => sizeOf(cid)))).toEqual([10, 0, 3])
+    await until(async () => (await sizeOf(old.cid)) === 20)
+    expect((await peer.cluster.members.overview()).size?.unknown).toBe(0)
+    expect(await Array.fromAsync(peer.cluster.sizes.measure(undefined))).toEqual([])
   })
 
   it('does not take the root of a direct pin for its size', async () => {
