@@ -59,6 +59,8 @@ describe('IpfsHttp', () => {
     expect(node.calls).toEqual([
       `pin/ls?stream=true&arg=${text}&type=recursive`,
       `pin/add?arg=${text}&recursive=true&progress=true`,
+      // The first pin finds out whether the node is a Kubo, whose blocks may need a flush.
+      'id',
       `pin/ls?stream=true&arg=${text}&type=direct`,
       `pin/rm?arg=${text}`,
       'repo/stat?size-only=true',
