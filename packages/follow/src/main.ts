@@ -3,10 +3,8 @@ import process from 'node:process'
 import { importWithHome } from '@ipfs-cluster/cli-kit/home'
 import { exitProcess } from '@ipfs-cluster/runtime/exit'
 import { setCommandLine } from '@ipfs-cluster/runtime/process-name'
-import { installDispatcher } from '@ipfs-cluster/runtime/dispatcher'
 
 setCommandLine('ipfs-cluster-follow', process.argv.slice(2))
-installDispatcher()
 
 // The imports are dynamic, because oclif fails to load for a user without a home directory unless `importWithHome`
 // loads it.

@@ -56,6 +56,11 @@ export function followProgram(cluster: string = ANY_CLUSTER): Program<Globals> {
         ]
       }
     ],
+    before: async () => {
+      // undici is loaded only now, because it would double the time of --version and --help.
+      const { installDispatcher } = await import('@ipfs-cluster/runtime/dispatcher')
+      installDispatcher()
+    },
     exits: { noCommand: 0, unknownCommand: 'message' }
   }
 }

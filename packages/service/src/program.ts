@@ -150,6 +150,9 @@ export const program: Program<Globals> = {
   exits: { noCommand: 1, unknownCommand: 1 },
   // A malformed list of levels ends the program with status 0, as in the Go release, which prints no message.
   before: async ({ globals: { debug, loglevel }, stdout, stderr }) => {
+    // undici is loaded only now, because it would double the time of --version and --help.
+    const { installDispatcher } = await import('@ipfs-cluster/runtime/dispatcher')
+    installDispatcher()
     const { duplicates, malformed } = readLogLevels({ debug, loglevel })
     for (const component of duplicates) stdout.write(`overwriting existing ${component} log level\n`)
     if (malformed === undefined) return undefined
