@@ -41,12 +41,16 @@ async function restart({ kubo }: Machine, key: string, value: unknown): Promise<
   await kubo.start()
 }
 
-/** Pins content that only one node stores on another one. */
-async function fetches(to: Machine, from: Machine): Promise<void> {
+async function addTo({ kubo }: Machine): Promise<string> {
   const body = new FormData()
   body.set('file', new Blob([randomBytes(600_000)]))
-  const { Hash } = await call<{ Hash: string }>(from.kubo, 'add', body)
-  await ctl(to.peer, `pin add --rmin 1 --rmax 1 --allocations ${to.peer.id} --wait --wait-timeout 60s ${Hash}`)
+  return (await call<{ Hash: string }>(kubo, 'add', body)).Hash
+}
+
+/** Pins content that only one node stores on another one. */
+async function fetches(to: Machine, from: Machine): Promise<void> {
+  const cid = await addTo(from)
+  await ctl(to.peer, `pin add --rmin 1 --rmax 1 --allocations ${to.peer.id} --wait --wait-timeout 60s ${cid}`)
 }
 
 needs('kubo', 'namespaces').describe('Kubo nodes with public addresses and without a DHT', () => {
@@ -82,6 +86,18 @@ needs('kubo', 'namespaces').describe('Kubo nodes with public addresses and witho
     await cluster.settled()
     await fetches(a, b)
     await fetches(b, a)
+
+    // A block that Kubo has begun to search before the entry exists arrives too.
+    await c.peer.stop()
+    await restart(c, 'Peering.Peers', [])
+    await call(
+      c.kubo,
+      `swarm/connect?arg=${(await call<{ Addresses: string[] }>(b.kubo, 'id')).Addresses.find((each) => !each.includes('/127.'))}`
+    )
+    const wanted = call(c.kubo, `block/stat?arg=${await addTo(b)}`)
+    await until(async () => JSON.stringify(await call(c.kubo, 'bitswap/wantlist')).includes('Qm'))
+    await cluster.join(c.peer)
+    await wanted
 
     // The operator of b has taken over the entry of c. The peer a loses its trust in c while it is stopped.
     await restart(b, 'Peering.Peers', [{ ID: c.node, Addrs: [] }])

@@ -171,6 +171,21 @@ const CASES: Readonly<Record<NodeCommand, Case>> = {
   'routing/put': { only: 'Kubo', run: ({ ipfs }) => publish(ipfs) },
   'swarm/addrs/listen': { only: 'Kubo', run: ({ ipfs }) => ipfs.hasSwarmKey() },
   'swarm/connect': { run: async ({ ipfs, other }) => ipfs.swarmConnect((await other.id()).addresses ?? []) },
+  'swarm/disconnect': {
+    only: 'Kubo',
+    async run({ ipfs, direct, proxy }) {
+      // The connector disconnects only while the node wants a block.
+      const wanted = new AbortController()
+      void direct.getBlock(newBlock().cid, { signal: wanted.signal }).catch(() => {})
+      proxy.called.delete('swarm/disconnect')
+      const node = peerIdFromPrivateKey(await generateKeyPair('Ed25519')).toString()
+      try {
+        while (!proxy.called.has('swarm/disconnect')) await ipfs.peering.add([node], {})
+      } finally {
+        wanted.abort()
+      }
+    }
+  },
   'swarm/peering/add': { only: 'Kubo', run: async ({ ipfs, other }) => ipfs.peering.add([(await other.id()).id], {}) },
   'swarm/peering/ls': { only: 'Kubo', run: ({ ipfs }) => ipfs.peering.list({}) },
   'swarm/peering/rm': { only: 'Kubo', run: endPeering },

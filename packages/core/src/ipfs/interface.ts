@@ -202,7 +202,7 @@ export interface IpnsRouting {
 export interface IpfsPeering {
   /** Returns the addresses of each entry; undefined if the node is not Kubo. */
   list(options: AbortOptions): Promise<ReadonlyMap<PeerId, readonly Multiaddr[]> | undefined>
-  /** Adds entries without addresses. */
+  /** Adds entries without addresses. If Kubo is waiting for blocks, it closes its connections to these nodes. */
   add(nodes: readonly PeerId[], options: AbortOptions): Promise<void>
   /** Removes entries, except those in the configuration of Kubo. */
   remove(nodes: readonly PeerId[], options: AbortOptions): Promise<void>

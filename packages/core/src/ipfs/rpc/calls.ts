@@ -53,6 +53,7 @@ export const CALL_LIMITS = {
   'routing/put': SHORT,
   'swarm/addrs/listen': SHORT,
   'swarm/connect': SHORT,
+  'swarm/disconnect': SHORT,
   'swarm/peering/add': SHORT,
   'swarm/peering/ls': SHORT,
   'swarm/peering/rm': SHORT,

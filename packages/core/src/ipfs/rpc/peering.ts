@@ -18,7 +18,11 @@ export function kuboPeering(rpc: KuboRpc, isKubo: (options: AbortOptions) => Pro
       return new Map((Peers ?? []).map(({ ID, Addrs }) => [ID, Addrs ?? []]))
     },
     async add(nodes, options) {
-      await rpc.bytes(`swarm/peering/add?${nodes.map((node) => `arg=/p2p/${node}`).join('&')}`, options)
+      const args = nodes.map((node) => `arg=/p2p/${node}`).join('&')
+      await rpc.bytes(`swarm/peering/add?${args}`, options)
+      // Kubo sends its pending wants only over a new connection, so a running pin would stall until its timeout.
+      const { Wantlist } = await rpc.json<{ Wantlist?: unknown[] | null }>('bitswap/stat', options)
+      if ((Wantlist ?? []).length > 0) await rpc.bytes(`swarm/disconnect?${args}`, options)
     },
     async remove(nodes, options) {
       const configured = await configuredNodes(rpc, options)

@@ -24,7 +24,7 @@ export interface KuboPeeringComponents {
   ipfs: Pick<IpfsConnector, 'peering'>
   recipients: Pick<Recipients, 'admits'>
   isTrusted(peer: PeerId): boolean
-  /** Called after entries were added. Kubo may have restarted, and lost its connections too. */
+  /** Called after entries were added. Kubo may have no connection to their nodes. */
   onAdded(): void
 }
 
