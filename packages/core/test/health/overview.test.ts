@@ -38,7 +38,7 @@ function componentsOf(replies: Record<PeerId, Replies>, allocated: Record<PeerId
   return {
     peerId: PEER,
     consensus: { peers: async () => members, state, isTrusted: () => true },
-    metrics: { latest: () => members.map(pingFrom), names: () => [], alerts: () => [] },
+    metrics: { latest: () => members.map((peer) => pingFrom(peer)), names: () => [], alerts: () => [] },
     schedulingStates: {
       get: (peer) => (peer === PEER_A ? DRAIN : undefined),
       list: () => [DRAIN]

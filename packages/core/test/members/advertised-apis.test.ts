@@ -19,7 +19,7 @@ beforeEach(() => {
   queried = []
   isFailing = false
   const members = ['a', 'down', ...live.filter((peer) => peer !== 'removed')]
-  const peerTable = testPeerTable(() => live.map(pingFrom), {
+  const peerTable = testPeerTable(() => live.map((peer) => pingFrom(peer)), {
     peerId: 'a',
     isTrusted: (peer) => !untrusted.includes(peer),
     schedulingStates: {

@@ -5,7 +5,9 @@ import { metricsAllocator } from '../../../src/allocation/allocator/index.ts'
 import { keepHolders } from '../../../src/allocation/allocator/keep-holders.ts'
 import { pingFrom } from '../../peer/ping.ts'
 
-const byMetrics = metricsAllocator({ allocateBy: ['ping'] })({ metrics: { latest: () => [A, B, C].map(pingFrom) } })
+const byMetrics = metricsAllocator({ allocateBy: ['ping'] })({
+  metrics: { latest: () => [A, B, C].map((peer) => pingFrom(peer)) }
+})
 const existing = testPin(testCid(1), { replicationFactorMin: 1, replicationFactorMax: 4, allocations: [A, B, C] })
 
 it.each([

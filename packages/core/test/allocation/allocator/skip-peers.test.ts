@@ -11,7 +11,7 @@ import { pingFrom } from '../../peer/ping.ts'
 const NAMES: Record<PeerId, string> = { [PEER]: 'self', [PEER_A]: 'a', [PEER_B]: 'b' }
 const pin = testPin(testCid(1), { replicationFactorMin: 1, replicationFactorMax: 3 })
 const byMetrics = metricsAllocator({ allocateBy: ['ping'] })({
-  metrics: { latest: () => Object.keys(NAMES).map(pingFrom) }
+  metrics: { latest: () => Object.keys(NAMES).map((peer) => pingFrom(peer)) }
 })
 
 function skipping(full: PeerId[], allocator: Allocator = byMetrics): Allocator {
