@@ -11,9 +11,9 @@ import { isHeld } from '@ipfs-cluster/api'
 import type { PeerId, Pin, PinInfo } from '@ipfs-cluster/api'
 import type { EventSource } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { pinKey } from '../state/codec/index.ts'
-import { SETTLING_TIME } from './defaults.ts'
-import type { ClusterEvents } from './events.ts'
+import { pinKey } from '../../state/codec/index.ts'
+import { SETTLING_TIME } from '../defaults.ts'
+import type { ClusterEvents } from '../events.ts'
 
 /** The maximum number of pins with times. Further pins wait for their turn. */
 const MAX_PINS = 100_000
