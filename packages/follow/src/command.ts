@@ -37,7 +37,7 @@ export abstract class FollowCommand extends GoCommand<Globals> {
     if (await exists(this.directory.path)) return
     if (!this.usesAddition && !sharesTerminal(this.context))
       this.print(
-        `\nThis cluster peer has not been initialized.\n\nTry running "${PROGRAM} ${shellWord(this.cluster)} init <config-url>" first.`
+        `\nThis cluster peer has not been initialized.\n\nTry running "${PROGRAM} ${this.cluster} init <config-url>" first.`
       )
     throw new ExitError(`error : the follower is not initialized: ${this.directory.path} does not exist`, 1, {
       hints: [`Check the name, or run "${this.commandLine} init CONFIG_URL".`]

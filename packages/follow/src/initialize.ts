@@ -1,4 +1,3 @@
-import { shellWord } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { createIdentity, makeDirectory, overrideIdentity, saveIdentity } from '@ipfs-cluster/config'
@@ -61,8 +60,8 @@ export function isInitialized({ directory, invitation }: InitializeInit): Promis
   return exists(invitation === undefined ? directory.path : directory.service)
 }
 
-/** Instructions for the user after {@link initialize}. */
+/** Instructions for the user after {@link initialize}. The text is that of the Go release, which quotes no name. */
 export function nextStep(cluster: string, mayUseKubo = true): string {
   const reminder = mayUseKubo ? '\n(Remember to start your IPFS daemon before)' : ''
-  return `\nYou can now use "${PROGRAM} ${shellWord(cluster)} run" to start a follower peer for this cluster.${reminder}`
+  return `\nYou can now use "${PROGRAM} ${cluster} run" to start a follower peer for this cluster.${reminder}`
 }
