@@ -98,7 +98,7 @@ export class Statuses {
     return infos.flatMap((info): PinInfo | [] => {
       // With `unpin_disable`, the operator expects the content to stay.
       if (info === undefined || info.error === UNPIN_DISABLED) return []
-      if (['unpinned', 'remote', 'sharded'].includes(info.status)) return []
+      if (['unpinned', 'unexpectedly_unpinned', 'remote', 'sharded'].includes(info.status)) return []
       // A peer that has not received the removal yet still reports the failure of the pin, which would end a wait.
       const isOutdated = info.status === 'pin_error' || info.status === 'cluster_error'
       return isOutdated ? { ...info, status: 'unpin_queued', error: '', detail: undefined } : info
