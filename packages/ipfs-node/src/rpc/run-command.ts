@@ -125,7 +125,7 @@ async function readBodyArgs(
   const tooLarge = (): Error =>
     new ClusterError(
       'ERR_TOO_LARGE',
-      `too many lines on standard input: pass at most ${limit} bytes, or the paths as arguments`
+      `too many lines on standard input${limit > 0 ? ` (more than ${limit} bytes)` : ''}: pass the paths as arguments`
     )
   const { bytes } = await new BufferPool(limit, tooLarge).read(first.value.body)
   return (
