@@ -272,6 +272,7 @@ describe('a refused command', () => {
     add: FILE,
     'alias mv': 'some/old new',
     'alias put': `some/file ${FILE}`,
+    'alias set': `some ${CID}`,
     'backup export': '-',
     'peers set': `--trust ${PEER}`,
     'pin import': `--from cluster=http://127.0.0.1:1`,
