@@ -9,6 +9,21 @@ const CID = 'QmVGesKuD2wD5rZoYqnsT8d2UYefxgZ47ubWtT8gwgs1Gm'
 /** Nothing listens there, as that needs privileges. */
 const CLOSED = '/ip4/127.0.0.1/tcp/1'
 
+it.each([
+  ['refuses the connection', 'http://127.0.0.1:1/x', 'nothing is listening on 127.0.0.1:1'],
+  ['cuts its response', '/cut', 'unexpected EOF'],
+  ['lacks the file', '/missing', 'got non-2XX status code 404']
+])('names the URL of an upload whose server %s', async (_name, place, cause) => {
+  await using server = await cannedPeer((line) => (request, response) => {
+    if (line === 'GET /cut') response.write('half', () => response.destroy())
+    else if (line === 'GET /missing') response.writeHead(404).end()
+    else request.resume()
+  })
+  const url = new URL(place, `http://127.0.0.1:${server.port}`).href
+  const { status, stderr } = await run(['--host', server.host, 'add', url])
+  expect([status, stderr.split('\n', 1)[0]]).toEqual([1, `error : cannot download ${url}: ${cause}`])
+})
+
 describe('unreachable peers', () => {
   it('are reported on standard output, with a hint on standard error', async () => {
     expect(await run(['--host', CLOSED, 'id'])).toEqual({

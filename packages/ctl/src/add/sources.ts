@@ -4,6 +4,7 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { endpointOf, readContent } from '@ipfs-cluster/client'
 import { openTransport } from '../connection/proxy.ts'
+import { UrlError } from './url-error.ts'
 import type { Source } from '@ipfs-cluster/snapshots/files'
 
 /** The argument for standard input. */
@@ -47,8 +48,9 @@ async function* fetchRedacted(url: URL): AsyncGenerator<Uint8Array, void, void> 
   try {
     yield* fetchContent(url)
   } catch (error) {
-    if (error instanceof Error) error.message = redactUrlIn(error.message, url.href)
-    throw error
+    if (!(error instanceof Error)) throw error
+    error.message = redactUrlIn(error.message, url.href)
+    throw new UrlError(redactUrl(url.href), error.message, { cause: error })
   }
 }
 

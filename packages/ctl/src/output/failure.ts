@@ -1,5 +1,6 @@
 import { ClusterError, escapeControls, HINTED_CODES, plainReason } from '@ipfs-cluster/api'
 import { ApiError, TransportError, TruncatedError } from '@ipfs-cluster/client'
+import { urlErrorOf } from '../add/url-error.ts'
 import { EXIT } from '../exit-status.ts'
 import type { FactorHint } from '../factor-hint.ts'
 import { formatJson } from './form.ts'
@@ -36,6 +37,11 @@ export function reportFailure(error: unknown, invocation: Invocation): FailureRe
   if (!(error instanceof ClusterError)) return undefined
   const { encoding, isGoSyntax } = invocation
   const hasBlock = isGoSyntax && (encoding === 'text' || encoding === 'json')
+  const download = urlErrorOf(error)
+  if (download !== undefined) {
+    const stderr = lines(download.reason, 'Check the URL and its server. Nothing was pinned for it.')
+    return { stdout: hasBlock ? errorBlock(0, error.message, encoding) : '', stderr, status: EXIT.failed }
+  }
   const truncation = truncationOf(error)
   // The Go release prints only "unexpected EOF".
   const reason = truncation !== undefined && !isGoSyntax ? TRUNCATED : undefined
