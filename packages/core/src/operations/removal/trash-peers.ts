@@ -11,11 +11,12 @@ import type { PeerEntry, TrashHolder } from '../../members/rpc/trash-calls.ts'
 import type { LocalTrash } from '../../tracker/trash/local-trash.ts'
 
 const DOWN = 'the peer is down, and keeps its trash. Repeat the command when it is up'
+const GO_PEER_DOWN = 'the peer does not respond, and keeps its pins. Repeat the command when it is up'
 
 export interface TrashPeersComponents {
   log: Logger
   peers: Pick<PeerDirectory, 'peerId' | 'member' | 'nameOf'>
-  peerTable: Pick<PeerTable, 'members' | 'connectedWith'>
+  peerTable: Pick<PeerTable, 'members' | 'connectedWith' | 'trustedGoPeers'>
   localTrash: LocalTrash
   extensionRpc: RpcClient | undefined
 }
@@ -74,6 +75,20 @@ export class TrashPeers {
         return { peer, peername: peers.nameOf(peer), pins: 0, bytes: 0, error: '', ...(result ?? { error: DOWN }) }
       })
     )
+  }
+
+  /** Returns an error for each trusted Go peer that does not report the status of a CID. Such peers have no trash. */
+  async findDownGoPeers(cid: CID, options: AbortOptions): Promise<EmptiedTrash[]> {
+    const { peers, peerTable } = this.#components
+    const ask = async (peer: PeerId): Promise<EmptiedTrash[]> => {
+      try {
+        await peers.member(peer).status(cid, options)
+        return []
+      } catch {
+        return [{ peer, peername: peers.nameOf(peer), pins: 0, bytes: 0, error: GO_PEER_DOWN }]
+      }
+    }
+    return (await Promise.all(peerTable.trustedGoPeers().map(ask))).flat()
   }
 
   async *untracked(options: AbortOptions = {}): AsyncGenerator<UntrackedPin> {

@@ -252,7 +252,8 @@ export class Trash {
     // Peers that are down purge their entries when they receive these records.
     await records.change(cids.map((each) => RELEASES.put(pinKey(each), { at: Time.now(), takedown: cid })))
     await removalGate.sync()
-    return trashPeers.empty(cids, { signal: withTimeout(MEMBER_TIMEOUT) })
+    const options = { signal: withTimeout(MEMBER_TIMEOUT) }
+    return (await Promise.all([trashPeers.empty(cids, options), trashPeers.findDownGoPeers(cid, options)])).flat()
   }
 
   async *#releases(options: AbortOptions): AsyncGenerator<Listed, undefined> {

@@ -18,8 +18,8 @@ the same multihash. Trusted peers then reject new pins and downloads of the
 content. Their embedded IPFS nodes neither serve, fetch nor announce it.
 
 Existing pins stay unless you add --unpin, which waits up to a minute until
-all peers have unpinned the content. Kubo nodes and followers need the file
-from "denylist export". Unpin first: Kubo cannot unpin content that it denies.
+all trusted peers have unpinned the content. Kubo nodes and followers need the
+file from "denylist export". Unpin first: Kubo cannot unpin what it denies.
 To undo this command, run "denylist rm".
 `
   static override args = { cid: arg({ description: 'CID to deny', required: true }) }
