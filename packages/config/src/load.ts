@@ -1,4 +1,5 @@
-import { redactUrl } from '@ipfs-cluster/api'
+import { dirname } from 'node:path'
+import { redactUrl, shellWord } from '@ipfs-cluster/api'
 import { isEncodingError, messageOf, plainLine, readUserText } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import { applyEnvironment, clusterSectionOf, parseServiceConfig, sourceOf } from './service-config.ts'
@@ -135,7 +136,8 @@ async function readServiceFile(path: string): Promise<string> {
       {
         path: [],
         advice:
-          'Check that the peer directory is mounted and readable. To create a new peer, run "ipfs-cluster-service init".'
+          'Check that the peer directory is mounted and readable. To create a new peer, run ' +
+          `"ipfs-cluster-service --config ${shellWord(dirname(path))} init".`
       },
       { cause: err }
     )
