@@ -15,7 +15,7 @@ import type { Admission, Gate } from '../access/admission/gate.ts'
 import type { Caller } from '../access/admission/index.ts'
 import { creatorFor } from '../access/creations.ts'
 import { readHistories } from '../consensus/histories.ts'
-import { countedStatus, rolesOf } from '../members/status/counted-peers.ts'
+import { clientRolesOf, countedStatus } from '../members/status/counted-peers.ts'
 import type { CountedStatusComponents } from '../members/status/counted-peers.ts'
 import { explainStatuses } from '../members/status/explain.ts'
 import { upgradeCluster } from '../members/trust/upgrade.ts'
@@ -269,7 +269,7 @@ function statusMethods(
     listStatuses: (filter, options) => statuses.list(filter, options),
     countedStatus: (status, options) => countedStatus(counting, status, options),
     peerRoles: () =>
-      rolesOf(
+      clientRolesOf(
         peers,
         counting.members().filter((peer) => peer !== peers.peerId)
       ),

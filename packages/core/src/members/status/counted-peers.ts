@@ -21,9 +21,17 @@ export function rolesOf(sources: RoleSources, peers: readonly PeerId[]): Record<
   return roles
 }
 
+/** The roles for clients, which also do not wait for a trusted peer in follower mode. */
+export function clientRolesOf(
+  sources: CountedStatusComponents['peers'],
+  peers: readonly PeerId[]
+): Record<PeerId, PeerRole> {
+  return rolesOf({ ...sources, isTrusted: (peer) => sources.trustOf(peer) === 'trusted' }, peers)
+}
+
 export interface CountedStatusComponents {
   state: Pick<PinState, 'lookup'>
-  peers: RoleSources & Pick<PeerDirectory, 'peerId'>
+  peers: RoleSources & Pick<PeerDirectory, 'peerId' | 'trustOf'>
   /** All members, whether they are up or not. */
   members: () => readonly PeerId[]
   /** @returns undefined if all shards of a pin are stored */
@@ -44,7 +52,7 @@ export async function countedStatus(
   const pin = found === 'damaged' ? undefined : found
   // A client always waits for the peer that it has contacted. Users cannot see which peers an operator has chosen.
   const exempt = [peers.peerId, ...(controlOf(pin).chosen ?? [])]
-  const peerRoles = rolesOf(
+  const peerRoles = clientRolesOf(
     peers,
     [...members(), ...listed].filter((peer) => !exempt.includes(peer))
   )

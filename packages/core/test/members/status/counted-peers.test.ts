@@ -3,7 +3,7 @@ import { expect, it } from '@jest/globals'
 import { GlobalPinInfo, PinInfoShort } from '@ipfs-cluster/api'
 import { countedStatus } from '../../../src/members/status/counted-peers.ts'
 
-const PEERS = ['public', 'self', 'writer', 'follower', 'volunteer']
+const PEERS = ['public', 'self', 'writer', 'follower', 'volunteer', 'trusted follower']
 
 it.each([
   ['for every peer', [], 'pinning', ['self', 'writer']],
@@ -15,6 +15,7 @@ it.each([
   const peers = {
     peerId: 'self',
     isTrusted: (peer: string) => peer !== 'follower',
+    trustOf: (peer: string) => (peer.endsWith('follower') ? ('follower' as const) : ('trusted' as const)),
     isTrustedToStore: (peer: string) => peer !== 'follower',
     isExposed: (peer: string) => peer === 'public',
     volunteers: () => ['volunteer'],
@@ -24,6 +25,6 @@ it.each([
   const components = { state, peers, members: () => PEERS, checkShards: async () => undefined }
   expect(await countedStatus(components, { ...GlobalPinInfo.zero(), cid: testCid(1), peerMap })).toMatchObject({
     countedPeers: expected,
-    peerRoles: { public: 'optional', follower: 'untrusted', volunteer: 'supplementary' }
+    peerRoles: { public: 'optional', follower: 'untrusted', volunteer: 'supplementary', 'trusted follower': 'optional' }
   })
 })
