@@ -273,6 +273,8 @@ async function meetRefusal(nodes: Nodes, command: NodeCommand): Promise<void> {
     command,
     refused.flatMap(({ cid, data }) => [cid.toString().slice(8), Buffer.from(data)])
   )
+  // A probe that came first would settle on the other command.
+  if (command === 'block/put') proxy.faults.set('dag/import', 'absent')
   watch.start()
 
   const cids = batch.flatMap(({ pinned, stored }) => [pinned.cid, stored.cid])
