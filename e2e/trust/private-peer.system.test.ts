@@ -74,7 +74,8 @@ needs('kubo', 'nftables').describe('a private peer', () => {
     for (const command of ['add', 'pin add', 'pin set']) {
       const target = command === 'add' ? randomFile(peer) : (secrets[1] ?? '')
       const named = await peer.ctl(...command.split(' '), '--replication=1', '--allocations=peer0', target)
-      expect(named).toMatchObject({ code: 2, stderr: expect.stringMatching(/peer0 .*its IPFS node is public/) })
+      const refusal = { code: 2, stderr: expect.stringMatching(/peer0 .*its IPFS node is public/) }
+      expect([command, named]).toMatchObject([command, refusal])
     }
     expect((await failingChecks(peer))['privacy']).toContain('on peer0 is public, so it gets no content from peer2')
     await peer.daemon.waitFor(/refusing to send content to peer0 .*its IPFS node is public/)

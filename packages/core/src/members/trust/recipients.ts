@@ -124,30 +124,36 @@ export class Recipients {
   }
 
   /**
-   * Refuses a request whose preferred peers include one that gets no content. A peer without a ping is not refused: like
-   * a peer that is down, it is only skipped.
+   * Refuses a request whose preferred peers include one that gets no content. A peer that has sent no ping is not
+   * refused, but only skipped.
    *
    * @param allocations - see {@link excludedFor}
    * @throws ClusterError `ERR_BAD_REQUEST` with the cause
    */
   checkPreferred(preferred: readonly PeerId[] | null | undefined, allocations: readonly PeerId[] = []): void {
-    for (const [peer, refusal] of preferred?.length ? this.#excluded(allocations) : []) {
-      if (refusal === 'unknown' || preferred?.includes(peer) !== true) continue
+    for (const peer of preferred ?? []) {
+      // The last ping counts even after it has expired, as it can on a busy machine.
+      const refusal = this.refusalOf(peer)
+      if (refusal === undefined || refusal === 'unknown' || this.#mayShare(allocations, refusal)) continue
       const message = `--allocations names a peer that gets no content, so nothing was changed: ${this.#describe(peer, refusal)}`
       throw new ClusterError('ERR_BAD_REQUEST', message)
     }
   }
 
   #excluded(allocations: readonly PeerId[]): Map<PeerId, Refusal> {
-    const isShared =
-      !this.#components.facts.current.isPrivate && allocations.some((peer) => isAboutNode(this.refusalOf(peer)))
     const refused = this.refused()
     // The metrics that make a peer a candidate arrive and expire separately from its ping.
     for (const peer of this.refusesPublicNodes ? peersWithMetrics(this.#components.metrics) : []) {
       const refusal = this.refusalOf(peer)
       if (refusal !== undefined) refused.set(peer, refusal)
     }
-    return new Map([...refused].filter(([, refusal]) => !isShared || !isAboutNode(refusal)))
+    return new Map([...refused].filter(([, refusal]) => !this.#mayShare(allocations, refusal)))
+  }
+
+  /** True if a refusal does not apply to a pin, because it is already allocated to a public member. */
+  #mayShare(allocations: readonly PeerId[], refusal: Refusal): boolean {
+    if (this.#components.facts.current.isPrivate || !isAboutNode(refusal)) return false
+    return allocations.some((peer) => isAboutNode(this.refusalOf(peer)))
   }
 
   /** True if another peer stores content, but would not send it to this peer, whose node is not private. */

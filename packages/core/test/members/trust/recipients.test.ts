@@ -82,6 +82,12 @@ describe('a private peer', () => {
     expect(() => recipients.checkPreferred(['public'], ['public'])).not.toThrow()
   })
 
+  it('also refuses such a member after its ping has expired', () => {
+    const history = (): Metric[] => [ping('public', { ipfsNetwork: 'public', declaration: WRITER })]
+    const metrics = { latest: () => [], history, names: () => [], subscribers: () => [] }
+    expect(() => recipientsOf(PRIVATE, { metrics }).checkPreferred(['public'])).toThrow('its IPFS node is public')
+  })
+
   it('detects that a member has restarted with a public node before its ping arrives', async () => {
     let connection = 'first'
     const replies: NodeNetwork[] = ['private', 'public']
