@@ -149,6 +149,11 @@ export const PEER_DIFFERENCES: readonly Difference[] = [
     ]
   },
   {
+    reason: 'A pin stays remote on a peer whose IPFS node is down',
+    cases: ['ipfsdown-pins-all'],
+    correct: (response) => withBody(response, response.body.replaceAll(/.+/g, withRemotePins))
+  },
+  {
     reason: 'A filter also matches the status of peers that do not respond',
     cases: ['ipfsdown-pins'],
     correct: (response) => ({
@@ -276,4 +281,14 @@ function notFound(response: Recorded): Recorded {
     ['Vary', 'Origin']
   ]
   return { ...response, status: 404, headers, body_kind: 'json', body: '{"code":404,"message":"not found"}\n' }
+}
+
+/** Replaces the errors of the peers that a pin is not allocated to. */
+function withRemotePins(line: string): string {
+  const pin = JSON.parse(line) as { allocations: string[]; peer_map: Record<string, object> }
+  for (const [peer, info] of Object.entries(pin.peer_map)) {
+    if (pin.allocations.length > 0 && !pin.allocations.includes(peer))
+      pin.peer_map[peer] = { ...info, status: 'remote', error: '' }
+  }
+  return JSON.stringify(pin)
 }
