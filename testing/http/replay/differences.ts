@@ -285,10 +285,10 @@ function notFound(response: Recorded): Recorded {
 
 /** Replaces the errors of the peers that a pin is not allocated to. */
 function withRemotePins(line: string): string {
-  const pin = JSON.parse(line) as { allocations: string[]; peer_map: Record<string, object> }
+  const pin = JSON.parse(line) as { created: string; allocations: string[]; peer_map: Record<string, object> }
   for (const [peer, info] of Object.entries(pin.peer_map)) {
     if (pin.allocations.length > 0 && !pin.allocations.includes(peer))
-      pin.peer_map[peer] = { ...info, status: 'remote', error: '' }
+      pin.peer_map[peer] = { ...info, status: 'remote', timestamp: pin.created, error: '' }
   }
   return JSON.stringify(pin)
 }
