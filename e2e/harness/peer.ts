@@ -20,7 +20,7 @@ const LONG_DEADLINES = {
   CLUSTER_IPFSPROXY_READHEADERTIMEOUT: '4m0s'
 }
 
-/** Most tests send their requests to the ports. The guides run with the default. */
+/** Most tests send their requests to the ports. The guides run with the default. The Go release ignores this. */
 const OPEN_APIS = { CLUSTER_PROTECTAPIS: 'false' }
 
 /** Options of a {@link Peer}. */
@@ -101,7 +101,8 @@ export class Peer {
       CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: tcp(proxy),
       CLUSTER_IPFSPROXY_NODEMULTIADDRESS: ipfs,
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: ipfs,
-      ...((options.bins ?? OUR_BINS) === OUR_BINS && { ...SAFEGUARDS, ...(!options.hasDefaultAccess && OPEN_APIS) }),
+      ...((options.bins ?? OUR_BINS) === OUR_BINS && SAFEGUARDS),
+      ...(!options.hasDefaultAccess && OPEN_APIS),
       ...(options.ipfsPort === undefined && {
         // Free space does not depend on the machine.
         CLUSTER_LIMITS_STORAGE: '10GB',
