@@ -21,8 +21,12 @@ needs('go-release').describe('restored pins', () => {
     await succeeds(ours.service(['state', 'import', '-f'], lines.join('\n')))
     await cluster.join(ours)
     await cluster.join(go)
-    await everyPin(CIDS, { peers: [ours, go], asked: go }, ({ allocations: listed, live }) => {
-      return listed.length === 2 && live === 2
-    })
+    // The former allocations stay until the replica of the Go peer is a minute old.
+    await everyPin(
+      CIDS,
+      { peers: [ours, go], asked: go },
+      ({ allocations: listed, live }) => listed.length === 2 && live === 2,
+      200_000
+    )
   })
 })

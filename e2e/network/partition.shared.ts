@@ -126,7 +126,8 @@ async function settles(wanted: string, look: () => Promise<string>): Promise<voi
     seen = await look()
     return seen === wanted
   }
-  await until(hasSettled, 30_000).catch(() => expect(seen).toBe(wanted))
+  // A release waits a minute for the replica of a Go peer.
+  await until(hasSettled, 150_000).catch(() => expect(seen).toBe(wanted))
 }
 
 /** Changes the pinset on both sides of a partition, and expects all peers to converge when it ends. */
