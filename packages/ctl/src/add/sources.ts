@@ -4,7 +4,7 @@ import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
 import { endpointOf, readContent } from '@ipfs-cluster/client'
 import { openTransport } from '../connection/proxy.ts'
-import { UrlError } from './url-error.ts'
+import { UrlError } from '../output/failure.ts'
 import type { Source } from '@ipfs-cluster/snapshots/files'
 
 /** The argument for standard input. */

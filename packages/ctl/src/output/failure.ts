@@ -1,6 +1,5 @@
 import { ClusterError, escapeControls, HINTED_CODES, plainReason } from '@ipfs-cluster/api'
 import { ApiError, TransportError, TruncatedError } from '@ipfs-cluster/client'
-import { urlErrorOf } from '../add/url-error.ts'
 import { EXIT } from '../exit-status.ts'
 import type { FactorHint } from '../factor-hint.ts'
 import { formatJson } from './form.ts'
@@ -25,6 +24,25 @@ export interface Invocation {
   /** Replaces the general hint for a request without a response. */
   readonly connectionHint: string | undefined
   readonly factorHint: FactorHint
+}
+
+/** `add` cannot download a URL. The message is that of the cause, which the error block of the Go release quotes. */
+export class UrlError extends Error {
+  /** Names the URL instead of the peer, whose upload has failed only as a result. */
+  readonly reason: string
+
+  /** @param url - without secrets, like the message */
+  constructor(url: string, message: string, options: ErrorOptions) {
+    super(message, options)
+    const cause = plainReason(message).replace(/^the peer at \S+: /, '')
+    this.reason = `cannot download ${url}: ${cause.replace(`: ${url}`, '')}`
+  }
+}
+
+/** Returns the {@link UrlError} that is an error or one of its causes. */
+function urlErrorOf(error: unknown): UrlError | undefined {
+  if (error instanceof UrlError) return error
+  return error instanceof Error ? urlErrorOf(error.cause) : undefined
 }
 
 /**
