@@ -132,7 +132,10 @@ describe('doctor', () => {
     expect(run.status).toBe(1)
     expect(findings).toEqual([expect.objectContaining({ check: 'config', level: 'fail' })])
     const none = await runHere(['-c', join(root, 'none'), 'doctor'], env)
-    expect(none).toMatchObject({ status: 1, stdout: expect.stringContaining('ipfs-cluster-service init') })
+    expect(none).toMatchObject({
+      status: 1,
+      stdout: expect.stringMatching(/ipfs-cluster-service --config \S+none init/)
+    })
     expect(await readdir(root)).not.toContain('none')
   })
 
