@@ -1,10 +1,7 @@
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
-import { explainSystemError } from '@ipfs-cluster/api'
+import { explainSystemError, LIMITS } from '@ipfs-cluster/api'
 import { fileOrStdin, streamUserText } from '@ipfs-cluster/runtime'
-
-/** Longest line in characters. */
-const MAX_LINE = 64 * 1024
 
 /** Line of a file, or an argument. */
 export interface Line {
@@ -35,9 +32,9 @@ export async function* readLines(source: AsyncIterable<string>): AsyncGenerator<
   for await (const chunk of source) {
     const lines = (pending + chunk).split('\n')
     pending = lines.pop() ?? ''
-    if (pending.length > MAX_LINE) {
+    if (pending.length > LIMITS.listLine) {
       throw new ExitError(
-        `error : line ${number + lines.length + 1} is too long: the limit is ${MAX_LINE} characters. Put each entry on its own line, as "ipfs pin ls --stream" does`
+        `error : line ${number + lines.length + 1} is too long: the limit is ${LIMITS.listLine} characters. Put each entry on its own line, as "ipfs pin ls --stream" does`
       )
     }
     for (const text of lines) {
