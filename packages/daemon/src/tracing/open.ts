@@ -76,10 +76,13 @@ export function openTracer(init: TracerInit): { readonly tracer: Tracer; readonl
 function agentFactory(collector: string | URL, env: TracerInit['env']): (protocol: string) => Agent {
   const proxy = proxyFor(collector, env)
   return (protocol) => {
-    const [ca, cert, key] = ['CERTIFICATE', 'CLIENT_CERTIFICATE', 'CLIENT_KEY'].map((name) => {
+    const readPem = (name: string): string | undefined => {
       const path = env[`OTEL_EXPORTER_OTLP_TRACES_${name}`] || env[`OTEL_EXPORTER_OTLP_${name}`]
       return path && protocol === 'https:' ? decodeUserText(readFileSync(path), path) : undefined
-    })
+    }
+    const ca = readPem('CERTIFICATE')
+    const cert = readPem('CLIENT_CERTIFICATE')
+    const key = readPem('CLIENT_KEY')
     return nodeAgent(protocol, proxy, { keepAlive: true, ca, cert, key })
   }
 }
