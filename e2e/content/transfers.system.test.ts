@@ -8,6 +8,7 @@ import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { TestCluster } from '../harness/cluster.ts'
 import type { Peer } from '../harness/peer.ts'
+import { pinMany } from '../harness/pins.ts'
 import { until } from '../harness/until.ts'
 
 const MIB = 1 << 20
@@ -155,5 +156,23 @@ describe('an add through a peer that holds no replica', () => {
     process.kill(nodePid(first), 'SIGKILL')
     await expect(upload.end()).rejects.toThrow('failed to put block')
     expect((await entry.ctl('pin', 'ls')).stdout).toBe(pins)
+  })
+})
+
+describe('an add while the peers fetch other pins', () => {
+  it('is confirmed on each holder, also if it is repeated', async () => {
+    // A single slot is never preempted, so a pin without a provider blocks all other fetches.
+    await using cluster = new TestCluster({ env: { CLUSTER_STATELESS_CONCURRENTPINS: '1' } })
+    for (let i = 0; i < 2; i++) await cluster.make(undefined, { ipfsPort: undefined })
+    await cluster.joinAll(cluster.peers)
+    await pinMany(cluster.at(0), 'without a provider', 3)
+    for (const name of ['new', 'repeated']) {
+      const added = await cluster
+        .at(0)
+        .ctlWithInput('urgent', ['add', '--name', name, '--wait', '--wait-timeout', '1m', '-'])
+      expect(added).toMatchObject({ code: 0 })
+    }
+    const { stdout } = await cluster.at(0).ctl('status', '--filter', 'queued')
+    expect(stdout.match(/PIN_QUEUED/g)).toHaveLength(4)
   })
 })

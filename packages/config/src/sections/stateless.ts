@@ -21,8 +21,8 @@ export const statelessSection = section({
       default: 10,
       ...above0('statelesstracker.concurrent_pins is too low'),
       doc:
-        'Number of pin operations that run concurrently. Higher values are faster if the IPFS node and the network ' +
-        'can keep up.'
+        'Number of pins that the IPFS node fetches concurrently. Higher values are faster if the IPFS node and the ' +
+        'network can keep up. Uploads to this peer need no fetch, and do not count.'
     }),
     priority_pin_max_age: option(duration, {
       default: 86_400_000,

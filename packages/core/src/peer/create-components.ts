@@ -220,6 +220,7 @@ export function createTracking(
     ipfs: trackerCalls(init, { ipfs, facts, localTrash, share, useCases: () => later.useCases() }),
     ipfsIdentity: () => identity.last,
     checkRelease,
+    isUploaded: (cid) => blockWriter.isUploaded(cid),
     rebuildLost: (pin, options) => later.useCases().content.rebuildLost(pin, options)
   })
   const blockWriter = new ProvisionalPins({

@@ -21,7 +21,7 @@ export interface PinTrackerInit {
   /**
    * Number of pins that the IPFS node fetches concurrently. A higher number finishes sooner on a fast network. Stalled
    * pins do not count; including them, at most four times as many pins run. With 1, pins run strictly one by one, and
-   * an unavailable pin blocks the rest until it times out.
+   * an unavailable pin blocks the rest until it times out. Uploads need no fetch, and do not count.
    *
    * @default 10
    */

@@ -63,18 +63,21 @@ const SETTLED_REASONS: Readonly<Partial<Record<TrackerStatus, string>>> = {
 const REASONS: Readonly<Record<Operation['phase'], (operation: Operation, circumstances: OperationContext) => string>> =
   {
     queued(operation, { outage, place, waiting }) {
-      const where = place === 0 ? `waiting in a queue of ${waiting}` : `at position ${place} of ${waiting} in the queue`
+      const position =
+        place === 0 ? `waiting in a queue of ${waiting}` : `at position ${place} of ${waiting} in the queue`
+      const where = operation.isUploaded ? `${position} of uploads` : position
       if (outage !== undefined)
         return `${where}, paused because the IPFS node has been unavailable since ${outage.since.toString()}`
-      if (operation.preemptions > 0) return `${where}, requeued because the download stalled`
+      if (operation.preemptions > 0 && !operation.isUploaded) return `${where}, requeued because the download stalled`
       return where
     },
-    running({ kind, blocks, progressAt, since }, { now, stall }) {
+    running({ kind, blocks, progressAt, since, isUploaded }, { now, stall }) {
       if (kind === 'remote')
         return 'the pin is allocated to other peers, and this peer is checking whether to release its replica'
       if (kind !== 'pin') return 'the IPFS node is unpinning the content'
       if (stall !== undefined)
         return `no block received for ${seconds(progressAt.isZero ? since : progressAt, now)} s: ${stall}`
+      if (isUploaded) return 'the blocks were uploaded to this peer, which is confirming the pin'
       if (progressAt.isZero) {
         return `no block received for ${seconds(since, now)} s: the IPFS node may be unable to find a provider`
       }

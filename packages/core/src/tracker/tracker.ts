@@ -89,6 +89,8 @@ export interface PinTrackerComponents {
    * Rebuilds content that all peers have lost, before the IPFS node pins it. If absent, lost content cannot be rebuilt.
    */
   rebuildLost?: (pin: Pin, options: PinCallOptions) => Promise<void>
+  /** True if an upload has just stored the blocks of a CID in the IPFS node. If absent, every pin counts as a fetch. */
+  isUploaded?: (cid: CID) => boolean
   /** Receives status changes. */
   events?: Pick<EventBus<PinTrackerEvents>, 'emit' | 'hasListeners'>
   /** Stores operations across restarts. If absent, they are not stored. */
@@ -207,7 +209,8 @@ export class StatelessTracker implements PinTracker {
   track(pin: Pin, mayBeHeld = false): void {
     const { peerId, share } = this.#components
     const key = keyOfCid(pin.cid)
-    const tie = this.#takeTie(pin, mayBeHeld)
+    const isUploaded = this.#components.isUploaded?.(pin.cid) === true
+    const tie = this.#takeTie(pin, mayBeHeld || isUploaded)
     const placement = placementOf(pin, peerId, share)
     const step = TRACKING[placement][tie]
     if (placement !== 'here' || this.#hasReceivedPins) this.#settledCounts.onChange()
@@ -227,7 +230,7 @@ export class StatelessTracker implements PinTracker {
     }
     if (placement === 'here' && tie === 'new') this.#unfetched.set(pinKeyOf(key))
     const kind = placement === 'here' ? 'pin' : 'remote'
-    this.#runner.request(kind, pin.cid, pin.timestamp.seconds, tie !== 'new')
+    this.#runner.request(kind, pin.cid, pin.timestamp.seconds, { mayBeHeld: tie !== 'new', isUploaded })
   }
 
   /** Returns the {@link Tie} of a changed pin, and clears the state that {@link outbox} has recorded for it. */
@@ -740,7 +743,7 @@ export class StatelessTracker implements PinTracker {
     return operationDetail(operation, {
       outage: operations.outage,
       place: operations.placeOf(operation),
-      waiting: operations.counts[operation.kind].queued,
+      waiting: operations.waitingWith(operation),
       retryIn: Math.max(0, operation.retryAt - performance.now()),
       now: Time.now(),
       stall: this.#runner.stallOf(operation)

@@ -19,9 +19,9 @@ const LIMITS = {
   confirmation: { initial: 40, max: 4000 }
 }
 
-type Outcome = 'well' | 'failed' | 'away' | 'unconfirmed'
+type Outcome = 'well' | 'failed' | 'away' | 'unconfirmed' | 'absent'
 type Command =
-  | { kind: OperationKind; key: CidKey; age: number }
+  | { kind: OperationKind; key: CidKey; age: number; isUploaded: boolean }
   | { settle: number; outcome: Outcome }
   | { progress: number; blocks: number }
   | { pass: number }
@@ -32,9 +32,13 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   fc.record({
     kind: fc.constantFrom<OperationKind>('pin', 'unpin', 'remote'),
     key: fc.nat(4).map((number) => keyOfBytes(Uint8Array.of(number))),
-    age: fc.constantFrom(0, 7200)
+    age: fc.constantFrom(0, 7200),
+    isUploaded: fc.boolean()
   }),
-  fc.record({ settle: fc.nat(4), outcome: fc.constantFrom<Outcome>('well', 'failed', 'away', 'unconfirmed') }),
+  fc.record({
+    settle: fc.nat(4),
+    outcome: fc.constantFrom<Outcome>('well', 'failed', 'away', 'unconfirmed', 'absent')
+  }),
   fc.record({ progress: fc.nat(4), blocks: fc.nat(20) }),
   fc.record({ pass: fc.constantFrom(1, 50, 5000, 400_000) }),
   fc.record({ restart: fc.constant(true as const) }),
@@ -99,7 +103,7 @@ class Model {
       this.failing.delete(each.key)
       if (each.kind !== 'remote') this.retained.delete(each.key)
       const pinnedAt = 1_700_000_000 - each.age
-      this.step({ type: 'requested', kind: each.kind, key: each.key, pinnedAt })
+      this.step({ type: 'requested', kind: each.kind, key: each.key, pinnedAt, isUploaded: each.isUploaded })
     } else if ('settle' in each) {
       this.settle(each.settle, each.outcome)
     } else if ('progress' in each) {
@@ -128,7 +132,8 @@ class Model {
       if (outcome === 'well') for (const keys of [this.retained, this.failing]) keys.delete(operation.key)
     }
     const failure = outcome === 'well' ? {} : { error: outcome, isOutage: outcome === 'away', isRetained }
-    this.step({ type: 'settled', operation, ...failure })
+    const needsFetch = outcome === 'absent' && operation.isUploaded
+    this.step({ type: 'settled', operation, ...(needsFetch ? { needsFetch } : failure) })
   }
 
   #isCurrent(operation: Operation): boolean {
@@ -142,7 +147,9 @@ class Model {
     expect(new Map(all.map(({ key, kind }) => [key, kind]))).toEqual(this.wanted)
     // Never more calls than slots, and never two for one CID.
     const callsOf = (wanted: OperationKind): number => [...calls].filter(({ kind }) => kind === wanted).length
-    expect(callsOf('pin')).toBeLessThanOrEqual(LIMITS.concurrentPins * MAX_OVERCOMMIT)
+    expect(callsOf('pin')).toBeLessThanOrEqual(LIMITS.concurrentPins * (MAX_OVERCOMMIT + 1))
+    const fetches = [...calls].filter(({ kind, isUploaded }) => kind === 'pin' && !isUploaded)
+    expect(fetches.length).toBeLessThanOrEqual(LIMITS.concurrentPins * MAX_OVERCOMMIT)
     expect(callsOf('unpin')).toBeLessThanOrEqual(LIMITS.concurrentUnpins)
     expect(callsOf('remote')).toBeLessThanOrEqual(LIMITS.concurrentReleases)
     expect(new Set([...calls].map(({ key }) => key)).size).toBe(calls.size)
@@ -159,8 +166,9 @@ class Model {
     // Queued operations have a reason: no free slot, the tracker is paused, or an earlier call for the same CID.
     if (this.isUnavailable || !this.isOpen) return
     const slots = { pin: LIMITS.concurrentPins, unpin: LIMITS.concurrentUnpins, remote: LIMITS.concurrentReleases }
-    for (const { key, kind, phase } of all) {
-      if (phase === 'queued' && callsOf(kind) < slots[kind])
+    const uploads = [...calls].filter(({ isUploaded }) => isUploaded)
+    for (const { key, kind, phase, isUploaded } of all) {
+      if (phase === 'queued' && (isUploaded ? uploads.length : callsOf(kind)) < slots[kind])
         expect([...calls].some((call) => call.key === key)).toBe(true)
     }
   }

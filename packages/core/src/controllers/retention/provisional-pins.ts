@@ -16,6 +16,7 @@ import { pinKey } from '../../state/codec/index.ts'
 import { withPin } from '@ipfs-cluster/dag'
 import { messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions, EventSource, Logger, Startable } from '@ipfs-cluster/runtime'
+import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import type { Freshness } from '../../consensus/index.ts'
 import type { Consensus } from '../../consensus/interface.ts'
@@ -36,6 +37,9 @@ const RECURSIVE = -1
 
 /** Maximum number of provisional pins that one report of the holdings examines. */
 const MAX_LISTED = 200
+
+/** Maximum number of uploads that need no provisional pin, and are remembered until the pin of the cluster arrives. */
+const MAX_REPEATED = 10_000
 
 export interface ProvisionalPinsComponents {
   log: Logger
@@ -87,6 +91,8 @@ export class ProvisionalPins implements Controller, Startable {
   readonly #timeout: number
   /** The provisional pins, keyed by CID text. */
   readonly #pins = new Map<string, ProvisionalPin>()
+  /** The uploaded roots that the IPFS node had pinned already, as CID text. */
+  readonly #repeated = new LRUCache<string, true>({ maxSize: MAX_REPEATED, sizeCalculation: () => 1 })
   #unsubscribe: (() => void) | undefined
 
   constructor(components: ProvisionalPinsComponents, init: ProvisionalPinsInit = {}) {
@@ -127,6 +133,11 @@ export class ProvisionalPins implements Controller, Startable {
   /** True if a CID has a provisional pin. */
   has(cid: CID): boolean {
     return this.#pins.size > 0 && this.#pins.has(cidToText(cid))
+  }
+
+  /** True if an upload has sent a CID as its root, and the pin of the cluster has not arrived since. */
+  isUploaded(cid: CID): boolean {
+    return this.has(cid) || (this.#repeated.size > 0 && this.#repeated.has(cidToText(cid)))
   }
 
   /** Returns the keys of the pins of other peers that the IPFS node holds provisionally. These are replicas too. */
@@ -171,7 +182,10 @@ export class ProvisionalPins implements Controller, Startable {
     // The pin of trashed content does not protect the blocks, because it can be purged during the upload.
     const isTrash = (await localTrash.get(pinKey(cid))) !== undefined
     const status = await ipfs.pinStatus({ cid, maxDepth: RECURSIVE }, options)
-    if (isPinnedAs(status, RECURSIVE) && !isTrash && !this.#pins.has(text)) return false
+    if (isPinnedAs(status, RECURSIVE) && !isTrash && !this.#pins.has(text)) {
+      this.#repeated.set(text, true)
+      return false
+    }
     const { uploaders } = this.#add(text, [...(this.#pins.get(text)?.uploaders ?? []), uploader])
     await this.#ledger.put(text, [...uploaders].join(' '))
     await localTrash.beforePin(emptyPin(cid), options)
@@ -206,7 +220,8 @@ export class ProvisionalPins implements Controller, Startable {
   }
 
   #onPin(pin: Pin): void {
-    const text = this.#pins.size === 0 ? '' : cidToText(pin.cid)
+    const text = this.#pins.size + this.#repeated.size === 0 ? '' : cidToText(pin.cid)
+    this.#repeated.delete(text)
     if (!this.#pins.has(text) || !this.#isForThisPeer(pin)) return
     // After a failed write, the next check after a restart finds the pin.
     this.#forget(text).catch((err: unknown) => this.#components.log.debug(`${text}: ${messageOf(err)}`))

@@ -14,11 +14,13 @@ import type { PinShare } from '../interface.ts'
 import { operationFor } from '../placement.ts'
 import { FULL_QUEUE } from './operation.ts'
 import type {
+  CallOutcome,
   Operation,
   OperationEffect,
   OperationEvent,
   OperationKind,
   OperationLimits,
+  OperationRequest,
   StepContext
 } from './operation.ts'
 import { Operations } from './operations.ts'
@@ -138,8 +140,13 @@ export class OperationRunner {
    *
    * @returns false if the queue is full
    */
-  request(kind: OperationKind, cid: CID, pinnedAt: number, mayBeHeld = false): boolean {
-    const effects = this.step({ type: 'requested', kind, key: keyOfCid(cid), pinnedAt, mayBeHeld })
+  request(
+    kind: OperationKind,
+    cid: CID,
+    pinnedAt: number,
+    hints: Pick<OperationRequest, 'mayBeHeld' | 'isUploaded'> = {}
+  ): boolean {
+    const effects = this.step({ type: 'requested', kind, key: keyOfCid(cid), pinnedAt, ...hints })
     const refused = effects.some((effect) => effect.type === 'refused')
     if (refused) this.#pinLog.warn('refused', `${kind} of ${cidToText(cid)}: ${FULL_QUEUE}`)
     return !refused
@@ -262,7 +269,7 @@ export class OperationRunner {
     const abort = new AbortController()
     const call = this.#stats.record(() => this.#call(operation, abort.signal), abort.signal)
     const done = call.then(
-      (reason) => this.#settled(operation, reason === undefined ? undefined : { error: reason, isRetained: true }),
+      (outcome) => this.#settled(operation, outcome),
       async (err: unknown) => {
         const isOutage =
           isNodeUnreachable(err) && (!(err instanceof KuboError) || (await this.#isDown(operation, abort.signal)))
@@ -282,28 +289,37 @@ export class OperationRunner {
       .then(() => false, isNodeUnreachable)
   }
 
-  #settled(operation: Operation, failure?: { error: string; isOutage?: boolean; isRetained?: boolean }): void {
+  #settled(operation: Operation, outcome: CallOutcome): void {
     this.#calls.delete(operation)
     const { kind, key } = operation
-    if (failure === undefined && kind === 'pin') this.#components.onPinned(key)
-    if (failure !== undefined) this.#components.log.debug(`${kind} of ${cidToText(cidOfKey(key))}: ${failure.error}`)
-    this.step({ type: 'settled', operation, ...failure })
+    const { error, needsFetch = false } = outcome
+    if (error !== undefined) this.#components.log.debug(`${kind} of ${cidToText(cidOfKey(key))}: ${error}`)
+    else if (kind === 'pin' && !needsFetch) this.#components.onPinned(key)
+    this.step({ type: 'settled', operation, ...outcome })
   }
 
   /**
    * Executes an operation. The pin is read at the start of the call, because its options may have changed, and so that
    * queued operations need not store it.
-   *
-   * @returns the reason to retain the content, for an operation of the kind `remote`
    */
-  async #call(operation: Operation, signal: AbortSignal): Promise<string | undefined> {
-    const cid = cidOfKey(operation.key)
-    if (operation.kind === 'remote') return this.#release(operation, cid, signal)
-    if (operation.kind === 'pin') await this.#pin(operation, cid, signal)
-    else await this.#unpin(cid, signal)
-    return undefined
+  async #call(operation: Operation, signal: AbortSignal): Promise<CallOutcome> {
+    const { kind, key, isUploaded } = operation
+    const cid = cidOfKey(key)
+    if (kind === 'remote') {
+      const reason = await this.#release(operation, cid, signal)
+      return reason === undefined ? {} : { error: reason, isRetained: true }
+    }
+    if (isUploaded && !(await this.#holdsUpload(cid, signal))) return { needsFetch: true }
+    await (kind === 'pin' ? this.#pin(operation, cid, signal) : this.#unpin(cid, signal))
+    return {}
   }
 
+  /** An upload pins its root in the IPFS node once all blocks are stored. It can have broken off before that. */
+  async #holdsUpload(cid: CID, signal: AbortSignal): Promise<boolean> {
+    return isPinnedAs(await this.#components.ipfs.pinStatus({ cid, maxDepth: -1 }, { signal }), -1)
+  }
+
+  /** @returns the reason to retain the content; undefined if it is released */
   async #release(operation: Operation, cid: CID, signal: AbortSignal): Promise<string | undefined> {
     const { state, ipfs, checkRelease, share } = this.#components
     if (share !== undefined && (await share.release(cid, { signal: this.#stopped.signal }))) return undefined
@@ -393,7 +409,8 @@ export class OperationRunner {
     for (const { key } of failed) {
       const pin = await state.get(cidOfKey(key), { signal })
       if (pin === undefined || !isPinnedAs(await ipfs.pinStatus(pin, { signal }), pin.maxDepth)) continue
-      if (this.operations.get(key)?.kind === 'pin') this.request('pin', pin.cid, pin.timestamp.seconds, true)
+      if (this.operations.get(key)?.kind === 'pin')
+        this.request('pin', pin.cid, pin.timestamp.seconds, { mayBeHeld: true })
     }
   }
 

@@ -38,6 +38,8 @@ export interface Operation {
   readonly isRetry: boolean
   /** True if the IPFS node may have pinned the CID before the request. */
   readonly mayBeHeld: boolean
+  /** True for a pin whose blocks an upload has stored in the IPFS node, until a call finds that the node lacks them. */
+  readonly isUploaded: boolean
   /**
    * For `remote`: time on the clock {@link StepContext.ms} since which the content is retained, because other peers
    * have not confirmed their replicas. {@link error} is the reason then. Undefined if it is not retained.
@@ -55,7 +57,8 @@ export interface StepContext {
 }
 
 /** A request for an operation. */
-export type OperationRequest = Pick<Operation, 'kind' | 'key' | 'pinnedAt'> & Partial<Pick<Operation, 'mayBeHeld'>>
+export type OperationRequest = Pick<Operation, 'kind' | 'key' | 'pinnedAt'> &
+  Partial<Pick<Operation, 'mayBeHeld' | 'isUploaded'>>
 
 /** Inputs of the state machine. */
 export type OperationEvent =
@@ -74,6 +77,7 @@ export type OperationEvent =
    * The call of an operation has ended, successfully unless there is an error.
    * `isOutage`: the IPFS node was unavailable, so the operation did not cause the failure.
    * `isRetained`: the content must not be released yet, and the error is the reason.
+   * `needsFetch`: the IPFS node lacks the content of an upload, so the pin continues in the queue of the fetches.
    */
   | {
       readonly type: 'settled'
@@ -81,11 +85,15 @@ export type OperationEvent =
       readonly error?: string
       readonly isOutage?: boolean
       readonly isRetained?: boolean
+      readonly needsFetch?: boolean
     }
   /** The IPFS node is available again, after a `probe`. */
   | { readonly type: 'answering' }
   /** The timer for `nextWake` has fired. */
   | { readonly type: 'woken' }
+
+/** The result of a call. */
+export type CallOutcome = Omit<Extract<OperationEvent, { type: 'settled' }>, 'type' | 'operation'>
 
 /** Persistent part of a failed operation. */
 export type Failure = Pick<Operation, 'key' | 'kind' | 'since' | 'attempts' | 'pinnedAt' | 'error'>
@@ -113,6 +121,7 @@ export type OperationEffect =
 /** Concurrency, queue sizes and priorities. */
 export interface OperationLimits {
   maxPinQueueSize: number
+  /** Concurrent pins that fetch content. As many pins of uploads can run beside them. */
   concurrentPins: number
   concurrentUnpins: number
   /** Concurrent operations of the kind `remote`. */

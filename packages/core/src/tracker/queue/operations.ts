@@ -32,6 +32,9 @@ import type { Outage } from './outage-breaker.ts'
 import { OutageBreaker } from './outage-breaker.ts'
 import { StallTimeout } from './stall-timeout.ts'
 
+/** The priority level of old and preempted pins. Repairs and moves are among them. */
+const OLD_PINS = 2
+
 interface MutableOperation extends Operation {
   phase: OperationPhase
   since: Time
@@ -44,6 +47,7 @@ interface MutableOperation extends Operation {
   retryAt: number
   isRetry: boolean
   mayBeHeld: boolean
+  isUploaded: boolean
   retainedAt: number | undefined
   /**
    * True if the operation was requested again while it was running. The pin may have changed, so the operation must run
@@ -57,6 +61,10 @@ interface MutableOperation extends Operation {
 /** A call that has not settled. */
 interface Call {
   readonly operation: MutableOperation
+  /** The lane whose slot the call occupies. */
+  readonly lane: Lane
+  /** True if the call fetches a pin of the level {@link OLD_PINS}. */
+  readonly isOld: boolean
   readonly startedAt: number
   /** Time of the last progress, initially the start time. */
   progressAt: number
@@ -69,11 +77,16 @@ interface Call {
   isPreempted: boolean
 }
 
-/** The queue and the slots of one kind of operation. Each kind has its own lane, so that no kind waits for another. */
+/**
+ * The queue and the slots of one kind of work: fetches, pins of uploads, unpins or releases. Each kind has its own lane,
+ * so that no kind waits for another.
+ */
 interface Lane {
   readonly queue: PriorityQueue<MutableOperation>
   readonly slots: number
   running: number
+  /** Number of running calls that only wait for a flush. */
+  flushing: number
 }
 
 /** Number of operations of each kind in each phase. Scheduled retries count as failed. */
@@ -90,6 +103,8 @@ export interface OperationView {
  * Schedules operations. A CID has at most one operation, which a newer operation of another kind replaces. This class
  * is a pure state machine: events and time go in, effects come out.
  *
+ * - The pin of an upload fetches nothing, so it neither waits for a fetch nor takes its slot.
+ * - Recent pins go first, but leave one slot to old pins, so that they cannot starve repairs.
  * - A stalled pin frees its slot; if too many are stalled, a waiting pin preempts it, and it is requeued.
  * - A pin that waits for a flush frees its slot too, so that many pins share one flush.
  * - Each preemption lengthens the next turn of a pin, but a new pin always gets the slot of the latest call soon.
@@ -109,6 +124,7 @@ export class Operations {
     remote: { queued: 0, running: 0, error: 0 }
   }
   readonly #pins: Lane
+  readonly #uploads: Lane
   readonly #unpins: Lane
   readonly #releases: Lane
   /**
@@ -125,7 +141,8 @@ export class Operations {
   #latestPinCall: Call | undefined
   #preempting = 0
   #stalled = 0
-  #flushing = 0
+  /** Number of running calls with `isOld`. */
+  #oldCalls = 0
   /** Caches {@link Operations.#nextTimeout}. Cleared by each change of a call. */
   #timeout: { readonly at: number; readonly isCrowded: boolean; readonly hasNew: boolean } | undefined
   #open = false
@@ -134,10 +151,13 @@ export class Operations {
   constructor(limits: OperationLimits) {
     this.#limits = limits
     this.#burstDelay = limits.burstDelay && new BurstDelay(limits.burstDelay)
-    const limit = limits.maxPinQueueSize
-    this.#pins = { queue: new PriorityQueue({ levels: 3, limit }), slots: limits.concurrentPins, running: 0 }
-    this.#unpins = { queue: new PriorityQueue({ levels: 2, limit }), slots: limits.concurrentUnpins, running: 0 }
-    this.#releases = { queue: new PriorityQueue({ levels: 2, limit }), slots: limits.concurrentReleases, running: 0 }
+    const lane = (levels: number, slots: number): Lane => {
+      return { queue: new PriorityQueue({ levels, limit: limits.maxPinQueueSize }), slots, running: 0, flushing: 0 }
+    }
+    this.#pins = lane(3, limits.concurrentPins)
+    this.#uploads = lane(1, limits.concurrentPins)
+    this.#unpins = lane(2, limits.concurrentUnpins)
+    this.#releases = lane(2, limits.concurrentReleases)
   }
 
   /** Number of operations. */
@@ -166,7 +186,7 @@ export class Operations {
 
   /** Time since which the oldest queued pin has been waiting; undefined if none is queued. */
   get queuedSince(): Time | undefined {
-    const times = this.#pins.queue.heads().map(({ since }) => since)
+    const times = [...this.#pins.queue.heads(), ...this.#uploads.queue.heads()].map(({ since }) => since)
     return times.toSorted((a, b) => a.toMilliseconds() - b.toMilliseconds())[0]
   }
 
@@ -215,6 +235,12 @@ export class Operations {
     const { queue } = this.#lane(operation)
     // An operation that is not in the queue waits for an older call of its CID, and is queued last after that.
     return queue.placeOf(operation) || queue.size + 1
+  }
+
+  /** Number of queued operations in the lane of an operation. */
+  waitingWith({ kind, isUploaded }: Operation): number {
+    const uploads = kind === 'pin' ? this.#uploads.queue.size : 0
+    return isUploaded ? uploads : this.#counts[kind].queued - uploads
   }
 
   /** Time of the next `woken` event on the clock of {@link StepContext.ms}; undefined if none is needed. */
@@ -309,18 +335,22 @@ export class Operations {
       this.#timeout = undefined
     }
     if (this.#burstDelay?.isActive(now.ms) !== true) this.#startNext(this.#pins, now)
+    this.#startNext(this.#uploads, now)
     this.#startNext(this.#unpins, now)
     this.#startNext(this.#releases, now)
   }
 
   /** @param isScheduled - true for a retry that the backoff timer has triggered */
-  #request({ kind, key, pinnedAt, mayBeHeld = false }: OperationRequest, isScheduled: boolean, now: StepContext): void {
+  #request(request: OperationRequest, isScheduled: boolean, now: StepContext): void {
+    const { kind, key, pinnedAt, mayBeHeld = false } = request
+    const isUploaded = kind === 'pin' && !isScheduled && request.isUploaded === true
     const existing = this.#operations.get(key)
     const isReleased = kind === 'remote' && mayBeHeld
     if (existing?.kind === kind && existing.phase !== 'error') {
       existing.needsRerun = existing.phase === 'running'
       existing.mayBeHeld ||= isReleased
       this.#endRetry(existing)
+      if (isUploaded) this.#markUploaded(existing)
       return
     }
     // Attempts are counted across retries.
@@ -329,10 +359,18 @@ export class Operations {
         ? { ...existing, pinnedAt, mayBeHeld: existing.mayBeHeld || isReleased }
         : { ...newOperation(kind, key, pinnedAt), mayBeHeld: mayBeHeld || isUnreleased(existing) }
     operation.isRetry = isScheduled && kind === 'pin' && operation.attempts > 0
+    operation.isUploaded = isUploaded
     // New allocations are confirmed without the backoff of the old allocations.
     if (kind === 'remote' && !isScheduled) operation.attempts = 0
     if (existing !== undefined) this.#discard(existing)
     this.#enqueue({ ...operation, since: now.time, priority: this.#isPriority(operation, now.time) }, now)
+  }
+
+  /** Moves a queued pin to the lane of uploads. A running pin moves for its next run. */
+  #markUploaded(operation: MutableOperation): void {
+    if (operation.isUploaded) return
+    operation.isUploaded = true
+    if (this.#pins.queue.delete(operation)) this.#uploads.queue.push(operation, levelOf(operation), true)
   }
 
   /** Reports a pin as queued or pinning again. */
@@ -352,7 +390,7 @@ export class Operations {
   /** Queues a requested operation, which fails if the queue is full. */
   #enqueue(operation: MutableOperation, now: StepContext): void {
     const { queue } = this.#lane(operation)
-    if (operation.kind === 'pin') this.#burstDelay?.onPin(queue.size, now.ms)
+    if (queue === this.#pins.queue) this.#burstDelay?.onPin(queue.size, now.ms)
     const isTaken = queue.push(operation, levelOf(operation))
     this.#operations.set(operation.key, operation)
     operation.phase = 'queued'
@@ -398,7 +436,7 @@ export class Operations {
     const call = this.#calls.get(operation.key)
     if (call?.operation !== operation) return
     this.#timeout = undefined
-    if (!call.hasProgress) this.#stallTimeout.onFirstProgress(now.ms - call.startedAt)
+    if (call.lane === this.#pins && !call.hasProgress) this.#stallTimeout.onFirstProgress(now.ms - call.startedAt)
     if (call.isStalled) this.#stalled--
     call.isStalled = false
     call.hasProgress = true
@@ -416,7 +454,8 @@ export class Operations {
     if (call?.operation !== operation || call.isFlushing) return
     this.#progress(operation, 0, now)
     call.isFlushing = true
-    this.#flushing++
+    call.lane.flushing++
+    if (call.isOld) this.#oldCalls--
   }
 
   #markStalled(now: StepContext): void {
@@ -427,17 +466,17 @@ export class Operations {
     }
   }
 
-  /** Time at which a call counts as stalled; Infinity if it is already stalled, or is not a pin. */
-  #stallsAt({ operation, isStalled, isFlushing, hasProgress, progressAt }: Call): number {
-    if (operation.kind !== 'pin' || isStalled || isFlushing) return Infinity
+  /** Time at which a call counts as stalled; Infinity if it is already stalled, or is no fetch. */
+  #stallsAt({ lane, isStalled, isFlushing, hasProgress, progressAt }: Call): number {
+    if (lane !== this.#pins || isStalled || isFlushing) return Infinity
     return progressAt + (hasProgress ? PROGRESS_TIMEOUT : this.#stallTimeout.milliseconds)
   }
 
   /** Maximum number of calls, including stalled and flushing ones. */
   #slotsOf(lane: Lane): number {
-    if (lane !== this.#pins) return lane.slots
-    const fetching = Math.min(MAX_OVERCOMMIT * lane.slots, lane.slots + STARTS_PER_STALLED_PIN * this.#stalled)
-    return fetching + Math.min(this.#flushing, MAX_FLUSHING_PINS)
+    const stalled = lane === this.#pins ? this.#stalled : 0
+    const working = Math.min(MAX_OVERCOMMIT * lane.slots, lane.slots + STARTS_PER_STALLED_PIN * stalled)
+    return working + Math.min(lane.flushing, MAX_FLUSHING_PINS)
   }
 
   /** Preempts stalled pins, one for each waiting pin that has no slot. */
@@ -454,7 +493,7 @@ export class Operations {
   /** Time at which a call is preempted if it stays stalled; Infinity if all waiting pins have a slot. */
   #preemptedAt(call: Call): number {
     const { operation, isPreempted, hasProgress, progressAt } = call
-    if (operation.kind !== 'pin' || isPreempted || call.isFlushing) return Infinity
+    if (call.lane !== this.#pins || isPreempted || call.isFlushing) return Infinity
     if (this.#operations.get(operation.key) !== operation) return Infinity
     if (!this.#isCrowded) return Infinity
     // Only the latest call gets the shortest timeout when a new pin waits. The earlier calls keep their long timeouts,
@@ -464,9 +503,17 @@ export class Operations {
     return progressAt + (hasProgress ? PROGRESS_TIMEOUT : turn)
   }
 
+  /**
+   * True if no old pin is being fetched. An old pin never follows another one on this ground, or it would take the slot
+   * that a preemption has freed for a new pin.
+   */
+  get #isTurnOfOldPins(): boolean {
+    return this.#pins.slots > 1 && this.#oldCalls === 0 && this.#latestPinCall?.isOld === false
+  }
+
   #startNext(lane: Lane, now: StepContext): void {
     while (lane.running < this.#slotsOf(lane)) {
-      const operation = lane.queue.shift()
+      const operation = lane.queue.shift(lane === this.#pins && this.#isTurnOfOldPins ? OLD_PINS : 0)
       if (operation === undefined) return
       // An earlier call for this CID is being aborted; #settle requeues this operation.
       if (this.#calls.has(operation.key)) continue
@@ -477,10 +524,13 @@ export class Operations {
   #startCall(operation: MutableOperation, now: StepContext): void {
     this.#setPhase(operation, 'running', now.time)
     if (operation.preemptions === 0) operation.attempts++
-    this.#lane(operation).running++
+    const lane = this.#lane(operation)
+    lane.running++
     this.#timeout = undefined
     const call = {
       operation,
+      lane,
+      isOld: lane === this.#pins && levelOf(operation) === OLD_PINS,
       startedAt: now.ms,
       progressAt: now.ms,
       hasProgress: false,
@@ -489,21 +539,23 @@ export class Operations {
       isPreempted: false
     }
     this.#calls.set(operation.key, call)
-    if (operation.kind === 'pin') this.#latestPinCall = call
+    if (lane === this.#pins) this.#latestPinCall = call
+    if (call.isOld) this.#oldCalls++
     this.#report(operation)
     this.#effects.push({ type: 'start', operation })
   }
 
   #settle(event: Extract<OperationEvent, { type: 'settled' }>, now: StepContext): void {
-    const { error, isOutage = false, isRetained = false } = event
+    const { error, isOutage = false, isRetained = false, needsFetch = false } = event
     const call = this.#calls.get(event.operation.key)
     if (call === undefined || call.operation !== event.operation) return
     const { operation } = call
     this.#timeout = undefined
     this.#calls.delete(operation.key)
-    this.#lane(operation).running--
+    call.lane.running--
     if (call.isPreempted) this.#preempting--
-    if (call.isFlushing) this.#flushing--
+    if (call.isFlushing) call.lane.flushing--
+    else if (call.isOld) this.#oldCalls--
     if (call.isStalled) this.#stalled--
     if (error === undefined || isRetained) this.#onSuccess(call, now)
     else if (isOutage && this.#open) this.#openBreaker(error, now)
@@ -515,6 +567,14 @@ export class Operations {
     }
     if (current !== operation) {
       if (current?.phase === 'queued') this.#lane(current).queue.push(current, levelOf(current), true)
+      return
+    }
+    if (needsFetch) {
+      // A request during the call can come from an upload that has ended since.
+      operation.isUploaded = operation.needsRerun
+      operation.needsRerun = false
+      if (operation.preemptions === 0) operation.attempts--
+      this.#requeue(operation, now)
       return
     }
     if (error === undefined) {
@@ -535,9 +595,9 @@ export class Operations {
     }
   }
 
-  #onSuccess({ operation, hasProgress, startedAt }: Call, now: StepContext): void {
+  #onSuccess({ lane, hasProgress, startedAt }: Call, now: StepContext): void {
     this.#breaker.onSuccess()
-    if (operation.kind === 'pin' && !hasProgress) this.#stallTimeout.onFirstProgress(now.ms - startedAt)
+    if (lane === this.#pins && !hasProgress) this.#stallTimeout.onFirstProgress(now.ms - startedAt)
   }
 
   #openBreaker(error: string, now: StepContext): void {
@@ -552,8 +612,9 @@ export class Operations {
       this.#report(operation, STATUSES[operation.kind].done)
       return
     }
-    const { kind, key, pinnedAt, priority } = operation
-    const rerun = { ...newOperation(kind, key, pinnedAt), priority, since: now.time, mayBeHeld: kind === 'pin' }
+    const { kind, key, pinnedAt, priority, isUploaded } = operation
+    const mayBeHeld = kind === 'pin'
+    const rerun = { ...newOperation(kind, key, pinnedAt), priority, isUploaded, mayBeHeld, since: now.time }
     this.#count(operation, -1)
     this.#count(rerun, 1)
     this.#operations.set(key, rerun)
@@ -599,7 +660,8 @@ export class Operations {
     this.#effects.push({ type: 'changed', operation, status, attempts: operation.attempts })
   }
 
-  #lane({ kind }: Operation): Lane {
+  #lane({ kind, isUploaded }: Operation): Lane {
+    if (isUploaded) return this.#uploads
     if (kind === 'remote') return this.#releases
     return kind === 'pin' ? this.#pins : this.#unpins
   }
@@ -609,10 +671,10 @@ export class Operations {
  * Returns the priority level of an operation. Recent pins come first, then their retries, then old and preempted pins.
  * Content that may be held here comes before other remote pins.
  */
-function levelOf({ kind, priority, preemptions, mayBeHeld, retainedAt, isRetry }: Operation): number {
+function levelOf({ kind, priority, preemptions, mayBeHeld, retainedAt, isRetry, isUploaded }: Operation): number {
   if (kind === 'remote') return mayBeHeld && retainedAt === undefined ? 0 : 1
-  if (kind === 'unpin') return 0
-  if (!priority || preemptions > 0) return 2
+  if (kind === 'unpin' || isUploaded) return 0
+  if (!priority || preemptions > 0) return OLD_PINS
   return isRetry ? 1 : 0
 }
 
@@ -641,6 +703,7 @@ function newOperation(kind: OperationKind, key: CidKey, pinnedAt: number): Mutab
     retryAt: 0,
     isRetry: false,
     mayBeHeld: false,
+    isUploaded: false,
     retainedAt: undefined,
     needsRerun: false,
     interruptions: 0

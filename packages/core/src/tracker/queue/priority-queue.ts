@@ -45,8 +45,13 @@ export class PriorityQueue<T> implements Iterable<T> {
     return this.#levels.some((level) => level.delete(item))
   }
 
-  /** Removes and returns the next item. */
-  shift(): T | undefined {
+  /**
+   * Removes and returns the next item.
+   *
+   * @param preferred - a level that goes before all others this time
+   */
+  shift(preferred: number = 0): T | undefined {
+    if (this.sizeOf(preferred) > 0) return this.#levels[preferred]?.shift()
     for (const level of this.#levels) {
       if (level.size > 0) return level.shift()
     }

@@ -100,6 +100,16 @@ afterEach(async () => {
 
 const block = (n: number, pin: boolean): Block => ({ cid: testCid(n), data: new Uint8Array(1), pin })
 
+it('reports new and repeated uploads until their pins arrive', async () => {
+  await start(50)
+  node.statuses.set(testCid(2).toString(), 'recursive')
+  await pins.putBlocks([block(0, false), block(1, true), block(2, true)])
+  const uploaded = (): boolean[] => [0, 1, 2].map((n) => pins.isUploaded(testCid(n)))
+  expect(uploaded()).toEqual([false, true, true])
+  for (const n of [1, 2]) events.emit('pin:put', { pin: testPin(testCid(n)) })
+  expect(uploaded()).toEqual([false, false, false])
+})
+
 it('pins added content at once, and keeps it when the cluster pins it', async () => {
   await start(50)
   await pins.putBlocks([block(1, false), block(2, true)])

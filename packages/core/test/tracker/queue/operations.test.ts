@@ -74,6 +74,18 @@ class Script {
     return this
   }
 
+  upload(...keys: string[]): this {
+    for (const key of keys)
+      this.step({ type: 'requested', kind: 'pin', key: keyOf(key), pinnedAt: this.seconds, isUploaded: true })
+    return this
+  }
+
+  /** Requests old pins, as a repair does. */
+  repair(...keys: string[]): this {
+    for (const key of keys) this.step({ type: 'requested', kind: 'pin', key: keyOf(key), pinnedAt: 0 })
+    return this
+  }
+
   settle(name: string, error?: string, isOutage: boolean = false): this {
     const operation = this.running.get(name)!
     this.running.delete(name)
@@ -119,6 +131,66 @@ class Script {
     return Object.fromEntries([...operations.values()].map((each) => [each.key, operations.view(each).status]))
   }
 }
+
+describe('uploads', () => {
+  it('start while all slots fetch, the queue is full and a burst delays it', () => {
+    const script = new Script({ burstDelay: { pause: 100, max: 2000 } }).ask('pin', 'a', 'b', 'c').upload('u')
+    expect(script.statuses()).toEqual({ a: 'pinning', b: 'pin_queued', c: 'pin_queued', u: 'pinning' })
+    expect(script.settle('pin u').takeLog().at(-1)).toBe('u pinned')
+  })
+
+  it('wait only for one another', () => {
+    const { operations } = new Script().ask('pin', 'a', 'b', 'c').upload('u', 'v')
+    const places = ['c', 'v'].map((key) => operations.get(keyOf(key))!)
+    expect(places.map((each) => `${operations.placeOf(each)}/${operations.waitingWith(each)}`)).toEqual(['2/2', '1/1'])
+  })
+
+  it('take a queued pin of the same content out of the queue of the fetches', () => {
+    const script = new Script().ask('pin', 'a', 'b', 'c').upload('c').settle('pin c').settle('pin a').settle('pin b')
+    expect(script.log.filter((line) => line.startsWith('start'))).toEqual(['start pin a', 'start pin c', 'start pin b'])
+  })
+
+  it('do not wait again after a fetch of the same content', () => {
+    const script = new Script().ask('pin', 'a', 'b').upload('a').settle('pin a')
+    expect(script.statuses()).toEqual({ a: 'pinning', b: 'pinning' })
+  })
+
+  it('join the fetches if the node lacks their blocks, without a failed attempt', () => {
+    const script = new Script().ask('pin', 'a', 'b').upload('u')
+    script.step({ type: 'settled', operation: script.running.get('pin u')!, needsFetch: true })
+    expect(script.statuses()).toEqual({ a: 'pinning', b: 'pin_queued', u: 'pin_queued' })
+    script.settle('pin a').settle('pin b')
+    expect(script.operations.get(keyOf('u'))).toMatchObject({ phase: 'running', attempts: 1, isUploaded: false })
+  })
+
+  it('share a flush', () => {
+    const script = new Script().upload('u', 'v')
+    script.step({ type: 'flushing', operation: script.running.get('pin u')! })
+    expect(script.statuses()).toEqual({ u: 'pinning', v: 'pinning' })
+  })
+
+  it('take no slot from a repair', () => {
+    const script = new Script().upload('u', 'v', 'w').repair('r', 's').settle('pin r')
+    expect(script.statuses()).toMatchObject({ s: 'pinning' })
+  })
+})
+
+describe('old pins', () => {
+  const limits = { concurrentPins: 3, maxPinQueueSize: 100 }
+
+  it('keep one slot while recent pins wait', () => {
+    const script = new Script(limits).ask('pin', 'a', 'b', 'c', 'd', 'e', 'f').repair('r', 's')
+    script.takeLog()
+    script.settle('pin a').settle('pin b').settle('pin c').settle('pin r')
+    const started = script.log.filter((line) => line.startsWith('start')).map((line) => line.at(-1))
+    expect(started).toEqual(['r', 'd', 'e', 's'])
+  })
+
+  it('do not take the slot that an old pin has just left to a recent one', () => {
+    const script = new Script(limits).ask('pin', 'a', 'b').repair('r', 's').ask('pin', 'c').settle('pin r')
+    expect(script.statuses()).toMatchObject({ c: 'pinning', s: 'pin_queued' })
+  })
+})
 
 describe('Operations', () => {
   it('starts the next pin while one waits for a flush, and never preempts that one', () => {
