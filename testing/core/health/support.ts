@@ -56,6 +56,7 @@ export const NO_FACTS: Pick<
   | 'possiblyUnavailable'
   | 'inconclusive'
   | 'unreported'
+  | 'undecided'
   | 'unscrubbed'
 > = {
   followers: [],
@@ -69,6 +70,7 @@ export const NO_FACTS: Pick<
   possiblyUnavailable: 0,
   inconclusive: [],
   unreported: [],
+  undecided: new Map(),
   unscrubbed: [],
   writeFailures: []
 }

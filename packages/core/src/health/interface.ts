@@ -45,6 +45,8 @@ export interface ClusterState extends Omit<Overview, 'next'> {
   readonly inconclusive: readonly PeerId[]
   /** Peers that are up, but have failed to report the results of their checks. */
   readonly unreported: readonly PeerId[]
+  /** See `PeerReport.undecided`. */
+  readonly undecided: ReadonlyMap<PeerId, readonly string[]>
   /** Peers whose blocks are not verified periodically. */
   readonly unscrubbed: readonly PeerId[]
   readonly policies: PolicyReport
@@ -139,6 +141,8 @@ export interface PeerCheck extends Omit<Check, 'find'> {
   readonly after?: number
   /** True if the facts come from the IPFS node, and are unknown while it is down. @default false */
   readonly needsNode?: boolean
+  /** True if the facts lack what the check needs, although the IPFS node may respond. @default false */
+  readonly isUndecided?: (facts: PeerFacts) => boolean
   /** Tests for the problem. An error counts as a failure. */
   readonly isFailing: (facts: PeerFacts) => boolean | Promise<boolean>
   /** @param names - peers that have the problem */

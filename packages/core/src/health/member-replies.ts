@@ -36,6 +36,8 @@ export interface MemberReply {
   readonly stalled?: readonly PeerId[] | undefined
   /** See {@link PeerReport.settings}. */
   readonly settings?: PeerReport['settings']
+  /** See {@link PeerReport.undecided}. */
+  readonly undecided?: readonly string[] | undefined
   /** See {@link PeerReport.failedRepairs}. */
   readonly failedRepairs?: number | undefined
   /** True if the member refused a call, and so does not trust this peer. */
@@ -69,6 +71,7 @@ export async function queryMember(
     peer: withReport(up, { ...facts, problems }),
     stalled: facts.stalled,
     settings: facts.settings,
+    undecided: facts.undecided,
     failedRepairs: facts.failedRepairs,
     distrusts,
     isRefusing: report.status === 'rejected' && isRefusal(report.reason),
@@ -93,6 +96,7 @@ export async function ownReply(
     peer: withReport(presumedReply(self, true).peer, report),
     stalled: report.stalled,
     settings: report.settings,
+    undecided: report.undecided,
     isScrubbed: report.isScrubbed === true,
     isRefusing: false
   }
@@ -109,6 +113,7 @@ function withReport(peer: ReportedPeer, report: PeerReport): ReportedPeer {
     openApis,
     stalled: _stalled,
     settings: _settings,
+    undecided: _undecided,
     failedRepairs: _failedRepairs,
     isScrubbed: _isScrubbed,
     deadlines,

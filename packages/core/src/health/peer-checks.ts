@@ -141,6 +141,7 @@ export const powerCut: PeerCheck = {
   needsNode: true,
   severity: 'warning',
   ok: 'the blocks of new pins survive a power cut',
+  isUndecided: (facts) => facts.durability === undefined,
   isFailing: (facts) => facts.durability === 'unflushed',
   text: (names) =>
     `Kubo on ${names} does not sync its blocks ("sync": false in Datastore.Spec), and the peer cannot flush them, so a power cut can lose new pins`,

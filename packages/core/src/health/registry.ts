@@ -3,7 +3,7 @@ import type { PeerOverview } from '@ipfs-cluster/api'
 import type { Check, ClusterState, PeerCheck, PeerFacts } from './interface.ts'
 import { namesOf } from './names.ts'
 
-/** The checks that this peer makes of itself. Other peers receive only the names of the checks that fail. */
+/** The checks that this peer makes of itself. Other peers receive only the names of the checks that do not pass. */
 export class HealthRegistry {
   readonly #checks = new Map<string, PeerCheck>()
   /** Unix milliseconds since which each check has been failing. */
@@ -44,13 +44,19 @@ export class HealthRegistry {
     }
     return problems
   }
+
+  /** Returns the names of the checks that these facts cannot decide. */
+  undecided(facts: PeerFacts): string[] {
+    return [...this.#checks.values()].flatMap(({ name, isUndecided }) => (isUndecided?.(facts) === true ? name : []))
+  }
 }
 
 function acrossPeers({ name, severity, needsNode = false, ok, detail, isDisabled, text, advice }: PeerCheck): Check {
-  const awaited = ({ peer: self, peers, unreported }: ClusterState): PeerOverview[] =>
+  const awaited = ({ peer: self, peers, unreported, undecided }: ClusterState): PeerOverview[] =>
     peers.filter(({ id, state, problems }) => {
       const lacksNode = needsNode && Object.hasOwn(problems, 'ipfs')
-      return lacksNode || unreported.includes(id) || (id === self && state !== 'up')
+      const lacksFacts = undecided.get(id)?.includes(name) === true
+      return lacksNode || lacksFacts || unreported.includes(id) || (id === self && state !== 'up')
     })
   return {
     name,

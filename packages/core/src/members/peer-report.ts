@@ -18,6 +18,8 @@ export interface PeerReport extends Partial<OperationTotals> {
   failedRepairs?: number | undefined
   /** Start of each problem of the peer, by the name of its check. */
   problems?: Record<string, Time> | undefined
+  /** Names of the checks whose facts the peer could not read. Their results are unknown. */
+  undecided?: string[] | undefined
   /** Advertised URL of the REST API. Absent while the peer is not ready. */
   apiUrl?: string | undefined
   /** See `PeerOverview.isFull`. */
@@ -63,6 +65,7 @@ export const peerReportMsgpack: msgpack.MsgpackCodec<PeerReport> = struct<PeerRe
   stalled: optional('s', absentable(list(text))),
   failedRepairs: optional('fr', absentable(int)),
   problems: optional('p', absentable(record(time))),
+  undecided: optional('un', absentable(list(text))),
   apiUrl: optional('au', absentable(text)),
   isFull: optional('fu', absentable(boolean)),
   bucketBacklog: optional('bb', absentable(int)),

@@ -348,6 +348,11 @@ describe('healthChecks', () => {
     expect(unknown.map(({ name }) => name)).toEqual(current.peerChecks.map(({ name }) => name))
   })
 
+  it('does not pass a check that a peer could not decide', () => {
+    const current = { ...state([node1, node2]), undecided: new Map([[node2.id, ['power_cut', 'future']]]) }
+    expect(failing(current)).toMatchObject([{ name: 'power_cut', state: 'unknown', peers: [node2.id] }])
+  })
+
   it('names the peers that a passing check does not cover, and passes none if this peer is one', () => {
     const lossIn = (...peers: PeerOverview[]): unknown => healthChecks(state(peers)).find(({ name }) => name === 'loss')
     expect(lossIn(node1, down)).toMatchObject({ state: 'ok', text: expect.stringContaining('not checked on node2') })

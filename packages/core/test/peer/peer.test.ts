@@ -57,6 +57,16 @@ async function statusBecomes(n: number, status: string): Promise<void> {
   await until(`${n} is ${status}`, async () => (await peer.cluster.local.status(testCid(n))).status === status)
 }
 
+it('reports power_cut as unknown while the durability of the IPFS node cannot be read', async () => {
+  const powerCut = async (): Promise<string | undefined> =>
+    (await peer.cluster.members.healthChecks()).find(({ name }) => name === 'power_cut')?.state
+  expect(await powerCut()).toBe('ok')
+  await peer.stop()
+  Object.assign(ipfs, { durability: () => Promise.reject(new Error('no response')) })
+  peer = await startReady(newPeer())
+  expect(await powerCut()).toBe('unknown')
+})
+
 async function* files(content: Record<string, string>): AsyncIterable<AddEntry> {
   for (const [path, text] of Object.entries(content)) {
     const bytes = new TextEncoder().encode(text)

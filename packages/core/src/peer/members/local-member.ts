@@ -30,7 +30,7 @@ import type { ReplicaProofs } from '../../content/verify/replica-proofs.ts'
 import type { Sampler } from '../../content/verify/sampler.ts'
 import type { ProvisionalPins } from '../../controllers/retention/provisional-pins.ts'
 import { findHistoryFaults } from '../../health/index.ts'
-import type { Deadlines, HealthRegistry, OpenApi, ServedCertificate } from '../../health/index.ts'
+import type { Deadlines, HealthRegistry, OpenApi, PeerFacts, ServedCertificate } from '../../health/index.ts'
 import type { Capacity, NodeWatch, StoredBlocks, Transfer, TransferState } from '../../ipfs/index.ts'
 import type { Block, IpfsConnector } from '../../ipfs/interface.ts'
 import { CorrectedStatuses } from '../../members/corrected-statuses.ts'
@@ -71,7 +71,7 @@ export interface LocalMemberComponents {
   tracker: PinTracker
   workers: Pick<WorkerRegistry, 'list'>
   records: Records
-  health: Pick<HealthRegistry, 'evaluate'>
+  health: Pick<HealthRegistry, 'evaluate' | 'undecided'>
   deadlines: Pick<Deadlines, 'due' | 'setCertificate'>
   scrub: { isEnabled(options?: AbortOptions): Promise<boolean> }
   /** See `PeerHoldings.verifiedDrains`. */
@@ -341,7 +341,7 @@ export class LocalMember implements Member, LocalPeer {
       ipfs.agentVersion?.(bounded).catch(() => undefined),
       ipfs.repoStat(bounded).catch(() => undefined),
       ipfs.networkProblems?.(bounded).catch(() => undefined),
-      ipfs.durability?.(bounded).catch(() => undefined),
+      ipfs.durability?.(bounded).catch(() => undefined) ?? ('synced' as const),
       this.diskUsage().catch(() => undefined),
       readHistories({ consensus, records }),
       this.#components.deadlines.due(),
@@ -362,7 +362,7 @@ export class LocalMember implements Member, LocalPeer {
     const gcBlockedBy = ipfsNetwork?.gcBlockedBy ?? (await this.#components.damageReports.gcBlockedBy(bounded))
     const removalObstacle = this.#components.removalGate.obstacle
     const isFull = this.isFull()
-    const problems = await health.evaluate({
+    const facts: PeerFacts = {
       ...bucket,
       ...(repoStat && { ...repoStat, repoSize: this.#components.capacity.withoutTrash(repoStat.repoSize) }),
       ipfsError: repoStat === undefined ? 'no response' : '',
@@ -376,7 +376,9 @@ export class LocalMember implements Member, LocalPeer {
       removalObstacle,
       openApis,
       deadlines
-    })
+    }
+    const problems = await health.evaluate(facts)
+    const undecided = health.undecided(facts)
     return {
       ...totals,
       ...bucket,
@@ -389,6 +391,7 @@ export class LocalMember implements Member, LocalPeer {
       apiUrl: this.#components.apiUrl(),
       settings: this.#components.settings,
       stalled: stalled?.slice(),
+      ...(undecided.length > 0 && { undecided }),
       ...(isFull && { isFull }),
       ...(historyFaults.length > 0 && { historyFaults }),
       ...(gcBlockedBy !== undefined && { gcBlockedBy }),
