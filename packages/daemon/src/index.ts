@@ -9,7 +9,6 @@
  * using stop = new StopSignals(process.stderr)
  * const logger = openLog(readLogLevels({ debug: false, loglevel: 'info' }).levels, io)
  * const loaded = await loadPeerConfig(directory, process.env, stop)
- * const runDaemon = await loadDaemon()
  * process.exitCode = await runDaemon({ ...loaded, logger, stop, io })
  */
 export { checkRepo } from '@ipfs-cluster/ipfs-node/refusal'
@@ -30,7 +29,7 @@ export { chooseConsensus, hasOtherWriters, StoreGuard } from './datastore/store-
 export { adviceFor, during, failure, stepToName } from './failure.ts'
 export { describeProfile, IpfsNodeProcess, ipfsNodeProcess } from './ipfs-node.ts'
 export { findInvitation, openInvitation } from './invitation.ts'
-export { loadDaemon } from './load.ts'
+export { loadPeer, runDaemon } from './load.ts'
 export { readLogLevels } from './log/levels.ts'
 export { LineLog } from './log/line-log.ts'
 export { openLog } from './log/open.ts'
@@ -41,5 +40,5 @@ export type { IpfsNodeProcessComponents, IpfsNodeProcessInit } from './ipfs-node
 export type { FoundDatastore, GoDatastore } from './datastore/find.ts'
 export type { StoreLosses } from './datastore/store-guard.ts'
 export type { PreparedDatastore } from './datastore/prepare.ts'
-export type { DaemonInit } from './run.ts'
+export type { DaemonInit } from './prepare.ts'
 export type { Level, LogLevels, LogLevelsRead } from './log/levels.ts'

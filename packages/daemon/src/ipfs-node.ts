@@ -79,7 +79,7 @@ export class IpfsNodeProcess implements Startable {
   #child: ChildProcess | undefined
   #channel: Channel<PeerCalls, NodeCalls> | undefined
   #handlers: Handlers<PeerCalls> | undefined
-  #supervision: Promise<void> = Promise.resolve()
+  #supervision: Promise<void> | undefined
 
   constructor({ logger }: IpfsNodeProcessComponents, init: IpfsNodeProcessInit) {
     this.#init = init
@@ -101,6 +101,11 @@ export class IpfsNodeProcess implements Startable {
     return this.#child?.pid
   }
 
+  /** Starts the process without waiting for it. {@link start} reports a failure. */
+  launch(): void {
+    this.#supervision ??= this.#supervise()
+  }
+
   /**
    * Resolves once the node is ready. The peer must not start earlier, because another node may listen on the same
    * address.
@@ -110,7 +115,7 @@ export class IpfsNodeProcess implements Startable {
    * @throws ExitError if the node refuses its repository or bucket
    */
   async start(options: AbortOptions = {}): Promise<void> {
-    this.#supervision = this.#supervise()
+    this.launch()
     await abortable(this.#ready.promise, options)
   }
 

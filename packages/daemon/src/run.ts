@@ -4,75 +4,42 @@ import { ClusterError } from '@ipfs-cluster/api'
 import type { Multiaddr, SettingInfo } from '@ipfs-cluster/api'
 import { ExitError } from '@ipfs-cluster/cli-kit'
 import type { Io } from '@ipfs-cluster/cli-kit'
-import { consensusOf, displayServiceConfig, settingsOf } from '@ipfs-cluster/config'
-import type { PeerConfig } from '@ipfs-cluster/config'
+import { settingsOf } from '@ipfs-cluster/config'
 import { createPeer, loadPlugins, peerInitFromConfig } from '@ipfs-cluster/core/internal-do-not-import/peer'
 import type { Peer, PeerOverrides } from '@ipfs-cluster/core'
 import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
-import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
-import type { VolunteerInit } from '@ipfs-cluster/core/internal-do-not-import/tracker/volunteer'
 import { ConsoleLogins, ipfsProxy, pinsvcApi, restApi } from '@ipfs-cluster/http'
 import type { HttpApi, RestApiInit } from '@ipfs-cluster/http'
 import { IdleCollector, messageOf, RepeatingTask, startAll, stopAll, WorkerRegistry } from '@ipfs-cluster/runtime'
 import type { Logger, Metrics, Startable } from '@ipfs-cluster/runtime'
 import { logContainerApiHint } from './container-api.ts'
-import { prepareDatastore } from './datastore/prepare.ts'
 import type { PreparedDatastore } from './datastore/prepare.ts'
-import { lockRaftDirectory } from './datastore/raft-lock.ts'
-import { hasOtherWriters, STAMP_INTERVAL, StoreGuard } from './datastore/store-guard.ts'
+import { STAMP_INTERVAL } from './datastore/store-guard.ts'
+import type { StoreGuard } from './datastore/store-guard.ts'
 import { consoleDirectory } from './console-directory.ts'
 import { during, failure } from './failure.ts'
-import { ipfsNodeProcess } from './ipfs-node.ts'
-import type { IpfsNodeProcess } from './ipfs-node.ts'
 import { AuditWriter } from './log/audit-writer.ts'
 import { AUDIT } from './log/levels.ts'
-import type { LineLog } from './log/line-log.ts'
 import { loadMetrics } from './metrics.ts'
 import { nodeChannel, NodeLink, registerGatewayMetrics } from './node-link.ts'
 import { warnOfOpenNodeRpc } from './open-node-rpc.ts'
+import type { DaemonInit, Prepared } from './prepare.ts'
 import { logDisabledSafeguards } from './safeguards.ts'
-import type { StopSignals } from './stop-signals.ts'
 import { registerWorkerMetrics, workerReader } from './workers.ts'
 import { LocalSocket } from './local-socket.ts'
 
 /** Milliseconds after which the shutdown fails. */
 const STOP_TIMEOUT = 30_000
 
-/** Options of {@link runDaemon}. */
-export interface DaemonInit extends Pick<PeerConfig, 'config' | 'identity' | 'directory' | 'source'> {
-  /** Text of the configuration, used to report the source of each setting. @default unknown */
-  readonly document?: PeerConfig['document']
-  readonly logger: LineLog
-  readonly stop: StopSignals
-  readonly io: Io
-  /** Addresses of peers to join. */
-  readonly bootstrap?: readonly Multiaddr[]
-  /** Storage budget of a follower. @default none */
-  readonly volunteer?: VolunteerInit | undefined
-  /** An embedded node that the caller starts and stops. @default the node in the configuration, if it is enabled */
-  readonly node?: IpfsNodeProcess | undefined
-  /** Changes the calls to the IPFS node. @default no change */
-  readonly wrapConnector?: (ipfs: IpfsConnector) => IpfsConnector
-  /** Called when the peer is ready. Tasks that it creates are listed among the workers of the peer. */
-  onReady?(): void
-}
-
-/**
- * Runs a peer until a signal stops it, or it is removed from the cluster.
- *
- * @returns the exit status
- * @throws ExitError if the peer cannot be started, is stopped during its start, or its consensus halts
- */
-export async function runDaemon(init: DaemonInit): Promise<number> {
+/** Runs the peer and its APIs. See `runDaemon`. */
+export async function runPeer(init: DaemonInit, prepared: Prepared): Promise<number> {
   const workers = new WorkerRegistry()
-  return workers.collect(() => runServices(init, workers))
+  return workers.collect(() => runServices(init, prepared, workers))
 }
 
-async function runServices(init: DaemonInit, workers: WorkerRegistry): Promise<number> {
+async function runServices(init: DaemonInit, prepared: Prepared, workers: WorkerRegistry): Promise<number> {
   const log = init.logger.forComponent('service')
-  for (const line of ['Configuration:', ...displayServiceConfig(init.config).split('\n')]) log.debug(line)
-  await using _lock = await during('locking the Raft directory', () => lockRaftDirectory(init))
-  const { services, removed, halted } = await createServices(init, workers)
+  const { services, removed, halted } = await createServices(init, prepared, workers)
   try {
     await startAll(services, init.stop)
   } catch (err) {
@@ -96,16 +63,13 @@ interface Services {
   readonly halted: Promise<ExitError>
 }
 
-async function createServices(init: DaemonInit, workers: WorkerRegistry): Promise<Services> {
+async function createServices(
+  init: DaemonInit,
+  { guard, losses, datastore, ownNode }: Prepared,
+  workers: WorkerRegistry
+): Promise<Services> {
   const { config, identity, directory, logger, io } = init
   const log = logger.forComponent('service')
-  await during('creating state manager', () => consensusOf(config))
-  const guard = await during('creating datastore', () => StoreGuard.open(init))
-  const losses = await during('checking the stores', async () =>
-    guard.check(await hasOtherWriters(init, init.bootstrap))
-  )
-  if (guard.switchWarning !== undefined) log.warn(guard.switchWarning)
-  const datastore = await during('creating datastore', () => prepareDatastore(init, log, init.stop))
   const tracing = await during('setting up Tracing', () => startTracing(init))
   const plugins = await during('loading plugins', () =>
     loadPlugins(config, { directory: directory.path, source: init.source })
@@ -119,12 +83,6 @@ async function createServices(init: DaemonInit, workers: WorkerRegistry): Promis
       log: logger.forComponent(AUDIT),
       dropped
     })
-  const { authSecret } = config.ipfsConnector.ipfshttp
-  const place = { directory, owner: identity.id, env: io.env, limits: config.limits, authSecret }
-  const ownNode =
-    init.node === undefined && config.ipfsNode?.enabled === true
-      ? ipfsNodeProcess(config.ipfsNode, place, { logger })
-      : undefined
   const node = init.node ?? ownNode
   const peer = await during('starting cluster', () =>
     createPeer({

@@ -7,7 +7,15 @@ import { ipfsHttp } from '@ipfs-cluster/core/ipfs'
 import type { IpfsConnector } from '@ipfs-cluster/core/ipfs'
 import { pinNameOf } from '@ipfs-cluster/core/internal-do-not-import/tracker/volunteer'
 import type { VolunteerInit } from '@ipfs-cluster/core/internal-do-not-import/tracker/volunteer'
-import { checkSandbox, findInvitation, loadDaemon, openLog, readLogLevels, StopSignals } from '@ipfs-cluster/daemon'
+import {
+  checkSandbox,
+  findInvitation,
+  loadPeer,
+  openLog,
+  readLogLevels,
+  runDaemon,
+  StopSignals
+} from '@ipfs-cluster/daemon'
 import type { LineLog } from '@ipfs-cluster/daemon'
 import { startAll, stopAll, withTimeout } from '@ipfs-cluster/runtime'
 import type { Startable } from '@ipfs-cluster/runtime'
@@ -280,7 +288,8 @@ your own.
     ]
     for (const warning of warnings) if (warning !== undefined) log.warn(warning)
     await clearSocket(directory, env)
-    const runDaemon = await loadDaemon()
+    // Loading takes long enough for another program to take a free port, so it precedes the choice of the ports.
+    await loadPeer()
     await listenOnFreePorts(config, { directory, env, log })
     const peer = { config, identity, directory, source: redactUrl(source) }
     await using origins = new PinOrigins(directory)

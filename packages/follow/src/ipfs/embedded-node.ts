@@ -3,7 +3,7 @@ import { isLocalAddress } from '@ipfs-cluster/api'
 import type { PeerId } from '@ipfs-cluster/api'
 import { applyEnvironment, createAuthSecret } from '@ipfs-cluster/config'
 import type { Environment, IpfsNodeConfig, ServiceConfig } from '@ipfs-cluster/config'
-import { describeProfile, during, ipfsNodeProcess } from '@ipfs-cluster/daemon'
+import { describeProfile, during, ipfsNodeProcess, loadPeer } from '@ipfs-cluster/daemon'
 import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
 import type { IpfsNodeProcess } from '@ipfs-cluster/daemon'
 import type { AbortOptions, ComponentLogger } from '@ipfs-cluster/runtime'
@@ -83,7 +83,7 @@ export class EmbeddedNode implements AsyncDisposable {
     const authSecret = await during('saving the password of the embedded IPFS node', () => this.authSecret())
     const child = ipfsNodeProcess(config, { directory, owner, env, limits, authSecret }, { logger })
     this.#running = { config, child }
-    await during('starting the embedded IPFS node', () => child.start({ signal }))
+    await Promise.all([during('starting the embedded IPFS node', () => child.start({ signal })), loadPeer()])
     // Content will be pinned on this node, so later runs must use it too.
     if (this.#choice.isNew) await writeSettings(directory, { ipfsNode: this.#choice.node })
     const log = logger.forComponent('ipfs-node')

@@ -3,7 +3,7 @@ import { bool, string } from '@ipfs-cluster/cli-kit'
 import type { FlagValues } from '@ipfs-cluster/cli-kit'
 import { loadPeerConfig } from '@ipfs-cluster/config'
 import type { PeerConfig } from '@ipfs-cluster/config'
-import { checkSandbox, during, failure, loadDaemon, StopSignals, warnIfReplaced } from '@ipfs-cluster/daemon'
+import { checkSandbox, during, failure, runDaemon, StopSignals, warnIfReplaced } from '@ipfs-cluster/daemon'
 import type { ComponentLogger, Logger } from '@ipfs-cluster/runtime'
 import { ServiceCommand } from '../command.ts'
 import { notifySystemd } from '../daemon/systemd.ts'
@@ -50,7 +50,6 @@ export class Daemon extends ServiceCommand {
       if (loaded.source !== undefined) await warnIfReplaced(loaded, log)
       applyFlags(loaded, flags, bootstraps)
       const bootstrap = await withoutOwnAddress(bootstraps, loaded, log)
-      const runDaemon = await loadDaemon()
       const onReady = (): void => void notifySystemd(this.context.env, log)
       return await runDaemon({ ...loaded, logger, stop, io: this.context, bootstrap, onReady })
     } catch (err) {
