@@ -11,6 +11,7 @@ import { Service } from '@ipfs-cluster/testing/service/service'
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { VERSION } from '@ipfs-cluster/api'
 import { FreePorts } from '@ipfs-cluster/runtime/free-ports'
+import { rawCid } from '../harness/cids.ts'
 
 let root: string
 let directory: string
@@ -181,6 +182,26 @@ describe('a daemon', () => {
       expect(await daemon.end('SIGTERM')).toBe(0)
     }
     expect(await readdir(join(directory, 'pebble'))).toEqual(['000001.sst'])
+  })
+})
+
+describe('the wait for the changes of other peers', () => {
+  /** Runs a peer until it has decided, and returns the decision. */
+  async function decision(...flags: string[]): Promise<string | undefined> {
+    await using daemon = start('-l', 'info,cluster:debug', 'daemon', ...flags)
+    const [, reason] = await daemon.logged(/waiting for the changes of other peers: (.*)/)
+    await daemon.end('SIGTERM')
+    return reason
+  }
+
+  it('is skipped while a peer is alone, but not with an address or after an import', async () => {
+    await init()
+    expect([await decision(), await decision()]).toEqual(['this peer is alone', 'this peer is alone'])
+    expect(await decision('--bootstrap', '/ip4/127.0.0.1/tcp/1')).toBe('this peer has the address of another')
+    const pins = join(root, 'pins.json')
+    await writeFile(pins, JSON.stringify({ cid: rawCid('imported').toString(), type: 'pin', max_depth: -1 }))
+    expect(await runHere(['-c', directory, 'state', 'import', '-f', pins], env)).toMatchObject({ status: 0 })
+    expect(await decision()).toBe('this peer may have merged their changes')
   })
 })
 

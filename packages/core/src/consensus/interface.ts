@@ -26,6 +26,12 @@ export interface Consensus extends Startable {
    */
   caughtUp?(options?: AbortOptions): Promise<void>
 
+  /** See `MerkleCrdt.hasOnlyOwnChanges`. If absent, that is unknown. */
+  readonly hasOnlyOwnChanges?: boolean
+
+  /** Ends the wait of {@link caughtUp} for a first announcement, because there is no other peer. */
+  expectNoHeads?(): void
+
   /**
    * Adds or replaces a pin. Resolves when the change is stored durably on this peer; it is then never lost, and reaches
    * the other peers eventually. Only the CRDT without batching acknowledges earlier if `sync` is off.

@@ -125,3 +125,6 @@ export const MAX_DHT_STREAMS = 8
 
 /** Milliseconds that the input of all untrusted peers may take in one turn of the event loop. */
 export const UNTRUSTED_TIME_SLICE = 5
+
+/** Milliseconds in which the peers of a local network respond to an mDNS query. RFC 6762 lets them wait for 120. */
+export const MDNS_RESPONSE_TIME = 150

@@ -29,6 +29,11 @@ export interface Network extends Startable, ProtocolNetwork, EventSource<Network
   connectedPeers(): PeerId[]
   /** True if peer discovery through `peer_addresses` is failing, and no peer is connected. */
   isIsolated?(): boolean
+  /**
+   * Resolves once the peers in the local network have had time to respond, and those that did were dialed. Call it after
+   * the start. If the method is absent, peers can appear at any time.
+   */
+  discoverLocalPeers?(options: AbortOptions): Promise<void>
   /** Peer IDs that two processes use at the moment, possibly including the ID of this peer. */
   duplicates?(): PeerId[]
   /** Remote addresses of the direct connections to a peer. */

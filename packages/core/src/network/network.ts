@@ -1,6 +1,7 @@
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { ClusterError, comparePeerIds, VERSION } from '@ipfs-cluster/api'
 import type { Bandwidth, Multiaddr, PeerId } from '@ipfs-cluster/api'
-import { EventBus, messageOf, RateLimiter, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/runtime'
+import { abortable, EventBus, messageOf, RateLimiter, RepeatingTask, startAll, stopAll } from '@ipfs-cluster/runtime'
 import type { AbortOptions, AddressListener, Logger, Startable } from '@ipfs-cluster/runtime'
 import { Trimmer } from '@ipfs-cluster/p2p/libp2p'
 import { libp2pByteStream, protocolNetwork } from '@ipfs-cluster/p2p'
@@ -18,6 +19,7 @@ import {
   DEFAULT_WATERMARKS,
   FOLLOWER_NEIGHBORS,
   MAX_STREAMS,
+  MDNS_RESPONSE_TIME,
   RESERVATION_INTERVAL,
   TRIM_INTERVAL
 } from './defaults.ts'
@@ -63,6 +65,8 @@ export class Libp2pNetwork implements HostNetwork {
   readonly #protected = new Set<PeerId>()
   /** Protocols of connected peers, cached from identify: `peerStore.get()` decodes the record on every call. */
   readonly #protocols = new Map<PeerId, readonly string[]>()
+  /** The running dials of peers that mDNS has found. They never reject. */
+  readonly #localDials = new Set<Promise<unknown>>()
   readonly #versions: VersionCheck
   readonly #peerstore: Peerstore | undefined
   #running: Running | undefined
@@ -156,6 +160,14 @@ export class Libp2pNetwork implements HostNetwork {
 
   isIsolated(): boolean {
     return this.#discovery?.isFailing === true && this.connectedPeers().length === 0
+  }
+
+  async discoverLocalPeers({ signal }: AbortOptions): Promise<void> {
+    if ((this.#init.mdnsInterval ?? 0) <= 0) return
+    await sleep(MDNS_RESPONSE_TIME, undefined, { signal })
+    // Timers run before the event loop reads its sockets, in which responses can wait after a busy start.
+    await setImmediate(undefined, { signal })
+    await abortable(Promise.all(this.#localDials), { signal })
   }
 
   connectedPeers(): PeerId[] {
@@ -350,7 +362,9 @@ export class Libp2pNetwork implements HostNetwork {
       const isConnected = libp2p.getConnections(peerIdFromString(known.peer)).length > 0
       if (isConnected || !calls.tryConsume(known.peer, 1)) return
       const signal = AbortSignal.timeout(BOOTSTRAP_TIMEOUT)
-      dialer.dial(known, { signal }).catch((err: unknown) => log.debug(messageOf(err)))
+      const dial = dialer.dial(known, { signal }).catch((err: unknown) => log.debug(messageOf(err)))
+      this.#localDials.add(dial)
+      void dial.then(() => this.#localDials.delete(dial))
     }
     const onDuplicate = (found: readonly Multiaddr[]): void => void duplicates.found(peerId, found.join(' and '))
     return [new Mdns({ peerId, log, interval: mdnsInterval, addresses, onPeer, onDuplicate })]

@@ -13,6 +13,7 @@ import type { LaterParts } from './create-components.ts'
 import type { PeerInit } from './init.ts'
 import type { Cluster } from './interface.ts'
 import { Lifecycle } from './lifecycle.ts'
+import { LoneStart } from './lone-start.ts'
 import { registerGauges } from './register-gauges.ts'
 import { servers } from './servers.ts'
 import { createUseCases } from './use-cases.ts'
@@ -87,6 +88,13 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
   const { metrics, swarm: ipfsSwarm } = monitoring
   const lifecycle = new Lifecycle(useCases, init.cluster)
   const isFollower = init.cluster.followerMode === true
+  const knownPeers = (): PeerId[] => [
+    ...stores.facts.listedPeers,
+    ...monitoring.peerTable.members().map(({ id }) => id)
+  ]
+  const loneStart =
+    connections &&
+    new LoneStart({ log, stores: [consensus, stores.records], network: connections.network, knownPeers }, init)
   const inStartOrder: readonly Startable[] = [
     connections?.network,
     store,
@@ -120,6 +128,7 @@ function assemble(given: PeerInit, workers: WorkerRegistry): Peer {
     monitoring.peerTable,
     monitoring.allocator,
     lifecycle,
+    loneStart,
     useCases.webhooks.publisher,
     ipfsSwarm,
     monitoring.peering,

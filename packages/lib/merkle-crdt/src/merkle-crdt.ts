@@ -107,6 +107,14 @@ export class MerkleCrdt implements LocalDag, Startable {
     return this.#replica.isComplete
   }
 
+  /**
+   * True if the store proves that this replica has made all of its changes. False after a merge or an import, and if
+   * another program has changed the store.
+   */
+  get hasOnlyOwnChanges(): boolean {
+    return this.#replica.hasOnlyOwnChanges
+  }
+
   /** True while the base of another replica is being fetched or applied. Its additions precede its removals. */
   get isJoining(): boolean {
     return this.#replica.isJoining
@@ -253,6 +261,11 @@ export class MerkleCrdt implements LocalDag, Startable {
    */
   async caughtUp(options: AbortOptions = {}): Promise<void> {
     if (this.#components.broadcaster !== undefined) await this.#meter.caughtUp(options)
+  }
+
+  /** Declares that there is no other replica, so that {@link caughtUp} does not wait for a first announcement. */
+  expectNoHeads(): void {
+    this.#meter.expectNoHeads()
   }
 
   /** Resolves when every change that other replicas announced and that is available is merged. */

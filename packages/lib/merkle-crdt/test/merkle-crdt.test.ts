@@ -25,6 +25,58 @@ async function contents({ set }: TestSet): Promise<string[]> {
   return entries.map(({ key, value }) => `${key}=${Buffer.from(value).toString()}`)
 }
 
+describe('hasOnlyOwnChanges', () => {
+  async function restart({ set }: TestSet): Promise<boolean> {
+    await set.stop()
+    await set.start()
+    return set.hasOnlyOwnChanges
+  }
+
+  it('holds across own changes, a compaction and restarts', async () => {
+    const replica = await start()
+    expect(replica.set.hasOnlyOwnChanges).toBe(true)
+    await replica.put('a')
+    await replica.set.compact()
+    await replica.set.delete('a')
+    expect([replica.set.hasOnlyOwnChanges, await restart(replica)]).toEqual([true, true])
+  })
+
+  it('ends for good with a merge', async () => {
+    const deltas = new TestBlocks()
+    const [a, b] = [await start(), await start({}, { deltas })]
+    await a.put('a')
+    deltas.peers.push(a.set)
+    await b.set.syncFrom(a.set.heads, PEER_A, 60_000)
+    await b.put('b')
+    expect([b.set.hasOnlyOwnChanges, await restart(b)]).toEqual([false, false])
+  })
+
+  it('ends with an import', async () => {
+    const replica = await start()
+    await replica.set.stop()
+    await replica.set.replaceAll(
+      (async function* () {
+        yield [{ key: 'a', value: Buffer.from('a') }]
+      })()
+    )
+    expect(await restart(replica)).toBe(false)
+  })
+
+  it.each([
+    ['a program that does not record it', { isOwn: undefined }],
+    ['the Go release, which changes only the heads', { heads: ['earlier'] }]
+  ])('is not assumed after a change by %s', async (_, difference) => {
+    const replica = await start()
+    const { datastore, set } = replica
+    await replica.put('a')
+    const summary = JSON.parse(Buffer.from((await datastore.get(set.keys.summary))!).toString()) as object
+    await datastore.put(set.keys.summary, Buffer.from(JSON.stringify({ ...summary, ...difference })))
+    expect(await restart(replica)).toBe(false)
+    await replica.put('b')
+    expect(await restart(replica)).toBe(false)
+  })
+})
+
 describe('merkleCrdt', () => {
   it('stores entries, and reports their changes', async () => {
     const replica = await start()

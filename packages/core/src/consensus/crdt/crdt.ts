@@ -240,6 +240,14 @@ export class CrdtConsensus implements Consensus, ImportTarget {
     return this.set.caughtUp(options)
   }
 
+  get hasOnlyOwnChanges(): boolean {
+    return this.set.hasOnlyOwnChanges
+  }
+
+  expectNoHeads(): void {
+    this.set.expectNoHeads()
+  }
+
   async logPin(pin: Pin, { isRepin = false, ...options }: PutOptions = {}): Promise<void> {
     this.#firstSync?.requireDone()
     let value: Uint8Array

@@ -263,6 +263,16 @@ export class Records implements Startable {
     return this.#set.caughtUp(options)
   }
 
+  /** See `MerkleCrdt.hasOnlyOwnChanges`. */
+  get hasOnlyOwnChanges(): boolean {
+    return this.#set.hasOnlyOwnChanges
+  }
+
+  /** See `MerkleCrdt.expectNoHeads`. */
+  expectNoHeads(): void {
+    this.#set.expectNoHeads()
+  }
+
   /**
    * Waits for the changes that are being fetched, for example after a partition.
    *

@@ -69,6 +69,14 @@ export interface ReplaceOptions extends AbortOptions {
   nonce?: Uint8Array
 }
 
+/** Options of `Replica.update`. */
+interface UpdateOptions {
+  /** Resolves when the changes are synced to disk. @default false */
+  sync?: boolean
+  /** True if this replica makes the changes itself. @default false */
+  isLocal?: boolean
+}
+
 /**
  * This replica's copy of the set, and the only writer of it. Each change is one batch (blocks, markers, values, heads,
  * missing blocks), so the store is consistent whenever the process ends. Heads, size and missing blocks, which every
@@ -93,6 +101,7 @@ export class Replica implements MergeState {
   #isDirty = false
   #mustRepair = false
   #isFetchingBase = false
+  #isOwn = false
   /** False after a commit without a sync, which an earlier process can also have made. */
   #isSynced = false
   /** Set if the store was changed by a program that does not write changes atomically. */
@@ -142,6 +151,11 @@ export class Replica implements MergeState {
   /** True if everything below the heads is merged, as far as is known. */
   get isComplete(): boolean {
     return this.#missing.size === 0 && !this.#mustRepair && !this.isJoining
+  }
+
+  /** See `MerkleCrdt.hasOnlyOwnChanges`. */
+  get hasOnlyOwnChanges(): boolean {
+    return this.#isOwn && this.isComplete
   }
 
   /** True while the base of another replica is being fetched or applied. */
@@ -197,9 +211,8 @@ export class Replica implements MergeState {
    * Changes the set. Updates run one at a time.
    *
    * @param work - makes the changes; if it throws, nothing is changed
-   * @param options - `sync`: resolve when the changes are synced to disk
    */
-  update<T>(work: (tx: Transaction) => Promise<T>, options: { sync?: boolean } = {}): Promise<T> {
+  update<T>(work: (tx: Transaction) => Promise<T>, options: UpdateOptions = {}): Promise<T> {
     return this.#exclusively(async () => {
       if (this.#isStale) await this.#load()
       const tx = new Transaction(this.#set, this.#heads.copy(), this.keys)
@@ -385,8 +398,9 @@ export class Replica implements MergeState {
   async #load(): Promise<void> {
     await this.bases.load()
     this.#heads = await loadHeads(this.#datastore, this.keys, this.#log)
-    const { size, isRecounted } = await loadSize(this.#datastore, this.#heads, this.keys, this.#index)
+    const { size, isRecounted, isOwn } = await loadSize(this.#datastore, this.#heads, this.keys, this.#index)
     this.#size = size
+    this.#isOwn = isOwn || this.#heads.size === 0
     this.#mayHaveOrphans ||= isRecounted
     this.#missing = await this.#loadIds(this.keys.missing)
     this.#skipped = await this.#loadIds(this.keys.skipped)
@@ -425,12 +439,14 @@ export class Replica implements MergeState {
     this.#mayHaveOrphans = false
   }
 
-  async #commit(tx: Transaction, options: { sync?: boolean }): Promise<void> {
+  async #commit(tx: Transaction, { isLocal = false, ...options }: UpdateOptions): Promise<void> {
     const found = [...tx.foundMissing].filter((id) => !this.#missing.has(id))
     const settled = [...tx.blocks.keys(), ...tx.forgottenMissing].filter((id) => this.#missing.has(id))
     const isDirty = this.#mustRepair || this.#missing.size + found.length > settled.length
     const writes = tx.writes(await this.filterMerged(tx.blocksToLookUp()))
-    writes.push(...tx.heads.writesSince(this.#heads, this.keys))
+    const headWrites = tx.heads.writesSince(this.#heads, this.keys)
+    const isOwn = this.#isOwn && (isLocal || headWrites.length + tx.blocks.size === 0)
+    writes.push(...headWrites)
     writes.push(...this.#missingWrites(found, settled))
     if (isDirty !== this.#isDirty) writes.push(dirtyFlag(this.keys, isDirty))
     if (writes.length === 0) return
@@ -439,11 +455,12 @@ export class Replica implements MergeState {
     const size = this.#size + growthOf(indexed)
     await turnAfter(effects)
     writes.push(...(await this.#index.writesFor(await this.#changesOf(indexed))))
-    writes.push(writeSummary(size, tx.heads, this.keys, this.#index))
+    writes.push(writeSummary(size, tx.heads, this.keys, this.#index, isOwn))
     await turnAfter(effects)
     await this.#write(writes, options)
     for (const { apply } of tx.transitions) apply()
     this.#heads = tx.heads
+    this.#isOwn = isOwn
     this.#size = size
     for (const id of found) this.#missing.add(id)
     for (const id of settled) this.#missing.delete(id)

@@ -11,6 +11,11 @@ interface Summary {
   readonly index: number
   readonly size: number
   readonly heads: readonly BlockId[]
+  /**
+   * Present if this replica has made all changes below these heads. A program that does not know the member drops it
+   * with its first change, and so cannot leave a false claim.
+   */
+  readonly isOwn?: true
 }
 
 /** Number of indexed entries. */
@@ -18,6 +23,8 @@ export interface StoredSize {
   readonly size: number
   /** True if the entries had to be counted: the store is new, or a Go peer has changed it. */
   readonly isRecounted: boolean
+  /** True if the summary proves that this replica has made all changes. */
+  readonly isOwn: boolean
 }
 
 /**
@@ -33,14 +40,15 @@ export async function loadSize(
   const stored = await datastore.get(keys.summary)
   const summary = stored === undefined ? undefined : parseSummary(stored)
   const isCurrent = summary?.index === index.version && summary.heads?.join() === heads.ids().join()
-  if (isCurrent && summary.size !== undefined) return { size: summary.size, isRecounted: false }
+  if (isCurrent && summary.size !== undefined)
+    return { size: summary.size, isRecounted: false, isOwn: summary.isOwn === true }
   const size = await index.rebuild(storedEntries(datastore, keys))
   await datastore.batch([writeSummary(size, heads, keys, index)])
-  return { size, isRecounted: true }
+  return { size, isRecounted: true, isOwn: false }
 }
 
-export function writeSummary(size: number, heads: Heads, keys: CrdtKeys, index: SetIndex): Write {
-  const summary: Summary = { index: index.version, size, heads: heads.ids() }
+export function writeSummary(size: number, heads: Heads, keys: CrdtKeys, index: SetIndex, isOwn = false): Write {
+  const summary: Summary = { index: index.version, size, heads: heads.ids(), ...(isOwn && { isOwn }) }
   return { type: 'put', key: keys.summary, value: Buffer.from(JSON.stringify(summary)) }
 }
 

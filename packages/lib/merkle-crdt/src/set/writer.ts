@@ -79,7 +79,7 @@ export class Writer {
   async commit(changesFor: (set: CommitView) => Promise<readonly Change[]>, sync: boolean = true): Promise<void> {
     const { head, blocks } = await this.#init.replica.update(
       async (tx) => ({ head: await applyChanges(tx, await changesFor(tx)), blocks: tx.blocks }),
-      { sync }
+      { sync, isLocal: true }
     )
     if (head === undefined) return
     const bytes = Array.from(blocks.values(), (block) => block.bytes)

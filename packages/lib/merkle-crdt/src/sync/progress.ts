@@ -109,15 +109,17 @@ export class ProgressMeter {
    * wait for replicas that announce nothing within {@link FIRST_HEADS_TIMEOUT}.
    */
   async caughtUp(options: AbortOptions = {}): Promise<void> {
-    const onTimeout = (): void => {
-      if (!this.#isAnnounced) this.#caughtUp.resolve()
-    }
-    const timer = setTimeout(onTimeout, FIRST_HEADS_TIMEOUT).unref()
+    const timer = setTimeout(() => this.expectNoHeads(), FIRST_HEADS_TIMEOUT).unref()
     try {
       await abortable(this.#caughtUp.promise, options)
     } finally {
       clearTimeout(timer)
     }
+  }
+
+  /** Ends the wait of {@link caughtUp}, unless another replica has announced its heads. */
+  expectNoHeads(): void {
+    if (!this.#isAnnounced) this.#caughtUp.resolve()
   }
 
   /** Called when another replica announces its heads, before the sync from them starts. */
