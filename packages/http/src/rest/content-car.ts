@@ -136,7 +136,9 @@ class Selector {
     if (node.type !== 'directory' || node.fanout === undefined) return
     const errors: unknown[] = []
     const onMissing = (error: unknown): void => void (errors[0] ??= error)
-    for await (const _ of listDirectory(blocks, node, { ...this.#options, onMissing })) yield* read.splice(0)
+    const onShard = (shard: CID, bytes: Uint8Array): void => void read.push({ cid: shard, bytes })
+    const options = { ...this.#options, onMissing, onShard }
+    for await (const _ of listDirectory(this.#opening, node, options)) yield* read.splice(0)
     yield* read
     if (errors.length > 0) throw errors[0]
   }

@@ -233,7 +233,9 @@ export class BlockStream implements BlockReader, Disposable {
   async *entries(node: UnixfsNode, onMissing?: (error: unknown) => void): AsyncGenerator<Entry, void, void> {
     if (node.type !== 'directory') return
     try {
-      for await (const { name, exactName = name, cid, size } of listDirectory(this, node, onMissing && { onMissing }))
+      // The blocks of a stream can be taken only in their order.
+      const options = { readAhead: 1, ...(onMissing && { onMissing }) }
+      for await (const { name, exactName = name, cid, size } of listDirectory(this, node, options))
         yield { name: exactName, cid, size }
     } catch (error) {
       explain(error)

@@ -7,7 +7,7 @@ import { HeldBlock, readAheadOf } from './held-block.ts'
 import type { BlockReader, ReadOptions } from './interface.ts'
 import type { UnixfsNode } from './node.ts'
 import { parseNode } from './node.ts'
-import { FetchWindow } from './window.ts'
+import { FetchWindow, MAX_LEAF_BYTES } from './window.ts'
 
 /**
  * Maximum number of read-ahead blocks that stay in memory while deeper blocks are read first. A file can be of any
@@ -17,8 +17,6 @@ const MAX_POSTPONED = 24
 /** Maximum bytes of memory for the nodes above the current block, and the approximate overhead of each. */
 const MAX_PATH_BYTES = 16 << 20
 const FRAME_BYTES = 4096
-/** Maximum size of a leaf, in bytes. A larger piece is a node with links. */
-const MAX_LEAF_BYTES = 2 << 20
 /** Bytes needed to detect the content type of a file. */
 const START_SIZE = 4096
 

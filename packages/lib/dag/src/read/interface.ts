@@ -17,7 +17,8 @@ export interface ReadOptions extends AbortOptions {
   /** Called for each block that a walk with a lease has fetched, verified and stored. */
   onFetched?: () => void
   /**
-   * Blocks of a file or a selection that are read at once, at least 1. They stay in memory until they are consumed.
+   * Blocks of the default chunk size that are read at once; a walk reads more if they are smaller. They stay in memory
+   * until they are consumed. With 1, each block is requested only when it is due.
    *
    * @default 8, and up to 16 MiB of a file whose blocks are being fetched
    */

@@ -1,298 +1,338 @@
 import { setMaxListeners } from 'node:events'
-import { BytesBuilder, Hold, yieldIfDue } from '@ipfs-cluster/runtime'
-import { CID } from 'multiformats/cid'
+import { Hold, yieldIfDue } from '@ipfs-cluster/runtime'
+import type { CID } from 'multiformats/cid'
 import { DEFAULT_CHUNK_SIZE } from '../defaults.ts'
-import type { FingerprintSet } from '../fingerprint-set.ts'
-import { canLink, decoding, linksOf } from './codecs.ts'
-import type { BlockLink } from './codecs.ts'
-import { KuboError } from './errors.ts'
+import { canLink } from './codecs.ts'
 import { HeldBlock, readAheadOf } from './held-block.ts'
 import type { BlockReader, ReadOptions } from './interface.ts'
-import { WINDOW } from './window.ts'
+import { MAX_LEAF_BYTES, WINDOW } from './window.ts'
 
-/** Maximum bytes of memory for links that are not visited yet, and the approximate overhead of each list of them. */
-const MAX_QUEUED_BYTES = 16 << 20
+/** Approximate overhead of a list of links, in bytes. */
 const FRAME_BYTES = 256
-/**
- * Number of links that are packed in one step, more than an ordinary block contains. A client that stops reading must
- * not cost the time to pack 200,000.
- */
-const PACKED_AT_ONCE = 2048
 
-/** Limits of the prefetch: the bytes ahead of the reader, and the number of next blocks that it considers. */
-export const PREFETCH = { bytes: 8 << 20, blocks: 1024 } as const
-/** Bytes that a block counts for at least, for its bookkeeping, and at most until it has arrived. */
-const BLOCK_BYTES = { min: 2048, max: 1 << 20 }
+/** Limits after a cache miss: the bytes ahead of the reader, the next links that are considered, and the open requests. */
+export const PREFETCH = { bytes: 8 << 20, links: 1024, requests: WINDOW.blocks } as const
+/** The same limits for stored blocks. Declared sizes are not verified, so the number of requests bounds the memory. */
+export const STORED = { bytes: 2 << 20, links: 256, requests: 64 } as const
+/** Number of levels of a DAG whose next links can each fill {@link ReadOptions.readAhead}. */
+const LEVELS_AHEAD = 4
+/** Bytes that a block counts for: at least, for its bookkeeping, and until it has arrived. */
+const BLOCK_BYTES = { min: 2048, inner: 16 << 10, max: 1 << 20 }
 
-/** Positions of the first and the last byte of a part of a file. Negative ones count from its end. */
-export interface EntityRange {
-  from: number
-  to: number
+/** A link to visit. Readers add their own context, such as a path. */
+export interface Link {
+  readonly cid: CID
+  /** Declared size of the DAG in bytes; 0 if it is unknown. */
+  readonly size: number
+  readonly name?: string
 }
 
-/** Consecutive links of a block. */
-export interface Links {
-  /** Concatenated CIDs: as objects, they would take twenty times the memory. */
-  cids: Uint8Array
-  /** The declared size of each link, last link first. */
-  sizes?: number[]
-  /** Further links of a wide block, which are packed when they are due, and the bytes of that block. */
-  rest?: { links: Iterator<BlockLink>; bytes: number } | undefined
-  /** The selected byte range; absent if all blocks below the links are selected. */
-  range?: EntityRange | undefined
+/** The links of one block. An error of the iterator is thrown when its link is due. */
+export interface Links<L> {
+  readonly links: Iterator<L, void>
+  /** Bytes that the iterator keeps in memory. */
+  readonly cost: number
 }
 
-interface Frame extends Links {
-  cost: number
-  ahead: Read[]
+/** Selects the blocks of a walk. The functions are also called ahead of the reader, so they must have no side effects. */
+export interface Traversal<L> {
+  /** The links to visit below a block whose codec can contain any. */
+  linksOf(link: L, bytes: Uint8Array): Promise<Links<L> | undefined>
+  /** False to visit a link without reading its block. @default true */
+  reads?(link: L): boolean
+  /** True to omit a link. It must then stay true. @default false */
+  skips?(link: L): boolean
 }
 
-/** A block that is requested, and that the reader has not reached yet. */
-interface Read {
-  cid: CID
-  block: HeldBlock
-  isPrefetched: boolean
+/** A link that the reader has reached. It is valid until the next one. */
+export interface Visit<L> {
+  readonly link: L
+  /** Undefined if the traversal does not read the block. */
+  readonly bytes: Promise<Uint8Array> | undefined
+}
+
+interface Frame<L> extends Links<L> {
+  /** The first link that is not requested yet. */
+  next: L | undefined
+  failure: { error: unknown } | undefined
+  readonly ahead: Read<L>[]
+  aheadBytes: number
+}
+
+/** A link that is requested, and that the reader has not passed yet. */
+interface Read<L> {
+  readonly link: L
+  readonly frame: Frame<L>
+  readonly block: HeldBlock | undefined
+  readonly isPrefetched: boolean
   state: 'requested' | 'arrived' | 'failed' | 'released'
-  /** Bytes that it counts for in the limit of the prefetch. */
+  /** Bytes that it counts for in the limits. */
   size: number
-  /** Resolves to the links of the block, if the prefetch decodes them. */
-  expansion?: Promise<Frame>
-  children?: Frame
-}
-
-interface NextBlock {
-  cid: CID
-  block: HeldBlock
-  range: EntityRange | undefined
-  /** Pushes all links of the block. @throws KuboError if it cannot be decoded, and like `push` */
-  descend(): Promise<void>
+  expansion: Promise<Frame<L> | undefined> | undefined
+  children: Frame<L> | undefined
 }
 
 /**
- * Links that are not visited yet. The next blocks of the current parent are read ahead. That is enough for a disk, but
- * over a network each parent would cost a round trip. After a cache miss, the stack therefore also prefetches the next
- * blocks in depth-first order, whatever their parents are. The error of a block is thrown only when it is due.
+ * Visits links in depth-first order, and reads their blocks ahead, bounded by bytes. Requests start together, so that a
+ * source can answer them as a batch. The error of a block is thrown only when it is due.
+ *
+ * Each parent would cost a round trip, so the stack prefetches the next blocks whatever their parents are. The next
+ * links of the current parent have a limit of their own, so that distant blocks cannot starve them.
+ *
+ * @example
+ * using stack = new LinkStack(blocks, traversal, options)
+ * stack.push({ links: [{ cid: root, size: 0 }].values(), cost: 0 })
+ * for (let next = await stack.pop(); next !== undefined; next = await stack.pop()) {
+ *   use(next.link, await next.bytes)
+ *   await stack.descend()
+ * }
  */
-export class LinkStack implements Disposable {
+export class LinkStack<L extends Link> implements Disposable {
   readonly #blocks: BlockReader
-  readonly #skipped: FingerprintSet
+  readonly #traversal: Traversal<L>
   readonly #options: ReadOptions & { signal: AbortSignal }
-  readonly #frames: Frame[] = []
+  readonly #frames: Frame<L>[] = []
   readonly #disposed = new AbortController()
-  /** Memory for the links of the blocks that the reader has not reached yet. */
+  /** Memory for all links, including those below prefetched blocks. */
   readonly #hold: Hold
-  /** The block that the reader has reached, until its links are pushed. */
-  #current: Read | undefined
+  #limits: Record<keyof typeof STORED, number> = STORED
+  #current: Read<L> | undefined
   #cost = 0
-  /** Number of blocks that are read ahead. Prefetched ones do not count, so that distant blocks cannot starve near ones. */
-  #ahead = 0
+  /** Bytes ahead of the reader: of all blocks, and of those that are not prefetched. */
   #aheadBytes = 0
-  #inFlight = 0
-  #isPrefetching = false
+  #nearBytes = 0
+  #requests = 0
 
-  /** @param isWhole - true if all blocks below the links will be visited, which allows the prefetch */
-  constructor(blocks: BlockReader, skipped: FingerprintSet, isWhole: boolean, options: ReadOptions) {
+  constructor(blocks: BlockReader, traversal: Traversal<L>, options: ReadOptions) {
     this.#blocks = blocks
-    this.#skipped = skipped
+    this.#traversal = traversal
     this.#hold = new Hold(options.memory)
     const signal = AbortSignal.any([this.#disposed.signal, options.signal ?? this.#disposed.signal])
     // Each block in flight adds a listener.
     setMaxListeners(0, signal)
-    this.#options = { ...options, signal, onCacheMiss: () => (this.#isPrefetching = isWhole) }
+    const onCacheMiss = (): void => {
+      this.#limits = PREFETCH
+      options.onCacheMiss?.()
+    }
+    this.#options = { ...options, signal, onCacheMiss }
   }
 
-  /** Bytes of memory for the links. */
+  /** Bytes of memory for the links of the current path. */
   get cost(): number {
     return this.#cost
   }
 
-  /** @throws KuboError if the links take too much memory */
-  push(links: Links): void {
+  /** Adds links, which are visited next. */
+  push(links: Links<L>): void {
     this.#push(frameOf(links))
   }
 
-  async pop(): Promise<NextBlock | undefined> {
+  /** Moves to the next link. @returns undefined at the end */
+  async pop(): Promise<Visit<L> | undefined> {
+    this.#leave()
     for (let frame = this.#frames.at(-1); frame !== undefined; frame = this.#frames.at(-1)) {
-      await this.#readAhead(frame)
+      await yieldIfDue()
+      this.#options.signal.throwIfAborted()
+      this.#readAhead(frame)
       this.#prefetch()
       const read = frame.ahead.shift()
+      if (read === undefined && frame.failure !== undefined) throw frame.failure.error
       // The frame is dropped before the children are pushed, so that a linked list takes constant memory.
       if (isEmpty(frame)) {
         this.#frames.pop()
         this.#cost -= frame.cost
+        this.#hold.grow(-frame.cost)
       }
       if (read === undefined) continue
-      const { cid, block } = read
-      if (this.#skipped.has(cid.bytes)) {
-        this.#discard(read)
-        continue
-      }
-      this.#release(read)
       this.#current = read
-      const descend = async (): Promise<void> => {
-        const children = await (read.expansion ?? this.#childrenOf(read))
-        this.#current = undefined
-        this.#push(children)
-      }
-      return { cid, block, range: frame.range, descend }
+      this.#release(read)
+      if (this.#traversal.skips?.(read.link) !== true) return { link: read.link, bytes: read.block?.bytes }
+      this.#leave()
     }
     return undefined
+  }
+
+  /** Pushes the links below the current one. @throws the errors of its block, and of {@link Traversal.linksOf} */
+  async descend(): Promise<void> {
+    const read = this.#current
+    if (read === undefined || !canLink(read.link.cid.code)) return
+    const children = await (read.expansion ?? this.#childrenOf(read))
+    read.children = undefined
+    if (children !== undefined) this.#push(children)
   }
 
   /** Aborts all reads. */
   [Symbol.dispose](): void {
     this.#disposed.abort()
-    for (const read of [...this.#frames, this.#current?.children].flatMap((frame) => frame?.ahead ?? []))
-      this.#discard(read)
+    this.#leave()
+    this.#discard(this.#frames.flatMap(({ ahead }) => ahead))
     this.#hold[Symbol.dispose]()
   }
 
-  #push(frame: Frame): void {
+  #push(frame: Frame<L>): void {
     if (isEmpty(frame)) return
     this.#cost += frame.cost
     this.#frames.push(frame)
-    if (this.#cost > MAX_QUEUED_BYTES) throw new KuboError('the DAG is too deep: request a part of it')
+    this.#hold.grow(frame.cost)
   }
 
-  async #readAhead(frame: Frame): Promise<void> {
-    const readAhead = readAheadOf(this.#options)
-    this.#options.signal.throwIfAborted()
-    while (frame.cids.length > 0 && frame.ahead.length < (this.#ahead < 4 * readAhead ? readAhead : 1)) {
+  #leave(): void {
+    const read = this.#current
+    this.#current = undefined
+    read?.block?.[Symbol.dispose]()
+    if (read?.children !== undefined) this.#discard(read.children.ahead)
+  }
+
+  /** Requests the link that is due, and the next ones of the same parent. */
+  #readAhead(frame: Frame<L>): void {
+    if (frame.ahead.length === 0) this.#requestNext(frame, false)
+    const count = readAheadOf(this.#options)
+    const bytes = count === 1 ? 0 : count * DEFAULT_CHUNK_SIZE
+    for (let i = frame.ahead.length; i < STORED.requests && frame.next !== undefined; i++) {
+      if (frame.aheadBytes >= bytes || this.#nearBytes >= LEVELS_AHEAD * bytes) return
+      if (i >= count && this.#requests >= this.#limits.requests) return
       this.#requestNext(frame, false)
-      if (frame.cids.length === 0 && frame.rest !== undefined)
-        Object.assign(frame, await pack(frame.rest.links, frame.rest.bytes))
-      await yieldIfDue()
-      this.#options.signal.throwIfAborted()
     }
   }
 
-  #requestNext(frame: Frame, isPrefetched: boolean): void {
-    const [cid, rest] = CID.decodeFirst(frame.cids)
-    const size = Math.min(BLOCK_BYTES.max, Math.max(BLOCK_BYTES.min, frame.sizes?.at(-1) || DEFAULT_CHUNK_SIZE))
-    const isSkipped = this.#skipped.has(cid.bytes)
+  #requestNext(frame: Frame<L>, isPrefetched: boolean): void {
+    const link = frame.next
+    if (link === undefined) return
+    if (this.#traversal.skips?.(link) === true) return advance(frame)
+    const isRead = this.#traversal.reads?.(link) ?? true
+    const size = isRead ? expectedSize(link) : BLOCK_BYTES.min
     // The link is removed only afterward, because a charge to the memory account can throw.
-    const block = isSkipped
-      ? undefined
-      : new HeldBlock(this.#blocks, cid, this.#options, isPrefetched ? size : undefined)
-    frame.cids = rest
-    frame.sizes?.pop()
-    if (block === undefined) return
-    const read: Read = { cid, block, isPrefetched, state: 'requested', size }
+    const block = isRead ? new HeldBlock(this.#blocks, link.cid, this.#options, size) : undefined
+    advance(frame)
+    const read: Read<L> = {
+      link,
+      frame,
+      block,
+      isPrefetched,
+      state: 'requested',
+      size: 0,
+      expansion: undefined,
+      children: undefined
+    }
     frame.ahead.push(read)
-    if (!isPrefetched) this.#ahead++
-    this.#aheadBytes += size
-    this.#inFlight++
+    this.#resize(read, size)
+    if (block === undefined) return
+    this.#requests++
     void block.bytes.then(
       ({ length }) => this.#onSettled(read, 'arrived', length),
       () => this.#onSettled(read, 'failed', 0)
     )
   }
 
-  #onSettled(read: Read, state: 'arrived' | 'failed', bytes: number): void {
-    this.#inFlight--
+  #onSettled(read: Read<L>, state: 'arrived' | 'failed', bytes: number): void {
+    this.#requests--
     if (read.state !== 'released') {
       read.state = state
       this.#resize(read, Math.max(BLOCK_BYTES.min, bytes))
     }
-    this.#prefetch()
+    // Stored blocks arrive soon, so it is enough to continue when the reader does.
+    if (this.#limits === PREFETCH) this.#prefetch()
   }
 
   /** Requests the next blocks in depth-first order, as far as their CIDs are known and the limits allow. */
   #prefetch(): void {
-    if (!this.#isPrefetching || this.#options.signal.aborted) return
-    let remaining: number = PREFETCH.blocks
-    const visit = (frame: Frame): void => {
-      for (let i = 0; remaining > 0 && this.#canPrefetch; remaining--) {
+    if (this.#options.signal.aborted || readAheadOf(this.#options) === 1) return
+    const { bytes, requests } = this.#limits
+    let remaining = this.#limits.links
+    const visit = (frame: Frame<L>): void => {
+      for (let i = 0; remaining > 0 && this.#aheadBytes < bytes && this.#requests < requests; remaining--) {
         const read = frame.ahead[i]
         if (read === undefined) {
-          // The last packed link of a wide block is left to the reader, which then packs the next ones.
-          if (frame.cids.length === 0 || (frame.rest !== undefined && frame.sizes?.length === 1)) return
+          if (frame.next === undefined) return
           this.#requestNext(frame, true)
           i = frame.ahead.length
           continue
         }
         i++
         if (read.children !== undefined) visit(read.children)
-        else if (read.state === 'arrived' && read.expansion === undefined && canLink(read.cid.code)) this.#expand(read)
+        else if (read.state === 'arrived' && read.expansion === undefined) this.#expand(read)
       }
     }
     try {
       for (const frame of this.#frames.slice(-remaining).reverse()) visit(frame)
     } catch {
       // The memory account is evicted. The reader gets that error from its next read.
-      this.#isPrefetching = false
     }
   }
 
-  get #canPrefetch(): boolean {
-    return (
-      this.#aheadBytes < PREFETCH.bytes && this.#inFlight < WINDOW.blocks && this.#options.memory?.isScarce !== true
-    )
-  }
-
-  #expand(read: Read): void {
-    read.expansion = this.#childrenOf(read)
+  #expand(read: Read<L>): void {
+    read.expansion = canLink(read.link.cid.code) ? this.#childrenOf(read) : NO_CHILDREN
+    if (read.expansion === NO_CHILDREN) return
     read.expansion
       .then((children) => {
-        if (read.state === 'released') return
+        if (read.state === 'released' || children === undefined || isEmpty(children)) return
         read.children = children
         this.#resize(read, read.size + children.cost)
         this.#hold.grow(children.cost)
-        if (!isEmpty(children)) this.#prefetch()
+        this.#prefetch()
       })
       // Errors are handled when the block is due.
       .catch(() => {})
   }
 
-  async #childrenOf({ cid, block }: Read): Promise<Frame> {
-    const bytes = await block.bytes
-    return frameOf(await pack(await decoding(cid, bytes, linksOf, this.#options), bytes.length))
+  async #childrenOf({ link, block }: Read<L>): Promise<Frame<L> | undefined> {
+    const links = block && (await this.#traversal.linksOf(link, await block.bytes))
+    return links && frameOf(links)
   }
 
-  #resize(read: Read, size: number): void {
-    this.#aheadBytes += size - read.size
+  #resize(read: Read<L>, size: number): void {
+    const growth = size - read.size
     read.size = size
+    read.frame.aheadBytes += growth
+    this.#aheadBytes += growth
+    if (!read.isPrefetched) this.#nearBytes += growth
   }
 
   /** Stops counting a block as ahead of the reader. */
-  #release(read: Read): void {
+  #release(read: Read<L>): void {
     read.state = 'released'
-    if (!read.isPrefetched) this.#ahead--
     this.#resize(read, 0)
     this.#hold.grow(-(read.children?.cost ?? 0))
   }
 
-  /** Drops a block, and those that are prefetched below it. */
-  #discard(root: Read): void {
-    const reads = [root]
+  /** Drops blocks, and those that are prefetched below them. */
+  #discard(roots: readonly Read<L>[]): void {
+    const reads = [...roots]
     for (const read of reads) {
       this.#release(read)
-      read.block[Symbol.dispose]()
+      read.block?.[Symbol.dispose]()
       reads.push(...(read.children?.ahead ?? []))
     }
   }
 }
 
-function frameOf(links: Links): Frame {
-  const cost = links.cids.length + 8 * (links.sizes?.length ?? 0) + (links.rest?.bytes ?? 0) + FRAME_BYTES
-  return { ...links, cost, ahead: [] }
+const NO_CHILDREN = Promise.resolve(undefined)
+
+/** Estimates the size of a block from the declared size of its DAG. */
+function expectedSize({ cid, size, name = '' }: Link): number {
+  if (size === 0) return DEFAULT_CHUNK_SIZE
+  if (size > MAX_LEAF_BYTES) return BLOCK_BYTES.inner
+  // An entry of a directory that is larger than a chunk usually consists of several blocks.
+  const max = name !== '' && canLink(cid.code) ? DEFAULT_CHUNK_SIZE : BLOCK_BYTES.max
+  return Math.min(max, Math.max(BLOCK_BYTES.min, size))
 }
 
-function isEmpty({ ahead, cids }: Frame): boolean {
-  return ahead.length === 0 && cids.length === 0
+function frameOf<L>({ links, cost }: Links<L>): Frame<L> {
+  const frame = { links, cost: cost + FRAME_BYTES, next: undefined, failure: undefined, ahead: [], aheadBytes: 0 }
+  advance<L>(frame)
+  return frame
 }
 
-/** Packs the next links of a block. @param bytes - size of the block */
-export async function pack(links: Iterator<BlockLink>, bytes: number): Promise<Links> {
-  const cids = new BytesBuilder()
-  const sizes: number[] = []
-  while (sizes.length < PACKED_AT_ONCE) {
-    await yieldIfDue()
-    const next = links.next()
-    if (next.done === true) break
-    cids.bytes(next.value.cid.bytes)
-    sizes.push(next.value.size)
+function advance<L>(frame: Frame<L>): void {
+  frame.next = undefined
+  try {
+    const next = frame.links.next()
+    if (next.done !== true) frame.next = next.value
+  } catch (error) {
+    frame.failure = { error }
   }
-  const rest = sizes.length < PACKED_AT_ONCE ? undefined : { links, bytes }
-  return { cids: cids.finish(), sizes: sizes.toReversed(), rest }
+}
+
+function isEmpty({ ahead, next, failure }: Frame<unknown>): boolean {
+  return ahead.length === 0 && next === undefined && failure === undefined
 }

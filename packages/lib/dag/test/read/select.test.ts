@@ -26,7 +26,6 @@ class DistantNode {
   readonly open: { answer(): void; signal: AbortSignal | undefined }[] = []
   readonly received: string[] = []
   rounds = 0
-  isLocal = false
 
   async tree([width, ...widths]: number[], fileSize = 100): Promise<Tree> {
     if (width === undefined) {
@@ -46,7 +45,7 @@ class DistantNode {
 
   async get(cid: CID, { signal, onCacheMiss }: ReadOptions = {}): Promise<Uint8Array> {
     this.requested.push(String(cid))
-    if (!this.isLocal) onCacheMiss?.()
+    onCacheMiss?.()
     await new Promise<void>((answer) => this.open.push({ answer, signal }))
     const bytes = this.stored.get(String(cid))
     if (bytes === undefined) throw new Error('lost')
@@ -103,13 +102,6 @@ describe('the prefetch', () => {
     expect(node.received).toEqual(depthFirst(tree))
     expect(node.requested).toHaveLength(node.received.length)
     expect(node.rounds).toBeLessThanOrEqual(rounds)
-  })
-
-  it('does not start for stored blocks', async () => {
-    const node = new DistantNode()
-    node.isLocal = true
-    await node.read(selectBlocks(node, (await node.tree([4, 4, 4])).cid, ALL), 2)
-    expect(node.requested).toHaveLength(1 + 4)
   })
 
   it('pauses at its limit of bytes ahead of a stalled reader', async () => {
