@@ -3,6 +3,7 @@ import type { Pin } from '@ipfs-cluster/api'
 import type { NodeChannel } from '@ipfs-cluster/core/ipfs'
 import type { Cluster } from '@ipfs-cluster/core'
 import type { GatewayStats, PinScope } from '@ipfs-cluster/ipfs-node'
+import { readExtents } from '@ipfs-cluster/ipfs-node/extents'
 import { messageOf, withTimeout } from '@ipfs-cluster/runtime'
 import type { Logger, Metrics, Startable } from '@ipfs-cluster/runtime'
 import type { IpfsNodeProcess } from './ipfs-node.ts'
@@ -127,6 +128,10 @@ export class NodeLink implements Startable {
 /** The calls of the IPFS connector. Only plain objects survive the serialization. */
 export function nodeChannel(node: Pick<IpfsNodeProcess, 'call'>): NodeChannel {
   return {
+    async *readBlocks(reads) {
+      const cids = Buffer.concat(reads.map(({ cid }) => cid.bytes))
+      yield* readExtents(await node.call('locateBlocks', { cids, isCheck: reads.map(({ isCheck }) => isCheck) }))
+    },
     arePinned: (pins) =>
       node.call(
         'arePinned',

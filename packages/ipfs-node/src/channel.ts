@@ -7,6 +7,7 @@
 import { abortable, messageOf } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { GatewayStats, PinScope } from './hosting/interface.ts'
+import type { Extent } from './store/extents.ts'
 
 /** Calls that the peer answers. CIDs are strings, because class instances do not survive the serialization. */
 export interface PeerCalls {
@@ -28,6 +29,11 @@ export interface PeerCalls {
 
 /** The most frequent calls of the IPFS connector. CIDs are strings or bytes. */
 export interface StoreCalls {
+  /**
+   * Returns the place of each block in the node's files, and undefined if only the node can read or refuse it. Never
+   * fetches a block. `cids` are concatenated. `isCheck` marks a read that does not count as a use of the block.
+   */
+  locateBlocks(blocks: { cids: Uint8Array; isCheck: boolean[] }): (Extent | undefined)[]
   /** Returns true for each pin that exists and has lost no blocks. */
   arePinned(pins: { cid: string; mode: 'recursive' | 'direct' }[]): boolean[]
   /**

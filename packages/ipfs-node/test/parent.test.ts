@@ -19,7 +19,10 @@ function connect(resolveAlias: Handlers<PeerCalls>['resolveAlias']) {
   const parent = new Parent(port(nodeEnd, peerEnd))
   const peer = new Channel<PeerCalls, NodeCalls>(port(peerEnd, nodeEnd))
   parent.serve(
-    { gatewayStats: { requests: {}, sentBytes: 0 }, storeCalls: { arePinned: () => [], putBlocks: () => {} } },
+    {
+      gatewayStats: { requests: {}, sentBytes: 0 },
+      storeCalls: { locateBlocks: () => [], arePinned: () => [], putBlocks: () => {} }
+    },
     new WorkerRegistry()
   )
   peer.handlers = {

@@ -17,7 +17,7 @@ export interface IpfsPin {
 export type { Block }
 
 export interface GetContentOptions extends AbortOptions {
-  /** Called before the block is requested, if the IPFS node lacks a part of the DAG that `readAhead` has announced. */
+  /** Called before the block is requested, if the IPFS node is known to lack it or another part of the DAG. */
   onCacheMiss?: (() => void) | undefined
   /**
    * Milliseconds until the block counts as unavailable. The time restarts whenever a block arrives that was requested
@@ -315,6 +315,13 @@ export interface IpfsConnector extends Startable {
   putBlocks(blocks: AsyncIterable<Block> | Iterable<Block>, options?: AbortOptions): Promise<void>
   /** @param options - `isLocal` prevents the node from fetching the block from others, and `isUncached` bypasses its caches */
   getBlock(cid: CID, options?: WaitOptions & { isLocal?: boolean; isUncached?: boolean }): Promise<Uint8Array>
+  /**
+   * Reads a block from the files of the embedded node, in a batch with concurrent reads, and checks its hash. Never
+   * fetches or fails, and needs no timeout. Absent for other nodes.
+   *
+   * @returns undefined if {@link getBlock} must return the block or its error
+   */
+  readonly readStored?: ((read: StoredRead) => Promise<Uint8Array | undefined>) | undefined
   /** True if the node is the IPFS proxy of another cluster. */
   isCluster?(options?: AbortOptions): Promise<boolean>
   /** Streams a DAG as a CAR in depth-first order, not verified. */
@@ -420,6 +427,12 @@ export interface IpfsHttpInit {
   unpinDisable?: boolean
 }
 
+export interface StoredRead {
+  readonly cid: CID
+  /** True if the read checks the block, and so does not protect it in the node's cache. */
+  readonly isCheck: boolean
+}
+
 export interface PinQuery {
   readonly cid: string
   readonly mode: 'recursive' | 'direct'
@@ -430,6 +443,8 @@ export interface PinQuery {
  * RPC API.
  */
 export interface NodeChannel {
+  /** Yields the unverified bytes of the blocks that are in the node's files, in any order, each with its index. */
+  readBlocks(reads: readonly StoredRead[]): AsyncIterable<readonly (readonly [index: number, bytes: Uint8Array])[]>
   /** @returns true for each pin that is complete */
   arePinned(pins: readonly PinQuery[]): Promise<boolean[]>
   /** Resolves when the blocks are on disk, along with the pins of the blocks that have `pin` set. */

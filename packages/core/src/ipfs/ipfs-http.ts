@@ -136,6 +136,7 @@ export class IpfsHttp implements IpfsConnector {
     }
   }
   readonly peering: IpfsPeering
+  readonly readStored: IpfsConnector['readStored']
   readonly #components: IpfsHttpComponents
   readonly #settings: Required<IpfsHttpInit>
   readonly #log: Logger
@@ -198,6 +199,7 @@ export class IpfsHttp implements IpfsConnector {
     })
     this.#probe = new PinningProbe({ rpc: this.#rpc, pinner: this.#pinner, writer: this.#writer }, this.#settings)
     this.#channel = components.nodeChannel && new ChannelCalls(components.nodeChannel, this.#rpc)
+    this.readStored = this.#channel?.read.bind(this.#channel)
     this.#metrics = components.metrics && new IpfsMetrics(components.metrics)
   }
 

@@ -1,17 +1,17 @@
 /**
- * Makes the calls that each small add and each new pin need over the channel to an embedded node. That costs less CPU
- * time than HTTP requests (docs/dev/decisions/0001-runtime.md#the-embedded-node).
+ * Makes the calls that each read, each small add and each new pin need over the channel to an embedded node. That
+ * costs less CPU time than HTTP requests (docs/dev/decisions/0001-runtime.md#the-embedded-node).
  *
  * The channel has no back-pressure, so the bytes in it are limited. A call that exceeds the limit, or fails, is left to
- * HTTP, which has back-pressure and the errors of Kubo. Both calls can be repeated safely. Neither can be canceled, so
+ * HTTP, which has back-pressure and the errors of Kubo. All calls can be repeated safely. None can be canceled, so
  * a pin of blocks outside the message, which can take arbitrarily long, is left to HTTP too.
  */
-import { DAG_PB, partsOf, RAW, sizeOf } from '@ipfs-cluster/dag'
+import { DAG_PB, partsOf, RAW, sizeOf, verifyBlock } from '@ipfs-cluster/dag'
 import { linksOf } from '@ipfs-cluster/dag/read'
-import { abortable, GroupCommit } from '@ipfs-cluster/runtime'
+import { abortable, GroupCommit, timeSliced, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import type { Block, NodeChannel, PinQuery } from './interface.ts'
+import type { Block, NodeChannel, PinQuery, StoredRead } from './interface.ts'
 import type { NodeCommand } from './rpc/calls.ts'
 import type { KuboRpc } from './rpc/kubo-rpc.ts'
 
@@ -23,6 +23,16 @@ const MAX_PENDING_BYTES = 8 << 20
 
 /** The maximum number of pins in one query. */
 const MAX_QUERY = 1024
+
+/** The maximum number of blocks in one batch of reads. */
+const MAX_READS = 512
+
+/** Milliseconds after which the rest of a batch is left to the node, which has timeouts and reads concurrently. */
+const READ_TIME = 1000
+
+interface PendingRead extends StoredRead {
+  readonly resolve: (bytes?: Uint8Array) => void
+}
 
 type Blocks = AsyncIterable<Block> | Iterable<Block>
 
@@ -43,6 +53,15 @@ export class ChannelCalls {
     maxSize: MAX_QUERY,
     maxWaiting: MAX_QUERY
   })
+  readonly #reads = new GroupCommit<PendingRead>({
+    commit: (reads) => this.#readBatch(reads),
+    sizeOf: () => 1,
+    maxSize: MAX_READS,
+    // Each reader limits the blocks that it requests at once.
+    maxWaiting: Infinity
+  })
+  /** True until a batch has ended, even after its deadline. A disk or a node that hangs gets no further batch. */
+  #isReading = false
   #pendingBytes = 0
 
   constructor(channel: NodeChannel, rpc: Pick<KuboRpc, 'startTimeout'>) {
@@ -82,6 +101,36 @@ export class ChannelCalls {
       return abortable(stored, { signal })
     }
     return (await this.#attempt('dag/import', options, send)) ? undefined : head
+  }
+
+  /** See `IpfsConnector.readStored`. */
+  async read({ cid, isCheck }: StoredRead): Promise<Uint8Array | undefined> {
+    // A block is returned before its batch has ended, so that it is processed while the next one is read.
+    const data = await new Promise<Uint8Array | undefined>((resolve) => void this.#reads.add({ cid, isCheck, resolve }))
+    if (data === undefined) return undefined
+    try {
+      await timeSliced(() => verifyBlock({ cid, data }))
+      return data
+    } catch {
+      return undefined
+    }
+  }
+
+  async #readBatch(reads: readonly PendingRead[]): Promise<void> {
+    const deliver = async (signal: AbortSignal): Promise<void> => {
+      this.#isReading = true
+      try {
+        for await (const blocks of this.#channel.readBlocks(reads)) {
+          for (const [index, bytes] of blocks) reads[index]?.resolve(bytes)
+          if (signal.aborted) return
+        }
+      } finally {
+        this.#isReading = false
+      }
+    }
+    if (!this.#isReading)
+      await withDeadline(READ_TIME, undefined, (signal) => abortable(deliver(signal), { signal })).catch(() => {})
+    for (const { resolve } of reads) resolve()
   }
 
   /** @returns false if the call has failed */

@@ -10,7 +10,7 @@ const blockOf = (size: number): Block => rawBlock(new Uint8Array(size).fill(size
 
 function callsOver(channel: Partial<NodeChannel>, timeout = 0): ChannelCalls {
   return new ChannelCalls(
-    { arePinned: never, putBlocks: never, ...channel },
+    { async *readBlocks() {}, arePinned: never, putBlocks: never, ...channel },
     { startTimeout: (_, { signal }) => new CallTimeout('total', timeout, signal, () => new Error('timed out')) }
   )
 }
@@ -61,4 +61,33 @@ it('fails the calls to a stalled node, and sends it at most 8 MiB', async () => 
   expect(await calls.put(blocks, {})).toHaveLength(1)
   expect(putBlocks).toHaveBeenCalledTimes(32)
   await expect(calls.isPinned({ cid: 'a', mode: 'recursive' }, {})).rejects.toThrow('timed out')
+})
+
+it('reads the blocks of a burst in one batch, and leaves only a missing and a corrupt one to HTTP', async () => {
+  const blocks = [1, 2, 3, 4].map(blockOf)
+  const readBlocks = jest.fn<NodeChannel['readBlocks']>(async function* () {
+    yield [[3, blockOf(4).data]]
+    yield [
+      [0, blockOf(1).data],
+      [1, Buffer.from('corrupt')]
+    ]
+  })
+  const calls = callsOver({ readBlocks })
+  const results = await Promise.all(blocks.map(({ cid }) => calls.read({ cid, isCheck: false })))
+  expect(results).toEqual([blockOf(1).data, undefined, undefined, blockOf(4).data])
+  expect(readBlocks).toHaveBeenCalledTimes(1)
+})
+
+it('leaves reads to HTTP while a batch hangs, and sends the next batch once it has ended', async () => {
+  const { cid, data } = blockOf(1)
+  const disk = Promise.withResolvers<void>()
+  const readBlocks = jest.fn<NodeChannel['readBlocks']>(async function* () {
+    await disk.promise
+    yield [[0, data]]
+  })
+  const calls = callsOver({ readBlocks })
+  for (let i = 0; i < 3; i++) expect(await calls.read({ cid, isCheck: true })).toBeUndefined()
+  expect(readBlocks).toHaveBeenCalledTimes(1)
+  disk.resolve()
+  expect(await calls.read({ cid, isCheck: true })).toEqual(data)
 })

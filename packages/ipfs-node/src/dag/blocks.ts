@@ -18,6 +18,7 @@ import {
   UnreadableBlockError
 } from '../errors.ts'
 import type { BlockStore } from '../store/block-store.ts'
+import type { Extent } from '../store/extents.ts'
 import type { StoreReadOptions } from '../store/remote.ts'
 import { assertDigestSize, digest } from '../store/hashes.ts'
 
@@ -145,6 +146,13 @@ export class Blocks implements DagBlocks {
     const bytes = await this.#read(cid, { uncached: true })
     if (bytes === undefined) throw new BlockNotFoundError(cid)
     return bytes
+  }
+
+  /** See {@link BlockStore.extentOf}. Counts as a read of the block. */
+  extentOf(cid: CID, options: ReadOptions): Extent | undefined {
+    const extent = this.store.extentOf(cid.multihash.bytes)
+    if (extent !== undefined) this.#countRead(cid, true, options)
+    return extent
   }
 
   async ensure(cid: CID, options: ReadOptions = {}): Promise<number> {

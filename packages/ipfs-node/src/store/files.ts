@@ -5,7 +5,7 @@ import type { FileHandle } from 'node:fs/promises'
 import { diskSpace, replaceFile, syncDirectory } from '@ipfs-cluster/runtime'
 import { codeOf } from '../errors.ts'
 
-/** Every file operation on the directory of the blocks. The tests make each of them fail in turn. */
+/** Every file operation of the node on the directory of the blocks. The tests make each of them fail in turn. */
 export const disk = {
   open: (path: string, flags: 'r' | 'r+' | 'wx+'): Promise<FileHandle> => open(path, flags),
   close: (file: FileHandle): Promise<void> => file.close(),

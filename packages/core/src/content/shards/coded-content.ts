@@ -76,6 +76,8 @@ class CodedContent implements ContentSource {
   readonly #memory: Account | undefined
   readonly #fallback: Fallback | undefined
   #exported: ExportedBlocks | undefined
+  /** True once the content is known to be in the files of the embedded node, if the node has it. */
+  #readsFiles = false
 
   constructor(
     ipfs: CodedContentComponents['ipfs'],
@@ -87,20 +89,25 @@ class CodedContent implements ContentSource {
     this.#fallback = fallback
     this.#memory = memory
     this.#ipfs = ipfs
-    this.#codedPin = codedPin
+    this.#codedPin = async () => {
+      const blocks = await codedPin()
+      this.#readsFiles = blocks === undefined && ipfs.readStored !== undefined && ipfs.bucketStat?.() === undefined
+      if (this.#readsFiles) this.#exported = undefined
+      return blocks
+    }
   }
 
   readAhead(root: CID, signal: AbortSignal): void {
-    if (this.#memory?.isScarce === true) return
+    if (this.#readsFiles || this.#memory?.isScarce === true) return
     // A new export replaces the previous one, so only the first export is charged.
     if (this.#exported === undefined) this.#memory?.charge(EXPORT_BYTES)
     this.#exported = new ExportedBlocks(this.#export(root, signal))
   }
 
   async getBlock(cid: CID, options: GetContentOptions = {}): Promise<Uint8Array> {
-    // The export is tried first, without a deadline and a hedge, which cost more than a small block itself.
-    const exported = cid.multihash.code === IDENTITY ? undefined : await this.#exported?.takeSoon(cid)
-    if (exported !== undefined) return exported
+    // A stored block is read without a deadline and a hedge, which cost more than a small block itself.
+    const stored = cid.multihash.code === IDENTITY ? undefined : await this.#readStored(cid, options)
+    if (stored !== undefined) return stored
     const fallback = async (signal: AbortSignal): Promise<Uint8Array | undefined> => this.#fallback?.(cid, { signal })
     return readContent(cid, options, (signal, renew) =>
       this.#reads.run({ onProgress: renew }, (report) =>
@@ -110,6 +117,14 @@ class CodedContent implements ContentSource {
         })
       )
     )
+  }
+
+  async #readStored(cid: CID, { signal, onCacheMiss }: GetContentOptions): Promise<Uint8Array | undefined> {
+    if (!this.#readsFiles) return this.#exported?.takeSoon(cid)
+    signal?.throwIfAborted()
+    const data = await this.#ipfs.readStored?.({ cid, isCheck: false })
+    if (data === undefined) onCacheMiss?.()
+    return data
   }
 
   async #read(
@@ -137,7 +152,7 @@ class CodedContent implements ContentSource {
     if (ipfs.exportDag === undefined) return
     const codedPin = await abortable(this.#codedPin(), { signal })
     if (codedPin === undefined) {
-      yield* ipfs.exportDag(root, { signal })
+      if (!this.#readsFiles) yield* ipfs.exportDag(root, { signal })
       return
     }
     if ((await ipfs.isEmbedded?.({ signal })) !== true || !(await codedPin.isIntact())) return

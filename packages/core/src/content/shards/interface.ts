@@ -28,7 +28,10 @@ export interface ShardsComponents {
   logger: ComponentLogger
   peerId: PeerId
   state: Pick<PinState, 'get'>
-  ipfs: Pick<IpfsConnector, 'getBlock' | 'exportDag' | 'isEmbedded' | 'putBlocks' | 'pinStatus'>
+  ipfs: Pick<
+    IpfsConnector,
+    'getBlock' | 'readStored' | 'bucketStat' | 'exportDag' | 'isEmbedded' | 'putBlocks' | 'pinStatus'
+  >
   /** Peers that are up according to their metrics, including this one. */
   livePeers(): readonly PeerId[]
   /** Peers that hold a shard although it is allocated to others. */

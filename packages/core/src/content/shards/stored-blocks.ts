@@ -31,7 +31,7 @@ export interface ReadOptions extends AbortOptions {
 }
 
 export interface StoredBlocksComponents extends Pick<ShardsComponents, 'peerId' | 'readBlock'> {
-  ipfs: Pick<IpfsConnector, 'putBlocks' | 'replaceBlocks'>
+  ipfs: Pick<IpfsConnector, 'putBlocks' | 'replaceBlocks' | 'readStored'>
 }
 
 /** Runs a read, and then pauses so that it has taken only its share of the time. */

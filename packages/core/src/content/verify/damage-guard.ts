@@ -32,6 +32,7 @@ const TREATMENTS = {
   stored: 'guarded',
   transfers: 'guarded',
   getBlock: 'verified',
+  readStored: 'verified',
   exportDag: 'verified',
   replaceBlocks: 'verified',
   findPins: 'corrected',

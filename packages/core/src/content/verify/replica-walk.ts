@@ -1,16 +1,18 @@
 import type { DamagedBlockInfo, Pin } from '@ipfs-cluster/api'
 import { FingerprintSet, IDENTITY } from '@ipfs-cluster/dag'
-import { decoding, linksOf, traverse } from '@ipfs-cluster/dag/read'
+import { decoding, FetchWindow, linksOf, traverse } from '@ipfs-cluster/dag/read'
 import { messageOf } from '@ipfs-cluster/runtime'
 import { CID } from 'multiformats/cid'
+import pLimit from 'p-limit'
 import type { Block } from '../../ipfs/interface.ts'
+import type { BlockDamage } from '../../ipfs/read-failure.ts'
 import { checkBlock, REPAIR_BATCH_BYTES, restoreBlocks } from '../shards/index.ts'
 import type { ReadOptions, StoredBlocksComponents } from '../shards/index.ts'
 import type { BlockSources } from './block-sources.ts'
 import { MAX_LISTED_BLOCKS, MAX_SEEN } from './defaults.ts'
 import type { ReplicaReading } from './interface.ts'
 
-/** Number of blocks that are read at the same time, unless the walk is paced. */
+/** Number of blocks that are read with requests of their own, or are repaired, at the same time. */
 const CONCURRENCY = 4
 
 /**
@@ -49,6 +51,13 @@ export interface WalkOptions extends ReadOptions {
   searchesLost?: ((block: CID) => boolean) | undefined
 }
 
+interface Found {
+  /** Absent if there is no intact copy. */
+  data?: Uint8Array
+  /** True for the bytes of another peer. */
+  isCopy?: boolean
+}
+
 /** One pass over the blocks of a replica. Below a damaged block, it follows the links of the intact copy. */
 export class ReplicaWalk {
   /** True once the walk has visited all reachable blocks. */
@@ -62,6 +71,10 @@ export class ReplicaWalk {
   readonly #reading: ReplicaReading = { blocks: 0, size: 0, found: 0, repaired: 0, accepted: 0, damaged: [], error: '' }
   /** The first damaged blocks that have an intact copy. */
   readonly #repairable: DamagedBlockInfo[] = []
+  readonly #requests = pLimit(CONCURRENCY)
+  readonly #window = new FetchWindow()
+  /** The error of a request, which ends the walk and so the requests that wait. */
+  #failure: { error: unknown } | undefined
   #batch: { blocks: Block[]; bytes: number; dueAt: number } | undefined
 
   constructor(components: ReplicaWalkComponents, options: WalkOptions) {
@@ -71,13 +84,12 @@ export class ReplicaWalk {
 
   /** @throws ClusterError if the walk fails before it has found damage. Later failures are part of the result. */
   async run({ cid: root, maxDepth }: Pin): Promise<ReplicaReading> {
-    const isPaced = (this.#options.share ?? 1) < 1
     const { verifiedBlocks } = this.#options
     const visit = (cid: CID): Promise<Uint8Array | undefined> =>
       verifiedBlocks?.exclusively(cid, () => this.#visit(cid, maxDepth !== 0)) ?? this.#visit(cid, maxDepth !== 0)
     try {
       // IPFS nodes pin recursively for every depth but 0.
-      await traverse(root, isPaced ? 1 : CONCURRENCY, visit)
+      await traverse(root, this.#isPaced ? 1 : this.#window, visit)
       this.isFinished = true
       if (this.#reading.found + this.#reading.accepted === 0)
         for (const cid of this.#subtrees) verifiedBlocks?.addSubtree(cid)
@@ -97,7 +109,6 @@ export class ReplicaWalk {
     if (this.#seen.size < MAX_SEEN) this.#seen.add(cid.bytes)
     const { data, isCopy = false } =
       cid.multihash.code === IDENTITY ? { data: cid.multihash.digest } : await this.#read(cid)
-    if (this.#isBatchDue) await this.#flush()
     if (data === undefined || !isRecursive) return undefined
     const links = await decoding(cid, data, () =>
       Buffer.concat(Array.from(linksOf(cid, data), (link) => link.cid.bytes))
@@ -110,12 +121,36 @@ export class ReplicaWalk {
     return links
   }
 
-  /** @returns no data if there is no intact copy. `isCopy` marks the bytes of another peer */
-  async #read(cid: CID): Promise<{ data?: Uint8Array; isCopy?: boolean }> {
-    const stored = await checkBlock(this.#components, cid, this.#options)
+  get #isPaced(): boolean {
+    return (this.#options.share ?? 1) < 1
+  }
+
+  async #read(cid: CID): Promise<Found> {
+    const data = this.#isPaced ? undefined : await this.#components.ipfs.readStored?.({ cid, isCheck: true })
+    if (data !== undefined) return this.#handle(cid, data)
+    return this.#requests(async () => {
+      if (this.#failure !== undefined) throw this.#failure.error
+      try {
+        return await this.#handle(cid, await checkBlock(this.#components, cid, this.#options))
+      } catch (error) {
+        this.#failure ??= { error }
+        throw error
+      }
+    })
+  }
+
+  async #handle(cid: CID, stored: Uint8Array | BlockDamage): Promise<Found> {
+    const found = await this.#record(cid, stored)
+    if (this.#isBatchDue) await this.#flush()
+    return found
+  }
+
+  /** Counts the result of a read, and finds an intact copy of a damaged block. */
+  async #record(cid: CID, stored: Uint8Array | BlockDamage): Promise<Found> {
     this.#reading.blocks++
     if (typeof stored !== 'string') {
       this.#reading.size += stored.length
+      this.#window.onBlock(stored.length)
       await this.#components.onIntact(cid)
       return { data: stored }
     }

@@ -5,6 +5,7 @@ import type { Datastore } from '@ipfs-cluster/datastore'
 import type { CodedCluster } from '@ipfs-cluster/testing/core/content/shards/support'
 import { scratchDatastore } from '@ipfs-cluster/testing/core/datastore'
 import { testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
+import type { IpfsConnector } from '../../../src/ipfs/index.ts'
 import { LocalShards, ShardFinder } from '../../../src/content/shards/index.ts'
 import { DamageRecord, LocalReplicas } from '../../../src/content/verify/index.ts'
 
@@ -31,8 +32,14 @@ export interface Holder {
   replicas: LocalReplicas
 }
 
-export function holderOf(cluster: CodedCluster, peer: PeerId, datastore: Datastore = scratchDatastore()): Holder {
+export function holderOf(
+  cluster: CodedCluster,
+  peer: PeerId,
+  datastore: Datastore = scratchDatastore(),
+  readStored?: IpfsConnector['readStored']
+): Holder {
   const components = cluster.components(peer)
+  Object.assign(components.ipfs, { readStored })
   const { pinStatus } = components.ipfs
   components.ipfs.pinStatus = async (pin) => (pin.maxDepth === 0 ? 'direct' : pinStatus(pin))
   const finder = new ShardFinder(components)

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { CodedCluster, ROOT } from '@ipfs-cluster/testing/core/content/shards/support'
 import { testPin } from '@ipfs-cluster/testing/core/tracker/fakes'
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
@@ -54,6 +55,25 @@ describe('a replica', () => {
         expect(await replicas.damaged()).toEqual([])
       })
     )
+  })
+
+  it('is read in batches from the files of the node, and a block that they lack is damage', async () => {
+    const leaves = Array.from({ length: 200 }, (_, i) => rawBlock(Buffer.from(`leaf ${i}`)))
+    replicate(cluster, ['a', 'b'])
+    for (const { cid, data } of leaves) cluster.blocksOf('a').set(blockKey(cid), data)
+    const root = pinLinks([...leaves.map(({ cid }) => cid), LEAF.cid])
+    damage('a', LEAF.cid, 'missing')
+    let batch: Promise<void> | undefined
+    let batches = 0
+    const { replicas } = holderOf(cluster, 'a', undefined, async ({ cid }) => {
+      await (batch ??= setImmediate().then(() => {
+        batch = undefined
+        batches++
+      }))
+      return cluster.blocksOf('a').get(blockKey(cid))
+    })
+    expect(await replicas.verify(root)).toMatchObject({ blocks: 202, found: 1, damaged: [{ state: 'missing' }] })
+    expect(batches).toBeLessThan(20)
   })
 
   it('of a direct pin is only its root', async () => {
