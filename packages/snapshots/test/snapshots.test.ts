@@ -9,6 +9,7 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { Encrypter } from 'age-encryption'
 import { createKeyFile, openSnapshot, restoreSnapshot, writeSnapshot } from '../src/index.ts'
 import type { KeyFile } from '../src/index.ts'
+import { ReadCache } from '../src/tree/index.ts'
 
 const peer = new ServedPeer({ disk: {}, tags: { tags: { group: 'default' } } })
 
@@ -101,7 +102,7 @@ it('reads ranges of an age file, but refuses one whose last chunk is empty, as t
   async function find(bytes: Uint8Array) {
     writeFileSync(at('file.age'), bytes)
     const cid = await writeSnapshot(client, { source: at('file.age'), encrypt: false, archive: false })
-    return (await openSnapshot(client, { cid, keyFile })).find([], new AbortController().signal)
+    return (await openSnapshot(client, { cid, keyFile })).find([], new AbortController().signal, new ReadCache())
   }
   const file = await find(ciphertext)
   expect(file?.type === 'file' && String(Buffer.concat(await Array.fromAsync(file.read({ first: 1, last: 3 }))))).toBe(

@@ -2,3 +2,4 @@
 export { serve } from './server.ts'
 export type { Login } from './server.ts'
 export { AllVersions, openVersion } from './versions.ts'
+export { ReadCache } from '@ipfs-cluster/snapshots/tree'

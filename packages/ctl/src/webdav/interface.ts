@@ -1,7 +1,10 @@
-import type { Tree } from '@ipfs-cluster/snapshots/tree'
+import type { Resource } from '@ipfs-cluster/snapshots/tree'
 
 /** The content of a server. */
-export type Served = Pick<Tree, 'find'>
+export interface Served {
+  /** See `Tree.find`. */
+  find(steps: readonly string[], signal: AbortSignal): Promise<Resource | undefined>
+}
 
 /** Reports a problem to the user who runs the server. The text can be untrusted. */
 export type Warn = (text: string) => void

@@ -4,7 +4,7 @@ import type { CommandContext } from '@ipfs-cluster/cli-kit'
 import type { ClusterClient } from '@ipfs-cluster/client'
 import { isFatal } from '@ipfs-cluster/snapshots/errors'
 import { findAlias, openSnapshot } from '@ipfs-cluster/snapshots/run'
-import type { Member, Resource } from '@ipfs-cluster/snapshots/tree'
+import type { Member, ReadCache, Resource } from '@ipfs-cluster/snapshots/tree'
 import { LRUCache } from 'lru-cache'
 import { isVersion } from '../alias/arguments.ts'
 import { EXIT } from '../exit-status.ts'
@@ -26,6 +26,8 @@ export interface AliasSource extends ReaderFlags {
   readonly hosts: readonly string[]
   /** The name of the alias, as the user typed it. */
   readonly name: string
+  /** Shared by all versions. */
+  readonly cache: ReadCache
   /** Aborts when the server stops. */
   readonly signal: AbortSignal
   readonly onWarning: Warn
@@ -38,12 +40,13 @@ export interface AliasSource extends ReaderFlags {
  * @throws like `openSnapshot`
  */
 export async function openVersion(source: AliasSource, version?: string): Promise<Served> {
-  const { client, io, hosts, name, signal, onWarning } = source
+  const { client, io, hosts, name, cache, signal, onWarning } = source
   const location = locateVersion(io, source, name, version)
   const tree = await openSnapshot(client, { ...sessionOf(io, hosts), ...location, signal, onWarning })
   const listed = (await findAlias(client, name))?.versions.filter(({ cid }) => cid.equals(tree.root))
   const created = (listed?.find((each) => each.version === version) ?? listed?.[0])?.created
-  return withDefaultTime(await asDirectory(tree, source), new Date(created?.toMilliseconds() ?? Date.now()))
+  const served: Served = { find: (steps, each) => tree.find(steps, each, cache) }
+  return withDefaultTime(await asDirectory(served, source), new Date(created?.toMilliseconds() ?? Date.now()))
 }
 
 async function asDirectory(tree: Served, { name, signal: end }: AliasSource): Promise<Served> {

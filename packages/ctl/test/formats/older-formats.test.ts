@@ -3,6 +3,7 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import { MANIFEST_NAME, parseCid } from '@ipfs-cluster/api'
+import { ReadCache } from '@ipfs-cluster/snapshots/tree'
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { openSnapshot, readKeyFile } from '../../../snapshots/src/index.ts'
 import { EncryptedContent } from '../encrypted-content.ts'
@@ -54,7 +55,7 @@ describe.each(['manifest', 'format1'] as const)('a directory of whole files (%s)
     const root = await older[format]({ content })
     await using client = connect(served, { name: 'root' })
     const tree = await openSnapshot(client, { cid: parseCid(root), keyFile: await readKeyFile(machine.keyFile) })
-    const file = await tree.find(['file'], new AbortController().signal)
+    const file = await tree.find(['file'], new AbortController().signal, new ReadCache())
     if (file?.type !== 'file') throw new Error('the file is missing')
     expect(String(await buffer(file.read({ first: 65_000, last: 300_000 })))).toBe(content.slice(65_000, 300_001))
 

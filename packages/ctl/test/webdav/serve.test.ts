@@ -7,8 +7,9 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { dirname } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
+import { setTimeout } from 'node:timers/promises'
 import { runProgram } from '@ipfs-cluster/cli-kit'
-import { beforeEach, describe, expect, it } from '@jest/globals'
+import { beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { program } from '../../src/program.ts'
 import type { Login } from '../../src/webdav/index.ts'
 import { EncryptedContent, fileIn, pieceOf } from '../encrypted-content.ts'
@@ -133,6 +134,25 @@ describe.each([[[]], [['--encrypt']]])('an alias that is added with %j', (flags)
     expect(text).toContain('>caf\\xe9<')
     expect(text).toContain('<td>to-d -&gt; d<')
     expect(server.warnings()).toBe('')
+  })
+
+  it('makes no request for each small file of a listed directory', async () => {
+    const files = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`d/${i}`, `file ${i}`]))
+    await add(files, ...flags)
+    await using server = await serve(alias)
+    await server.list('/d/')
+    const readAll = async (): Promise<number> => {
+      const before = served.traffic.requests.length
+      for (const path of Object.keys(files).sort()) expect((await server.send(`GET /${path}`)).text).toBe(files[path])
+      return served.traffic.requests.length - before
+    }
+    expect(await readAll()).toBeLessThanOrEqual(1)
+
+    // Content expires, so that the peer checks the access again.
+    const now = performance.now.bind(performance)
+    using _later = jest.spyOn(performance, 'now').mockImplementation(() => now() + 11_000)
+    await setTimeout(5)
+    expect(await readAll()).toBe(1)
   })
 
   it('serves ranges without the blocks before them', async () => {

@@ -9,7 +9,7 @@ import type { EncryptedDirectory, PagedRow } from '../tree/encrypted-directory.t
 import { EncryptedTree } from '../tree/encrypted-tree.ts'
 import type { ByteRange, Protection } from '../tree/interface.ts'
 import type { StoredPiece } from '../tree/pieces.ts'
-import { plainFile } from '../tree/plain-tree.ts'
+import { plainFile } from '../tree/plain-browser.ts'
 import { verified } from '../tree/row-restore.ts'
 import type { RowRestore } from '../tree/row-restore.ts'
 

@@ -219,12 +219,7 @@ export class BlockStream implements BlockReader, Disposable {
   }
 
   async node(cid: CID): Promise<UnixfsNode> {
-    const bytes = await this.get(cid)
-    try {
-      return parseNode(cid, bytes)
-    } catch (error) {
-      return explain(error)
-    }
+    return nodeOf(cid, await this.get(cid))
   }
 
   /**
@@ -281,6 +276,15 @@ export class BlockStream implements BlockReader, Disposable {
     const node = await this.node(cid)
     if (node.type === 'file' && node.size === size) return node
     throw invalid(`malformed file: ${cidToText(cid)} is not a part of ${size} bytes`)
+  }
+}
+
+/** Parses a block. @throws the error that a peer returns for the same content */
+export function nodeOf(cid: CID, bytes: Uint8Array): UnixfsNode {
+  try {
+    return parseNode(cid, bytes)
+  } catch (error) {
+    return explain(error)
   }
 }
 

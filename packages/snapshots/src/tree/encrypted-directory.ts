@@ -188,7 +188,7 @@ export class EncryptedDirectory {
     const [, key] = keyRangeOf(path)
     const [page] = this.#pagesBetween(key, key)
     const rows = page === undefined ? [] : (await this.load(page)).rows
-    const found = rows.filter(isEntry).find(({ row }) => row.path === path)
+    const found = rows.find((paged): paged is PagedRow<EntryRow> => paged.row.path === path && isEntry(paged))
     if (found === undefined) this.#assertNoLostPage()
     return found
   }

@@ -1,4 +1,4 @@
-import { compareText, escapeBytes, Time } from '@ipfs-cluster/api'
+import { cidToText, compareText, escapeBytes, Time } from '@ipfs-cluster/api'
 import type { FileInfo } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { incomparable, SnapshotError } from '../errors.ts'
@@ -20,6 +20,7 @@ import type {
 import { bytesOf } from './pieces.ts'
 import type { Wanted } from './pieces.ts'
 import { restorePieces } from './piece-restore.ts'
+import type { ReadCache } from './read-cache.ts'
 import { RowRestore, verified } from './row-restore.ts'
 import { MIN_JOURNALED } from './sink.ts'
 import type { Sink } from './sink.ts'
@@ -43,13 +44,13 @@ export class EncryptedTree implements Tree {
     return this.directory.protection
   }
 
-  async find(steps: readonly string[], signal: AbortSignal): Promise<Resource | undefined> {
+  async find(steps: readonly string[], signal: AbortSignal, cache: ReadCache): Promise<Resource | undefined> {
     const found = await this.directory.lookUp(steps)
     if (found === undefined || found.row.type === 'symlink') return undefined
     const { row } = found
     if (row.type === 'directory')
       return { ...propertiesOf(row), type: 'directory', members: () => this.#membersOf(row) }
-    const read: FileResource['read'] = (range) => this.#read(found, range, signal)
+    const read: FileResource['read'] = (range) => this.#read(found, range, signal, cache)
     return { ...propertiesOf(row), type: 'file', size: row.size, tag: tagOf(row), read }
   }
 
@@ -92,11 +93,12 @@ export class EncryptedTree implements Tree {
   async *#read(
     file: PagedRow<EntryRow>,
     range: ByteRange | undefined,
-    signal: AbortSignal
+    signal: AbortSignal,
+    cache: ReadCache
   ): AsyncGenerator<Uint8Array, void, void> {
     const { row } = file
     if (row.size === 0) return
-    const content = this.readRange(file, range ?? { first: 0, last: row.size - 1 }, signal)
+    const content = this.readRange(file, range ?? { first: 0, last: row.size - 1 }, signal, cache)
     yield* range === undefined ? verified(row, content) : content
   }
 
@@ -109,12 +111,19 @@ export class EncryptedTree implements Tree {
   protected async *readRange(
     { row, stored }: PagedRow<EntryRow>,
     range: ByteRange,
-    signal: AbortSignal
+    signal: AbortSignal,
+    cache: ReadCache
   ): AsyncGenerator<Uint8Array, void, void> {
     const directory = this.directory
+    if (stored !== undefined) {
+      // Small files share a piece, so the next one probably needs it too.
+      const key = [cidToText(this.root), stored.page, stored.name, stored.sha256].join('/')
+      const piece = await (cache.content(key) ?? cache.keep(key, stored.size, directory.pieces.readOne(stored)))
+      const start = row.offset ?? 0
+      return yield piece.subarray(start + range.first, start + range.last + 1)
+    }
     // Here, the `purpose` of a piece is the file position of its first byte.
     async function* wanted(): AsyncGenerator<Wanted<number>, void, void> {
-      if (stored !== undefined) return yield { piece: stored, purpose: -(row.offset ?? 0) }
       for await (const { piece, offset } of directory.partsOf(row, range)) yield { piece, purpose: offset }
     }
     for await (const received of directory.pieces.read(wanted(), { signal, isAuthentic: directory.isAuthentic })) {

@@ -12,3 +12,4 @@ export type {
   Tree
 } from './interface.ts'
 export type { Sink } from './sink.ts'
+export { ReadCache } from './read-cache.ts'

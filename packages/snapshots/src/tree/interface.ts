@@ -2,6 +2,7 @@ import type { FileInfo } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import type { KeyFile } from '../format/key-file.ts'
 import type { Index } from '../format/pages.ts'
+import type { ReadCache } from './read-cache.ts'
 import type { Sink } from './sink.ts'
 
 /** A range of byte positions in a file. Both ends are inclusive. */
@@ -89,7 +90,7 @@ export interface Tree {
    * @param signal - also aborts later reads from the returned resource
    * @returns undefined if the path does not exist, and for a symbolic link
    */
-  find(steps: readonly string[], signal: AbortSignal): Promise<Resource | undefined>
+  find(steps: readonly string[], signal: AbortSignal, cache: ReadCache): Promise<Resource | undefined>
   /** Describes the entries of a directory, or else the entry itself. */
   list(steps: readonly string[]): AsyncIterable<FileInfo>
   /** @param options - with `archive`, an entry that is taken out of a private root keeps its mode */

@@ -1,34 +1,21 @@
 import { cidToText } from '@ipfs-cluster/api'
 import type { FileInfo } from '@ipfs-cluster/api'
 import type { ClusterClient } from '@ipfs-cluster/client'
-import type { UnixfsNode } from '@ipfs-cluster/dag/read'
 import type { CID } from 'multiformats/cid'
-import { incomparable, isFatal, reasonOf } from '../errors.ts'
+import { incomparable } from '../errors.ts'
 import type { KeyFile } from '../format/key-file.ts'
 import { isEncrypted, peek } from '../format/signature.ts'
-import { isFileName } from '../system-path.ts'
 import { Download } from './download.ts'
-import type { Entry, FileNode, Place } from './download.ts'
-import type {
-  Difference,
-  FileResource,
-  Member,
-  Properties,
-  Protection,
-  Resource,
-  Selection,
-  Tree,
-  TreeOptions
-} from './interface.ts'
+import type { Difference, Protection, Resource, Selection, Tree, TreeOptions } from './interface.ts'
+import { PlainBrowser } from './plain-browser.ts'
 import { plainDifferences } from './plain-diff.ts'
 import { PlainRestore } from './plain-restore.ts'
+import type { ReadCache } from './read-cache.ts'
 import { MIN_JOURNALED } from './sink.ts'
 import type { FileItem, Sink } from './sink.ts'
 
 /** The permissions for a decrypted file without a stored mode. */
 const PRIVATE_FILE = 0o600
-
-type Warn = TreeOptions['onWarning']
 
 /** A tree of UnixFS content. With keys, it decrypts a single age file. */
 export class PlainTree implements Tree {
@@ -54,16 +41,10 @@ export class PlainTree implements Tree {
     return this.#protection
   }
 
-  async find(steps: readonly string[], signal: AbortSignal): Promise<Resource | undefined> {
+  async find(steps: readonly string[], signal: AbortSignal, cache: ReadCache): Promise<Resource | undefined> {
     const { fileKeys: keys, onWarning } = this.#options
-    const download = new Download(this.#client, this.root, signal)
-    const place = await download.find(steps)
-    if (place === undefined) return undefined
-    const node = await download.node(place)
-    if (node.type === 'symlink') return undefined
-    if (node.type !== 'file')
-      return { ...propertiesOf(node), type: 'directory', members: () => membersOf(download, place, onWarning) }
-    const file = plainFile(download, place, node)
+    const file = await new PlainBrowser(this.#download, cache, onWarning).find(steps, signal)
+    if (file?.type !== 'file') return file
     if (keys === undefined || steps.length > 0 || (await this.protection()).type === 'plain') return file
     const { openAgeFile } = await import('./encrypted.ts')
     return openAgeFile(file, await keys(cidToText(this.root)))
@@ -116,51 +97,4 @@ function decrypting(sink: Sink, keys: () => Promise<KeyFile>): Sink {
     fail: (path, error) => sink.fail(path, error),
     file
   }
-}
-
-/** @param node - the first block of the file */
-export function plainFile(download: Download, { steps, cid }: Place, node: FileNode): FileResource {
-  return {
-    ...propertiesOf(node),
-    type: 'file',
-    size: node.size,
-    tag: cidToText(cid),
-    async *read({ first, last } = { first: 0, last: Infinity }) {
-      using stream = download.open({ below: steps, offset: first })
-      // The response repeats the first block.
-      await stream.get(cid)
-      let left = last + 1 - first
-      for await (const bytes of stream.content(node, first)) {
-        yield bytes.subarray(0, left)
-        left -= bytes.length
-        if (left <= 0) return
-      }
-    }
-  }
-}
-
-async function* membersOf(download: Download, { steps, cid }: Place, warn: Warn): AsyncGenerator<Member, void, void> {
-  using stream = download.open({ scope: 'listing', below: steps })
-  async function* entries(): AsyncGenerator<Entry, void, void> {
-    for await (const entry of stream.entries(await stream.node(cid))) {
-      if (isFileName(entry.name)) yield entry
-      else warn?.(`omitted the invalid file name ${JSON.stringify(entry.name)}`)
-    }
-  }
-  yield* download.mapListings(steps, entries(), async ({ name, cid: child }, blocks): Promise<Member> => {
-    const node = await blocks.node(child).catch((error: unknown) => {
-      if (isFatal(error)) throw error
-      warn?.(`cannot read ${[...steps, name].join('/')}: ${reasonOf(error)}`)
-    })
-    // For a sharded directory, the stream would continue with the shards, so it is closed.
-    if (node === undefined || (node.type === 'directory' && node.fanout !== undefined)) blocks.close()
-    // A damaged entry is listed, so that reading it fails. If it were omitted, a copy would seem complete.
-    return node === undefined ? { name, type: 'file' } : { name, ...propertiesOf(node) }
-  })
-}
-
-function propertiesOf(node: UnixfsNode): Properties {
-  const modified = node.mtime && new Date(1000 * Number(node.mtime.secs))
-  if (node.type === 'file') return { type: 'file', modified, size: node.size, tag: cidToText(node.cid) }
-  return { type: node.type, modified, target: node.type === 'symlink' ? node.exactTarget : undefined }
 }

@@ -54,13 +54,13 @@ WebDAV has no symbolic links, modes or owners. To restore those, use "get".
     const { name, version } = readAliasVersion(args.alias)
     if (flags['all-versions'] && version !== undefined)
       throw new ExitError('error : --all-versions conflicts with @VERSION. Omit one of them.')
-    const { AllVersions, openVersion, serve } = await import('../../webdav/index.ts')
+    const { AllVersions, openVersion, ReadCache, serve } = await import('../../webdav/index.ts')
     return this.ask(async (client, output, hosts) => {
       const io = this.context
       const onWarning = (text: string): void => void io.stderr.write(`warning: ${escapeControls(escapeBytes(text))}\n`)
       const stop = new AbortController()
       const { signal } = stop
-      const source = { ...flags, client, io, hosts, name, signal, onWarning }
+      const source = { ...flags, client, io, hosts, name, cache: new ReadCache(), signal, onWarning }
       const tree = await (flags['all-versions'] ? AllVersions.open(source) : openVersion(source, version))
       using server = await serve(tree, onWarning)
       const onStop = (): void => stop.abort()
