@@ -9,16 +9,16 @@ import {
   decoding,
   isPbLeaf,
   KuboError,
+  LinkStack,
   linksOf,
   listDirectory,
   NoLinkError,
   parseNode,
   resolve,
   selectBlocks,
-  shardPrefixLength,
-  unixfsNode
+  shardPrefixLength
 } from '@ipfs-cluster/dag/read'
-import type { BlockLink, BlockReader, ContentPath, ReadOptions } from '@ipfs-cluster/dag/read'
+import type { BlockLink, BlockReader, ContentPath, Link, ReadOptions, UnixfsNode } from '@ipfs-cluster/dag/read'
 import type { CarSelection } from '@ipfs-cluster/api'
 import type { CID } from 'multiformats/cid'
 import { blockReader, OPENING_TIMEOUT } from '../routing/block-reader.ts'
@@ -107,7 +107,7 @@ class Selector {
     // If a path cannot be resolved, the error is thrown only after the entries before it are sent.
     await resolving.catch(() => {})
     if (scope === 'all') yield* this.#all(found, offset)
-    else for (const entry of found) yield* this.#listing(entry)
+    else yield* this.#listings(found)
     await resolving
   }
 
@@ -124,16 +124,23 @@ class Selector {
     }
   }
 
-  /**
-   * Yields the first block of an entry, and the HAMT shards of a directory. A missing shard throws only after the other
-   * shards.
-   */
-  async *#listing({ cid }: Entry): AsyncGenerator<SelectedBlock> {
+  /** Yields the first block of each entry, and the HAMT shards of a directory. */
+  async *#listings(entries: readonly Entry[]): AsyncGenerator<SelectedBlock> {
+    const options = { ...this.#options, readAhead: READ_AHEAD }
+    using stack = new LinkStack<Link>(this.#opening, { linksOf: async () => undefined }, options)
+    stack.push({ links: entries.values().map(({ cid }) => ({ cid, size: 0 })), cost: 0 })
+    for (let next = await stack.pop(); next?.bytes !== undefined; next = await stack.pop()) {
+      const { cid } = next.link
+      const bytes = await next.bytes
+      const node = await decoding(cid, bytes, parseNode, this.#options)
+      yield { cid, bytes }
+      if (node.type === 'directory' && node.fanout !== undefined) yield* this.#shards(node)
+    }
+  }
+
+  /** A missing shard throws only after the other shards. */
+  async *#shards(node: UnixfsNode & { type: 'directory' }): AsyncGenerator<SelectedBlock> {
     const read: SelectedBlock[] = []
-    const blocks = recording(this.#opening, read)
-    const node = await unixfsNode(blocks, cid, this.#options)
-    yield* read.splice(0)
-    if (node.type !== 'directory' || node.fanout === undefined) return
     const errors: unknown[] = []
     const onMissing = (error: unknown): void => void (errors[0] ??= error)
     const onShard = (shard: CID, bytes: Uint8Array): void => void read.push({ cid: shard, bytes })

@@ -36,6 +36,12 @@ export const CONTENT_FORMATS = ['tar', 'car', 'list', 'stat', 'details'] as cons
 const CAR_TYPE = 'application/vnd.ipld.car; version=1; order=dfs; dups=y'
 const WHOLE_DAG: CarSelection = { scope: 'all', below: [], entries: [], offset: 0 }
 
+/**
+ * Number of entries above which a listing announces its reads. An export also reads blocks below the entries, but
+ * stops at the limit of its buffer, which costs about as much as this many requests.
+ */
+const MAX_REQUESTED_ENTRIES = 256
+
 /** The years 1 to 9999 in Unix seconds, which RFC 3339 can express. */
 const TIME_RANGE = { min: -62_135_596_800n, max: 253_402_300_799n }
 
@@ -74,7 +80,8 @@ export async function contentReply(
     const found = { node, name, opening, blocks: readerBelow(source, path) }
     if (form.format === 'tar') return await tarReply(source, found, form, request)
     if (form.format === 'stat') return document(FileInfo.toText(infoOf(name, node)))
-    if (node.type === 'directory') return (form.format === 'details' ? detailsReply : listReply)(found, node, request)
+    if (node.type === 'directory')
+      return form.format === 'details' ? detailsReply(source, found, request) : listReply(found, node, request)
     if (form.format !== undefined)
       throw new ClusterError('ERR_BAD_REQUEST', `cannot list ${name}: it is a file, not a directory`)
     return await fileReply(found, form, request)
@@ -138,13 +145,15 @@ async function* archive(
   { node, name, blocks }: Found,
   { signal, memory }: HttpRequest
 ): AsyncGenerator<Uint8Array> {
+  using _ahead = node.type === 'directory' ? announce(source, node, signal) : undefined
+  yield* writeTar(blocks, node, name, { signal, memory })
+}
+
+/** Announces the reads of the blocks below a directory, until the result is disposed of. */
+function announce(source: ContentSource, { cid }: UnixfsNode, signal: AbortSignal): Disposable {
   const done = new AbortController()
-  try {
-    if (node.type === 'directory') source.readAhead?.(node.cid, AbortSignal.any([signal, done.signal]))
-    yield* writeTar(blocks, node, name, { signal, memory })
-  } finally {
-    done.abort()
-  }
+  source.readAhead?.(cid, AbortSignal.any([signal, done.signal]))
+  return { [Symbol.dispose]: () => done.abort() }
 }
 
 function listReply(
@@ -156,9 +165,22 @@ function listReply(
   return { ...lines(entries), ownContentType: true, contentType: 'application/x-ndjson' }
 }
 
-function detailsReply({ blocks }: Found, directory: UnixfsNode, { signal, memory }: HttpRequest): Reply {
-  const entries = walkTree(blocks, directory, '', { signal, memory, isShallow: true })
-  return lines(mapStream(entries, ({ path, node }) => FileInfo.toLine(infoOf(path.slice('/'.length), node))))
+function detailsReply(
+  source: ContentSource,
+  { blocks, node: directory }: Found,
+  { signal, memory }: HttpRequest
+): Reply {
+  async function* details(): AsyncGenerator<string> {
+    using _ahead = isLarge(directory) ? announce(source, directory, signal) : undefined
+    for await (const { path, node } of walkTree(blocks, directory, '', { signal, memory, isShallow: true }))
+      yield FileInfo.toLine(infoOf(path.slice('/'.length), node))
+  }
+  return lines(details())
+}
+
+function isLarge(directory: UnixfsNode): boolean {
+  const isSharded = directory.type === 'directory' && directory.fanout !== undefined
+  return isSharded || Iterator.from(directory.links).drop(MAX_REQUESTED_ENTRIES).next().done !== true
 }
 
 function infoOf(name: string, node: UnixfsNode): FileInfo {
