@@ -2,7 +2,7 @@
 import { cidToText, ClusterError } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
 import { blockKey } from '@ipfs-cluster/dag'
-import { abortable } from '@ipfs-cluster/runtime'
+import { abortable, LinkedAbortController } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Startable } from '@ipfs-cluster/runtime'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
@@ -250,10 +250,10 @@ export class DamageGuard {
     // Only a pin without progress incurs the lookup. A failure of the lookup is no evidence of damage, and is ignored.
     const lookUp = (): Promise<unknown> => (lookup ??= this.#recordIfIncomplete(pin, { signal }).catch(() => {}))
     const acceptsLoss = this.#damaged.mayHaveAcceptedLoss(pin)
-    const restart = new AbortController()
+    using call = new LinkedAbortController(signal)
     const onStall = (reason: string): void => {
       // The pin may be waiting for a block whose loss has been accepted since it began.
-      if (!acceptsLoss && this.#damaged.mayHaveAcceptedLoss(pin)) restart.abort()
+      if (!acceptsLoss && this.#damaged.mayHaveAcceptedLoss(pin)) call.abort()
       void lookUp()
       options.onStall?.(reason)
     }
@@ -266,12 +266,11 @@ export class DamageGuard {
     const onEmptyBlock = (): void => {
       hasEmptyBlock = true
     }
-    const ended = signal === undefined ? restart.signal : AbortSignal.any([signal, restart.signal])
     try {
-      await this.#ipfs.pin(pin, { ...options, signal: ended, onStall, onLoss, onEmptyBlock, acceptsLoss })
+      await this.#ipfs.pin(pin, { ...options, signal: call.signal, onStall, onLoss, onEmptyBlock, acceptsLoss })
     } catch (err) {
       await lookUp()
-      if (restart.signal.aborted) return this.#pin(pin, options)
+      if (call.signal.aborted && signal?.aborted !== true) return this.#pin(pin, options)
       throw err
     }
     await lookup

@@ -1,3 +1,5 @@
+import { LinkedAbortController } from '@ipfs-cluster/runtime'
+
 /** The longest delay that a Node timer accepts: about 24 days. */
 export const MAX_DELAY = 2 ** 31 - 1
 
@@ -12,9 +14,8 @@ export type CallTimeoutKind = 'total' | 'idle' | 'progress'
  * kind `idle` can be paused while the node waits for us.
  */
 export class CallTimeout {
-  readonly #controller = new AbortController()
+  readonly #controller: LinkedAbortController
   readonly #kind: CallTimeoutKind
-  readonly #caller: AbortSignal | undefined
   readonly #timer: NodeJS.Timeout | undefined
   #isPaused = false
 
@@ -25,9 +26,8 @@ export class CallTimeout {
    */
   constructor(kind: CallTimeoutKind, milliseconds: number, caller: AbortSignal | undefined, createError: () => Error) {
     this.#kind = kind
-    this.#caller = caller
     caller?.throwIfAborted()
-    caller?.addEventListener('abort', this.#onCallerAbort, { once: true })
+    this.#controller = new LinkedAbortController(caller)
     if (milliseconds > 0) {
       const onTimer = (): void => {
         if (!this.#isPaused) this.abort(createError())
@@ -64,8 +64,6 @@ export class CallTimeout {
   /** Releases the timer and the caller's signal. Must be called when the call has ended. */
   dispose(): void {
     clearTimeout(this.#timer)
-    this.#caller?.removeEventListener('abort', this.#onCallerAbort)
+    this.#controller[Symbol.dispose]()
   }
-
-  readonly #onCallerAbort = (): void => this.#controller.abort(this.#caller?.reason)
 }

@@ -6,7 +6,7 @@
  */
 import { ClusterError, plainReason } from '@ipfs-cluster/api'
 import type { Pin } from '@ipfs-cluster/api'
-import { isTimeout, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
+import { isTimeout, LinkedAbortController, messageOf, RepeatingTask, withDeadline } from '@ipfs-cluster/runtime'
 import type { AbortOptions, Logger, Startable } from '@ipfs-cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { PROBE_TIMES, STORAGE_PROBE_GAP } from '../defaults.ts'
@@ -115,12 +115,12 @@ export class NodeWatch implements Startable {
     const replaceBlocks = ipfs.replaceBlocks?.bind(ipfs)
     this.ipfs = overrideConnector(ipfs, {
       pin: (pin, options) => this.#pin(pin, options),
-      unpin: (cid, options) => this.#track('unpin', () => ipfs.unpin(cid, options)),
-      putBlocks: (blocks, options) =>
-        this.#track('upload', (change) => ipfs.putBlocks(blocks, { ...options, signal: signalOf(change, options) })),
+      unpin: (cid, options) => this.#track('unpin', {}, () => ipfs.unpin(cid, options)),
+      putBlocks: (blocks, options = {}) =>
+        this.#track('upload', options, ({ abort }) => ipfs.putBlocks(blocks, { ...options, signal: abort.signal })),
       ...(replaceBlocks && {
-        replaceBlocks: (blocks, options) =>
-          this.#track('upload', (change) => replaceBlocks(blocks, { signal: signalOf(change, options) }))
+        replaceBlocks: (blocks, options = {}) =>
+          this.#track('upload', options, ({ abort }) => replaceBlocks(blocks, { signal: abort.signal }))
       }),
       getBlock: (cid, options) =>
         options?.isLocal === true ? this.#getStored(cid, options) : ipfs.getBlock(cid, options),
@@ -312,7 +312,7 @@ export class NodeWatch implements Startable {
   }
 
   async #pin(pin: Pin, options: IpfsPinOptions = {}): Promise<void> {
-    await this.#track('pin', async (change) => {
+    await this.#track('pin', options, async (change) => {
       const startedAt = change.progressAt
       // An update reports no progress.
       change.blocksCollection = pin.pinUpdate !== null
@@ -321,7 +321,7 @@ export class NodeWatch implements Startable {
         change.progressAt = performance.now()
         options.onProgress?.(blocks)
       }
-      const signal = signalOf(change, options)
+      const { signal } = change.abort
       await this.#components.ipfs.pin(pin, { ...options, signal, onProgress }).catch((err: unknown) => {
         throw this.#explainTimeout(err)
       })
@@ -340,14 +340,15 @@ export class NodeWatch implements Startable {
     return new ClusterError(error.code, `the IPFS node cannot change pins: ${cause}`, { cause: error })
   }
 
-  async #track(kind: Change['kind'], call: (change: Change) => Promise<void>): Promise<void> {
+  async #track(kind: Change['kind'], { signal }: AbortOptions, call: (change: Change) => Promise<void>): Promise<void> {
     const { promise: ended, resolve } = Promise.withResolvers<void>()
+    using abort = new LinkedAbortController(signal)
     const change: Change = {
       kind,
       progressAt: performance.now(),
       blocksCollection: kind === 'upload',
       ended,
-      abort: new AbortController()
+      abort
     }
     this.#changes.add(change)
     try {
@@ -395,8 +396,4 @@ export class NodeWatch implements Startable {
 /** A node without block commands cannot be probed with a block, and can still take pins. */
 function ignoreUnsupported(error: unknown): void {
   if (!isUnknownCommand(error)) throw error
-}
-
-function signalOf({ abort }: Change, { signal }: AbortOptions = {}): AbortSignal {
-  return signal === undefined ? abort.signal : AbortSignal.any([signal, abort.signal])
 }

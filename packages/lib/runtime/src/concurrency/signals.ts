@@ -6,6 +6,26 @@ export function withTimeout(milliseconds: number, ...signals: (AbortSignal | und
 }
 
 /**
+ * A controller that also aborts with a parent signal, until it is disposed of. Use it for frequent calls in place of
+ * `AbortSignal.any`, whose weak references cost several times as much, and last until a full garbage collection.
+ */
+export class LinkedAbortController extends AbortController implements Disposable {
+  readonly #parent: AbortSignal | undefined
+  readonly #onAbort = (): void => this.abort(this.#parent?.reason)
+
+  constructor(parent: AbortSignal | undefined) {
+    super()
+    this.#parent = parent
+    if (parent?.aborted === true) this.#onAbort()
+    else parent?.addEventListener('abort', this.#onAbort, { once: true })
+  }
+
+  [Symbol.dispose](): void {
+    this.#parent?.removeEventListener('abort', this.#onAbort)
+  }
+}
+
+/**
  * Calls `run` with a signal that aborts with the given one, or after the timeout. Unlike {@link withTimeout} it
  * releases its timer when the run ends: for frequent and mostly short runs. The run can call `renew` to restart the timeout.
  */
@@ -15,16 +35,13 @@ export async function withDeadline<T>(
   run: (signal: AbortSignal, renew: () => void) => Promise<T>
 ): Promise<T> {
   signal?.throwIfAborted()
-  const end = new AbortController()
-  const onAbort = (): void => end.abort(signal?.reason)
+  using end = new LinkedAbortController(signal)
   const onTimeout = (): void => end.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'))
   const timer = setTimeout(onTimeout, milliseconds).unref()
-  signal?.addEventListener('abort', onAbort, { once: true })
   try {
     return await run(end.signal, () => void timer.refresh())
   } finally {
     clearTimeout(timer)
-    signal?.removeEventListener('abort', onAbort)
   }
 }
 

@@ -1,5 +1,18 @@
 import { describe, expect, it } from '@jest/globals'
-import { abortable, withTimeout } from '../../src/concurrency/signals.ts'
+import { abortable, LinkedAbortController, withTimeout } from '../../src/concurrency/signals.ts'
+
+describe('LinkedAbortController', () => {
+  it('follows its parent until it is disposed of, and never aborts the parent', () => {
+    const parent = new AbortController()
+    const link = (): LinkedAbortController => new LinkedAbortController(parent.signal)
+    const [linked, disposed, aborted] = [link(), link(), link()]
+    disposed[Symbol.dispose]()
+    aborted.abort('own')
+    parent.abort('parent')
+    const reasons = [linked, disposed, aborted, link()].map(({ signal }): unknown => signal.reason)
+    expect(reasons).toEqual(['parent', undefined, 'own', 'parent'])
+  })
+})
 
 describe('abortable', () => {
   it('stops waiting with the reason of the signal', async () => {
