@@ -1,6 +1,9 @@
 /** Line breaks, control characters that a terminal would act on, and characters that change the text direction. */
 const CONTROLS = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
 
+/** Most text. Testing for it is several times as fast as a search for {@link CONTROLS}. */
+const PRINTABLE_ASCII = /^[ -~]*$/
+
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
 /**
@@ -8,6 +11,7 @@ const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t'
  * a line feed in them could fake a line of output. Escapes control characters as in JSON and keeps everything else.
  */
 export function escapeControls(text: string): string {
+  if (PRINTABLE_ASCII.test(text)) return text
   return text.replace(
     CONTROLS,
     (control) => SHORT[control] ?? `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`

@@ -17,6 +17,7 @@ const SYSTEM_REASON = /^(.*): (no space left on device|disk quota exceeded|read-
  * // 'the IPFS node is down (nothing is listening on 127.0.0.1:5001)'
  */
 export function plainReason(message: string): string {
+  if (message === '') return message
   const [, url, reason = ''] = CALL.exec(message) ?? []
   if (url === undefined) return reasonFirst(IPFS_ERROR.exec(message)?.[1] ?? message)
   const isIpfs = url.includes(IPFS_PREFIX)

@@ -7,9 +7,27 @@ import { ClusterError } from '../errors.ts'
 // This module does not import the CID class, which is slow to load. Parsing a peer ID or building a request does not
 // need that class.
 
+/** Key of the canonical text in a CID of `parseCidLazily`. */
+export const KNOWN_TEXT: unique symbol = Symbol('text')
+
 /** The text of a CID: base58btc for version 0, base32 for version 1. Unlike `cid.toString()`, it caches nothing. */
-export function cidToText(cid: CID): string {
-  return cidBytesToText(cid.bytes)
+export function cidToText(cid: CID & { readonly [KNOWN_TEXT]?: string }): string {
+  return cid[KNOWN_TEXT] ?? cidBytesToText(cid.bytes)
+}
+
+const CANONICAL_V1 = /^ba[ef][a-z2-7][br]ei[a-h][a-z2-7]{50}[aeimquy4]$/
+const BASE58_V0 = /^Qm[1-9A-HJ-NP-Za-km-z]{44}$/
+
+/** The CIDv0s with the lowest and the highest digest. The digits of base58btc are in the order of ASCII. */
+const FIRST_V0 = 'QmNLei78zWmzUdbeRB3CiUfAizWUrbeeZh5K1rhAQKCh51'
+const LAST_V0 = 'QmfZy5bvk7a3DQAjCbGNtmrPXWkyVvPrdnZMyBZ5q5ieKG'
+
+/**
+ * True if a text is a valid CID as {@link cidToText} writes it, which needs no decoding. Recognizes only CIDs with a
+ * SHA2-256 digest and a codec of one byte.
+ */
+export function isCanonicalCid(text: string): boolean {
+  return CANONICAL_V1.test(text) || (BASE58_V0.test(text) && text >= FIRST_V0 && text <= LAST_V0)
 }
 
 /** The text of the CID with these bytes, which are not checked. */

@@ -231,11 +231,13 @@ function recordText<T>(item: JsonCodec<T>, map: Record<string, T>): string {
 }
 
 function readRecord<T>(item: JsonCodec<T>, value: unknown, path: string): Record<string, T> {
-  const entries = Object.entries(asObject(value, path)).map(([key, entry]) => {
-    return [key, entry === null || entry === undefined ? item.zero() : item.fromJSON(entry, join(path, key))] as const
-  })
-  // Object.fromEntries creates an own property even for the key "__proto__".
-  return Object.fromEntries(entries)
+  // The copy has an own property even for the key "__proto__", so no assignment can change its prototype.
+  const result: Record<string, unknown> = { ...asObject(value, path) }
+  for (const key of Object.keys(result)) {
+    const entry = result[key]
+    result[key] = entry === null || entry === undefined ? item.zero() : item.fromJSON(entry, join(path, key))
+  }
+  return result as Record<string, T>
 }
 
 /** A value that may be null in our types: a Go slice, map or pointer. */

@@ -1,6 +1,7 @@
 export { EMPTY_KEYWORD } from './codec.ts'
 export type { DefineSchema, JsonCodec, JsonType } from './codec.ts'
 export { compareText } from './compare.ts'
+export { withLazyCid } from './kinds.ts'
 export { parseJSON } from './parse.ts'
 export { pinChangesFromJSON, pinChangesSchema, pinChangesToJSON } from './pin-changes.ts'
 export { objectSchema, unknownFieldsOf, withUnknownFields } from './struct.ts'

@@ -2,6 +2,7 @@ import type { CID } from 'multiformats/cid'
 import { goQuote } from '../go-values.ts'
 import { cidToText } from '../identifiers/cid-text.ts'
 import { isDefined, parseCid, UNDEFINED_CID } from '../identifiers/cid.ts'
+import { parseCidLazily } from '../identifiers/lazy-cid.ts'
 import { parsePeerId } from '../identifiers/peer-id.ts'
 import type { Multiaddr, PeerId } from '../identifiers/peer.ts'
 import { TrackerStatusBits } from '../pins/status.ts'
@@ -9,6 +10,8 @@ import type { TrackerStatus } from '../pins/status.ts'
 import { Time } from '../time.ts'
 import { identity, parsed, refine } from './codec.ts'
 import type { JsonCodec } from './codec.ts'
+import { struct } from './struct.ts'
+import type { JsonField, JsonFields, JsonStruct } from './struct.ts'
 
 /** A peer ID. Empty text is accepted, because the Go release writes it for an unknown peer. */
 export const peerId = refine(
@@ -23,11 +26,20 @@ export const multiaddr = parsed<Multiaddr>('a multiaddress', '', identity, (text
   throw new SyntaxError(`failed to parse multiaddr ${goQuote(text)}: must begin with /`)
 })
 
+function cidCodec(parse: (text: string) => CID): JsonCodec<CID> {
+  return refine(
+    parsed<CID>('a CID', UNDEFINED_CID, (value) => (isDefined(value) ? cidToText(value) : null), parse),
+    { examples: ['bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi'] }
+  )
+}
+
 /** A CID; null is {@link UNDEFINED_CID}. */
-export const cid = refine(
-  parsed<CID>('a CID', UNDEFINED_CID, (value) => (isDefined(value) ? cidToText(value) : null), parseCid),
-  { examples: ['bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi'] }
-)
+export const cid = cidCodec(parseCid)
+
+/** Derives a type that reads its member `cid` with {@link parseCidLazily}. */
+export function withLazyCid<F extends JsonFields & { cid: JsonField<CID> }>(type: JsonStruct<F>): JsonStruct<F> {
+  return struct(type.schemaName, { ...type.fields, cid: { ...type.fields.cid, codec: cidCodec(parseCidLazily) } })
+}
 
 export const time: JsonCodec<Time> = {
   ...parsed('a time', Time.ZERO, String, (text) => Time.parse(text)),

@@ -7,18 +7,20 @@ interface ReviverContext {
   source?: string
 }
 
-const LONG_NUMBER = /\d{16}/
+const LONG_DIGITS = /\d{16}/
+/** Excludes most digits within strings, such as times in metadata. This search is slower, so it comes second. */
+const LONG_NUMBER = /(?:^|[\s:,[-])\d{16}/
 const INTEGER = /^-?\d+$/
 
 /**
  * Parses JSON; an integer that a double cannot hold becomes a bigint. As fast as `JSON.parse` for a document without a
- * run of 16 digits and without a backslash. (Engines without source text access, older than 2025, return the nearest
+ * number of 16 digits and without a backslash. (Engines without source text access, older than 2025, return the nearest
  * double.)
  *
  * @throws SyntaxError when the text is not JSON
  */
 export function parseJSON(text: string): JsonValue {
-  const reviver = LONG_NUMBER.test(text) ? reviveInteger : undefined
+  const reviver = LONG_DIGITS.test(text) && LONG_NUMBER.test(text) ? reviveInteger : undefined
   try {
     return text.includes('\\') ? parseEscapedKeys(text, reviver) : (JSON.parse(text, reviver) as JsonValue)
   } catch (cause) {

@@ -143,9 +143,10 @@ function objectCodec<T>(fields: JsonFields): Omit<JsonCodec<T>, 'schema'> {
   let known: Members<T> | undefined
   const table = (): Members<T> => (known ??= membersOf(fields))
   const zero = (): T => {
-    const result: Partial<T> = {}
-    for (const { name, codec } of table().inOrder) result[name] = codec.zero()
-    return result as T
+    const { template, mutable } = table()
+    const result = { ...template }
+    for (const { name, codec } of mutable) result[name] = codec.zero()
+    return result
   }
   return {
     zero,
@@ -167,7 +168,9 @@ function objectCodec<T>(fields: JsonFields): Omit<JsonCodec<T>, 'schema'> {
     fromJSON(value, path) {
       const result = zero()
       const { byKey } = table()
-      for (const [key, entry] of Object.entries(asObject(value, path))) {
+      const object = asObject(value, path)
+      for (const key of Object.keys(object)) {
+        const entry = object[key]
         const member = byKey.get(key) ?? byKey.get(fold(key))
         if (member === undefined || entry === null || entry === undefined) continue
         result[member.name] = member.codec.fromJSON(entry, join(path, key))
@@ -180,9 +183,12 @@ function objectCodec<T>(fields: JsonFields): Omit<JsonCodec<T>, 'schema'> {
 
 /** The members of an object, ready to be written and looked up. */
 interface Members<T> {
-  readonly inOrder: readonly Member<T>[]
+  /** The zero value. Copying it is several times as fast as adding the members one by one. */
+  readonly template: T
+  /** The members whose zero value objects must not share, such as a list. */
+  readonly mutable: readonly Member<T>[]
   readonly written: readonly Member<T>[]
-  /** The members by their case-folded key. */
+  /** The members by their key, as written and case-folded. */
   readonly byKey: ReadonlyMap<string, Member<T>>
 }
 
@@ -198,8 +204,13 @@ function membersOf<T>(fields: JsonFields): Members<T> {
     prefix: `${quote(member.key)}:`,
     ...member
   }))
-  const written = inOrder.filter(({ isReadOnly }) => !isReadOnly)
-  return { inOrder, written, byKey: new Map(inOrder.map((member) => [fold(member.key), member])) }
+  const template = Object.fromEntries(inOrder.map(({ name, codec }) => [name, codec.zero()])) as T
+  return {
+    template,
+    mutable: inOrder.filter(({ name, codec }) => codec.zero() !== template[name]),
+    written: inOrder.filter(({ isReadOnly }) => !isReadOnly),
+    byKey: new Map(inOrder.flatMap((member) => [member.key, fold(member.key)].map((key) => [key, member])))
+  }
 }
 
 /** Folds case as Go's decoder does. This covers ASCII, and the two non-ASCII letters that fold to ASCII. */

@@ -227,9 +227,8 @@ export function isReleased(pin: ControlledPin & Pick<Pin, 'expireAt'>): boolean 
 
 /** Returns the metadata without control state, or the same object if it contains no control state. */
 export function clientMetadata<T extends Readonly<Record<string, unknown>> | null | undefined>(metadata: T): T {
-  const entries = Object.entries(metadata ?? {})
-  const own = entries.filter(([key]) => !key.startsWith(CONTROL_PREFIX))
-  return own.length === entries.length ? metadata : (Object.fromEntries(own) as T)
+  if (!Object.keys(metadata ?? {}).some((key) => key.startsWith(CONTROL_PREFIX))) return metadata
+  return Object.fromEntries(Object.entries(metadata ?? {}).filter(([key]) => !key.startsWith(CONTROL_PREFIX))) as T
 }
 
 const LEAVING_KEY = controlKey('leaving')

@@ -14,6 +14,13 @@ export const SizedPin = struct('SizedPin', {
   owners: optional('owners', absentable(list(PinOwner)))
 })
 
+/** Size of the pinset. */
+export interface PinsetCount extends Infer<typeof PinsetCount> {}
+export const PinsetCount = struct('PinsetCount', {
+  /** Number of pins of all types. */
+  count: field('count', unsigned)
+})
+
 /** Total size of a set of pins. Replicas do not count, but a block counts once for each pin that contains it. */
 export interface SizeTotal extends Infer<typeof SizeTotal> {}
 export const SizeTotal = struct('SizeTotal', {

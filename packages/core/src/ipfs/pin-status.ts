@@ -1,14 +1,8 @@
-import { cidToText } from '@ipfs-cluster/api'
+import { cidToText, isCanonicalCid } from '@ipfs-cluster/api'
 import { JsonObjects } from './json-objects.ts'
 import { invalidResponse, parseResponseCid } from './kubo-error.ts'
 import { endObjects, parseObjects } from './rpc/kubo-rpc.ts'
 import type { IpfsPin, IpfsPinStatus } from './interface.ts'
-
-/**
- * CIDs with a SHA2-256 digest and a short codec, in their canonical form. Decoding these CIDs would at least double the
- * time of a listing.
- */
-const CANONICAL_CID = /^(?:Qm[1-9A-HJ-NP-Za-km-z]{44}|ba[ef][a-z2-7][br]ei[a-h][a-z2-7]{50}[aeimquy4])$/
 
 /** An object in the response of `pin/ls`: a pin, or a member of the map returned by older nodes. */
 export type PinLsObject = Readonly<Record<string, string | { Type?: string } | undefined>>
@@ -21,7 +15,7 @@ export type PinLsObject = Readonly<Record<string, string | { Type?: string } | u
  */
 export function parsePin(path: string, object: PinLsObject): IpfsPin | undefined {
   if (typeof object.Cid === 'string') {
-    const cid = CANONICAL_CID.test(object.Cid) ? object.Cid : cidToText(parseResponseCid(path, object.Cid))
+    const cid = isCanonicalCid(object.Cid) ? object.Cid : cidToText(parseResponseCid(path, object.Cid))
     return { cid, status: toStatus(object.Type) }
   }
   for (const [cid, value] of Object.entries(object)) {
